@@ -108,7 +108,7 @@ func (m *member) handle(d *delivery) managers.Settlement {
 // encodeEffects returns the operations that are committed with an ack, as field ops of a
 // Commit.
 func encodeEffects(d *delivery, s managers.Settlement) ([]byte, error) {
-	if s.Verb != managers.Ack || len(s.Effects.Appends) == 0 && len(s.Effects.Keys) == 0 && len(s.Effects.Runs) == 0 && s.Effects.Response == nil {
+	if s.Verb != managers.Ack || len(s.Effects.Checks)+len(s.Effects.Appends)+len(s.Effects.Keys)+len(s.Effects.Runs) == 0 && s.Effects.Response == nil {
 		return nil, nil
 	}
 	effects, err := runwire.EncodeEffects(&s.Effects)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
@@ -24,6 +25,17 @@ func AppendOp(stream string, expected event.Expected, e event.Event) Op {
 		return Op{err: err}
 	}
 	encoded, err := runwire.EncodeAppend(stream, expected, &e)
+	return Op{encoded: encoded, err: err}
+}
+
+// CheckStreamOp returns the operation that fails its commit unless a stream is as expected, and appends
+// nothing. expected is as in AppendOp, but must not be event.ExpectAny. The check sees the earlier
+// operations of its commit, and needs the right to read the stream.
+//
+// The stream is checked even if the commit's events are duplicates. Begin the commit with OnceOp if your
+// program may send it again.
+func CheckStreamOp(stream string, expected event.Expected) Op {
+	encoded, err := runwire.EncodeStreamCheck(managers.StreamCheck{Stream: stream, Expected: expected})
 	return Op{encoded: encoded, err: err}
 }
 

@@ -141,6 +141,8 @@ func expectationsOf(op *edriv1.Op) (list []expectation) {
 		e := op.Append.GetEvent()
 		stream := cmp.Or(op.Append.Stream, e.GetAttributes()["subject"].GetCeString(), e.GetSource())
 		list = append(list, expectation{revisedStream(stream), op.Append.GetRevision()})
+	case *edriv1.Op_CheckStream:
+		list = append(list, expectation{revisedStream(op.CheckStream.Stream), op.CheckStream.GetRevision()})
 	case *edriv1.Op_PutKey:
 		list = append(list, keyExpectation(op.PutKey))
 	case *edriv1.Op_DeleteKey:

@@ -124,8 +124,8 @@ func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opRe
 	if err := c.refused(idOf(f)); err != nil {
 		return opResult{}, err
 	}
-	if !a.expected.Allows(stream.revision) && !(a.expected == 0 && c.beginsAnew(stream)) {
-		return opResult{}, event.RevisionConflict(stream.name, a.expected, stream.revision)
+	if err := c.expectRevision(stream, a.expected); err != nil {
+		return opResult{}, err
 	}
 	position := c.lastPosition() + 1
 	c.noteFirst(position)
@@ -151,6 +151,14 @@ func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opRe
 		}
 	}
 	return opResult{kind: resultAppended, position: position, revision: stream.revision}, nil
+}
+
+// expectRevision returns a conflict unless a stream is as expected.
+func (c *State) expectRevision(stream *head, expected event.Expected) error {
+	if expected.Allows(stream.revision) || expected == 0 && c.beginsAnew(stream) {
+		return nil
+	}
+	return event.RevisionConflict(stream.name, expected, stream.revision)
 }
 
 // beginsAnew reports whether all events of a stream were purged, so that an append may ask for a

@@ -88,6 +88,7 @@ type entry struct {
 // order in all versions, and new ones come last: the state hash counts their tables.
 func NewMux(machines ...Machine) (*Mux, error) {
 	m := &Mux{machines: make([]StateMachine, len(machines)), byName: map[string]int{}}
+	m.ops[ops.CheckStream] = checkStreamEntry()
 	for i, machine := range machines {
 		m.machines[i] = machine.StateMachine()
 	}

@@ -157,6 +157,8 @@ type Settlement struct {
 
 // Effects are the changes of a handler, all in one commit with the acknowledgement.
 type Effects struct {
+	// Checks must hold before the other effects.
+	Checks  []StreamCheck
 	Appends []Append
 	// Keys are changed in their order, after the appends.
 	Keys []KeyChange

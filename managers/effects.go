@@ -108,7 +108,7 @@ func (o origin) complete(e Effects) (Effects, error) {
 	if e.Response != nil && !o.delivery.isRequest() {
 		return Effects{}, errNoRequest
 	}
-	var done Effects
+	done := Effects{Checks: e.Checks}
 	if len(e.Appends) > 0 {
 		done.Appends = make([]Append, len(e.Appends))
 	}

@@ -159,6 +159,9 @@ type workerAppend struct {
 	Expected expectedJSON    `json:"expected"`
 	Event    json.RawMessage `json:"event"`
 	At       time.Time       `json:"at"`
+	// CheckOnly makes the item a StreamCheck. An older host would ignore a step's list of checks, but
+	// refuses an append without an event.
+	CheckOnly bool `json:"checkOnly"`
 }
 
 // workerEnd is a nak, a park or a skip.

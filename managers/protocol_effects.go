@@ -15,7 +15,13 @@ import (
 func (a *workerAck) effects(o origin) (Effects, error) {
 	var e Effects
 	for i, w := range a.Append {
-		decoded, err := decodeEffect(w.Event, o, fmt.Sprint(i), "")
+		if w.CheckOnly {
+			if err := w.check(&e); err != nil {
+				return e, fmt.Errorf("effect %d: %w", i, err)
+			}
+			continue
+		}
+		decoded, err := decodeEffect(w.Event, o, fmt.Sprint(len(e.Appends)), "")
 		if err == nil {
 			err = checkNames(w.Stream)
 		}

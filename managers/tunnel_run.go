@@ -28,7 +28,7 @@ type served struct {
 // complete returns effects for frames.End, or nil if there are none.
 func (s *served) complete(place string, e Effects) (frames.Effects, error) {
 	e, err := origin{s.source, s.delivery, commitName(place, &e)}.complete(e)
-	if err != nil || len(e.Appends)+len(e.Keys)+len(e.Runs) == 0 {
+	if err != nil || len(e.Checks)+len(e.Appends)+len(e.Keys)+len(e.Runs) == 0 {
 		return nil, err
 	}
 	return func() ([][]byte, error) { return s.encode(&e) }, nil

@@ -27,6 +27,7 @@ var samples = map[protoreflect.Name]string{
 	"PutKey":               `{"bucket":"b","key":"k"}`,
 	"DeleteKey":            `{"bucket":"b","key":"k"}`,
 	"CompareKey":           `{"bucket":"b","key":"k","exists":true}`,
+	"CheckStream":          `{"stream":"s","exists":true}`,
 	"KeyTransaction":       `{"then":[{"put":{"bucket":"b","key":"k"}}]}`,
 	"CreateSchedule":       `{"name":"s","spec":` + sampleSpec + `}`,
 	"UpdateSchedule":       `{"name":"s","spec":` + sampleSpec + `}`,

@@ -57,7 +57,7 @@ var allowed = []struct{ role, follows, may string }{
 		Queues: Get
 		Workflows: Get Query Wait WaitMany
 		Tunnels: Get
-		Op: compare_key`},
+		Op: compare_key check_stream`},
 	{role: access.Writer, follows: access.Reader, may: `
 		Events: Commit CommitStream DeleteProducer
 		Requests: Send Call CallStream

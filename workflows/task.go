@@ -96,7 +96,9 @@ type result struct {
 
 func (r *result) hasEffects() bool { return hasEffects(&r.effects) }
 
-func hasEffects(e *managers.Effects) bool { return len(e.Appends)+len(e.Keys)+len(e.Runs) > 0 }
+func hasEffects(e *managers.Effects) bool {
+	return len(e.Checks)+len(e.Appends)+len(e.Keys)+len(e.Runs) > 0
+}
 
 // refuse makes a failure of a result whose effects cannot be committed.
 func (r *result) refuse(err *event.Error) {
@@ -262,6 +264,11 @@ func (t *task) complete() error {
 	}
 	if e.Response != nil {
 		return invalid("effects: a step has no request to respond to")
+	}
+	for _, check := range e.Checks {
+		if check.Stream == HistoryStream(t.r.run.ID) { // its conflict would look like another worker's advance
+			return invalid("effects: a step cannot check the history of its own run")
+		}
 	}
 	for i := range e.Appends {
 		made := &e.Appends[i].Event

@@ -129,7 +129,7 @@ func (x Settle_Verb) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Settle_Verb.Descriptor instead.
 func (Settle_Verb) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{20, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{21, 0}
 }
 
 type RequestOutcome_State int32
@@ -181,7 +181,7 @@ func (x RequestOutcome_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RequestOutcome_State.Descriptor instead.
 func (RequestOutcome_State) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{105, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{106, 0}
 }
 
 // Commit is the unit of change: a list of operations of which all take effect
@@ -417,6 +417,7 @@ type Op struct {
 	//	*Op_AttachTunnel
 	//	*Op_WriteTunnel
 	//	*Op_CloseTunnel
+	//	*Op_CheckStream
 	//	*Op_DismissRun
 	//	*Op_StartBulkRepair
 	//	*Op_StopBulkRepair
@@ -975,6 +976,15 @@ func (x *Op) GetCloseTunnel() *CloseTunnel {
 	return nil
 }
 
+func (x *Op) GetCheckStream() *CheckStream {
+	if x != nil {
+		if x, ok := x.Op.(*Op_CheckStream); ok {
+			return x.CheckStream
+		}
+	}
+	return nil
+}
+
 func (x *Op) GetDismissRun() *DismissRun {
 	if x != nil {
 		if x, ok := x.Op.(*Op_DismissRun); ok {
@@ -1236,6 +1246,10 @@ type Op_CloseTunnel struct {
 	CloseTunnel *CloseTunnel `protobuf:"bytes,98,opt,name=close_tunnel,json=closeTunnel,proto3,oneof"`
 }
 
+type Op_CheckStream struct {
+	CheckStream *CheckStream `protobuf:"bytes,144,opt,name=check_stream,json=checkStream,proto3,oneof"`
+}
+
 type Op_DismissRun struct {
 	DismissRun *DismissRun `protobuf:"bytes,192,opt,name=dismiss_run,json=dismissRun,proto3,oneof"`
 }
@@ -1362,6 +1376,8 @@ func (*Op_WriteTunnel) isOp_Op() {}
 
 func (*Op_CloseTunnel) isOp_Op() {}
 
+func (*Op_CheckStream) isOp_Op() {}
+
 func (*Op_DismissRun) isOp_Op() {}
 
 func (*Op_StartBulkRepair) isOp_Op() {}
@@ -1472,6 +1488,100 @@ func (*Append_Exists) isAppend_Expected() {}
 
 func (*Append_Revision) isAppend_Expected() {}
 
+// CheckStream fails with revision_conflict if an append with this condition would. It appends nothing,
+// and sees the earlier operations of its commit. From feature level 5 on.
+type CheckStream struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stream string                 `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	// As in Append, but required.
+	//
+	// Types that are valid to be assigned to Expected:
+	//
+	//	*CheckStream_Exists
+	//	*CheckStream_Revision
+	Expected      isCheckStream_Expected `protobuf_oneof:"expected"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckStream) Reset() {
+	*x = CheckStream{}
+	mi := &file_edriv1_edri_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckStream) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckStream) ProtoMessage() {}
+
+func (x *CheckStream) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckStream.ProtoReflect.Descriptor instead.
+func (*CheckStream) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CheckStream) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *CheckStream) GetExpected() isCheckStream_Expected {
+	if x != nil {
+		return x.Expected
+	}
+	return nil
+}
+
+func (x *CheckStream) GetExists() bool {
+	if x != nil {
+		if x, ok := x.Expected.(*CheckStream_Exists); ok {
+			return x.Exists
+		}
+	}
+	return false
+}
+
+func (x *CheckStream) GetRevision() uint64 {
+	if x != nil {
+		if x, ok := x.Expected.(*CheckStream_Revision); ok {
+			return x.Revision
+		}
+	}
+	return 0
+}
+
+type isCheckStream_Expected interface {
+	isCheckStream_Expected()
+}
+
+type CheckStream_Exists struct {
+	Exists bool `protobuf:"varint,2,opt,name=exists,proto3,oneof"`
+}
+
+type CheckStream_Revision struct {
+	Revision uint64 `protobuf:"varint,3,opt,name=revision,proto3,oneof"`
+}
+
+func (*CheckStream_Exists) isCheckStream_Expected() {}
+
+func (*CheckStream_Revision) isCheckStream_Expected() {}
+
 // Receive stands first in a commit whose appends are copies from another cluster. It moves the link's
 // cursor, and fails with revision_conflict unless the cursor stands at from. From feature level 4 on.
 type Receive struct {
@@ -1500,7 +1610,7 @@ type Receive struct {
 
 func (x *Receive) Reset() {
 	*x = Receive{}
-	mi := &file_edriv1_edri_proto_msgTypes[3]
+	mi := &file_edriv1_edri_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1512,7 +1622,7 @@ func (x *Receive) String() string {
 func (*Receive) ProtoMessage() {}
 
 func (x *Receive) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[3]
+	mi := &file_edriv1_edri_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1525,7 +1635,7 @@ func (x *Receive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Receive.ProtoReflect.Descriptor instead.
 func (*Receive) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{3}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Receive) GetLink() string {
@@ -1614,7 +1724,7 @@ type OpenSession struct {
 
 func (x *OpenSession) Reset() {
 	*x = OpenSession{}
-	mi := &file_edriv1_edri_proto_msgTypes[4]
+	mi := &file_edriv1_edri_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1626,7 +1736,7 @@ func (x *OpenSession) String() string {
 func (*OpenSession) ProtoMessage() {}
 
 func (x *OpenSession) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[4]
+	mi := &file_edriv1_edri_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1639,7 +1749,7 @@ func (x *OpenSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSession.ProtoReflect.Descriptor instead.
 func (*OpenSession) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{4}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{5}
 }
 
 // OpenProducer opens the named session, or makes it: it stays until DeleteProducer.
@@ -1652,7 +1762,7 @@ type OpenProducer struct {
 
 func (x *OpenProducer) Reset() {
 	*x = OpenProducer{}
-	mi := &file_edriv1_edri_proto_msgTypes[5]
+	mi := &file_edriv1_edri_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1664,7 +1774,7 @@ func (x *OpenProducer) String() string {
 func (*OpenProducer) ProtoMessage() {}
 
 func (x *OpenProducer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[5]
+	mi := &file_edriv1_edri_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1677,7 +1787,7 @@ func (x *OpenProducer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenProducer.ProtoReflect.Descriptor instead.
 func (*OpenProducer) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{5}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *OpenProducer) GetName() string {
@@ -1696,7 +1806,7 @@ type CloseSession struct {
 
 func (x *CloseSession) Reset() {
 	*x = CloseSession{}
-	mi := &file_edriv1_edri_proto_msgTypes[6]
+	mi := &file_edriv1_edri_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1708,7 +1818,7 @@ func (x *CloseSession) String() string {
 func (*CloseSession) ProtoMessage() {}
 
 func (x *CloseSession) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[6]
+	mi := &file_edriv1_edri_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1721,7 +1831,7 @@ func (x *CloseSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseSession.ProtoReflect.Descriptor instead.
 func (*CloseSession) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{6}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{7}
 }
 
 // DeleteProducer ends the named session for good. Who uses it is told session_expired. Who
@@ -1736,7 +1846,7 @@ type DeleteProducer struct {
 
 func (x *DeleteProducer) Reset() {
 	*x = DeleteProducer{}
-	mi := &file_edriv1_edri_proto_msgTypes[7]
+	mi := &file_edriv1_edri_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1748,7 +1858,7 @@ func (x *DeleteProducer) String() string {
 func (*DeleteProducer) ProtoMessage() {}
 
 func (x *DeleteProducer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[7]
+	mi := &file_edriv1_edri_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1761,7 +1871,7 @@ func (x *DeleteProducer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteProducer.ProtoReflect.Descriptor instead.
 func (*DeleteProducer) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{7}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DeleteProducer) GetName() string {
@@ -1817,14 +1927,16 @@ type SubscriptionConfig struct {
 	StreamPrefix string `protobuf:"bytes,16,opt,name=stream_prefix,json=streamPrefix,proto3" json:"stream_prefix,omitempty"`
 	// Makes the nodes handle the events themselves. If it is missing, a stored target stays; an empty
 	// one removes it. From feature level 4 on.
-	Target        *SubscriptionTarget `protobuf:"bytes,17,opt,name=target,proto3" json:"target,omitempty"`
+	Target *SubscriptionTarget `protobuf:"bytes,17,opt,name=target,proto3" json:"target,omitempty"`
+	// A condition as in ReadRequest, beside the filter, and without relative times. From feature level 5 on.
+	Where         string `protobuf:"bytes,18,opt,name=where,proto3" json:"where,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SubscriptionConfig) Reset() {
 	*x = SubscriptionConfig{}
-	mi := &file_edriv1_edri_proto_msgTypes[8]
+	mi := &file_edriv1_edri_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1836,7 +1948,7 @@ func (x *SubscriptionConfig) String() string {
 func (*SubscriptionConfig) ProtoMessage() {}
 
 func (x *SubscriptionConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[8]
+	mi := &file_edriv1_edri_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1849,7 +1961,7 @@ func (x *SubscriptionConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionConfig.ProtoReflect.Descriptor instead.
 func (*SubscriptionConfig) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{8}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SubscriptionConfig) GetFilter() string {
@@ -1971,6 +2083,13 @@ func (x *SubscriptionConfig) GetTarget() *SubscriptionTarget {
 	return nil
 }
 
+func (x *SubscriptionConfig) GetWhere() string {
+	if x != nil {
+		return x.Where
+	}
+	return ""
+}
+
 // SubscriptionTarget is a receiver's URL, or the runs that events start or signal.
 type SubscriptionTarget struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1997,7 +2116,7 @@ type SubscriptionTarget struct {
 
 func (x *SubscriptionTarget) Reset() {
 	*x = SubscriptionTarget{}
-	mi := &file_edriv1_edri_proto_msgTypes[9]
+	mi := &file_edriv1_edri_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2009,7 +2128,7 @@ func (x *SubscriptionTarget) String() string {
 func (*SubscriptionTarget) ProtoMessage() {}
 
 func (x *SubscriptionTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[9]
+	mi := &file_edriv1_edri_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2022,7 +2141,7 @@ func (x *SubscriptionTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionTarget.ProtoReflect.Descriptor instead.
 func (*SubscriptionTarget) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{9}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SubscriptionTarget) GetPush() string {
@@ -2098,7 +2217,7 @@ type CreateSubscription struct {
 
 func (x *CreateSubscription) Reset() {
 	*x = CreateSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[10]
+	mi := &file_edriv1_edri_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2110,7 +2229,7 @@ func (x *CreateSubscription) String() string {
 func (*CreateSubscription) ProtoMessage() {}
 
 func (x *CreateSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[10]
+	mi := &file_edriv1_edri_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2123,7 +2242,7 @@ func (x *CreateSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSubscription.ProtoReflect.Descriptor instead.
 func (*CreateSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{10}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CreateSubscription) GetName() string {
@@ -2177,7 +2296,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_edriv1_edri_proto_msgTypes[11]
+	mi := &file_edriv1_edri_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2189,7 +2308,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[11]
+	mi := &file_edriv1_edri_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2202,7 +2321,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{11}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Start) GetStart() isStart_Start {
@@ -2296,7 +2415,7 @@ type UpdateSubscription struct {
 
 func (x *UpdateSubscription) Reset() {
 	*x = UpdateSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[12]
+	mi := &file_edriv1_edri_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2308,7 +2427,7 @@ func (x *UpdateSubscription) String() string {
 func (*UpdateSubscription) ProtoMessage() {}
 
 func (x *UpdateSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[12]
+	mi := &file_edriv1_edri_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2321,7 +2440,7 @@ func (x *UpdateSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateSubscription.ProtoReflect.Descriptor instead.
 func (*UpdateSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{12}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UpdateSubscription) GetName() string {
@@ -2354,7 +2473,7 @@ type DeleteSubscription struct {
 
 func (x *DeleteSubscription) Reset() {
 	*x = DeleteSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[13]
+	mi := &file_edriv1_edri_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2366,7 +2485,7 @@ func (x *DeleteSubscription) String() string {
 func (*DeleteSubscription) ProtoMessage() {}
 
 func (x *DeleteSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[13]
+	mi := &file_edriv1_edri_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2379,7 +2498,7 @@ func (x *DeleteSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSubscription.ProtoReflect.Descriptor instead.
 func (*DeleteSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{13}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeleteSubscription) GetName() string {
@@ -2397,7 +2516,7 @@ type DeleteSubscriptionResponse struct {
 
 func (x *DeleteSubscriptionResponse) Reset() {
 	*x = DeleteSubscriptionResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[14]
+	mi := &file_edriv1_edri_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2409,7 +2528,7 @@ func (x *DeleteSubscriptionResponse) String() string {
 func (*DeleteSubscriptionResponse) ProtoMessage() {}
 
 func (x *DeleteSubscriptionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[14]
+	mi := &file_edriv1_edri_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2422,7 +2541,7 @@ func (x *DeleteSubscriptionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSubscriptionResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSubscriptionResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{14}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{15}
 }
 
 // PauseSubscription stops delivery, or lets it go on.
@@ -2438,7 +2557,7 @@ type PauseSubscription struct {
 
 func (x *PauseSubscription) Reset() {
 	*x = PauseSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[15]
+	mi := &file_edriv1_edri_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2450,7 +2569,7 @@ func (x *PauseSubscription) String() string {
 func (*PauseSubscription) ProtoMessage() {}
 
 func (x *PauseSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[15]
+	mi := &file_edriv1_edri_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2463,7 +2582,7 @@ func (x *PauseSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSubscription.ProtoReflect.Descriptor instead.
 func (*PauseSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{15}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PauseSubscription) GetName() string {
@@ -2500,7 +2619,7 @@ type SeekSubscription struct {
 
 func (x *SeekSubscription) Reset() {
 	*x = SeekSubscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[16]
+	mi := &file_edriv1_edri_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2512,7 +2631,7 @@ func (x *SeekSubscription) String() string {
 func (*SeekSubscription) ProtoMessage() {}
 
 func (x *SeekSubscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[16]
+	mi := &file_edriv1_edri_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2525,7 +2644,7 @@ func (x *SeekSubscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeekSubscription.ProtoReflect.Descriptor instead.
 func (*SeekSubscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{16}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SeekSubscription) GetName() string {
@@ -2556,7 +2675,7 @@ type Dismiss struct {
 
 func (x *Dismiss) Reset() {
 	*x = Dismiss{}
-	mi := &file_edriv1_edri_proto_msgTypes[17]
+	mi := &file_edriv1_edri_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2568,7 +2687,7 @@ func (x *Dismiss) String() string {
 func (*Dismiss) ProtoMessage() {}
 
 func (x *Dismiss) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[17]
+	mi := &file_edriv1_edri_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2581,7 +2700,7 @@ func (x *Dismiss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dismiss.ProtoReflect.Descriptor instead.
 func (*Dismiss) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{17}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Dismiss) GetSubscription() string {
@@ -2623,7 +2742,7 @@ type ChangePending struct {
 
 func (x *ChangePending) Reset() {
 	*x = ChangePending{}
-	mi := &file_edriv1_edri_proto_msgTypes[18]
+	mi := &file_edriv1_edri_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2635,7 +2754,7 @@ func (x *ChangePending) String() string {
 func (*ChangePending) ProtoMessage() {}
 
 func (x *ChangePending) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[18]
+	mi := &file_edriv1_edri_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2648,7 +2767,7 @@ func (x *ChangePending) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePending.ProtoReflect.Descriptor instead.
 func (*ChangePending) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{18}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ChangePending) GetSubscription() string {
@@ -2692,7 +2811,7 @@ type Redrive struct {
 
 func (x *Redrive) Reset() {
 	*x = Redrive{}
-	mi := &file_edriv1_edri_proto_msgTypes[19]
+	mi := &file_edriv1_edri_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2704,7 +2823,7 @@ func (x *Redrive) String() string {
 func (*Redrive) ProtoMessage() {}
 
 func (x *Redrive) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[19]
+	mi := &file_edriv1_edri_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2717,7 +2836,7 @@ func (x *Redrive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redrive.ProtoReflect.Descriptor instead.
 func (*Redrive) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Redrive) GetSubscription() string {
@@ -2752,7 +2871,7 @@ type Settle struct {
 
 func (x *Settle) Reset() {
 	*x = Settle{}
-	mi := &file_edriv1_edri_proto_msgTypes[20]
+	mi := &file_edriv1_edri_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2764,7 +2883,7 @@ func (x *Settle) String() string {
 func (*Settle) ProtoMessage() {}
 
 func (x *Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[20]
+	mi := &file_edriv1_edri_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2777,7 +2896,7 @@ func (x *Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settle.ProtoReflect.Descriptor instead.
 func (*Settle) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Settle) GetSubscription() string {
@@ -2848,7 +2967,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[21]
+	mi := &file_edriv1_edri_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2860,7 +2979,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[21]
+	mi := &file_edriv1_edri_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2873,7 +2992,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SendRequest) GetStream() string {
@@ -2951,7 +3070,7 @@ type Once struct {
 
 func (x *Once) Reset() {
 	*x = Once{}
-	mi := &file_edriv1_edri_proto_msgTypes[22]
+	mi := &file_edriv1_edri_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2963,7 +3082,7 @@ func (x *Once) String() string {
 func (*Once) ProtoMessage() {}
 
 func (x *Once) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[22]
+	mi := &file_edriv1_edri_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2976,7 +3095,7 @@ func (x *Once) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Once.ProtoReflect.Descriptor instead.
 func (*Once) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Once) GetKey() string {
@@ -3015,7 +3134,7 @@ type Respond struct {
 
 func (x *Respond) Reset() {
 	*x = Respond{}
-	mi := &file_edriv1_edri_proto_msgTypes[23]
+	mi := &file_edriv1_edri_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3027,7 +3146,7 @@ func (x *Respond) String() string {
 func (*Respond) ProtoMessage() {}
 
 func (x *Respond) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[23]
+	mi := &file_edriv1_edri_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3040,7 +3159,7 @@ func (x *Respond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Respond.ProtoReflect.Descriptor instead.
 func (*Respond) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Respond) GetRequest() uint64 {
@@ -3083,7 +3202,7 @@ type ClaimRequest struct {
 
 func (x *ClaimRequest) Reset() {
 	*x = ClaimRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[24]
+	mi := &file_edriv1_edri_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3095,7 +3214,7 @@ func (x *ClaimRequest) String() string {
 func (*ClaimRequest) ProtoMessage() {}
 
 func (x *ClaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[24]
+	mi := &file_edriv1_edri_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3108,7 +3227,7 @@ func (x *ClaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRequest.ProtoReflect.Descriptor instead.
 func (*ClaimRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ClaimRequest) GetSubscription() string {
@@ -3151,7 +3270,7 @@ type RequestClaimed struct {
 
 func (x *RequestClaimed) Reset() {
 	*x = RequestClaimed{}
-	mi := &file_edriv1_edri_proto_msgTypes[25]
+	mi := &file_edriv1_edri_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3163,7 +3282,7 @@ func (x *RequestClaimed) String() string {
 func (*RequestClaimed) ProtoMessage() {}
 
 func (x *RequestClaimed) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[25]
+	mi := &file_edriv1_edri_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3176,7 +3295,7 @@ func (x *RequestClaimed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestClaimed.ProtoReflect.Descriptor instead.
 func (*RequestClaimed) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RequestClaimed) GetTimeLeft() int64 {
@@ -3209,7 +3328,7 @@ type WithdrawRequest struct {
 
 func (x *WithdrawRequest) Reset() {
 	*x = WithdrawRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[26]
+	mi := &file_edriv1_edri_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3221,7 +3340,7 @@ func (x *WithdrawRequest) String() string {
 func (*WithdrawRequest) ProtoMessage() {}
 
 func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[26]
+	mi := &file_edriv1_edri_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3234,7 +3353,7 @@ func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *WithdrawRequest) GetKey() string {
@@ -3268,7 +3387,7 @@ type RequestWithdrawn struct {
 
 func (x *RequestWithdrawn) Reset() {
 	*x = RequestWithdrawn{}
-	mi := &file_edriv1_edri_proto_msgTypes[27]
+	mi := &file_edriv1_edri_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3280,7 +3399,7 @@ func (x *RequestWithdrawn) String() string {
 func (*RequestWithdrawn) ProtoMessage() {}
 
 func (x *RequestWithdrawn) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[27]
+	mi := &file_edriv1_edri_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3293,7 +3412,7 @@ func (x *RequestWithdrawn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestWithdrawn.ProtoReflect.Descriptor instead.
 func (*RequestWithdrawn) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RequestWithdrawn) GetMadeAt() uint64 {
@@ -3314,7 +3433,7 @@ type SubscriptionChanged struct {
 
 func (x *SubscriptionChanged) Reset() {
 	*x = SubscriptionChanged{}
-	mi := &file_edriv1_edri_proto_msgTypes[28]
+	mi := &file_edriv1_edri_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3326,7 +3445,7 @@ func (x *SubscriptionChanged) String() string {
 func (*SubscriptionChanged) ProtoMessage() {}
 
 func (x *SubscriptionChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[28]
+	mi := &file_edriv1_edri_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3339,7 +3458,7 @@ func (x *SubscriptionChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionChanged.ProtoReflect.Descriptor instead.
 func (*SubscriptionChanged) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SubscriptionChanged) GetGeneration() uint64 {
@@ -3365,7 +3484,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_edriv1_edri_proto_msgTypes[29]
+	mi := &file_edriv1_edri_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3377,7 +3496,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[29]
+	mi := &file_edriv1_edri_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3390,7 +3509,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Redriven) GetCount() uint32 {
@@ -3409,7 +3528,7 @@ type Dismissed struct {
 
 func (x *Dismissed) Reset() {
 	*x = Dismissed{}
-	mi := &file_edriv1_edri_proto_msgTypes[30]
+	mi := &file_edriv1_edri_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3421,7 +3540,7 @@ func (x *Dismissed) String() string {
 func (*Dismissed) ProtoMessage() {}
 
 func (x *Dismissed) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[30]
+	mi := &file_edriv1_edri_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3434,7 +3553,7 @@ func (x *Dismissed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dismissed.ProtoReflect.Descriptor instead.
 func (*Dismissed) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Dismissed) GetCount() uint32 {
@@ -3456,7 +3575,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_edriv1_edri_proto_msgTypes[31]
+	mi := &file_edriv1_edri_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3468,7 +3587,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[31]
+	mi := &file_edriv1_edri_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3481,7 +3600,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{31}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Settled) GetPosition() uint64 {
@@ -3516,7 +3635,7 @@ type RequestSent struct {
 
 func (x *RequestSent) Reset() {
 	*x = RequestSent{}
-	mi := &file_edriv1_edri_proto_msgTypes[32]
+	mi := &file_edriv1_edri_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3528,7 +3647,7 @@ func (x *RequestSent) String() string {
 func (*RequestSent) ProtoMessage() {}
 
 func (x *RequestSent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[32]
+	mi := &file_edriv1_edri_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3541,7 +3660,7 @@ func (x *RequestSent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestSent.ProtoReflect.Descriptor instead.
 func (*RequestSent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{32}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RequestSent) GetPosition() uint64 {
@@ -3592,7 +3711,7 @@ type Responded struct {
 
 func (x *Responded) Reset() {
 	*x = Responded{}
-	mi := &file_edriv1_edri_proto_msgTypes[33]
+	mi := &file_edriv1_edri_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3604,7 +3723,7 @@ func (x *Responded) String() string {
 func (*Responded) ProtoMessage() {}
 
 func (x *Responded) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[33]
+	mi := &file_edriv1_edri_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3617,7 +3736,7 @@ func (x *Responded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Responded.ProtoReflect.Descriptor instead.
 func (*Responded) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{33}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Responded) GetPosition() uint64 {
@@ -3658,7 +3777,7 @@ type CommitResult struct {
 
 func (x *CommitResult) Reset() {
 	*x = CommitResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[34]
+	mi := &file_edriv1_edri_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3670,7 +3789,7 @@ func (x *CommitResult) String() string {
 func (*CommitResult) ProtoMessage() {}
 
 func (x *CommitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[34]
+	mi := &file_edriv1_edri_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3683,7 +3802,7 @@ func (x *CommitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResult.ProtoReflect.Descriptor instead.
 func (*CommitResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{34}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CommitResult) GetSession() uint64 {
@@ -3763,7 +3882,7 @@ type OpResult struct {
 
 func (x *OpResult) Reset() {
 	*x = OpResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[35]
+	mi := &file_edriv1_edri_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3775,7 +3894,7 @@ func (x *OpResult) String() string {
 func (*OpResult) ProtoMessage() {}
 
 func (x *OpResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[35]
+	mi := &file_edriv1_edri_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3788,7 +3907,7 @@ func (x *OpResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpResult.ProtoReflect.Descriptor instead.
 func (*OpResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{35}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *OpResult) GetResult() isOpResult_Result {
@@ -4175,7 +4294,7 @@ type Appended struct {
 
 func (x *Appended) Reset() {
 	*x = Appended{}
-	mi := &file_edriv1_edri_proto_msgTypes[36]
+	mi := &file_edriv1_edri_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4187,7 +4306,7 @@ func (x *Appended) String() string {
 func (*Appended) ProtoMessage() {}
 
 func (x *Appended) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[36]
+	mi := &file_edriv1_edri_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4200,7 +4319,7 @@ func (x *Appended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Appended.ProtoReflect.Descriptor instead.
 func (*Appended) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{36}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Appended) GetPosition() uint64 {
@@ -4233,7 +4352,7 @@ type SessionOpened struct {
 
 func (x *SessionOpened) Reset() {
 	*x = SessionOpened{}
-	mi := &file_edriv1_edri_proto_msgTypes[37]
+	mi := &file_edriv1_edri_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4245,7 +4364,7 @@ func (x *SessionOpened) String() string {
 func (*SessionOpened) ProtoMessage() {}
 
 func (x *SessionOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[37]
+	mi := &file_edriv1_edri_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4258,7 +4377,7 @@ func (x *SessionOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionOpened.ProtoReflect.Descriptor instead.
 func (*SessionOpened) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{37}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SessionOpened) GetSession() uint64 {
@@ -4279,7 +4398,7 @@ type ProducerOpened struct {
 
 func (x *ProducerOpened) Reset() {
 	*x = ProducerOpened{}
-	mi := &file_edriv1_edri_proto_msgTypes[38]
+	mi := &file_edriv1_edri_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4291,7 +4410,7 @@ func (x *ProducerOpened) String() string {
 func (*ProducerOpened) ProtoMessage() {}
 
 func (x *ProducerOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[38]
+	mi := &file_edriv1_edri_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4304,7 +4423,7 @@ func (x *ProducerOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerOpened.ProtoReflect.Descriptor instead.
 func (*ProducerOpened) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{38}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ProducerOpened) GetSession() uint64 {
@@ -4330,7 +4449,7 @@ type CommitFrame struct {
 
 func (x *CommitFrame) Reset() {
 	*x = CommitFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[39]
+	mi := &file_edriv1_edri_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4342,7 +4461,7 @@ func (x *CommitFrame) String() string {
 func (*CommitFrame) ProtoMessage() {}
 
 func (x *CommitFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[39]
+	mi := &file_edriv1_edri_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4355,7 +4474,7 @@ func (x *CommitFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFrame.ProtoReflect.Descriptor instead.
 func (*CommitFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{39}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CommitFrame) GetCommits() []*Commit {
@@ -4374,7 +4493,7 @@ type CommitResultFrame struct {
 
 func (x *CommitResultFrame) Reset() {
 	*x = CommitResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[40]
+	mi := &file_edriv1_edri_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4386,7 +4505,7 @@ func (x *CommitResultFrame) String() string {
 func (*CommitResultFrame) ProtoMessage() {}
 
 func (x *CommitResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[40]
+	mi := &file_edriv1_edri_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4399,7 +4518,7 @@ func (x *CommitResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResultFrame.ProtoReflect.Descriptor instead.
 func (*CommitResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{40}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CommitResultFrame) GetResults() []*CommitResult {
@@ -4440,7 +4559,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_edriv1_edri_proto_msgTypes[41]
+	mi := &file_edriv1_edri_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4452,7 +4571,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[41]
+	mi := &file_edriv1_edri_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4465,7 +4584,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{41}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Error) GetCode() string {
@@ -4563,7 +4682,7 @@ type Violation struct {
 
 func (x *Violation) Reset() {
 	*x = Violation{}
-	mi := &file_edriv1_edri_proto_msgTypes[42]
+	mi := &file_edriv1_edri_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4575,7 +4694,7 @@ func (x *Violation) String() string {
 func (*Violation) ProtoMessage() {}
 
 func (x *Violation) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[42]
+	mi := &file_edriv1_edri_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4588,7 +4707,7 @@ func (x *Violation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Violation.ProtoReflect.Descriptor instead.
 func (*Violation) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{42}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Violation) GetOp() uint32 {
@@ -4644,14 +4763,16 @@ type ReadRequest struct {
 	// Events with this id. No index helps with it.
 	EventId string `protobuf:"bytes,22,opt,name=event_id,json=eventId,proto3" json:"event_id,omitempty"`
 	// Leaves out edri's own events, whose types begin with "edri.".
-	HideOwn       bool `protobuf:"varint,23,opt,name=hide_own,json=hideOwn,proto3" json:"hide_own,omitempty"`
+	HideOwn bool `protobuf:"varint,23,opt,name=hide_own,json=hideOwn,proto3" json:"hide_own,omitempty"`
+	// A condition on data and attributes, such as `data.total > 100`. No index helps with it.
+	Where         string `protobuf:"bytes,24,opt,name=where,proto3" json:"where,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReadRequest) Reset() {
 	*x = ReadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[43]
+	mi := &file_edriv1_edri_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4663,7 +4784,7 @@ func (x *ReadRequest) String() string {
 func (*ReadRequest) ProtoMessage() {}
 
 func (x *ReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[43]
+	mi := &file_edriv1_edri_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4676,7 +4797,7 @@ func (x *ReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
 func (*ReadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{43}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReadRequest) GetStream() string {
@@ -4840,6 +4961,13 @@ func (x *ReadRequest) GetHideOwn() bool {
 	return false
 }
 
+func (x *ReadRequest) GetWhere() string {
+	if x != nil {
+		return x.Where
+	}
+	return ""
+}
+
 type ReadResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Events []*RecordedEvent       `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
@@ -4862,7 +4990,7 @@ type ReadResponse struct {
 
 func (x *ReadResponse) Reset() {
 	*x = ReadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[44]
+	mi := &file_edriv1_edri_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4874,7 +5002,7 @@ func (x *ReadResponse) String() string {
 func (*ReadResponse) ProtoMessage() {}
 
 func (x *ReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[44]
+	mi := &file_edriv1_edri_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4887,7 +5015,7 @@ func (x *ReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResponse.ProtoReflect.Descriptor instead.
 func (*ReadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{44}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReadResponse) GetEvents() []*RecordedEvent {
@@ -4947,7 +5075,7 @@ type RecordedEvent struct {
 
 func (x *RecordedEvent) Reset() {
 	*x = RecordedEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[45]
+	mi := &file_edriv1_edri_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4959,7 +5087,7 @@ func (x *RecordedEvent) String() string {
 func (*RecordedEvent) ProtoMessage() {}
 
 func (x *RecordedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[45]
+	mi := &file_edriv1_edri_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4972,7 +5100,7 @@ func (x *RecordedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedEvent.ProtoReflect.Descriptor instead.
 func (*RecordedEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{45}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RecordedEvent) GetPosition() uint64 {
@@ -5049,7 +5177,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[46]
+	mi := &file_edriv1_edri_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5061,7 +5189,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[46]
+	mi := &file_edriv1_edri_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5074,7 +5202,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{46}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GetRequest) GetPosition() uint64 {
@@ -5113,7 +5241,7 @@ type ListStreamsRequest struct {
 
 func (x *ListStreamsRequest) Reset() {
 	*x = ListStreamsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[47]
+	mi := &file_edriv1_edri_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5125,7 +5253,7 @@ func (x *ListStreamsRequest) String() string {
 func (*ListStreamsRequest) ProtoMessage() {}
 
 func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[47]
+	mi := &file_edriv1_edri_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5138,7 +5266,7 @@ func (x *ListStreamsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsRequest.ProtoReflect.Descriptor instead.
 func (*ListStreamsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{47}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListStreamsRequest) GetPrefix() string {
@@ -5187,7 +5315,7 @@ type ListStreamsResponse struct {
 
 func (x *ListStreamsResponse) Reset() {
 	*x = ListStreamsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[48]
+	mi := &file_edriv1_edri_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5199,7 +5327,7 @@ func (x *ListStreamsResponse) String() string {
 func (*ListStreamsResponse) ProtoMessage() {}
 
 func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[48]
+	mi := &file_edriv1_edri_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5212,7 +5340,7 @@ func (x *ListStreamsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStreamsResponse.ProtoReflect.Descriptor instead.
 func (*ListStreamsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{48}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListStreamsResponse) GetStreams() []*Stream {
@@ -5241,7 +5369,7 @@ type Stream struct {
 
 func (x *Stream) Reset() {
 	*x = Stream{}
-	mi := &file_edriv1_edri_proto_msgTypes[49]
+	mi := &file_edriv1_edri_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5253,7 +5381,7 @@ func (x *Stream) String() string {
 func (*Stream) ProtoMessage() {}
 
 func (x *Stream) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[49]
+	mi := &file_edriv1_edri_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5266,7 +5394,7 @@ func (x *Stream) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stream.ProtoReflect.Descriptor instead.
 func (*Stream) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{49}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Stream) GetName() string {
@@ -5304,7 +5432,7 @@ type ListProducersRequest struct {
 
 func (x *ListProducersRequest) Reset() {
 	*x = ListProducersRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[50]
+	mi := &file_edriv1_edri_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5316,7 +5444,7 @@ func (x *ListProducersRequest) String() string {
 func (*ListProducersRequest) ProtoMessage() {}
 
 func (x *ListProducersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[50]
+	mi := &file_edriv1_edri_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5329,7 +5457,7 @@ func (x *ListProducersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProducersRequest.ProtoReflect.Descriptor instead.
 func (*ListProducersRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{50}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ListProducersRequest) GetPrefix() string {
@@ -5371,7 +5499,7 @@ type ListProducersResponse struct {
 
 func (x *ListProducersResponse) Reset() {
 	*x = ListProducersResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[51]
+	mi := &file_edriv1_edri_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5383,7 +5511,7 @@ func (x *ListProducersResponse) String() string {
 func (*ListProducersResponse) ProtoMessage() {}
 
 func (x *ListProducersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[51]
+	mi := &file_edriv1_edri_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5396,7 +5524,7 @@ func (x *ListProducersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProducersResponse.ProtoReflect.Descriptor instead.
 func (*ListProducersResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{51}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ListProducersResponse) GetProducers() []*Producer {
@@ -5426,7 +5554,7 @@ type Producer struct {
 
 func (x *Producer) Reset() {
 	*x = Producer{}
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5438,7 +5566,7 @@ func (x *Producer) String() string {
 func (*Producer) ProtoMessage() {}
 
 func (x *Producer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[52]
+	mi := &file_edriv1_edri_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5451,7 +5579,7 @@ func (x *Producer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Producer.ProtoReflect.Descriptor instead.
 func (*Producer) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{52}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Producer) GetName() string {
@@ -5483,7 +5611,7 @@ type DeleteProducerResponse struct {
 
 func (x *DeleteProducerResponse) Reset() {
 	*x = DeleteProducerResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5495,7 +5623,7 @@ func (x *DeleteProducerResponse) String() string {
 func (*DeleteProducerResponse) ProtoMessage() {}
 
 func (x *DeleteProducerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[53]
+	mi := &file_edriv1_edri_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5508,7 +5636,7 @@ func (x *DeleteProducerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteProducerResponse.ProtoReflect.Descriptor instead.
 func (*DeleteProducerResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{53}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
 }
 
 type GetRetentionRequest struct {
@@ -5522,7 +5650,7 @@ type GetRetentionRequest struct {
 
 func (x *GetRetentionRequest) Reset() {
 	*x = GetRetentionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5534,7 +5662,7 @@ func (x *GetRetentionRequest) String() string {
 func (*GetRetentionRequest) ProtoMessage() {}
 
 func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[54]
+	mi := &file_edriv1_edri_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5547,7 +5675,7 @@ func (x *GetRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRetentionRequest.ProtoReflect.Descriptor instead.
 func (*GetRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{54}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *GetRetentionRequest) GetConsistency() Consistency {
@@ -5581,7 +5709,7 @@ type SetRetentionRequest struct {
 
 func (x *SetRetentionRequest) Reset() {
 	*x = SetRetentionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5593,7 +5721,7 @@ func (x *SetRetentionRequest) String() string {
 func (*SetRetentionRequest) ProtoMessage() {}
 
 func (x *SetRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[55]
+	mi := &file_edriv1_edri_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5606,7 +5734,7 @@ func (x *SetRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{55}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SetRetentionRequest) GetAge() int64 {
@@ -5645,7 +5773,7 @@ type SetRetentionRuleRequest struct {
 
 func (x *SetRetentionRuleRequest) Reset() {
 	*x = SetRetentionRuleRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5657,7 +5785,7 @@ func (x *SetRetentionRuleRequest) String() string {
 func (*SetRetentionRuleRequest) ProtoMessage() {}
 
 func (x *SetRetentionRuleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[56]
+	mi := &file_edriv1_edri_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5670,7 +5798,7 @@ func (x *SetRetentionRuleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetentionRuleRequest.ProtoReflect.Descriptor instead.
 func (*SetRetentionRuleRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{56}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SetRetentionRuleRequest) GetStreamPrefix() string {
@@ -5708,7 +5836,7 @@ type RetentionRule struct {
 
 func (x *RetentionRule) Reset() {
 	*x = RetentionRule{}
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5720,7 +5848,7 @@ func (x *RetentionRule) String() string {
 func (*RetentionRule) ProtoMessage() {}
 
 func (x *RetentionRule) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[57]
+	mi := &file_edriv1_edri_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5733,7 +5861,7 @@ func (x *RetentionRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionRule.ProtoReflect.Descriptor instead.
 func (*RetentionRule) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{57}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RetentionRule) GetStreamPrefix() string {
@@ -5788,7 +5916,7 @@ type RetentionResponse struct {
 
 func (x *RetentionResponse) Reset() {
 	*x = RetentionResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5800,7 +5928,7 @@ func (x *RetentionResponse) String() string {
 func (*RetentionResponse) ProtoMessage() {}
 
 func (x *RetentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[58]
+	mi := &file_edriv1_edri_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5813,7 +5941,7 @@ func (x *RetentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionResponse.ProtoReflect.Descriptor instead.
 func (*RetentionResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{58}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RetentionResponse) GetAge() int64 {
@@ -5891,7 +6019,7 @@ type RetentionHolder struct {
 
 func (x *RetentionHolder) Reset() {
 	*x = RetentionHolder{}
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5903,7 +6031,7 @@ func (x *RetentionHolder) String() string {
 func (*RetentionHolder) ProtoMessage() {}
 
 func (x *RetentionHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[59]
+	mi := &file_edriv1_edri_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5916,7 +6044,7 @@ func (x *RetentionHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetentionHolder.ProtoReflect.Descriptor instead.
 func (*RetentionHolder) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{59}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RetentionHolder) GetStreamPrefix() string {
@@ -5965,7 +6093,7 @@ type PurgeStreamRequest struct {
 
 func (x *PurgeStreamRequest) Reset() {
 	*x = PurgeStreamRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5977,7 +6105,7 @@ func (x *PurgeStreamRequest) String() string {
 func (*PurgeStreamRequest) ProtoMessage() {}
 
 func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[60]
+	mi := &file_edriv1_edri_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5990,7 +6118,7 @@ func (x *PurgeStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamRequest.ProtoReflect.Descriptor instead.
 func (*PurgeStreamRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{60}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *PurgeStreamRequest) GetStream() string {
@@ -6015,7 +6143,7 @@ type PurgeStreamResponse struct {
 
 func (x *PurgeStreamResponse) Reset() {
 	*x = PurgeStreamResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6027,7 +6155,7 @@ func (x *PurgeStreamResponse) String() string {
 func (*PurgeStreamResponse) ProtoMessage() {}
 
 func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[61]
+	mi := &file_edriv1_edri_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6040,7 +6168,7 @@ func (x *PurgeStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeStreamResponse.ProtoReflect.Descriptor instead.
 func (*PurgeStreamResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{61}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
 }
 
 type EraseRequest struct {
@@ -6051,7 +6179,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6063,7 +6191,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[62]
+	mi := &file_edriv1_edri_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6076,7 +6204,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{62}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
 }
 
 type EraseResponse struct {
@@ -6089,7 +6217,7 @@ type EraseResponse struct {
 
 func (x *EraseResponse) Reset() {
 	*x = EraseResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6101,7 +6229,7 @@ func (x *EraseResponse) String() string {
 func (*EraseResponse) ProtoMessage() {}
 
 func (x *EraseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[63]
+	mi := &file_edriv1_edri_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6114,7 +6242,7 @@ func (x *EraseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseResponse.ProtoReflect.Descriptor instead.
 func (*EraseResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{63}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *EraseResponse) GetPosition() uint64 {
@@ -6132,7 +6260,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6144,7 +6272,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[64]
+	mi := &file_edriv1_edri_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6157,7 +6285,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{64}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
 }
 
 type StatusResponse struct {
@@ -6196,14 +6324,16 @@ type StatusResponse struct {
 	// The change of the members that is under way, if any.
 	Change *MemberChange `protobuf:"bytes,30,opt,name=change,proto3" json:"change,omitempty"`
 	// Members that are to be replaced, when the node of that name comes.
-	Replacements  []*Replacement `protobuf:"bytes,31,rep,name=replacements,proto3" json:"replacements,omitempty"`
+	Replacements []*Replacement `protobuf:"bytes,31,rep,name=replacements,proto3" json:"replacements,omitempty"`
+	// The cluster's epochs, as in LinkGreeting. An older node leaves it empty.
+	Lineage       []byte `protobuf:"bytes,32,opt,name=lineage,proto3" json:"lineage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6215,7 +6345,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[65]
+	mi := &file_edriv1_edri_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6228,7 +6358,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{65}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *StatusResponse) GetNodeId() string {
@@ -6385,6 +6515,13 @@ func (x *StatusResponse) GetReplacements() []*Replacement {
 	return nil
 }
 
+func (x *StatusResponse) GetLineage() []byte {
+	if x != nil {
+		return x.Lineage
+	}
+	return nil
+}
+
 type Member struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	ServerId    string                 `protobuf:"bytes,1,opt,name=server_id,json=serverId,proto3" json:"server_id,omitempty"`
@@ -6403,7 +6540,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6415,7 +6552,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[66]
+	mi := &file_edriv1_edri_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6428,7 +6565,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{66}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Member) GetServerId() string {
@@ -6504,7 +6641,7 @@ type MemberChange struct {
 
 func (x *MemberChange) Reset() {
 	*x = MemberChange{}
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6516,7 +6653,7 @@ func (x *MemberChange) String() string {
 func (*MemberChange) ProtoMessage() {}
 
 func (x *MemberChange) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6529,7 +6666,7 @@ func (x *MemberChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberChange.ProtoReflect.Descriptor instead.
 func (*MemberChange) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *MemberChange) GetText() string {
@@ -6577,7 +6714,7 @@ type Replacement struct {
 
 func (x *Replacement) Reset() {
 	*x = Replacement{}
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6589,7 +6726,7 @@ func (x *Replacement) String() string {
 func (*Replacement) ProtoMessage() {}
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6602,7 +6739,7 @@ func (x *Replacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replacement.ProtoReflect.Descriptor instead.
 func (*Replacement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Replacement) GetNodeName() string {
@@ -6631,7 +6768,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6643,7 +6780,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6656,7 +6793,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *RemoveMemberRequest) GetMember() string {
@@ -6687,7 +6824,7 @@ type ReplaceMemberRequest struct {
 
 func (x *ReplaceMemberRequest) Reset() {
 	*x = ReplaceMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6699,7 +6836,7 @@ func (x *ReplaceMemberRequest) String() string {
 func (*ReplaceMemberRequest) ProtoMessage() {}
 
 func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6712,7 +6849,7 @@ func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceMemberRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ReplaceMemberRequest) GetMember() string {
@@ -6744,7 +6881,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6756,7 +6893,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6769,7 +6906,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
 }
 
 type ResumeResponse struct {
@@ -6780,7 +6917,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6792,7 +6929,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6805,7 +6942,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
 }
 
 type MemberResponse struct {
@@ -6818,7 +6955,7 @@ type MemberResponse struct {
 
 func (x *MemberResponse) Reset() {
 	*x = MemberResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6830,7 +6967,7 @@ func (x *MemberResponse) String() string {
 func (*MemberResponse) ProtoMessage() {}
 
 func (x *MemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6843,7 +6980,7 @@ func (x *MemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberResponse.ProtoReflect.Descriptor instead.
 func (*MemberResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *MemberResponse) GetServerId() string {
@@ -6885,7 +7022,7 @@ type Pulse struct {
 
 func (x *Pulse) Reset() {
 	*x = Pulse{}
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6897,7 +7034,7 @@ func (x *Pulse) String() string {
 func (*Pulse) ProtoMessage() {}
 
 func (x *Pulse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6910,7 +7047,7 @@ func (x *Pulse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pulse.ProtoReflect.Descriptor instead.
 func (*Pulse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Pulse) GetKnown() bool {
@@ -7012,7 +7149,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7024,7 +7161,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7037,7 +7174,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *BackupRequest) GetSince() []*EarlierBackup {
@@ -7075,7 +7212,7 @@ type EarlierBackup struct {
 
 func (x *EarlierBackup) Reset() {
 	*x = EarlierBackup{}
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7087,7 +7224,7 @@ func (x *EarlierBackup) String() string {
 func (*EarlierBackup) ProtoMessage() {}
 
 func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7100,7 +7237,7 @@ func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EarlierBackup.ProtoReflect.Descriptor instead.
 func (*EarlierBackup) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *EarlierBackup) GetId() string {
@@ -7133,7 +7270,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7145,7 +7282,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7158,7 +7295,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -7182,7 +7319,7 @@ type GetSubscriptionRequest struct {
 
 func (x *GetSubscriptionRequest) Reset() {
 	*x = GetSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7194,7 +7331,7 @@ func (x *GetSubscriptionRequest) String() string {
 func (*GetSubscriptionRequest) ProtoMessage() {}
 
 func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7207,7 +7344,7 @@ func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*GetSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *GetSubscriptionRequest) GetName() string {
@@ -7252,7 +7389,7 @@ type ListSubscriptionsRequest struct {
 
 func (x *ListSubscriptionsRequest) Reset() {
 	*x = ListSubscriptionsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7264,7 +7401,7 @@ func (x *ListSubscriptionsRequest) String() string {
 func (*ListSubscriptionsRequest) ProtoMessage() {}
 
 func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7277,7 +7414,7 @@ func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ListSubscriptionsRequest) GetPrefix() string {
@@ -7318,7 +7455,7 @@ type ListSubscriptionsResponse struct {
 
 func (x *ListSubscriptionsResponse) Reset() {
 	*x = ListSubscriptionsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7330,7 +7467,7 @@ func (x *ListSubscriptionsResponse) String() string {
 func (*ListSubscriptionsResponse) ProtoMessage() {}
 
 func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7343,7 +7480,7 @@ func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ListSubscriptionsResponse) GetSubscriptions() []*Subscription {
@@ -7408,7 +7545,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7420,7 +7557,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7433,7 +7570,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Subscription) GetName() string {
@@ -7612,7 +7749,7 @@ type SubscriptionBacklog struct {
 
 func (x *SubscriptionBacklog) Reset() {
 	*x = SubscriptionBacklog{}
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7624,7 +7761,7 @@ func (x *SubscriptionBacklog) String() string {
 func (*SubscriptionBacklog) ProtoMessage() {}
 
 func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7637,7 +7774,7 @@ func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionBacklog.ProtoReflect.Descriptor instead.
 func (*SubscriptionBacklog) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *SubscriptionBacklog) GetMatching() uint32 {
@@ -7682,7 +7819,7 @@ type PendingEvent struct {
 
 func (x *PendingEvent) Reset() {
 	*x = PendingEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7694,7 +7831,7 @@ func (x *PendingEvent) String() string {
 func (*PendingEvent) ProtoMessage() {}
 
 func (x *PendingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7707,7 +7844,7 @@ func (x *PendingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEvent.ProtoReflect.Descriptor instead.
 func (*PendingEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *PendingEvent) GetPosition() uint64 {
@@ -7772,7 +7909,7 @@ type WaitSubscriptionRequest struct {
 
 func (x *WaitSubscriptionRequest) Reset() {
 	*x = WaitSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7784,7 +7921,7 @@ func (x *WaitSubscriptionRequest) String() string {
 func (*WaitSubscriptionRequest) ProtoMessage() {}
 
 func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7797,7 +7934,7 @@ func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*WaitSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *WaitSubscriptionRequest) GetName() string {
@@ -7839,7 +7976,7 @@ type SubscriptionHandled struct {
 
 func (x *SubscriptionHandled) Reset() {
 	*x = SubscriptionHandled{}
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7851,7 +7988,7 @@ func (x *SubscriptionHandled) String() string {
 func (*SubscriptionHandled) ProtoMessage() {}
 
 func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7864,7 +8001,7 @@ func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionHandled.ProtoReflect.Descriptor instead.
 func (*SubscriptionHandled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *SubscriptionHandled) GetPosition() uint64 {
@@ -7909,7 +8046,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7921,7 +8058,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7934,7 +8071,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ListDeadRequest) GetSubscription() string {
@@ -7975,7 +8112,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7987,7 +8124,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8000,7 +8137,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ListDeadResponse) GetDead() []*DeadLetter {
@@ -8033,7 +8170,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8045,7 +8182,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8058,7 +8195,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *DeadLetter) GetEvent() *RecordedEvent {
@@ -8107,7 +8244,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8119,7 +8256,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8132,7 +8269,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Attempt) GetStamp() int64 {
@@ -8179,7 +8316,7 @@ type DeliverRequest struct {
 
 func (x *DeliverRequest) Reset() {
 	*x = DeliverRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8191,7 +8328,7 @@ func (x *DeliverRequest) String() string {
 func (*DeliverRequest) ProtoMessage() {}
 
 func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8204,7 +8341,7 @@ func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest.ProtoReflect.Descriptor instead.
 func (*DeliverRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *DeliverRequest) GetSubscription() string {
@@ -8280,7 +8417,7 @@ type Held struct {
 
 func (x *Held) Reset() {
 	*x = Held{}
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8292,7 +8429,7 @@ func (x *Held) String() string {
 func (*Held) ProtoMessage() {}
 
 func (x *Held) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8305,7 +8442,7 @@ func (x *Held) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Held.ProtoReflect.Descriptor instead.
 func (*Held) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Held) GetPosition() uint64 {
@@ -8338,7 +8475,7 @@ type Settlement struct {
 
 func (x *Settlement) Reset() {
 	*x = Settlement{}
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8350,7 +8487,7 @@ func (x *Settlement) String() string {
 func (*Settlement) ProtoMessage() {}
 
 func (x *Settlement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8363,7 +8500,7 @@ func (x *Settlement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settlement.ProtoReflect.Descriptor instead.
 func (*Settlement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Settlement) GetId() uint64 {
@@ -8400,7 +8537,7 @@ type DeliverResponse struct {
 
 func (x *DeliverResponse) Reset() {
 	*x = DeliverResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8412,7 +8549,7 @@ func (x *DeliverResponse) String() string {
 func (*DeliverResponse) ProtoMessage() {}
 
 func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8425,7 +8562,7 @@ func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverResponse.ProtoReflect.Descriptor instead.
 func (*DeliverResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *DeliverResponse) GetDeliveries() []*Delivery {
@@ -8476,7 +8613,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8488,7 +8625,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8501,7 +8638,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Delivery) GetEvent() *RecordedEvent {
@@ -8580,7 +8717,7 @@ type SettlementResult struct {
 
 func (x *SettlementResult) Reset() {
 	*x = SettlementResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8592,7 +8729,7 @@ func (x *SettlementResult) String() string {
 func (*SettlementResult) ProtoMessage() {}
 
 func (x *SettlementResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8605,7 +8742,7 @@ func (x *SettlementResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlementResult.ProtoReflect.Descriptor instead.
 func (*SettlementResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *SettlementResult) GetId() uint64 {
@@ -8647,7 +8784,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8659,7 +8796,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8672,7 +8809,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *FetchRequest) GetSubscription() string {
@@ -8713,7 +8850,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8725,7 +8862,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8738,7 +8875,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *FetchResponse) GetDeliveries() []*Delivery {
@@ -8762,7 +8899,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8774,7 +8911,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8787,7 +8924,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ExtendRequest) GetSubscription() string {
@@ -8823,7 +8960,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[99]
+	mi := &file_edriv1_edri_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8835,7 +8972,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[99]
+	mi := &file_edriv1_edri_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8848,7 +8985,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{99}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ExtendResponse) GetLost() []*Held {
@@ -8880,7 +9017,7 @@ type AttachRequest struct {
 
 func (x *AttachRequest) Reset() {
 	*x = AttachRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[100]
+	mi := &file_edriv1_edri_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8892,7 +9029,7 @@ func (x *AttachRequest) String() string {
 func (*AttachRequest) ProtoMessage() {}
 
 func (x *AttachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[100]
+	mi := &file_edriv1_edri_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8905,7 +9042,7 @@ func (x *AttachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachRequest.ProtoReflect.Descriptor instead.
 func (*AttachRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{100}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *AttachRequest) GetPosition() uint64 {
@@ -8941,7 +9078,7 @@ type CallFrame struct {
 
 func (x *CallFrame) Reset() {
 	*x = CallFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[101]
+	mi := &file_edriv1_edri_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8953,7 +9090,7 @@ func (x *CallFrame) String() string {
 func (*CallFrame) ProtoMessage() {}
 
 func (x *CallFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[101]
+	mi := &file_edriv1_edri_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8966,7 +9103,7 @@ func (x *CallFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallFrame.ProtoReflect.Descriptor instead.
 func (*CallFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{101}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *CallFrame) GetCalls() []*NumberedCall {
@@ -8994,7 +9131,7 @@ type NumberedCall struct {
 
 func (x *NumberedCall) Reset() {
 	*x = NumberedCall{}
-	mi := &file_edriv1_edri_proto_msgTypes[102]
+	mi := &file_edriv1_edri_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9006,7 +9143,7 @@ func (x *NumberedCall) String() string {
 func (*NumberedCall) ProtoMessage() {}
 
 func (x *NumberedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[102]
+	mi := &file_edriv1_edri_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9019,7 +9156,7 @@ func (x *NumberedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberedCall.ProtoReflect.Descriptor instead.
 func (*NumberedCall) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{102}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *NumberedCall) GetId() uint64 {
@@ -9045,7 +9182,7 @@ type CallResultFrame struct {
 
 func (x *CallResultFrame) Reset() {
 	*x = CallResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[103]
+	mi := &file_edriv1_edri_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9057,7 +9194,7 @@ func (x *CallResultFrame) String() string {
 func (*CallResultFrame) ProtoMessage() {}
 
 func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[103]
+	mi := &file_edriv1_edri_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9070,7 +9207,7 @@ func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResultFrame.ProtoReflect.Descriptor instead.
 func (*CallResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{103}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *CallResultFrame) GetResults() []*CallResult {
@@ -9092,7 +9229,7 @@ type CallResult struct {
 
 func (x *CallResult) Reset() {
 	*x = CallResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[104]
+	mi := &file_edriv1_edri_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9104,7 +9241,7 @@ func (x *CallResult) String() string {
 func (*CallResult) ProtoMessage() {}
 
 func (x *CallResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[104]
+	mi := &file_edriv1_edri_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9117,7 +9254,7 @@ func (x *CallResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResult.ProtoReflect.Descriptor instead.
 func (*CallResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{104}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *CallResult) GetId() uint64 {
@@ -9158,7 +9295,7 @@ type RequestOutcome struct {
 
 func (x *RequestOutcome) Reset() {
 	*x = RequestOutcome{}
-	mi := &file_edriv1_edri_proto_msgTypes[105]
+	mi := &file_edriv1_edri_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9170,7 +9307,7 @@ func (x *RequestOutcome) String() string {
 func (*RequestOutcome) ProtoMessage() {}
 
 func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[105]
+	mi := &file_edriv1_edri_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9183,7 +9320,7 @@ func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestOutcome.ProtoReflect.Descriptor instead.
 func (*RequestOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{105}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *RequestOutcome) GetPosition() uint64 {
@@ -9249,7 +9386,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\tprincipal\x18\x11 \x01(\tR\tprincipal\x12\x1a\n" +
 	"\beditions\x18\x12 \x01(\fR\beditions\x12\x16\n" +
 	"\x06unseen\x18\x13 \x01(\bR\x06unseen\x12\x18\n" +
-	"\arefused\x18\x14 \x01(\fR\arefused\"\x9c\x1c\n" +
+	"\arefused\x18\x14 \x01(\fR\arefused\"\xd8\x1c\n" +
 	"\x02Op\x12)\n" +
 	"\x06append\x18\x01 \x01(\v2\x0f.edri.v1.AppendH\x00R\x06append\x129\n" +
 	"\fopen_session\x18\x02 \x01(\v2\x14.edri.v1.OpenSessionH\x00R\vopenSession\x12<\n" +
@@ -9317,7 +9454,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"openTunnel\x12<\n" +
 	"\rattach_tunnel\x18` \x01(\v2\x15.edri.v1.AttachTunnelH\x00R\fattachTunnel\x129\n" +
 	"\fwrite_tunnel\x18a \x01(\v2\x14.edri.v1.WriteTunnelH\x00R\vwriteTunnel\x129\n" +
-	"\fclose_tunnel\x18b \x01(\v2\x14.edri.v1.CloseTunnelH\x00R\vcloseTunnel\x127\n" +
+	"\fclose_tunnel\x18b \x01(\v2\x14.edri.v1.CloseTunnelH\x00R\vcloseTunnel\x12:\n" +
+	"\fcheck_stream\x18\x90\x01 \x01(\v2\x14.edri.v1.CheckStreamH\x00R\vcheckStream\x127\n" +
 	"\vdismiss_run\x18\xc0\x01 \x01(\v2\x13.edri.v1.DismissRunH\x00R\n" +
 	"dismissRun\x12G\n" +
 	"\x11start_bulk_repair\x18\xc1\x01 \x01(\v2\x18.edri.v1.StartBulkRepairH\x00R\x0fstartBulkRepair\x12D\n" +
@@ -9328,6 +9466,12 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x06exists\x18\x02 \x01(\bH\x00R\x06exists\x12\x1c\n" +
 	"\brevision\x18\x03 \x01(\x04H\x00R\brevision\x12)\n" +
 	"\x05event\x18\x04 \x01(\v2\x13.edri.v1.CloudEventR\x05eventB\n" +
+	"\n" +
+	"\bexpected\"i\n" +
+	"\vCheckStream\x12\x16\n" +
+	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x18\n" +
+	"\x06exists\x18\x02 \x01(\bH\x00R\x06exists\x12\x1c\n" +
+	"\brevision\x18\x03 \x01(\x04H\x00R\brevisionB\n" +
 	"\n" +
 	"\bexpected\"\xb1\x02\n" +
 	"\aReceive\x12\x12\n" +
@@ -9349,7 +9493,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x0e\n" +
 	"\fCloseSession\"$\n" +
 	"\x0eDeleteProducer\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\xc3\x04\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\xd9\x04\n" +
 	"\x12SubscriptionConfig\x12\x16\n" +
 	"\x06filter\x18\x01 \x01(\tR\x06filter\x12!\n" +
 	"\fordering_key\x18\x02 \x01(\tR\vorderingKey\x12\x19\n" +
@@ -9371,7 +9515,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\aon_dead\x18\x0e \x01(\tR\x06onDead\x12\x16\n" +
 	"\x06stream\x18\x0f \x01(\tR\x06stream\x12#\n" +
 	"\rstream_prefix\x18\x10 \x01(\tR\fstreamPrefix\x123\n" +
-	"\x06target\x18\x11 \x01(\v2\x1b.edri.v1.SubscriptionTargetR\x06target\"\xde\x01\n" +
+	"\x06target\x18\x11 \x01(\v2\x1b.edri.v1.SubscriptionTargetR\x06target\x12\x14\n" +
+	"\x05where\x18\x12 \x01(\tR\x05where\"\xde\x01\n" +
 	"\x12SubscriptionTarget\x12\x12\n" +
 	"\x04push\x18\x01 \x01(\tR\x04push\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\tR\x06secret\x12\x16\n" +
@@ -9552,7 +9697,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"retryAfter\"A\n" +
 	"\tViolation\x12\x0e\n" +
 	"\x02op\x18\x01 \x01(\rR\x02op\x12$\n" +
-	"\x05error\x18\x02 \x01(\v2\x0e.edri.v1.ErrorR\x05error\"\x83\x05\n" +
+	"\x05error\x18\x02 \x01(\v2\x0e.edri.v1.ErrorR\x05error\"\x99\x05\n" +
 	"\vReadRequest\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x1f\n" +
@@ -9578,7 +9723,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x0fstream_prefixes\x18\x14 \x03(\tR\x0estreamPrefixes\x12\x1a\n" +
 	"\bprogress\x18\x15 \x01(\bR\bprogress\x12\x19\n" +
 	"\bevent_id\x18\x16 \x01(\tR\aeventId\x12\x19\n" +
-	"\bhide_own\x18\x17 \x01(\bR\ahideOwn\"\x9e\x01\n" +
+	"\bhide_own\x18\x17 \x01(\bR\ahideOwn\x12\x14\n" +
+	"\x05where\x18\x18 \x01(\tR\x05where\"\x9e\x01\n" +
 	"\fReadResponse\x12.\n" +
 	"\x06events\x18\x01 \x03(\v2\x16.edri.v1.RecordedEventR\x06events\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x10\n" +
@@ -9670,7 +9816,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\fEraseRequest\"+\n" +
 	"\rEraseResponse\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\"\x0f\n" +
-	"\rStatusRequest\"\xc8\x05\n" +
+	"\rStatusRequest\"\xe2\x05\n" +
 	"\x0eStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x14\n" +
@@ -9696,7 +9842,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\bdiverged\x18\x16 \x01(\bR\bdiverged\x12\x16\n" +
 	"\x06paused\x18\x17 \x01(\bR\x06paused\x12-\n" +
 	"\x06change\x18\x1e \x01(\v2\x15.edri.v1.MemberChangeR\x06change\x128\n" +
-	"\freplacements\x18\x1f \x03(\v2\x14.edri.v1.ReplacementR\freplacements\"\x87\x02\n" +
+	"\freplacements\x18\x1f \x03(\v2\x14.edri.v1.ReplacementR\freplacements\x12\x18\n" +
+	"\alineage\x18  \x01(\fR\alineage\"\x87\x02\n" +
 	"\x06Member\x12\x1b\n" +
 	"\tserver_id\x18\x01 \x01(\tR\bserverId\x12!\n" +
 	"\fraft_address\x18\x02 \x01(\tR\vraftAddress\x12\x17\n" +
@@ -9980,7 +10127,7 @@ func file_edriv1_edri_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_edri_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 106)
+var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 107)
 var file_edriv1_edri_proto_goTypes = []any{
 	(Consistency)(0),                   // 0: edri.v1.Consistency
 	(Settle_Verb)(0),                   // 1: edri.v1.Settle.Verb
@@ -9988,393 +10135,395 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*Commit)(nil),                     // 3: edri.v1.Commit
 	(*Op)(nil),                         // 4: edri.v1.Op
 	(*Append)(nil),                     // 5: edri.v1.Append
-	(*Receive)(nil),                    // 6: edri.v1.Receive
-	(*OpenSession)(nil),                // 7: edri.v1.OpenSession
-	(*OpenProducer)(nil),               // 8: edri.v1.OpenProducer
-	(*CloseSession)(nil),               // 9: edri.v1.CloseSession
-	(*DeleteProducer)(nil),             // 10: edri.v1.DeleteProducer
-	(*SubscriptionConfig)(nil),         // 11: edri.v1.SubscriptionConfig
-	(*SubscriptionTarget)(nil),         // 12: edri.v1.SubscriptionTarget
-	(*CreateSubscription)(nil),         // 13: edri.v1.CreateSubscription
-	(*Start)(nil),                      // 14: edri.v1.Start
-	(*UpdateSubscription)(nil),         // 15: edri.v1.UpdateSubscription
-	(*DeleteSubscription)(nil),         // 16: edri.v1.DeleteSubscription
-	(*DeleteSubscriptionResponse)(nil), // 17: edri.v1.DeleteSubscriptionResponse
-	(*PauseSubscription)(nil),          // 18: edri.v1.PauseSubscription
-	(*SeekSubscription)(nil),           // 19: edri.v1.SeekSubscription
-	(*Dismiss)(nil),                    // 20: edri.v1.Dismiss
-	(*ChangePending)(nil),              // 21: edri.v1.ChangePending
-	(*Redrive)(nil),                    // 22: edri.v1.Redrive
-	(*Settle)(nil),                     // 23: edri.v1.Settle
-	(*SendRequest)(nil),                // 24: edri.v1.SendRequest
-	(*Once)(nil),                       // 25: edri.v1.Once
-	(*Respond)(nil),                    // 26: edri.v1.Respond
-	(*ClaimRequest)(nil),               // 27: edri.v1.ClaimRequest
-	(*RequestClaimed)(nil),             // 28: edri.v1.RequestClaimed
-	(*WithdrawRequest)(nil),            // 29: edri.v1.WithdrawRequest
-	(*RequestWithdrawn)(nil),           // 30: edri.v1.RequestWithdrawn
-	(*SubscriptionChanged)(nil),        // 31: edri.v1.SubscriptionChanged
-	(*Redriven)(nil),                   // 32: edri.v1.Redriven
-	(*Dismissed)(nil),                  // 33: edri.v1.Dismissed
-	(*Settled)(nil),                    // 34: edri.v1.Settled
-	(*RequestSent)(nil),                // 35: edri.v1.RequestSent
-	(*Responded)(nil),                  // 36: edri.v1.Responded
-	(*CommitResult)(nil),               // 37: edri.v1.CommitResult
-	(*OpResult)(nil),                   // 38: edri.v1.OpResult
-	(*Appended)(nil),                   // 39: edri.v1.Appended
-	(*SessionOpened)(nil),              // 40: edri.v1.SessionOpened
-	(*ProducerOpened)(nil),             // 41: edri.v1.ProducerOpened
-	(*CommitFrame)(nil),                // 42: edri.v1.CommitFrame
-	(*CommitResultFrame)(nil),          // 43: edri.v1.CommitResultFrame
-	(*Error)(nil),                      // 44: edri.v1.Error
-	(*Violation)(nil),                  // 45: edri.v1.Violation
-	(*ReadRequest)(nil),                // 46: edri.v1.ReadRequest
-	(*ReadResponse)(nil),               // 47: edri.v1.ReadResponse
-	(*RecordedEvent)(nil),              // 48: edri.v1.RecordedEvent
-	(*GetRequest)(nil),                 // 49: edri.v1.GetRequest
-	(*ListStreamsRequest)(nil),         // 50: edri.v1.ListStreamsRequest
-	(*ListStreamsResponse)(nil),        // 51: edri.v1.ListStreamsResponse
-	(*Stream)(nil),                     // 52: edri.v1.Stream
-	(*ListProducersRequest)(nil),       // 53: edri.v1.ListProducersRequest
-	(*ListProducersResponse)(nil),      // 54: edri.v1.ListProducersResponse
-	(*Producer)(nil),                   // 55: edri.v1.Producer
-	(*DeleteProducerResponse)(nil),     // 56: edri.v1.DeleteProducerResponse
-	(*GetRetentionRequest)(nil),        // 57: edri.v1.GetRetentionRequest
-	(*SetRetentionRequest)(nil),        // 58: edri.v1.SetRetentionRequest
-	(*SetRetentionRuleRequest)(nil),    // 59: edri.v1.SetRetentionRuleRequest
-	(*RetentionRule)(nil),              // 60: edri.v1.RetentionRule
-	(*RetentionResponse)(nil),          // 61: edri.v1.RetentionResponse
-	(*RetentionHolder)(nil),            // 62: edri.v1.RetentionHolder
-	(*PurgeStreamRequest)(nil),         // 63: edri.v1.PurgeStreamRequest
-	(*PurgeStreamResponse)(nil),        // 64: edri.v1.PurgeStreamResponse
-	(*EraseRequest)(nil),               // 65: edri.v1.EraseRequest
-	(*EraseResponse)(nil),              // 66: edri.v1.EraseResponse
-	(*StatusRequest)(nil),              // 67: edri.v1.StatusRequest
-	(*StatusResponse)(nil),             // 68: edri.v1.StatusResponse
-	(*Member)(nil),                     // 69: edri.v1.Member
-	(*MemberChange)(nil),               // 70: edri.v1.MemberChange
-	(*Replacement)(nil),                // 71: edri.v1.Replacement
-	(*RemoveMemberRequest)(nil),        // 72: edri.v1.RemoveMemberRequest
-	(*ReplaceMemberRequest)(nil),       // 73: edri.v1.ReplaceMemberRequest
-	(*ResumeRequest)(nil),              // 74: edri.v1.ResumeRequest
-	(*ResumeResponse)(nil),             // 75: edri.v1.ResumeResponse
-	(*MemberResponse)(nil),             // 76: edri.v1.MemberResponse
-	(*Pulse)(nil),                      // 77: edri.v1.Pulse
-	(*BackupRequest)(nil),              // 78: edri.v1.BackupRequest
-	(*EarlierBackup)(nil),              // 79: edri.v1.EarlierBackup
-	(*BackupResponse)(nil),             // 80: edri.v1.BackupResponse
-	(*GetSubscriptionRequest)(nil),     // 81: edri.v1.GetSubscriptionRequest
-	(*ListSubscriptionsRequest)(nil),   // 82: edri.v1.ListSubscriptionsRequest
-	(*ListSubscriptionsResponse)(nil),  // 83: edri.v1.ListSubscriptionsResponse
-	(*Subscription)(nil),               // 84: edri.v1.Subscription
-	(*SubscriptionBacklog)(nil),        // 85: edri.v1.SubscriptionBacklog
-	(*PendingEvent)(nil),               // 86: edri.v1.PendingEvent
-	(*WaitSubscriptionRequest)(nil),    // 87: edri.v1.WaitSubscriptionRequest
-	(*SubscriptionHandled)(nil),        // 88: edri.v1.SubscriptionHandled
-	(*ListDeadRequest)(nil),            // 89: edri.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),           // 90: edri.v1.ListDeadResponse
-	(*DeadLetter)(nil),                 // 91: edri.v1.DeadLetter
-	(*Attempt)(nil),                    // 92: edri.v1.Attempt
-	(*DeliverRequest)(nil),             // 93: edri.v1.DeliverRequest
-	(*Held)(nil),                       // 94: edri.v1.Held
-	(*Settlement)(nil),                 // 95: edri.v1.Settlement
-	(*DeliverResponse)(nil),            // 96: edri.v1.DeliverResponse
-	(*Delivery)(nil),                   // 97: edri.v1.Delivery
-	(*SettlementResult)(nil),           // 98: edri.v1.SettlementResult
-	(*FetchRequest)(nil),               // 99: edri.v1.FetchRequest
-	(*FetchResponse)(nil),              // 100: edri.v1.FetchResponse
-	(*ExtendRequest)(nil),              // 101: edri.v1.ExtendRequest
-	(*ExtendResponse)(nil),             // 102: edri.v1.ExtendResponse
-	(*AttachRequest)(nil),              // 103: edri.v1.AttachRequest
-	(*CallFrame)(nil),                  // 104: edri.v1.CallFrame
-	(*NumberedCall)(nil),               // 105: edri.v1.NumberedCall
-	(*CallResultFrame)(nil),            // 106: edri.v1.CallResultFrame
-	(*CallResult)(nil),                 // 107: edri.v1.CallResult
-	(*RequestOutcome)(nil),             // 108: edri.v1.RequestOutcome
-	(*RetryStep)(nil),                  // 109: edri.v1.RetryStep
-	(*CreateBucket)(nil),               // 110: edri.v1.CreateBucket
-	(*UpdateBucket)(nil),               // 111: edri.v1.UpdateBucket
-	(*DeleteBucket)(nil),               // 112: edri.v1.DeleteBucket
-	(*PutKey)(nil),                     // 113: edri.v1.PutKey
-	(*DeleteKey)(nil),                  // 114: edri.v1.DeleteKey
-	(*CompareKey)(nil),                 // 115: edri.v1.CompareKey
-	(*KeyTransaction)(nil),             // 116: edri.v1.KeyTransaction
-	(*SetQueue)(nil),                   // 117: edri.v1.SetQueue
-	(*PauseQueue)(nil),                 // 118: edri.v1.PauseQueue
-	(*DeleteQueue)(nil),                // 119: edri.v1.DeleteQueue
-	(*CreateSchedule)(nil),             // 120: edri.v1.CreateSchedule
-	(*UpdateSchedule)(nil),             // 121: edri.v1.UpdateSchedule
-	(*DeleteSchedule)(nil),             // 122: edri.v1.DeleteSchedule
-	(*PauseSchedule)(nil),              // 123: edri.v1.PauseSchedule
-	(*TriggerSchedule)(nil),            // 124: edri.v1.TriggerSchedule
-	(*BackfillSchedule)(nil),           // 125: edri.v1.BackfillSchedule
-	(*AppendLater)(nil),                // 126: edri.v1.AppendLater
-	(*CancelLater)(nil),                // 127: edri.v1.CancelLater
-	(*StopBackfill)(nil),               // 128: edri.v1.StopBackfill
-	(*DefineWorkflow)(nil),             // 129: edri.v1.DefineWorkflow
-	(*StartRun)(nil),                   // 130: edri.v1.StartRun
-	(*SignalRun)(nil),                  // 131: edri.v1.SignalRun
-	(*UpdateRun)(nil),                  // 132: edri.v1.UpdateRun
-	(*CancelRun)(nil),                  // 133: edri.v1.CancelRun
-	(*TerminateRun)(nil),               // 134: edri.v1.TerminateRun
-	(*PauseRun)(nil),                   // 135: edri.v1.PauseRun
-	(*RetryRun)(nil),                   // 136: edri.v1.RetryRun
-	(*ResetRun)(nil),                   // 137: edri.v1.ResetRun
-	(*DeleteRun)(nil),                  // 138: edri.v1.DeleteRun
-	(*AdvanceRun)(nil),                 // 139: edri.v1.AdvanceRun
-	(*SetWorkflowVersion)(nil),         // 140: edri.v1.SetWorkflowVersion
-	(*CompleteStep)(nil),               // 141: edri.v1.CompleteStep
-	(*OpenTunnel)(nil),                 // 142: edri.v1.OpenTunnel
-	(*AttachTunnel)(nil),               // 143: edri.v1.AttachTunnel
-	(*WriteTunnel)(nil),                // 144: edri.v1.WriteTunnel
-	(*CloseTunnel)(nil),                // 145: edri.v1.CloseTunnel
-	(*DismissRun)(nil),                 // 146: edri.v1.DismissRun
-	(*StartBulkRepair)(nil),            // 147: edri.v1.StartBulkRepair
-	(*StopBulkRepair)(nil),             // 148: edri.v1.StopBulkRepair
-	(*CloudEvent)(nil),                 // 149: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 150: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 151: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 152: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 153: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 154: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 155: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 156: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 157: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 158: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 159: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 160: edri.v1.RunAdvanced
-	(*BulkRepairStarted)(nil),          // 161: edri.v1.BulkRepairStarted
+	(*CheckStream)(nil),                // 6: edri.v1.CheckStream
+	(*Receive)(nil),                    // 7: edri.v1.Receive
+	(*OpenSession)(nil),                // 8: edri.v1.OpenSession
+	(*OpenProducer)(nil),               // 9: edri.v1.OpenProducer
+	(*CloseSession)(nil),               // 10: edri.v1.CloseSession
+	(*DeleteProducer)(nil),             // 11: edri.v1.DeleteProducer
+	(*SubscriptionConfig)(nil),         // 12: edri.v1.SubscriptionConfig
+	(*SubscriptionTarget)(nil),         // 13: edri.v1.SubscriptionTarget
+	(*CreateSubscription)(nil),         // 14: edri.v1.CreateSubscription
+	(*Start)(nil),                      // 15: edri.v1.Start
+	(*UpdateSubscription)(nil),         // 16: edri.v1.UpdateSubscription
+	(*DeleteSubscription)(nil),         // 17: edri.v1.DeleteSubscription
+	(*DeleteSubscriptionResponse)(nil), // 18: edri.v1.DeleteSubscriptionResponse
+	(*PauseSubscription)(nil),          // 19: edri.v1.PauseSubscription
+	(*SeekSubscription)(nil),           // 20: edri.v1.SeekSubscription
+	(*Dismiss)(nil),                    // 21: edri.v1.Dismiss
+	(*ChangePending)(nil),              // 22: edri.v1.ChangePending
+	(*Redrive)(nil),                    // 23: edri.v1.Redrive
+	(*Settle)(nil),                     // 24: edri.v1.Settle
+	(*SendRequest)(nil),                // 25: edri.v1.SendRequest
+	(*Once)(nil),                       // 26: edri.v1.Once
+	(*Respond)(nil),                    // 27: edri.v1.Respond
+	(*ClaimRequest)(nil),               // 28: edri.v1.ClaimRequest
+	(*RequestClaimed)(nil),             // 29: edri.v1.RequestClaimed
+	(*WithdrawRequest)(nil),            // 30: edri.v1.WithdrawRequest
+	(*RequestWithdrawn)(nil),           // 31: edri.v1.RequestWithdrawn
+	(*SubscriptionChanged)(nil),        // 32: edri.v1.SubscriptionChanged
+	(*Redriven)(nil),                   // 33: edri.v1.Redriven
+	(*Dismissed)(nil),                  // 34: edri.v1.Dismissed
+	(*Settled)(nil),                    // 35: edri.v1.Settled
+	(*RequestSent)(nil),                // 36: edri.v1.RequestSent
+	(*Responded)(nil),                  // 37: edri.v1.Responded
+	(*CommitResult)(nil),               // 38: edri.v1.CommitResult
+	(*OpResult)(nil),                   // 39: edri.v1.OpResult
+	(*Appended)(nil),                   // 40: edri.v1.Appended
+	(*SessionOpened)(nil),              // 41: edri.v1.SessionOpened
+	(*ProducerOpened)(nil),             // 42: edri.v1.ProducerOpened
+	(*CommitFrame)(nil),                // 43: edri.v1.CommitFrame
+	(*CommitResultFrame)(nil),          // 44: edri.v1.CommitResultFrame
+	(*Error)(nil),                      // 45: edri.v1.Error
+	(*Violation)(nil),                  // 46: edri.v1.Violation
+	(*ReadRequest)(nil),                // 47: edri.v1.ReadRequest
+	(*ReadResponse)(nil),               // 48: edri.v1.ReadResponse
+	(*RecordedEvent)(nil),              // 49: edri.v1.RecordedEvent
+	(*GetRequest)(nil),                 // 50: edri.v1.GetRequest
+	(*ListStreamsRequest)(nil),         // 51: edri.v1.ListStreamsRequest
+	(*ListStreamsResponse)(nil),        // 52: edri.v1.ListStreamsResponse
+	(*Stream)(nil),                     // 53: edri.v1.Stream
+	(*ListProducersRequest)(nil),       // 54: edri.v1.ListProducersRequest
+	(*ListProducersResponse)(nil),      // 55: edri.v1.ListProducersResponse
+	(*Producer)(nil),                   // 56: edri.v1.Producer
+	(*DeleteProducerResponse)(nil),     // 57: edri.v1.DeleteProducerResponse
+	(*GetRetentionRequest)(nil),        // 58: edri.v1.GetRetentionRequest
+	(*SetRetentionRequest)(nil),        // 59: edri.v1.SetRetentionRequest
+	(*SetRetentionRuleRequest)(nil),    // 60: edri.v1.SetRetentionRuleRequest
+	(*RetentionRule)(nil),              // 61: edri.v1.RetentionRule
+	(*RetentionResponse)(nil),          // 62: edri.v1.RetentionResponse
+	(*RetentionHolder)(nil),            // 63: edri.v1.RetentionHolder
+	(*PurgeStreamRequest)(nil),         // 64: edri.v1.PurgeStreamRequest
+	(*PurgeStreamResponse)(nil),        // 65: edri.v1.PurgeStreamResponse
+	(*EraseRequest)(nil),               // 66: edri.v1.EraseRequest
+	(*EraseResponse)(nil),              // 67: edri.v1.EraseResponse
+	(*StatusRequest)(nil),              // 68: edri.v1.StatusRequest
+	(*StatusResponse)(nil),             // 69: edri.v1.StatusResponse
+	(*Member)(nil),                     // 70: edri.v1.Member
+	(*MemberChange)(nil),               // 71: edri.v1.MemberChange
+	(*Replacement)(nil),                // 72: edri.v1.Replacement
+	(*RemoveMemberRequest)(nil),        // 73: edri.v1.RemoveMemberRequest
+	(*ReplaceMemberRequest)(nil),       // 74: edri.v1.ReplaceMemberRequest
+	(*ResumeRequest)(nil),              // 75: edri.v1.ResumeRequest
+	(*ResumeResponse)(nil),             // 76: edri.v1.ResumeResponse
+	(*MemberResponse)(nil),             // 77: edri.v1.MemberResponse
+	(*Pulse)(nil),                      // 78: edri.v1.Pulse
+	(*BackupRequest)(nil),              // 79: edri.v1.BackupRequest
+	(*EarlierBackup)(nil),              // 80: edri.v1.EarlierBackup
+	(*BackupResponse)(nil),             // 81: edri.v1.BackupResponse
+	(*GetSubscriptionRequest)(nil),     // 82: edri.v1.GetSubscriptionRequest
+	(*ListSubscriptionsRequest)(nil),   // 83: edri.v1.ListSubscriptionsRequest
+	(*ListSubscriptionsResponse)(nil),  // 84: edri.v1.ListSubscriptionsResponse
+	(*Subscription)(nil),               // 85: edri.v1.Subscription
+	(*SubscriptionBacklog)(nil),        // 86: edri.v1.SubscriptionBacklog
+	(*PendingEvent)(nil),               // 87: edri.v1.PendingEvent
+	(*WaitSubscriptionRequest)(nil),    // 88: edri.v1.WaitSubscriptionRequest
+	(*SubscriptionHandled)(nil),        // 89: edri.v1.SubscriptionHandled
+	(*ListDeadRequest)(nil),            // 90: edri.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),           // 91: edri.v1.ListDeadResponse
+	(*DeadLetter)(nil),                 // 92: edri.v1.DeadLetter
+	(*Attempt)(nil),                    // 93: edri.v1.Attempt
+	(*DeliverRequest)(nil),             // 94: edri.v1.DeliverRequest
+	(*Held)(nil),                       // 95: edri.v1.Held
+	(*Settlement)(nil),                 // 96: edri.v1.Settlement
+	(*DeliverResponse)(nil),            // 97: edri.v1.DeliverResponse
+	(*Delivery)(nil),                   // 98: edri.v1.Delivery
+	(*SettlementResult)(nil),           // 99: edri.v1.SettlementResult
+	(*FetchRequest)(nil),               // 100: edri.v1.FetchRequest
+	(*FetchResponse)(nil),              // 101: edri.v1.FetchResponse
+	(*ExtendRequest)(nil),              // 102: edri.v1.ExtendRequest
+	(*ExtendResponse)(nil),             // 103: edri.v1.ExtendResponse
+	(*AttachRequest)(nil),              // 104: edri.v1.AttachRequest
+	(*CallFrame)(nil),                  // 105: edri.v1.CallFrame
+	(*NumberedCall)(nil),               // 106: edri.v1.NumberedCall
+	(*CallResultFrame)(nil),            // 107: edri.v1.CallResultFrame
+	(*CallResult)(nil),                 // 108: edri.v1.CallResult
+	(*RequestOutcome)(nil),             // 109: edri.v1.RequestOutcome
+	(*RetryStep)(nil),                  // 110: edri.v1.RetryStep
+	(*CreateBucket)(nil),               // 111: edri.v1.CreateBucket
+	(*UpdateBucket)(nil),               // 112: edri.v1.UpdateBucket
+	(*DeleteBucket)(nil),               // 113: edri.v1.DeleteBucket
+	(*PutKey)(nil),                     // 114: edri.v1.PutKey
+	(*DeleteKey)(nil),                  // 115: edri.v1.DeleteKey
+	(*CompareKey)(nil),                 // 116: edri.v1.CompareKey
+	(*KeyTransaction)(nil),             // 117: edri.v1.KeyTransaction
+	(*SetQueue)(nil),                   // 118: edri.v1.SetQueue
+	(*PauseQueue)(nil),                 // 119: edri.v1.PauseQueue
+	(*DeleteQueue)(nil),                // 120: edri.v1.DeleteQueue
+	(*CreateSchedule)(nil),             // 121: edri.v1.CreateSchedule
+	(*UpdateSchedule)(nil),             // 122: edri.v1.UpdateSchedule
+	(*DeleteSchedule)(nil),             // 123: edri.v1.DeleteSchedule
+	(*PauseSchedule)(nil),              // 124: edri.v1.PauseSchedule
+	(*TriggerSchedule)(nil),            // 125: edri.v1.TriggerSchedule
+	(*BackfillSchedule)(nil),           // 126: edri.v1.BackfillSchedule
+	(*AppendLater)(nil),                // 127: edri.v1.AppendLater
+	(*CancelLater)(nil),                // 128: edri.v1.CancelLater
+	(*StopBackfill)(nil),               // 129: edri.v1.StopBackfill
+	(*DefineWorkflow)(nil),             // 130: edri.v1.DefineWorkflow
+	(*StartRun)(nil),                   // 131: edri.v1.StartRun
+	(*SignalRun)(nil),                  // 132: edri.v1.SignalRun
+	(*UpdateRun)(nil),                  // 133: edri.v1.UpdateRun
+	(*CancelRun)(nil),                  // 134: edri.v1.CancelRun
+	(*TerminateRun)(nil),               // 135: edri.v1.TerminateRun
+	(*PauseRun)(nil),                   // 136: edri.v1.PauseRun
+	(*RetryRun)(nil),                   // 137: edri.v1.RetryRun
+	(*ResetRun)(nil),                   // 138: edri.v1.ResetRun
+	(*DeleteRun)(nil),                  // 139: edri.v1.DeleteRun
+	(*AdvanceRun)(nil),                 // 140: edri.v1.AdvanceRun
+	(*SetWorkflowVersion)(nil),         // 141: edri.v1.SetWorkflowVersion
+	(*CompleteStep)(nil),               // 142: edri.v1.CompleteStep
+	(*OpenTunnel)(nil),                 // 143: edri.v1.OpenTunnel
+	(*AttachTunnel)(nil),               // 144: edri.v1.AttachTunnel
+	(*WriteTunnel)(nil),                // 145: edri.v1.WriteTunnel
+	(*CloseTunnel)(nil),                // 146: edri.v1.CloseTunnel
+	(*DismissRun)(nil),                 // 147: edri.v1.DismissRun
+	(*StartBulkRepair)(nil),            // 148: edri.v1.StartBulkRepair
+	(*StopBulkRepair)(nil),             // 149: edri.v1.StopBulkRepair
+	(*CloudEvent)(nil),                 // 150: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 151: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 152: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 153: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 154: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 155: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 156: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 157: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 158: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 159: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 160: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 161: edri.v1.RunAdvanced
+	(*BulkRepairStarted)(nil),          // 162: edri.v1.BulkRepairStarted
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
 	5,   // 1: edri.v1.Op.append:type_name -> edri.v1.Append
-	7,   // 2: edri.v1.Op.open_session:type_name -> edri.v1.OpenSession
-	8,   // 3: edri.v1.Op.open_producer:type_name -> edri.v1.OpenProducer
-	9,   // 4: edri.v1.Op.close_session:type_name -> edri.v1.CloseSession
-	10,  // 5: edri.v1.Op.delete_producer:type_name -> edri.v1.DeleteProducer
-	13,  // 6: edri.v1.Op.create_subscription:type_name -> edri.v1.CreateSubscription
-	15,  // 7: edri.v1.Op.update_subscription:type_name -> edri.v1.UpdateSubscription
-	16,  // 8: edri.v1.Op.delete_subscription:type_name -> edri.v1.DeleteSubscription
-	18,  // 9: edri.v1.Op.pause_subscription:type_name -> edri.v1.PauseSubscription
-	19,  // 10: edri.v1.Op.seek_subscription:type_name -> edri.v1.SeekSubscription
-	22,  // 11: edri.v1.Op.redrive:type_name -> edri.v1.Redrive
-	23,  // 12: edri.v1.Op.settle:type_name -> edri.v1.Settle
-	20,  // 13: edri.v1.Op.dismiss:type_name -> edri.v1.Dismiss
-	24,  // 14: edri.v1.Op.send_request:type_name -> edri.v1.SendRequest
-	26,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
-	25,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
-	21,  // 17: edri.v1.Op.change_pending:type_name -> edri.v1.ChangePending
-	109, // 18: edri.v1.Op.retry_step:type_name -> edri.v1.RetryStep
-	110, // 19: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
-	111, // 20: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
-	112, // 21: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
-	113, // 22: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
-	114, // 23: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
-	115, // 24: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
-	116, // 25: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
-	117, // 26: edri.v1.Op.set_queue:type_name -> edri.v1.SetQueue
-	118, // 27: edri.v1.Op.pause_queue:type_name -> edri.v1.PauseQueue
-	119, // 28: edri.v1.Op.delete_queue:type_name -> edri.v1.DeleteQueue
-	120, // 29: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
-	121, // 30: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
-	122, // 31: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
-	123, // 32: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
-	124, // 33: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
-	125, // 34: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
-	126, // 35: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
-	127, // 36: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
-	128, // 37: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
-	129, // 38: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
-	130, // 39: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
-	131, // 40: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
-	132, // 41: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
-	133, // 42: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
-	134, // 43: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
-	135, // 44: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
-	136, // 45: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
-	137, // 46: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
-	138, // 47: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
-	139, // 48: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
-	140, // 49: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
-	141, // 50: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
-	6,   // 51: edri.v1.Op.receive:type_name -> edri.v1.Receive
-	27,  // 52: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
-	29,  // 53: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
-	142, // 54: edri.v1.Op.open_tunnel:type_name -> edri.v1.OpenTunnel
-	143, // 55: edri.v1.Op.attach_tunnel:type_name -> edri.v1.AttachTunnel
-	144, // 56: edri.v1.Op.write_tunnel:type_name -> edri.v1.WriteTunnel
-	145, // 57: edri.v1.Op.close_tunnel:type_name -> edri.v1.CloseTunnel
-	146, // 58: edri.v1.Op.dismiss_run:type_name -> edri.v1.DismissRun
-	147, // 59: edri.v1.Op.start_bulk_repair:type_name -> edri.v1.StartBulkRepair
-	148, // 60: edri.v1.Op.stop_bulk_repair:type_name -> edri.v1.StopBulkRepair
-	149, // 61: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
-	12,  // 62: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
-	11,  // 63: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	14,  // 64: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
-	11,  // 65: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	14,  // 66: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
-	1,   // 67: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	149, // 68: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
-	25,  // 69: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	149, // 70: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
-	38,  // 71: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
-	44,  // 72: edri.v1.CommitResult.error:type_name -> edri.v1.Error
-	39,  // 73: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
-	40,  // 74: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
-	41,  // 75: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
-	31,  // 76: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
-	32,  // 77: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
-	34,  // 78: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
-	33,  // 79: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
-	35,  // 80: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
-	36,  // 81: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	150, // 82: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	151, // 83: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	152, // 84: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
-	44,  // 85: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	153, // 86: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	154, // 87: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	155, // 88: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	156, // 89: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	157, // 90: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	158, // 91: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	159, // 92: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	160, // 93: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
-	28,  // 94: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
-	30,  // 95: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
-	161, // 96: edri.v1.OpResult.bulk_repair_started:type_name -> edri.v1.BulkRepairStarted
-	3,   // 97: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
-	37,  // 98: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
-	45,  // 99: edri.v1.Error.violations:type_name -> edri.v1.Violation
-	44,  // 100: edri.v1.Violation.error:type_name -> edri.v1.Error
-	0,   // 101: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
-	48,  // 102: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	149, // 103: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
-	0,   // 104: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 105: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
-	52,  // 106: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
-	0,   // 107: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
-	55,  // 108: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
-	0,   // 109: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
-	60,  // 110: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
-	62,  // 111: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
-	69,  // 112: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	70,  // 113: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	71,  // 114: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	77,  // 115: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	79,  // 116: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
-	0,   // 117: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 118: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	84,  // 119: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	11,  // 120: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	85,  // 121: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	92,  // 122: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
-	86,  // 123: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	92,  // 124: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
-	0,   // 125: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	91,  // 126: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	48,  // 127: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	92,  // 128: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	94,  // 129: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	95,  // 130: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	94,  // 131: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	94,  // 132: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	23,  // 133: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
-	3,   // 134: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	97,  // 135: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	98,  // 136: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	94,  // 137: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	48,  // 138: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	37,  // 139: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	44,  // 140: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	97,  // 141: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	94,  // 142: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	94,  // 143: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	94,  // 144: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	105, // 145: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	24,  // 146: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	107, // 147: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	108, // 148: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	44,  // 149: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 150: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	48,  // 151: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 152: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	42,  // 153: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	46,  // 154: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	46,  // 155: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	49,  // 156: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	50,  // 157: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	53,  // 158: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	10,  // 159: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	67,  // 160: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	72,  // 161: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	73,  // 162: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	74,  // 163: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	57,  // 164: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	58,  // 165: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	59,  // 166: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	63,  // 167: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	65,  // 168: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	13,  // 169: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	15,  // 170: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	16,  // 171: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	18,  // 172: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	19,  // 173: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	81,  // 174: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	82,  // 175: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	89,  // 176: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	22,  // 177: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	20,  // 178: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	87,  // 179: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	93,  // 180: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	99,  // 181: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	101, // 182: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	24,  // 183: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	24,  // 184: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	104, // 185: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	103, // 186: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	78,  // 187: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	37,  // 188: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	43,  // 189: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	47,  // 190: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	47,  // 191: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	48,  // 192: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	51,  // 193: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	54,  // 194: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	56,  // 195: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	68,  // 196: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	76,  // 197: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	76,  // 198: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	75,  // 199: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	61,  // 200: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	61,  // 201: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	61,  // 202: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	64,  // 203: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	66,  // 204: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	84,  // 205: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	84,  // 206: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	17,  // 207: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	84,  // 208: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	84,  // 209: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	84,  // 210: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	83,  // 211: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	90,  // 212: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	32,  // 213: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	33,  // 214: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	88,  // 215: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	96,  // 216: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	100, // 217: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	102, // 218: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	35,  // 219: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	108, // 220: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	106, // 221: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	108, // 222: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	80,  // 223: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	188, // [188:224] is the sub-list for method output_type
-	152, // [152:188] is the sub-list for method input_type
-	152, // [152:152] is the sub-list for extension type_name
-	152, // [152:152] is the sub-list for extension extendee
-	0,   // [0:152] is the sub-list for field type_name
+	8,   // 2: edri.v1.Op.open_session:type_name -> edri.v1.OpenSession
+	9,   // 3: edri.v1.Op.open_producer:type_name -> edri.v1.OpenProducer
+	10,  // 4: edri.v1.Op.close_session:type_name -> edri.v1.CloseSession
+	11,  // 5: edri.v1.Op.delete_producer:type_name -> edri.v1.DeleteProducer
+	14,  // 6: edri.v1.Op.create_subscription:type_name -> edri.v1.CreateSubscription
+	16,  // 7: edri.v1.Op.update_subscription:type_name -> edri.v1.UpdateSubscription
+	17,  // 8: edri.v1.Op.delete_subscription:type_name -> edri.v1.DeleteSubscription
+	19,  // 9: edri.v1.Op.pause_subscription:type_name -> edri.v1.PauseSubscription
+	20,  // 10: edri.v1.Op.seek_subscription:type_name -> edri.v1.SeekSubscription
+	23,  // 11: edri.v1.Op.redrive:type_name -> edri.v1.Redrive
+	24,  // 12: edri.v1.Op.settle:type_name -> edri.v1.Settle
+	21,  // 13: edri.v1.Op.dismiss:type_name -> edri.v1.Dismiss
+	25,  // 14: edri.v1.Op.send_request:type_name -> edri.v1.SendRequest
+	27,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
+	26,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
+	22,  // 17: edri.v1.Op.change_pending:type_name -> edri.v1.ChangePending
+	110, // 18: edri.v1.Op.retry_step:type_name -> edri.v1.RetryStep
+	111, // 19: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
+	112, // 20: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
+	113, // 21: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
+	114, // 22: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
+	115, // 23: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
+	116, // 24: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
+	117, // 25: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
+	118, // 26: edri.v1.Op.set_queue:type_name -> edri.v1.SetQueue
+	119, // 27: edri.v1.Op.pause_queue:type_name -> edri.v1.PauseQueue
+	120, // 28: edri.v1.Op.delete_queue:type_name -> edri.v1.DeleteQueue
+	121, // 29: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
+	122, // 30: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
+	123, // 31: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
+	124, // 32: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
+	125, // 33: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
+	126, // 34: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
+	127, // 35: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
+	128, // 36: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
+	129, // 37: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
+	130, // 38: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
+	131, // 39: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
+	132, // 40: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
+	133, // 41: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
+	134, // 42: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
+	135, // 43: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
+	136, // 44: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
+	137, // 45: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
+	138, // 46: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
+	139, // 47: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
+	140, // 48: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
+	141, // 49: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
+	142, // 50: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
+	7,   // 51: edri.v1.Op.receive:type_name -> edri.v1.Receive
+	28,  // 52: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
+	30,  // 53: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
+	143, // 54: edri.v1.Op.open_tunnel:type_name -> edri.v1.OpenTunnel
+	144, // 55: edri.v1.Op.attach_tunnel:type_name -> edri.v1.AttachTunnel
+	145, // 56: edri.v1.Op.write_tunnel:type_name -> edri.v1.WriteTunnel
+	146, // 57: edri.v1.Op.close_tunnel:type_name -> edri.v1.CloseTunnel
+	6,   // 58: edri.v1.Op.check_stream:type_name -> edri.v1.CheckStream
+	147, // 59: edri.v1.Op.dismiss_run:type_name -> edri.v1.DismissRun
+	148, // 60: edri.v1.Op.start_bulk_repair:type_name -> edri.v1.StartBulkRepair
+	149, // 61: edri.v1.Op.stop_bulk_repair:type_name -> edri.v1.StopBulkRepair
+	150, // 62: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	13,  // 63: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
+	12,  // 64: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	15,  // 65: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
+	12,  // 66: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	15,  // 67: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
+	1,   // 68: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
+	150, // 69: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	26,  // 70: edri.v1.SendRequest.once:type_name -> edri.v1.Once
+	150, // 71: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	39,  // 72: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
+	45,  // 73: edri.v1.CommitResult.error:type_name -> edri.v1.Error
+	40,  // 74: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
+	41,  // 75: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
+	42,  // 76: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
+	32,  // 77: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
+	33,  // 78: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
+	35,  // 79: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
+	34,  // 80: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
+	36,  // 81: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
+	37,  // 82: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
+	151, // 83: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	152, // 84: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	153, // 85: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	45,  // 86: edri.v1.OpResult.error:type_name -> edri.v1.Error
+	154, // 87: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	155, // 88: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	156, // 89: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	157, // 90: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	158, // 91: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	159, // 92: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	160, // 93: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	161, // 94: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	29,  // 95: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
+	31,  // 96: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
+	162, // 97: edri.v1.OpResult.bulk_repair_started:type_name -> edri.v1.BulkRepairStarted
+	3,   // 98: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
+	38,  // 99: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
+	46,  // 100: edri.v1.Error.violations:type_name -> edri.v1.Violation
+	45,  // 101: edri.v1.Violation.error:type_name -> edri.v1.Error
+	0,   // 102: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
+	49,  // 103: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
+	150, // 104: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	0,   // 105: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 106: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
+	53,  // 107: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
+	0,   // 108: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
+	56,  // 109: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
+	0,   // 110: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
+	61,  // 111: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
+	63,  // 112: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
+	70,  // 113: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	71,  // 114: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	72,  // 115: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	78,  // 116: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	80,  // 117: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	0,   // 118: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 119: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
+	85,  // 120: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	12,  // 121: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	86,  // 122: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	93,  // 123: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
+	87,  // 124: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	93,  // 125: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	0,   // 126: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
+	92,  // 127: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	49,  // 128: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	93,  // 129: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	95,  // 130: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	96,  // 131: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	95,  // 132: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	95,  // 133: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	24,  // 134: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	3,   // 135: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
+	98,  // 136: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	99,  // 137: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	95,  // 138: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	49,  // 139: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	38,  // 140: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	45,  // 141: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	98,  // 142: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	95,  // 143: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	95,  // 144: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	95,  // 145: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	106, // 146: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	25,  // 147: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	108, // 148: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	109, // 149: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	45,  // 150: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 151: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	49,  // 152: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 153: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	43,  // 154: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	47,  // 155: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	47,  // 156: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	50,  // 157: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	51,  // 158: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	54,  // 159: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	11,  // 160: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	68,  // 161: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	73,  // 162: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	74,  // 163: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	75,  // 164: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	58,  // 165: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	59,  // 166: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	60,  // 167: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	64,  // 168: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	66,  // 169: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	14,  // 170: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	16,  // 171: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	17,  // 172: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	19,  // 173: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	20,  // 174: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	82,  // 175: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	83,  // 176: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	90,  // 177: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	23,  // 178: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	21,  // 179: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	88,  // 180: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	94,  // 181: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	100, // 182: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	102, // 183: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	25,  // 184: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	25,  // 185: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	105, // 186: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	104, // 187: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	79,  // 188: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	38,  // 189: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	44,  // 190: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	48,  // 191: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	48,  // 192: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	49,  // 193: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	52,  // 194: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	55,  // 195: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	57,  // 196: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	69,  // 197: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	77,  // 198: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	77,  // 199: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	76,  // 200: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	62,  // 201: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	62,  // 202: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	62,  // 203: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	65,  // 204: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	67,  // 205: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	85,  // 206: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	85,  // 207: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	18,  // 208: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	85,  // 209: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	85,  // 210: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	85,  // 211: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	84,  // 212: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	91,  // 213: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	33,  // 214: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	34,  // 215: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	89,  // 216: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	97,  // 217: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	101, // 218: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	103, // 219: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	36,  // 220: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	109, // 221: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	107, // 222: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	109, // 223: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	81,  // 224: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	189, // [189:225] is the sub-list for method output_type
+	153, // [153:189] is the sub-list for method input_type
+	153, // [153:153] is the sub-list for extension type_name
+	153, // [153:153] is the sub-list for extension extendee
+	0,   // [0:153] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -10446,6 +10595,7 @@ func file_edriv1_edri_proto_init() {
 		(*Op_AttachTunnel)(nil),
 		(*Op_WriteTunnel)(nil),
 		(*Op_CloseTunnel)(nil),
+		(*Op_CheckStream)(nil),
 		(*Op_DismissRun)(nil),
 		(*Op_StartBulkRepair)(nil),
 		(*Op_StopBulkRepair)(nil),
@@ -10454,14 +10604,18 @@ func file_edriv1_edri_proto_init() {
 		(*Append_Exists)(nil),
 		(*Append_Revision)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[11].OneofWrappers = []any{
+	file_edriv1_edri_proto_msgTypes[3].OneofWrappers = []any{
+		(*CheckStream_Exists)(nil),
+		(*CheckStream_Revision)(nil),
+	}
+	file_edriv1_edri_proto_msgTypes[12].OneofWrappers = []any{
 		(*Start_First)(nil),
 		(*Start_Position)(nil),
 		(*Start_Time)(nil),
 		(*Start_Now)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[20].OneofWrappers = []any{}
-	file_edriv1_edri_proto_msgTypes[35].OneofWrappers = []any{
+	file_edriv1_edri_proto_msgTypes[21].OneofWrappers = []any{}
+	file_edriv1_edri_proto_msgTypes[36].OneofWrappers = []any{
 		(*OpResult_Appended)(nil),
 		(*OpResult_SessionOpened)(nil),
 		(*OpResult_ProducerOpened)(nil),
@@ -10487,14 +10641,14 @@ func file_edriv1_edri_proto_init() {
 		(*OpResult_RequestWithdrawn)(nil),
 		(*OpResult_BulkRepairStarted)(nil),
 	}
-	file_edriv1_edri_proto_msgTypes[55].OneofWrappers = []any{}
+	file_edriv1_edri_proto_msgTypes[56].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_edri_proto_rawDesc), len(file_edriv1_edri_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   106,
+			NumMessages:   107,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

@@ -220,6 +220,11 @@ func (c *Cluster) ackLocked(p *pending, effects managers.Effects) error {
 		response := managers.Append{Expected: event.ExpectAny, Event: *effects.Response}
 		appends = append(appends, response)
 	}
+	for _, check := range effects.Checks {
+		if err := c.checkStreamLocked(check); err != nil {
+			return err
+		}
+	}
 	if err := c.checkKeysLocked(effects.Keys); err != nil {
 		return err
 	}
@@ -233,6 +238,17 @@ func (c *Cluster) ackLocked(p *pending, effects managers.Effects) error {
 		waiter <- *effects.Response // has room for the one
 	}
 	return nil
+}
+
+func (c *Cluster) checkStreamLocked(check managers.StreamCheck) error {
+	if check.Expected == event.ExpectAny {
+		return event.Errorf(event.CodeInvalid, "the check of stream %q needs a revision or exists", check.Stream)
+	}
+	actual := c.revisions[check.Stream]
+	if !check.Expected.Allows(actual) {
+		return event.RevisionConflict(check.Stream, check.Expected, actual)
+	}
+	return event.CheckStream("stream", check.Stream)
 }
 
 // Runs returns the starts and signals that handlers have committed. This cluster has no workflows, and only lists them.

@@ -64,6 +64,7 @@ func Run(t *testing.T, open func(t *testing.T) Harness) {
 		{"a process handles events", processes},
 		{"keys change with the acknowledgement", keysChange},
 		{"a key that is not as expected refuses the whole acknowledgement", keysConflict},
+		{"a checked stream that is not as expected refuses the whole acknowledgement", streamChecks},
 		{"a process reads and changes keys", keysOfAProcess},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -16,10 +16,10 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// EncodeEffects returns the operations of effects, their appends, changes of keys, starts and signals, each as
+// EncodeEffects returns the operations of effects, their checks, appends, changes of keys, starts and signals, each as
 // Commit.ops.
 func EncodeEffects(effects *managers.Effects) ([][]byte, error) {
-	count := len(effects.Appends) + len(effects.Keys) + len(effects.Runs)
+	count := len(effects.Checks) + len(effects.Appends) + len(effects.Keys) + len(effects.Runs)
 	encoded := make([][]byte, 0, count)
 	for len(encoded) < count {
 		op, err := encodeEffect(effects, len(encoded))
@@ -35,6 +35,10 @@ func EncodeEffects(effects *managers.Effects) ([][]byte, error) {
 }
 
 func encodeEffect(effects *managers.Effects, i int) ([]byte, error) {
+	if i < len(effects.Checks) {
+		return EncodeStreamCheck(effects.Checks[i])
+	}
+	i -= len(effects.Checks)
 	if n := len(effects.Appends) + len(effects.Keys); i >= n {
 		return encodeRunChange(&effects.Runs[i-n])
 	}
@@ -134,6 +138,23 @@ func EncodeAppend(stream string, expected event.Expected, e *event.Event) ([]byt
 		scratches.Put(scratch)
 	}
 	return encoded, nil
+}
+
+// EncodeStreamCheck returns the operation check_stream.
+func EncodeStreamCheck(check managers.StreamCheck) ([]byte, error) {
+	if err := event.CheckStream("stream", check.Stream); err != nil {
+		return nil, err
+	}
+	m := &edriv1.CheckStream{Stream: check.Stream}
+	switch {
+	case check.Expected == event.ExpectExists:
+		m.Expected = &edriv1.CheckStream_Exists{Exists: true}
+	case check.Expected >= 0:
+		m.Expected = &edriv1.CheckStream_Revision{Revision: uint64(check.Expected)}
+	default:
+		return nil, event.Errorf(event.CodeInvalid, "the check of stream %q needs a revision or exists", check.Stream)
+	}
+	return EncodeOp(ops.CheckStream, m)
 }
 
 // scratches hold an encoded event until it stands in its operation.

@@ -213,4 +213,9 @@ const (
 	// RunKeys adds the causes of starts, the keys of runs, hashed ids of their calls, and the operation
 	// that sets a run's replay rules.
 	RunKeys = 5
+
+	// Where lets a subscription select events by a condition on their data.
+	Where = 5
+	// CheckStream adds the operation that expects a revision of a stream without appending to it.
+	CheckStream = 5
 )

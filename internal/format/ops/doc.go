@@ -140,6 +140,9 @@ const (
 	SecondFirst = 128
 	SecondLast  = 255
 
+	// Package core. Every Mux has it.
+	CheckStream = 144
+
 	// Package router, for requests. Both are the cluster's own.
 	CloseAttempt = 152
 	PurgeAnswers = 153

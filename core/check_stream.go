@@ -1,0 +1,35 @@
+package core
+
+import (
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
+)
+
+// checkStreamEntry returns the operation check_stream, which every Mux has. Its message is an append
+// without an event. It changes nothing, so its machine has no table.
+func checkStreamEntry() entry {
+	row := Op(ops.CheckStream, "check_stream", decodeAppend, validateStreamCheck, applyStreamCheck).
+		Since(feature.CheckStream).Spares().
+		Needs(func(o appendOp) []Right { return []Right{{Verb: Read, Object: Streams, Name: string(o.stream)}} })
+	return entry{row, &StateMachine{Name: "streams"}}
+}
+
+func validateStreamCheck(o appendOp) error {
+	switch {
+	case o.event != nil:
+		return event.Errorf(event.CodeInvalid, "check_stream takes no event")
+	case o.expected == event.ExpectAny:
+		return event.Errorf(event.CodeInvalid, "check_stream has no condition: give a revision or exists")
+	}
+	return event.CheckStream("stream", o.stream)
+}
+
+func applyStreamCheck(tx *Tx, o appendOp) ([]byte, error) {
+	c := tx.core
+	stream, err := c.heads.get(c.tx, c.tables.streams, o.stream)
+	if err != nil {
+		return nil, err
+	}
+	return nil, c.expectRevision(stream, o.expected)
+}
