@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/shell"
 )
 
@@ -27,7 +28,9 @@ func (s *service) status(ctx context.Context, f *wire.Frame[edriv1.StatusRequest
 		return nil, err
 	}
 	if !callerOf(ctx).may(core.Read, core.Cluster, core.PartStatus) {
-		return wayToLeader(status), nil
+		response := wayToLeader(status)
+		response.Lineage = s.lineage(status.Epoch)
+		return response, nil
 	}
 	for i, alarm := range status.PrivateAlarms {
 		if !callerOf(ctx).may(core.Read, alarm.Object, alarm.Name) {
@@ -42,6 +45,7 @@ func (s *service) status(ctx context.Context, f *wire.Frame[edriv1.StatusRequest
 		LastStamp: status.LastStamp,
 		Ready:     status.NotReady == "", Reason: status.NotReady,
 		Alarms: status.Alarms, FeatureLevel: status.FeatureLevel, Diverged: status.Diverged, Paused: status.Paused,
+		Lineage: s.lineage(status.Epoch),
 	}
 	if !status.Epoch.IsZero() {
 		response.Epoch = status.Epoch[:]
@@ -58,6 +62,21 @@ func (s *service) status(ctx context.Context, f *wire.Frame[edriv1.StatusRequest
 		return response, s.addWaitingLinks(response)
 	}
 	return response, nil
+}
+
+// lineage lets any reader find out which of its positions a restore has kept. A status must answer even
+// if the state is damaged, and then has no lineage.
+func (s *service) lineage(epoch event.Epoch) []byte {
+	if epoch.IsZero() {
+		return nil
+	}
+	v := s.cfg.Node.View()
+	defer v.Close()
+	lineage, err := v.Lineage()
+	if err != nil || lineage.Current() != epoch {
+		return nil
+	}
+	return lineage.Append(nil)
 }
 
 // addWaitingLinks is for a paused cluster, in which no connector runs to raise these alarms.

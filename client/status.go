@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/origin"
 )
 
 const clusterStatus unary[edriv1.StatusRequest, edriv1.StatusResponse] = edriv1connect.ClusterStatusProcedure
@@ -49,6 +50,9 @@ type Status struct {
 	Diverged bool
 	// Paused: the cluster was restored and does nothing by itself until ResumeCluster.
 	Paused bool
+	// Lineage has the cluster's epochs, and the position of each restore. It is empty if the node is
+	// too old to report it.
+	Lineage origin.Lineage
 }
 
 // Member is a server of the cluster.
@@ -148,7 +152,8 @@ func (c *Client) statusOf(ctx context.Context, n *server) (Status, error) {
 		})
 	}
 	addChanges(&status, m)
-	return status, nil
+	status.Lineage, err = origin.ParseLineage(m.Lineage)
+	return status, err
 }
 
 func pulseOf(p *edriv1.Pulse) Pulse {
