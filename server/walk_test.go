@@ -105,6 +105,7 @@ var allowed = []struct{ role, follows, may string }{
 
 // onCall has the rights of people on call, which are some of several other roles'.
 const onCall = `
+	Op: check_stream
 	Subscriptions: Get ListDead Wait Pause Seek Redrive Dismiss
 	Schedules: Get Pause Trigger Backfill StopBackfill
 	Types: Get
@@ -122,6 +123,7 @@ const onCall = `
 
 // overLinks has the rights that the other side of a link shares with writers.
 const overLinks = `
+	Op: check_stream
 	Tunnels: Open Connect Write Get
 	Op: open_tunnel write_tunnel
 	Events: Commit CommitStream

@@ -48,8 +48,9 @@ func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
 			for w.Next() && len(w.Changes()) == 0 {
 			}
 		}, holds},
-		"stream":     {func(c *client.Client) { sure(c.Stream(ctx, "account", client.ReadOptions{})) }, client.AppendOp("account", 1, booked)},
-		"empty read": {readNothing, client.AppendOp("account", 1, booked)},
+		"stream":         {func(c *client.Client) { sure(c.Stream(ctx, "account", client.ReadOptions{})) }, client.AppendOp("account", 1, booked)},
+		"checked stream": {func(c *client.Client) { sure(c.Stream(ctx, "account", client.ReadOptions{})) }, client.CheckStreamOp("account", 1)},
+		"empty read":     {readNothing, client.AppendOp("account", 1, booked)},
 		"read": {func(c *client.Client) {
 			for e, err := range c.Read(ctx, client.Query{Stream: "account"}) {
 				sure(e, err)
@@ -68,7 +69,7 @@ func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
 
 	readNothing(clients["empty read"]) // counts only after a refusal
 	for i, op := range []client.Op{
-		client.AppendOp("account", 1, booked), holds,
+		client.AppendOp("account", 1, booked), client.CheckStreamOp("account", 1), holds,
 		client.PutKeyOp("default", "lock", nil, client.PutOptions{Expected: &lock}),
 		client.DeleteKeyOp("default", "lock", client.DeleteOptions{Expected: &lock}),
 		client.KeyTxnOp(client.KeyTxn{If: []client.KeyCondition{client.KeyAt("default", "lock", lock)}}),

@@ -35,7 +35,7 @@ type row struct {
 
 func rows() []row {
 	return []row{
-		deliveries("deliveries"), requests(), pushes(), webhooks(), links(), schedules(), scheduledRuns(), delayedEvents(),
+		deliveries("deliveries"), streamChecks(), requests(), pushes(), webhooks(), links(), schedules(), scheduledRuns(), delayedEvents(),
 		runsInGo(), runsInPython(), runsInTypeScript(), bulkRetries(), children(), spawnedRuns(), requestsOfRuns(), queues(),
 		changedInputs(), cleanups(), keptTunnels(), suspendedTunnels(), keys(), readers(),
 	}
