@@ -1,12 +1,11 @@
 package integration
 
 import (
-	"cmp"
-	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -27,49 +26,41 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// The guide has every metric that a node prints in /metrics, and no others. Rows with a *
+// Every metric has a help text, and the guide names no metric that does not exist. Rows with a *
 // are for rare events: Raft's own sources must have them.
-func TestGuideHasEveryMetric(t *testing.T) {
+func TestEveryMetricIsExplained(t *testing.T) {
 	t.Parallel()
 	printed := printedMetrics(t)
+	for name, help := range printed {
+		if !strings.Contains(help, " ") {
+			t.Errorf("%s has only the help %q", name, help)
+		}
+	}
 	possible := raftMetrics(t)
-	chapters, err := guide.Read(referencePage)
-	must(t, err)
-	chapter, err := guide.Find(chapters, "Metrics")
-	must(t, err)
-	var patterns []string
-	told := map[string]bool{}
-	for _, table := range chapter.Tables {
+	for _, table := range chapterOf(t, referencePage, "Metrics").Tables {
 		for _, row := range table.Rows {
-			seldom := strings.HasSuffix(row[1], " *")
-			for name := range strings.SplitSeq(strings.ReplaceAll(row[0], "`", ""), ", ") {
-				if told[name] {
-					t.Errorf("%s stands there twice", name)
-				}
-				told[name] = true
-				prefix, isPattern := strings.CutSuffix(name, "*")
+			for pattern := range strings.SplitSeq(strings.ReplaceAll(row[0], "`", ""), ", ") {
 				switch {
-				case isPattern:
-					patterns = append(patterns, prefix)
-				case !printed[name] && !seldom:
-					t.Errorf("%s is in the guide, and no node prints it", name)
-				case !printed[name] && strings.HasPrefix(name, "raft_") && !possible[name]:
-					t.Errorf("%s is in the guide, and Raft does not have it", name)
+				case slices.ContainsFunc(slices.Collect(maps.Keys(printed)), fitsPattern(pattern)):
+				case !strings.HasSuffix(row[1], " *"):
+					t.Errorf("%s is in the guide, and no node prints it", pattern)
+				case strings.HasPrefix(pattern, "raft_") && !possible[pattern]:
+					t.Errorf("%s is in the guide, and Raft does not have it", pattern)
 				}
 			}
 		}
 	}
-	for name := range printed {
-		isTold := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
-		if !told[name] && !slices.ContainsFunc(patterns, isTold) {
-			t.Errorf("%s is printed, and the guide does not tell what it is", name)
-		}
-	}
 }
 
-// printedMetrics are the names of the metrics of a cluster that has served requests and
+// fitsPattern returns a test for a name, or for a prefix if the pattern ends in *.
+func fitsPattern(pattern string) func(string) bool {
+	prefix, isPrefix := strings.CutSuffix(pattern, "*")
+	return func(name string) bool { return name == pattern || isPrefix && strings.HasPrefix(name, prefix) }
+}
+
+// printedMetrics are the help texts, by metric, of a cluster that has served requests and
 // has changed its leader.
-func printedMetrics(t *testing.T) map[string]bool {
+func printedMetrics(t *testing.T) map[string]string {
 	t.Helper()
 	c := start(t, 3, "--snapshot-log-bytes", "1MiB", "--trailing-log-bytes", "1MiB")
 	_, err := connect(t, leader(t, c).URL()).CreateSubscription(within(t, 20*time.Second), event.Subscription{Name: "s"}, managers.Start{})
@@ -98,16 +89,14 @@ func printedMetrics(t *testing.T) map[string]bool {
 	must(t, c.WaitReady(within(t, 20*time.Second)))
 	stop(t, w)
 	histories(t, c)
-	printed := map[string]bool{}
+	printed := map[string]string{}
 	for _, n := range c.Nodes() {
-		for _, name := range metricsOf(t, n) {
-			printed[name] = true
-		}
+		maps.Copy(printed, metricsOf(t, n))
 	}
 	return printed
 }
 
-func metricsOf(t *testing.T, n *cluster.Node) []string {
+func metricsOf(t *testing.T, n *cluster.Node) map[string]string {
 	t.Helper()
 	request, err := http.NewRequestWithContext(within(t, 10*time.Second), http.MethodGet, n.URL()+"/metrics", nil)
 	must(t, err)
@@ -116,14 +105,14 @@ func metricsOf(t *testing.T, n *cluster.Node) []string {
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	must(t, err)
-	var names []string
-	for _, m := range regexp.MustCompile(`(?m)^# TYPE (\S+) `).FindAllSubmatch(body, -1) {
-		names = append(names, string(m[1]))
+	helps := map[string]string{}
+	for _, m := range regexp.MustCompile(`(?m)^(?:# HELP \S+ (.*)\n)?# TYPE (\S+) `).FindAllStringSubmatch(string(body), -1) {
+		helps[m[2]] = m[1]
 	}
-	if len(names) < 20 {
-		t.Fatalf("%s prints %d metrics", n.Name, len(names))
+	if len(helps) < 20 {
+		t.Fatalf("%s prints %d metrics", n.Name, len(helps))
 	}
-	return names
+	return helps
 }
 
 // raftMetrics are the metrics that stand in Raft's sources, and the two whose
@@ -215,34 +204,36 @@ func exitCodes(t *testing.T, patterns []string) map[int]string {
 	return codes
 }
 
-// The table of settings has the settings that edri-server --print-config prints.
+// The help describes every setting, --print-config prints it, and the guide's table leads to it.
 func TestGuideHasEverySetting(t *testing.T) {
 	t.Parallel()
-	chapters, err := guide.Read(referencePage)
+	help, err := exec.CommandContext(t.Context(), binaries+"/edri-server", "run", "--help").Output()
 	must(t, err)
-	chapter, err := guide.Find(chapters, "Settings")
-	must(t, err)
-	var got, want [][]string
-	for _, table := range chapter.Tables {
-		got = append(got, table.Rows...)
-	}
-	for _, s := range server.Settings() {
-		want = append(want, []string{s.Name, cmp.Or(s.Default, "none"), s.Doc})
-	}
-	if !slices.EqualFunc(got, want, slices.Equal) {
-		var b strings.Builder
-		for _, row := range want {
-			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", row[0], row[1], row[2])
-		}
-		t.Errorf("the guide's table of settings should have these rows:\n%s", &b)
-	}
-	out, err := exec.CommandContext(t.Context(), binaries+"/edri-server", "run", "--print-config",
+	config, err := exec.CommandContext(t.Context(), binaries+"/edri-server", "run", "--print-config",
 		"--node-id", "n1", "--data-dir", "n1", "--peers", "n1=127.0.0.1:7421").Output()
 	must(t, err)
-	for _, row := range got {
-		if !regexp.MustCompile(`(?m)^(# )?` + row[0] + `:`).Match(out) {
-			t.Errorf("--print-config does not print %s", row[0])
+	var missing []string
+	for _, s := range server.Settings() {
+		missing = append(missing, s.Name)
+		line := regexp.MustCompile(`--` + s.Name + ` .*` + regexp.QuoteMeta(s.Doc) + `(.*)`).FindStringSubmatch(string(help))
+		isZero := s.Default == "false" || s.Default == "0" // the help leaves these out
+		if line == nil || !isZero && !strings.Contains(line[1], s.Default) {
+			t.Errorf("the help has %q, want %+v", line, s)
 		}
+		if !regexp.MustCompile(`(?m)^(# )?` + s.Name + `:`).Match(config) {
+			t.Errorf("--print-config does not print %s", s.Name)
+		}
+	}
+	for _, row := range chapterOf(t, referencePage, "Settings").Tables[0].Rows {
+		for pattern := range strings.SplitSeq(strings.ReplaceAll(row[1], "`", ""), ", ") {
+			if !slices.ContainsFunc(missing, fitsPattern(pattern)) {
+				t.Errorf("the guide has %s, which is no further setting", pattern)
+			}
+			missing = slices.DeleteFunc(missing, fitsPattern(pattern))
+		}
+	}
+	if len(missing) > 0 {
+		t.Errorf("the guide lacks %q", missing)
 	}
 }
 

@@ -95,14 +95,14 @@ func withItsWaits(command string) []string {
 	return []string{command}
 }
 
-func TestTheLinksPageHasEverySetting(t *testing.T) {
+func TestTheHelpHasEverySettingOfALink(t *testing.T) {
 	t.Parallel()
-	var want [][]string
+	help, err := exec.CommandContext(t.Context(), binaries+"/edri", "links", "create", "--help").Output()
+	must(t, err)
 	for _, f := range linkfields.Of(new(client.LinkConfig)) {
-		want = append(want, []string{f.Name, f.Help})
-	}
-	if got := chapterOf(t, linksPage, "Settings").Tables[0].Rows; !slices.EqualFunc(got, want, slices.Equal) {
-		t.Errorf("got %q, want %q", got, want)
+		if !regexp.MustCompile(`--` + f.Name + ` .*` + regexp.QuoteMeta(f.Help)).Match(help) {
+			t.Errorf("the help lacks --%s: %s", f.Name, f.Help)
+		}
 	}
 }
 

@@ -114,7 +114,7 @@ func (s *Server) metricsHandler(common prometheus.Gatherer) http.Handler {
 		named.MustRegister(pushCollector{s.targets, api.HiddenFrom(r, core.Subscriptions)})
 		named.MustRegister(queuesCollector{s.node, s.machines.Workflows, api.HiddenFrom(r, core.Queues)})
 		named.MustRegister(&linksCollector{s.connector, api.HiddenFrom(r, core.Links)})
-		promhttp.HandlerFor(prometheus.Gatherers{common, named}, promhttp.HandlerOpts{
+		promhttp.HandlerFor(prometheus.Gatherers{withRaftHelp{common}, named}, promhttp.HandlerOpts{
 			ErrorHandling: promhttp.ContinueOnError, // a node that is in trouble is the one to look at
 			ErrorLog:      metricsLog{s.logger},
 		}).ServeHTTP(w, r)

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -127,7 +128,7 @@ func TestAFileWithoutWorkersHasNone(t *testing.T) {
 	}
 }
 
-// The manual has a row for each key: the worker's own keys, and the settings of its subscription.
+// The manual names each key: the worker's own keys, and the settings of its subscription.
 func TestTheGuideHasEveryKeyOfAWorker(t *testing.T) {
 	t.Parallel()
 	var documented []string
@@ -139,9 +140,16 @@ func TestTheGuideHasEveryKeyOfAWorker(t *testing.T) {
 		_, chapter, _ := strings.Cut(string(guide), "\n## "+title+"\n")
 		chapter, _, _ = strings.Cut(chapter, "\n## ")
 		for line := range strings.Lines(chapter) {
-			if key, ok := strings.CutPrefix(line, "| `"); ok {
-				key, _, _ = strings.Cut(key, "`")
-				documented = append(documented, key)
+			cells := strings.Split(line, "|")
+			if len(cells) < 3 {
+				continue
+			}
+			keys := cells[1]
+			if page == "delivery.md" {
+				keys = cells[2]
+			}
+			for _, match := range regexp.MustCompile("`(.+?)`").FindAllStringSubmatch(keys, -1) {
+				documented = append(documented, match[1])
 			}
 		}
 	}

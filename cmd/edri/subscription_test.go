@@ -129,6 +129,7 @@ func TestEveryFieldOfASubscriptionIsReadFromANodesFile(t *testing.T) {
 	}
 }
 
+// The help describes each field. The guide names it, and may add its default.
 func TestTheGuideDescribesEveryFieldOfASubscription(t *testing.T) {
 	t.Parallel()
 	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "delivery.md"))
@@ -136,15 +137,18 @@ func TestTheGuideDescribesEveryFieldOfASubscription(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := event.Subscription{Name: "NAME"}.WithDefaults()
-	table := "| key and flag | default | is |\n|---|---|---|\n"
-	for _, f := range s.Fields() {
-		value := explain.FieldText(f)
-		if value == "" {
-			value = "none"
-		}
-		table += fmt.Sprintf("| `%s` | %s | %s |\n", f.Flag(), value, f.Help())
+	create, _, err := commandTree().Find([]string{"subscriptions", "create"})
+	if err != nil {
+		t.Fatal(err)
 	}
-	if !strings.Contains(string(guide), "\n\n"+table+"\n") {
-		t.Errorf("the guide should have this table:\n%s", table)
+	for _, f := range s.Fields() {
+		flag := create.Flag(f.Flag())
+		if flag == nil || flag.Usage != f.Help() {
+			t.Errorf("--%s should have the help %q", f.Flag(), f.Help())
+		}
+		named := regexp.MustCompile("(?m)^\\|.*`" + f.Flag() + "`(?: \\((.*?)\\))?").FindStringSubmatch(string(guide))
+		if named == nil || named[1] != "" && named[1] != explain.FieldText(f) {
+			t.Errorf("the guide has %q, want %s with the default %q", named, f.Flag(), explain.FieldText(f))
+		}
 	}
 }
