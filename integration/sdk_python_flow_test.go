@@ -94,7 +94,8 @@ func TestPythonWorkflowsPageRuns(t *testing.T) {
 	t.Parallel()
 	pythonSDK(t)
 	s, _ := checkOutSDK(t, "python")
-	typeSDKPage(t, s, "python-workflows", "documents.py")
+	pipeline := pipelineCommands("cp sdk/python/examples/documents.py .", "python3 documents.py", `{"by": "desk 1"}`)
+	typeSDKPage(t, s, "python-workflows", "", pipeline...)
 }
 
 // startPythonWorker runs tests/flow/worker.py, with further variables.

@@ -90,7 +90,7 @@ var namesFile = regexp.MustCompile(`^(?:#|//) (\w+\.\w+)$`)
 
 // typeSDKPage types the commands of a page. A block of code is the SDK's example, or names its file in its
 // first line. A block of text is the output of the command before it.
-func typeSDKPage(t *testing.T, s *shell, page, example string) {
+func typeSDKPage(t *testing.T, s *shell, page, example string, afterwards ...string) {
 	t.Helper()
 	language, _, _ := strings.Cut(page, "-")
 	chapters, err := guide.Read("../docs/" + page + ".md")
@@ -120,6 +120,7 @@ func typeSDKPage(t *testing.T, s *shell, page, example string) {
 			}
 		}
 	}
+	commands = append(commands, afterwards...)
 	free, err := cluster.FreeAddresses(3)
 	must(t, err)
 	for i, command := range commands {
@@ -129,6 +130,19 @@ func typeSDKPage(t *testing.T, s *shell, page, example string) {
 	s.setenv("EDRI_RAFT_LISTEN", free[1])
 	s.setenv("EDRI_URL", "http://"+free[0])
 	s.run(t, commands)
+}
+
+// pipelineCommands take a text through the document pipeline of an SDK's examples.
+func pipelineCommands(build, program, approval string) []string {
+	return []string{
+		build,
+		program + " work &",
+		`printf 'Orders grew. Nobody knows why.\n\nCosts fell. That is good.\n' >report.txt`,
+		program + " submit report-1 report.txt >printed",
+		`printf 'Orders grew.\nCosts fell.\n' | diff - printed`,
+		"edri workflow signal report-1 decision --input '" + approval + "'",
+		"edri workflow wait report-1",
+	}
 }
 
 // runSDKTests runs a command beside three nodes with TLS, a worker of the workflow divide, a copied

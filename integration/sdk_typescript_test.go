@@ -29,10 +29,12 @@ func TestTypeScriptWorkers(t *testing.T) {
 	s.setenv("npm_config_offline", "true") // npm's cache has the compiler now
 	sdk := typeScriptSDK(dir)
 	sdk.run(t, "node", "node_modules/typescript/bin/tsc", "--noCheck") // TestSDK checks the types
+	pipeline := pipelineCommands("cp sdk/typescript/examples/*.ts . && npx tsc --noCheck --module nodenext documents.ts",
+		"node documents.js", `{"by": "desk 1", "approved": true}`)
 	for name, test := range map[string]func(*testing.T){
 		"conformance":  sdk.conforms,
 		"virtual time": sdk.runsOnVirtualTime,
-		"guide":        func(t *testing.T) { typeSDKPage(t, s, "typescript-workflows", "documents.ts") },
+		"guide":        func(t *testing.T) { typeSDKPage(t, s, "typescript-workflows", "", pipeline...) },
 		"lost host":    sdk.keepsAttempts,
 		"check":        sdk.isChecked,
 		"faults":       sdk.survivesFaults,

@@ -58,6 +58,22 @@
 // Operations that fail return an [*Error], whose Type says why: [ErrorTimeout], [ErrorCanceled] and
 // so on, or the type that the code gave by [NewError]. [Retry] says how a step is retried.
 //
+// # Values
+//
+// Values are encoded by encoding/json, and a type's own MarshalJSON or MarshalText is trusted. A
+// value that would lose data is refused where it is sent:
+//
+//   - An unexported field that is set: export it, or tag it json:"-". The struct of an event or a
+//     key may have unexported fields beside exported ones.
+//   - A field that is hidden by a namesake, or by an embedded time.Time: name the field.
+//   - A string that is not UTF-8: use a []byte.
+//   - In a step's values or a caller's input, an interface with methods, such as error, or an
+//     integer beyond 2^53 in an any: declare a concrete type.
+//
+// In an any, other numbers arrive as float64, and a struct as a map. [Heartbeat] returns the
+// refusal of its details, and [NewError] adds it to its message. Inside a workflow's code, NewError
+// and [SignalOf.Message] check nothing.
+//
 // The remaining sections describe the implementation. The package knows the cluster only as
 // [Cluster], so that the same code runs in a server and in a process of the user's own.
 //

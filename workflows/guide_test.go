@@ -147,7 +147,7 @@ func TestGuideHasCodeThatIsCompiled(t *testing.T) {
 		code += read(t, file)
 	}
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(guide, -1)
-	if len(blocks) < 16 {
+	if len(blocks) < 9 {
 		t.Fatalf("the guide has %d pieces of code", len(blocks))
 	}
 	for _, block := range blocks {

@@ -17,7 +17,14 @@ func (a *app) workflowCompleteCommand() *cobra.Command {
 		use: "complete RUN", short: "Complete a stuck step with a result or an error", reason: "note", done: "goes on",
 		about: `The workflow continues as if the step had returned your result or error. A running
 attempt is stopped and its result is dropped. If the failed step has paused the run, the
-run is resumed.`,
+run is resumed, unless other steps have paused it too. A run that you paused gets the
+result when you resume it.
+
+Unless exactly one step of that name is open, the error is check_failed and lists the
+numbers for --seq. A result of the wrong type is invalid.
+
+Without a worker, edri knows only the steps in the history. It keeps your result until a
+worker connects, for the first open step of that name.`,
 		example: `  edri workflow complete order-7 --step charge --result '"receipt 4711"' --note 'the bank confirmed it'
   edri workflow complete order-7 --step charge --seq 3 --error 'the card was stolen'`,
 		flags: func(cmd *cobra.Command) {

@@ -24,6 +24,16 @@ func (a *app) workflowShowCommand() *cobra.Command {
 events, signals and updates, with their attempts, start times and durations. The output
 also says why a run is waiting or paused, and suggests commands for a paused run.
 
+A step appears only after an attempt has ended or reported details, or when it begins if
+it runs at most once. After a reset, the timeline begins with the copied history.
+
+  at work                   the run's worker, and the time since the last record
+  worker                    no worker has this version
+  waits for                 open timers, requests, events, children and signals
+  a signal or an update     the code waits for a condition, as in Await
+  taken, has not taken      whether signals and other inputs have reached the code
+  unfinished, asked again   it was open at the run's end, or at a reset
+
 JSON output has the run and its pause. For the history, use 'edri workflow history'.`,
 		Example: `  edri workflow show order-7`,
 		Args:    cobra.ExactArgs(1),

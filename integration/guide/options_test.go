@@ -17,28 +17,36 @@ var (
 	tsInterface  = syntax{`(?s)\nexport interface NAME [^{]*\{(.*?)\n\}`, `\n  (\w+)\??:`}
 )
 
+// ownOptions exist in one language only. Its guide names them, and the reference's tables name all others.
+var ownOptions = []string{"name", "version", "raises", "input", "throws"}
+
 func TestTheGuidesListEveryOptionOfWorkflowsAndSteps(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		page, table, source, name string
 		syntax
 	}{
-		{"workflows.md", "field of `Options`", "workflows/define.go", "Options", goStruct},
-		{"workflows.md", "field of `StepOptions`", "workflows/step.go", "StepOptions", goStruct},
-		{"python-workflows.md", "option of `@app.workflow`", "sdk/python/edri/_app.py", "workflow", pythonMethod},
-		{"python-workflows.md", "option of `@app.step`", "sdk/python/edri/_app.py", "step", pythonMethod},
-		{"python-workflows.md", "option of `@app.step`", "sdk/python/edri/_define.py", "with_", pythonMethod},
+		{"workflows.md", "of a workflow", "workflows/define.go", "Options", goStruct},
+		{"workflows.md", "of a step", "workflows/step.go", "StepOptions", goStruct},
+		{"python-workflows.md", "of a workflow", "sdk/python/edri/_app.py", "workflow", pythonMethod},
+		{"python-workflows.md", "of a step", "sdk/python/edri/_app.py", "step", pythonMethod},
+		{"python-workflows.md", "of a step", "sdk/python/edri/_define.py", "with_", pythonMethod},
 		{"python-workflows.md", "option of `edri.App`", "sdk/python/edri/_app.py", "__init__", pythonMethod},
-		{"typescript-workflows.md", "option of `workflow`", "sdk/typescript/src/runs.ts", "WorkflowOptions", tsInterface},
-		{"typescript-workflows.md", "option of `step`", "sdk/typescript/src/workflow.ts", "StepOptions", tsInterface},
-		{"typescript-workflows.md", "option of `step`", "sdk/typescript/src/workflow.ts", "StepDefinition", tsInterface},
+		{"typescript-workflows.md", "of a workflow", "sdk/typescript/src/runs.ts", "WorkflowOptions", tsInterface},
+		{"typescript-workflows.md", "of a step", "sdk/typescript/src/workflow.ts", "StepOptions", tsInterface},
+		{"typescript-workflows.md", "of a step", "sdk/typescript/src/workflow.ts", "StepDefinition", tsInterface},
 		{"sdk-reference.md", "[runs]", "sdk/python/edri/_calls_runs.py", "start", syntax{`(?s)def NAME\([^*]*\*,(.*?)\) ->`, pythonMethod.option}},
 	} {
-		table := matches(t, textOf(t, "docs/"+c.page), `(?s)\n\| `+regexp.QuoteMeta(c.table)+`(.*?)\n\n`)[0]
+		page := textOf(t, "docs/"+c.page)
+		table := matches(t, page+textOf(t, "docs/workflows-reference.md"), `(?s)\n\| `+regexp.QuoteMeta(c.table)+`(.*?)\n\n`)[0]
 		listed := matches(t, table, "`(\\w+)")
 		block := matches(t, textOf(t, c.source), strings.Replace(c.block, "NAME", c.name, 1))[0]
 		for _, option := range matches(t, block, c.option) {
-			if !slices.Contains(listed, option) {
+			if c.syntax == tsInterface {
+				option = strings.ToLower(regexp.MustCompile(`[A-Z]`).ReplaceAllString(option, "_$0"))
+			}
+			inGuide := slices.Contains(ownOptions, option) && strings.Contains(page, "`"+option+"`")
+			if !inGuide && !slices.Contains(listed, option) {
 				t.Errorf("%s: the table %q lacks %s", c.page, c.table, option)
 			}
 		}

@@ -33,6 +33,8 @@ from ._values import Message
 class AsyncTunnel(End):
     """The caller's end of a tunnel. Use it in `async with`, or call close.
 
+    The end of `async with` calls wait if all messages were received, and otherwise close.
+    It has the tunnel's id and key, whether it is kept, and the number of the last message received.
     Its calls raise Problem if the handler has ended the tunnel with one, and Error if the tunnel is broken.
     """
 

@@ -18,7 +18,10 @@ _FIRST_WINDOW_BYTES = 64 << 10
 
 
 class HandlerTunnel(End):
-    """The handler's end of a tunnel. If the tunnel breaks or the caller closes it, the handler is canceled."""
+    """The handler's end of a tunnel. If the tunnel breaks or the caller closes it, the handler is canceled.
+
+    resumed is true if an earlier attempt has committed output.
+    """
 
     def __init__(self, outbox: Outbox, deliver: Message, delivery: Delivery) -> None:
         super().__init__()

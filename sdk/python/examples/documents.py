@@ -2,6 +2,8 @@
 
 documents.py work             runs a worker
 documents.py submit ID FILE   starts a run, and prints its summary while the worker writes it
+
+To approve the text: edri workflow signal ID decision --input '{"by": "desk 1"}'
 """
 
 import asyncio

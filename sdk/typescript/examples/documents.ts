@@ -1,5 +1,8 @@
 // documents.js work             runs a worker of pipeline.ts
 // documents.js submit ID FILE   starts a run, and prints its summary while the worker writes it
+//
+// Compile it with: npx tsc --noCheck --module nodenext documents.ts
+// To approve the text: edri workflow signal ID decision --input '{"by": "desk 1", "approved": true}'
 import { readFileSync } from "node:fs";
 import { argv } from "node:process";
 import { Client, work } from "edri";
