@@ -28,7 +28,24 @@ func (a *app) consoleCommand() *cobra.Command {
 console acts with the rights of your certificate or token, and fails over between nodes.
 
 The address works once. Only the browser that opens it first gets in. To choose the
-browser, set BROWSER to its program, or give --no-open and copy the address.`,
+browser, set BROWSER to its program, or give --no-open and copy the address.
+
+Each page reads a bounded amount, at most:
+
+  an event's data     2,000 values and 20,000 characters; Download has all of it
+  search by name      the newest 10,000 runs, 200 keys in each of 20 buckets, and 5,000
+                      names of each other kind
+  search by id        the newest 100,000 events
+  counts              100,000 runs or 1,000 events
+  a page of runs      10,000 runs; Failures counts all, and lists the 100 largest groups
+  a timeline          200 lines at a time
+  dead letters        100 at a time; Redrive all and Dismiss all take all of them
+  other lists         1,000 rows at a time, to count, filter and sort
+  the overview        the first 1,000 subscriptions
+  space by category   a sample of 4,000 events
+
+A page gives up after 5 s, and an action after 30 s. A change of all matching runs stops
+after about 10 s, and offers to go on.`,
 		Example: `  edri console
   edri console --context production
   edri console --no-open --port 7430`,

@@ -21,7 +21,15 @@ func (a *app) importCommand() *cobra.Command {
 		Short: "Import CloudEvents from a JSON file",
 		Long: `Import CloudEvents in JSON from FILE, or from standard input if FILE is -. Events may be
 one per line, in arrays or spread over several lines. The input may be compressed with
-gzip or zstd. The import survives failovers. If the cluster is unavailable, it retries
+gzip or zstd. Standard input needs --producer. The text is UTF-8 or UTF-16. Files from cat, pigz, bgzip,
+pzstd and zstd --long work; a long window takes up to 2 GiB of memory. If lines end with
+CR alone, reading stops at the first mistake: convert them with tr '\r' '\n'.
+
+If a compressed file is cut off, the events before the cut are stored, and the exit code
+is 1. Import an intact copy to add the rest. A last line without a line feed counts only
+if it is a whole event, so you may import a file while it is written.
+
+The import survives failovers. If the cluster is unavailable, it retries
 for 2m, or for --timeout if you set it.
 
 After an interruption or a correction of the file, run the same command again. Only

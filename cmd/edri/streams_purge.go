@@ -28,6 +28,9 @@ those of one tenant. After an error, run the command again to continue.
 A purge waits for no reader. It names those that lose events, and the places that it does
 not reach, such as linked clusters. --dry-run shows them first.
 
+Those places include delayed events of the streams, old requests whose responses it cannot
+find, and responses among the oldest 100,000 events whose requests are gone.
+
 Purged events can be appended again. An import skips lines that it has already
 processed, so use a new --producer to import a file again.
 

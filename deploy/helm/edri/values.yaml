@@ -4,6 +4,9 @@
 nodes: 3
 # Two nodes share a machine only while at least this many machines take pods. In production, set 3 or 5.
 # With 0, three nodes share a machine only if Kubernetes lists fewer than three, and five nodes need three machines.
+# Set 3 if you replace machines: a node then also waits while Kubernetes lists fewer than three.
+# Set 5 if five nodes must each have their own machine.
+# Set 1 if pods stay pending because fewer than three machines take them. Losing one machine can then stop the cluster.
 machines: 0
 # With true, a node with an empty volume joins the running cluster and never makes a new cluster.
 # Set it to add nodes, and after a restore.
@@ -31,7 +34,9 @@ certManager:
   # Each name gets the principal client/NAME, and the secret edri-client-NAME, if the release is edri.
   clients: [admin]
 
-# With true, no container of a pod mounts another pod's key. Each renewal then takes a rolling restart.
+# A StatefulSet has one template. So a small container mounts all nodes' secrets, and gives the node its own by "edri certs copy".
+# With true, there is no such container, and a pod mounts only its own files: write --tls /etc/edri/tls in "kubectl exec".
+# Each renewal, also by cert-manager, then takes "kubectl rollout restart statefulset/edri" before the old certificates expire.
 ownKeyOnly: false
 
 # For the Prometheus operator. Prometheus shows the certificate in the secret edri-client-prometheus.
