@@ -25,7 +25,14 @@ deliveries, requests, schedules, runs and links. It also names the subscriptions
 still owe an event or gave it up. A * marks the chosen event, and AFTER is the time since.
 
 A story has at most 1,000 events, the nearest to the chosen one. It ends at events that
-you may not read. JSON output has every event, each with the position of its parent.`,
+you may not read, and at deleted events.
+
+edri finds consequences by the correlation id, which handlers and runs pass on by
+themselves. It finds others within 1,024 positions of an event of the story, or while the
+subscription is at most 10,000 positions further. A causationid finds a cause with another
+correlation id, or with none, only within 1,024 positions.
+
+JSON output has every event, each with the position of its parent.`,
 		Example: `  edri events story 17
   edri events story 17 --output json`,
 		Args: cobra.ExactArgs(1),

@@ -48,7 +48,13 @@ Its environment has TUNNEL_ID, TUNNEL_TYPE, TUNNEL_SUBJECT, TUNNEL_ATTEMPT and T
 
 If the command exits with another status than 0, the caller gets a problem. If a signal kills
 it, the attempt has failed. A kept tunnel then runs the command again with the whole input,
-and leaves out as much output as the caller has. So the command must repeat its output.`,
+and leaves out as much output as the caller has. So the command must repeat its output.
+
+TUNNEL_DATA has up to 64 KiB, and TUNNEL_ATTEMPT counts from 1.
+
+If the tunnel breaks, the command and its children get SIGTERM, and SIGKILL after 5 s. Their
+input does not end first, so half a file never looks like a whole one. If edri itself is
+killed, Linux kills only the command.`,
 		Example: `  edri subscriptions create digests --type file.digest
   edri tunnel serve --subscription digests -- sha256sum`,
 		Args: cobra.ArbitraryArgs,
