@@ -110,7 +110,7 @@ var layers = map[string]string{
 }
 
 // testLayers lists the imports that the tests of a folder may have beyond its own layer. Every test
-// may also import FORMATS, PROTO and testSupport.
+// may also import FORMATS, PROTO, integration/outside and testSupport.
 var testLayers = map[string]string{
 	"core":                 "MACHINES internal/node/machines",
 	"consensus":            "MACHINES internal/node/...",
@@ -216,7 +216,7 @@ func violations(f goFile) []string {
 	own := folders(layers[layer])
 	if f.test {
 		extra, _ := lookup(testLayers, f.dir)
-		own = slices.Concat(own, folders("FORMATS PROTO "+testLayers[extra]), testSupport, []string{f.dir})
+		own = slices.Concat(own, folders("FORMATS PROTO integration/outside "+testLayers[extra]), testSupport, []string{f.dir})
 	}
 	var found []string
 	for _, imported := range f.imports {
