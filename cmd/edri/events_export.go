@@ -1,0 +1,174 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/ui/export"
+)
+
+const exportHelp = `Write events as Parquet files, for DuckDB, Spark or Trino. Each run adds the events that
+DEST lacks. Each event is in exactly one file, even after a kill.
+
+DEST is a folder, or s3://BUCKET/PREFIX?endpoint=URL&region=REGION. The parameters default
+to AWS_ENDPOINT_URL and AWS_REGION, and then to Amazon. The keys come only from
+AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN. They must allow put, get,
+list and delete.
+
+Files are day=DATE/EPOCH-FIRST-LAST.parquet, by the commit's day in UTC. A file ends at
+128 MiB and at midnight; with --follow also after --every and at an interrupt. Until then it
+grows in TMPDIR. It has the same columns as the table events of SQL, with times in
+microseconds. DEST/_export has the progress. An erasure does not reach the files.
+
+All runs into DEST need the same cluster, filter and rights to read; --to and --until may
+change. A second export takes over, and the first fails. A run also fails if a restore has
+lost exported events, or if retention or a purge may have deleted events before their export.
+
+--follow holds retention back with a paused subscription export-ID, up to its max-hold-age
+and max-hold-bytes. That needs read on all selected streams, define and control on the
+subscriptions export-*, and append on the streams dead/export-*. Remove the subscription
+when you give the export up.`
+
+type exportFlags struct {
+	filterFlags
+	filters *pflag.FlagSet // the flags of filterFlags
+	format  string
+	config  export.Config
+}
+
+func (a *app) exportCommand() *cobra.Command {
+	f := exportFlags{filters: pflag.NewFlagSet("filters", pflag.ContinueOnError)}
+	cmd := &cobra.Command{
+		Use:   "export DEST",
+		Short: "Write events as Parquet files to a folder or a bucket",
+		Long:  exportHelp,
+		Example: `  edri events export lake --type-prefix order.
+  edri events export s3://lake/events --format parquet --follow`,
+		Args: cobra.ExactArgs(1),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			cfg, err := f.exportConfig(a.flags.Changed("every"))
+			if err != nil {
+				return err
+			}
+			store, err := openDestination(args[0])
+			if err != nil {
+				return err
+			}
+			return a.exportEvents(ctx, store, cfg)
+		}),
+	}
+	flags := cmd.Flags()
+	f.register(f.filters)
+	f.filters.VisitAll(func(flag *pflag.Flag) {
+		if !slices.Contains([]string{"limit", "cursor", "consistency", "min-position"}, flag.Name) {
+			flags.AddFlag(flag)
+		}
+	})
+	flags.StringVar(&f.format, "format", "parquet", "format of the files")
+	flags.BoolVar(&f.config.Follow, "follow", false, "go on with new events until interrupted")
+	durationVar(flags, &f.config.Every, "every", export.DefaultEvery, "with --follow, end a file after this time")
+	flags.BoolVar(&f.config.AllowGaps, "allow-gaps", false, "only warn of events that were deleted before their export")
+	return cmd
+}
+
+func (f *exportFlags) exportConfig(hasEvery bool) (cfg export.Config, err error) {
+	cfg = f.config
+	cfg.Filter = f.filterText()
+	cfg.Query, err = f.parse()
+	switch {
+	case err != nil:
+		return cfg, err
+	case f.format != "parquet":
+		return cfg, usagef("--format %q: must be parquet; for JSON, use 'edri events query --output jsonl'", f.format)
+	case hasEvery && !cfg.Follow:
+		return cfg, usagef("--every needs --follow")
+	case cfg.Every <= 0:
+		return cfg, usagef("--every: must be more than 0")
+	case cfg.Follow && (cfg.Query.To != 0 || f.until != ""):
+		return cfg, usagef("--follow has no end, so it takes neither --to nor --until")
+	case cfg.Query.To != 0 && cfg.Query.To < cfg.Query.From:
+		return cfg, usagef("--to %d: is before --from %d", cfg.Query.To, cfg.Query.From)
+	}
+	return cfg, nil
+}
+
+// filterText returns the flags that all runs of an export share. Destinations store the text, so its form is fixed.
+func (f *exportFlags) filterText() string {
+	var words []string
+	f.filters.VisitAll(func(flag *pflag.Flag) {
+		value := flag.Value.String()
+		if value == flag.DefValue || flag.Name == "to" || flag.Name == "until" {
+			return
+		}
+		if flag.Name == "type" {
+			value = strings.Join(slices.Compact(slices.Sorted(slices.Values(f.types))), ",")
+		}
+		words = append(words, "--"+flag.Name+"="+shell.Word(value))
+	})
+	return strings.Join(words, " ")
+}
+
+func openDestination(place string) (objects.Store, error) {
+	if place == "-" {
+		return nil, usagef("DEST: must be a folder or a bucket; 'edri events query' writes to standard output")
+	}
+	store, err := objects.Open(place, objects.S3Config{
+		Endpoint:     cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL")),
+		Region:       cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
+		AccessKey:    os.Getenv("AWS_ACCESS_KEY_ID"),
+		SecretKey:    os.Getenv("AWS_SECRET_ACCESS_KEY"),
+		SessionToken: os.Getenv("AWS_SESSION_TOKEN"),
+	})
+	switch {
+	case errors.Is(err, objects.ErrNoCredentials):
+		return nil, usagef("%w; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY", err)
+	case err != nil:
+		return nil, usagef("DEST: %w", err)
+	}
+	return store, nil
+}
+
+func (a *app) exportEvents(ctx context.Context, store objects.Store, cfg export.Config) error {
+	connect := a.connectToStay
+	if !cfg.Follow {
+		connect = func() (*client.Client, error) { return a.connect(a.timeout) }
+	}
+	c, err := connect()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	out := newListWriter(a.stdout, a.output)
+	events := 0
+	cfg.Warn = func(warning string) { a.warn([]string{warning}) }
+	cfg.Wrote = func(file export.File) error {
+		events += file.Events
+		err := out.item(
+			func(b []byte) ([]byte, error) {
+				return fmt.Appendf(b, "%s  %s", file.Name, event.FormatCount(file.Events, "event")), nil
+			},
+			func(b []byte) ([]byte, error) { return appendJSONLine(b, file) },
+		)
+		return cmp.Or(err, out.flush())
+	}
+	through, err := export.Run(ctx, c, store, cfg)
+	if err == nil || out.count > 0 {
+		err = cmp.Or(err, out.close())
+	}
+	if err == nil {
+		a.note(fmt.Sprintf("exported %s in %s, up to position %d", event.FormatCount(events, "event"), event.FormatCount(out.count, "file"), through))
+	}
+	return err
+}

@@ -1,0 +1,181 @@
+package objects
+
+import (
+	"cmp"
+	"context"
+	"crypto/md5"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
+)
+
+// A call gets callTimeout, and a second more for each slowestBytes that it moves. So no server can hang it.
+const (
+	callTimeout  = 5 * time.Minute
+	slowestBytes = 32 << 10
+	attempts     = 4
+)
+
+// ErrNoCredentials says that the access key or the secret key of a bucket is missing.
+var ErrNoCredentials = errors.New("a bucket needs an access key and a secret key")
+
+// S3Config says how to reach a bucket. The parameters of the bucket's URL win.
+type S3Config struct {
+	Endpoint string // the server's URL; default Amazon's
+	Region   string // default: the server is asked
+
+	AccessKey, SecretKey string
+	SessionToken         string // of temporary keys
+}
+
+type bucket struct {
+	api    *minio.Core
+	name   string
+	prefix string // empty, or ends with a slash
+}
+
+// openBucket never quotes a URL in an error, since a user may have put a secret there.
+func openBucket(place string, cfg S3Config) (Store, error) {
+	u, err := url.Parse(place)
+	if err != nil || u.User != nil || u.Port() != "" || u.Fragment != "" || s3utils.CheckValidBucketName(u.Host) != nil {
+		return nil, errors.New("must be s3://BUCKET/PREFIX with a valid bucket name, and without keys")
+	}
+	prefix := cmp.Or(strings.Trim(u.Path, "/"), ".")
+	if !fs.ValidPath(prefix) {
+		return nil, errors.New("the prefix may not have //, . or .. as a part")
+	}
+	parameters, err := url.ParseQuery(u.RawQuery)
+	if err != nil {
+		return nil, fmt.Errorf("read the parameters: %w", err)
+	}
+	for name, values := range parameters {
+		if name != "endpoint" && name != "region" || values[0] == "" {
+			return nil, fmt.Errorf("parameter %q: must be endpoint=URL or region=REGION", name)
+		}
+	}
+	cfg.Endpoint = cmp.Or(parameters.Get("endpoint"), cfg.Endpoint, "https://s3.amazonaws.com")
+	cfg.Region = cmp.Or(parameters.Get("region"), cfg.Region)
+	api, err := cfg.client()
+	if err != nil {
+		return nil, err
+	}
+	return &bucket{api: api, name: u.Host, prefix: keyPrefix(prefix)}, nil
+}
+
+func (cfg S3Config) client() (*minio.Core, error) {
+	u, err := url.Parse(cfg.Endpoint)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.User != nil || strings.Trim(u.Path, "/") != "" {
+		return nil, errors.New("the endpoint must be https://HOST or http://HOST, with an optional port")
+	}
+	if cfg.AccessKey == "" || cfg.SecretKey == "" {
+		return nil, ErrNoCredentials // the library would go on as anonymous
+	}
+	return minio.NewCore(u.Host, &minio.Options{
+		Creds:  credentials.NewStaticV4(cfg.AccessKey, cfg.SecretKey, cfg.SessionToken),
+		Secure: u.Scheme == "https", Region: cfg.Region, MaxRetries: attempts,
+	})
+}
+
+func keyPrefix(folder string) string {
+	if folder == "." {
+		return ""
+	}
+	return folder + "/"
+}
+
+// Put implements Store. It sends two checksums, since some servers ignore one of them.
+func (b *bucket) Put(ctx context.Context, name string, content io.ReaderAt, size int64) error {
+	md, sha := md5.New(), sha256.New()
+	if _, err := io.CopyN(io.MultiWriter(md, sha), io.NewSectionReader(content, 0, size), size); err != nil {
+		return fmt.Errorf("read the content of %s: %w", name, err)
+	}
+	return b.call(ctx, "put", name, size, func(ctx context.Context) error {
+		plain := minio.PutObjectOptions{DisableContentSha256: true} // turns aws-chunked off
+		_, err := b.api.PutObject(ctx, b.name, b.prefix+name, io.NewSectionReader(content, 0, size), size,
+			base64.StdEncoding.EncodeToString(md.Sum(nil)), hex.EncodeToString(sha.Sum(nil)), plain)
+		return err
+	})
+}
+
+// Get implements Store.
+func (b *bucket) Get(ctx context.Context, name string, offset, length int64) ([]byte, error) {
+	var options minio.GetObjectOptions
+	if err := options.SetRange(offset, offset+length-1); err != nil {
+		return nil, err
+	}
+	var data []byte
+	err := b.call(ctx, "get", name, length, func(ctx context.Context) error {
+		body, _, _, err := b.api.GetObject(ctx, b.name, b.prefix+name, options)
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		data, err = io.ReadAll(io.LimitReader(body, length+1))
+		return err
+	})
+	if err == nil && int64(len(data)) != length {
+		return nil, fmt.Errorf("get %s: asked for %d bytes from offset %d, and got %d", name, length, offset, len(data))
+	}
+	return data, err
+}
+
+// List implements Store.
+func (b *bucket) List(ctx context.Context, folder string) ([]Object, error) {
+	var list []Object
+	err := b.call(ctx, "list", folder, 0, func(ctx context.Context) error {
+		for o := range b.api.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + keyPrefix(folder), Recursive: true}) {
+			if o.Err != nil {
+				return o.Err
+			}
+			if !strings.HasSuffix(o.Key, "/") { // some tools mark folders so
+				list = append(list, Object{Name: strings.TrimPrefix(o.Key, b.prefix), Size: o.Size})
+			}
+		}
+		return ctx.Err() // the library cuts the list without an error
+	})
+	slices.SortFunc(list, byName)
+	return list, err
+}
+
+// Delete implements Store.
+func (b *bucket) Delete(ctx context.Context, name string) error {
+	return ignoreMissing(b.call(ctx, "delete", name, 0, func(ctx context.Context) error {
+		return b.api.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{})
+	}))
+}
+
+// call limits the time of a request, and sorts its error.
+func (b *bucket) call(ctx context.Context, verb, name string, bytes int64, request func(context.Context) error) error {
+	if err := checkCall(ctx, name); err != nil {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, callTimeout+time.Duration(bytes/slowestBytes)*time.Second)
+	defer cancel()
+	err := request(limited)
+	answer := minio.ToErrorResponse(err)
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case answer.Code == minio.NoSuchKey:
+		err = fs.ErrNotExist
+	case answer.StatusCode == 0, answer.StatusCode == http.StatusTooManyRequests, answer.StatusCode >= http.StatusInternalServerError:
+		err = fmt.Errorf("%w: %w", ErrUnavailable, err)
+	}
+	return fmt.Errorf("%s s3://%s: %w", verb, path.Join(b.name, b.prefix, name), err)
+}

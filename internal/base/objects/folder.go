@@ -1,0 +1,132 @@
+package objects
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// unfinishedPrefix begins with a dot, so query engines skip the file.
+const unfinishedPrefix = ".edri-unfinished-"
+
+// folder is the path of a store in the file system. Its owner and group may read the files.
+type folder string
+
+func (f folder) path(name string) string { return filepath.Join(string(f), filepath.FromSlash(name)) }
+
+// Put implements Store.
+func (f folder) Put(ctx context.Context, name string, content io.ReaderAt, size int64) error {
+	if err := checkCall(ctx, name); err != nil {
+		return err
+	}
+	dir := filepath.Dir(f.path(name))
+	if err := makeFolder(dir); err != nil {
+		return err
+	}
+	temp, err := os.OpenFile(filepath.Join(dir, unfinishedPrefix+rand.Text()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(temp.Name())
+	_, err = io.CopyN(temp, io.NewSectionReader(content, 0, size), size)
+	if err := errors.Join(err, temp.Sync(), temp.Close()); err != nil {
+		return fmt.Errorf("write %s: %w", f.path(name), err)
+	}
+	if err := os.Rename(temp.Name(), f.path(name)); err != nil {
+		return err
+	}
+	return syncFolder(dir)
+}
+
+// Get implements Store.
+func (f folder) Get(ctx context.Context, name string, offset, length int64) ([]byte, error) {
+	if err := checkCall(ctx, name); err != nil {
+		return nil, err
+	}
+	file, err := os.Open(f.path(name))
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	data := make([]byte, length)
+	if _, err := file.ReadAt(data, offset); err != nil {
+		return nil, fmt.Errorf("read %s: %w", file.Name(), err)
+	}
+	return data, nil
+}
+
+// List implements Store.
+func (f folder) List(ctx context.Context, below string) ([]Object, error) {
+	if err := checkCall(ctx, below); err != nil {
+		return nil, err
+	}
+	var list []Object
+	err := fs.WalkDir(os.DirFS(string(f)), below, func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			return nil
+		case name == "lost+found": // of a mounted disk; only root may read it
+			return fs.SkipDir
+		case err != nil || entry.IsDir():
+			return err
+		}
+		object := Object{Name: name, Unfinished: strings.HasPrefix(entry.Name(), unfinishedPrefix)}
+		// A file that was deleted just now stays in the list, which may lack the file that replaces it.
+		info, err := entry.Info()
+		if err == nil {
+			object.Size = info.Size()
+		}
+		list = append(list, object)
+		return ignoreMissing(err)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list %s: %w", f, err)
+	}
+	slices.SortFunc(list, byName)
+	return list, nil
+}
+
+// Delete implements Store.
+func (f folder) Delete(ctx context.Context, name string) error {
+	if err := checkCall(ctx, name); err != nil {
+		return err
+	}
+	return ignoreMissing(os.Remove(f.path(name)))
+}
+
+func ignoreMissing(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// makeFolder is os.MkdirAll, and makes each new folder durable.
+func makeFolder(dir string) error {
+	parent := filepath.Dir(dir)
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir {
+		return err
+	}
+	if err := makeFolder(parent); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return err
+	}
+	return syncFolder(parent)
+}
+
+func syncFolder(dir string) error {
+	file, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(file.Sync(), file.Close())
+}
