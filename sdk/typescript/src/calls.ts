@@ -1,7 +1,5 @@
 // Turns the calls of a workflow's code into commands. context.ts describes each call.
 
-import { setMaxListeners } from "node:events";
-import type { Awaited } from "./branches.js";
 import type {
   Cancelable,
   Checking,
@@ -13,25 +11,19 @@ import type {
   SpawnOptions,
   WaitOptions,
 } from "./context.js";
-import { accept, badSignals, type Copy, Scope, type Waiter } from "./copy.js";
+import { accept, badSignals, type Copy, Scope } from "./copy.js";
 import { type Defined, type Named, nameOf, parse, type Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { describe, Failure } from "./errors.js";
 import { canceled, encodeValue, failureOf, timedOut } from "./failures.js";
-import { type ErrorClass, errorOf } from "./thrown.js";
 import { unguarded } from "./guards.js";
 import { fromJSON } from "./json.js";
 import { decode } from "./reader.js";
 import type { NewEvent, Recorded } from "./types.js";
 import { takesAsIs } from "./unchanged.js";
+import { Waits } from "./waits.js";
 import type { Message } from "./wire.js";
 import { encodeOptions, encodeRetry, type Step, type StepOptions } from "./workflow.js";
-
-/** Ends a wait with the result of a function, or with its error. */
-type Settle = (result: () => unknown) => void;
-
-/** Begins a wait. It returns the function that cancels it, which reports whether the wait is over at once. */
-type Begin = (settle: Settle) => (error: Failure) => boolean;
 
 function encodeStart(workflow: { name: string } | string, value: unknown, options: SpawnOptions): Message {
   const { id, conflict, attributes, memo, priority } = options;
@@ -44,11 +36,13 @@ function encodeStart(workflow: { name: string } | string, value: unknown, option
 export class Calls implements Record<keyof Context, unknown> {
   readonly #copy: Copy;
   readonly #scope: Scope;
+  readonly #waits: Waits;
   #controller?: AbortController;
 
   constructor(copy: Copy, scope: Scope) {
     this.#copy = copy;
     this.#scope = scope;
+    this.#waits = new Waits(copy, scope);
   }
 
   get info(): RunInfo {
@@ -80,17 +74,17 @@ export class Calls implements Record<keyof Context, unknown> {
     this.#copy.mustArrive(value, `input of step ${name}`);
     const all = { ...own, ...("queueTimeout" in options && { slotTimeout: undefined }), ...options };
     const command = { op: "step", name, value, ...encodeOptions(all) };
-    return this.#operation(command, options, undefined, own.throws);
+    return this.#waits.operation(command, options, undefined, own.throws);
   }
 
   sleep(time: Duration | Date, options: Cancelable = {}) {
     const ms = time instanceof Date ? time.getTime() - this.now().getTime() : milliseconds(time);
-    return this.#operation({ op: "timer", ms: Math.max(0, ms) }, options);
+    return this.#waits.operation({ op: "timer", ms: Math.max(0, ms) }, options);
   }
 
   child(workflow: { name: string } | string, value?: unknown, options: ChildOptions = {}) {
     this.#checkInput(workflow, value);
-    return this.#operation(
+    return this.#waits.operation(
       { op: "child", ...encodeStart(workflow, value, options), onClose: options.onClose },
       options,
     );
@@ -100,7 +94,7 @@ export class Calls implements Record<keyof Context, unknown> {
     this.#checkInput(workflow, value);
     this.#copy.mustArrive(options.firstSignal?.input, `input of signal ${options.firstSignal?.name}`);
     const read = (run: unknown) => ({ id: (run as Message).id, number: Number((run as Message).number) });
-    return this.#operation(
+    return this.#waits.operation(
       { op: "spawn", ...encodeStart(workflow, value, options), with: options.firstSignal },
       {},
       read,
@@ -109,11 +103,11 @@ export class Calls implements Record<keyof Context, unknown> {
 
   signalRun(id: string, name: string, value?: unknown) {
     this.#copy.mustArrive(value, `input of signal ${name}`);
-    return this.#operation({ op: "signal", id, name, value }, {});
+    return this.#waits.operation({ op: "signal", id, name, value }, {});
   }
 
   emitAt(time: Date, stream: string, { type, data }: NewEvent) {
-    return this.#operation({ op: "emit", name: type, value: data, stream, atMs: time.getTime() }, {});
+    return this.#waits.operation({ op: "emit", name: type, value: data, stream, atMs: time.getTime() }, {});
   }
 
   request(type: string | { type: string; response?: Schema }, value?: unknown, options: RequestOptions = {}) {
@@ -121,7 +115,7 @@ export class Calls implements Record<keyof Context, unknown> {
     const command = { op: "request", name: nameOf(type), value, stream, subject, timeoutMs: milliseconds(timeout) };
     const schema = typeof type === "string" ? undefined : type.response;
     const read = (data: unknown) => (schema ? accept(this.#copy, schema, data, "the response") : data);
-    return this.#operation({ ...command, retry: encodeRetry(retry) }, { signal }, read);
+    return this.#waits.operation({ ...command, retry: encodeRetry(retry) }, { signal }, read);
   }
 
   nextEvent(type: Named, options: EventOptions = {}) {
@@ -131,7 +125,7 @@ export class Calls implements Record<keyof Context, unknown> {
       const event = decode(value as Message);
       return { ...event, data: await accept(this.#copy, (type as Defined).schema, event.data, event.type) };
     };
-    return this.#wait(options.signal, options.timeout, `event ${command.name}`, this.#begins(command, read));
+    return this.#waits.wait(options.signal, options.timeout, `event ${command.name}`, this.#waits.begins(command, read));
   }
 
   receive(name: string, { schema, ...options }: WaitOptions & Checking<unknown> = {}) {
@@ -147,21 +141,21 @@ export class Calls implements Record<keyof Context, unknown> {
         throw Object.assign(error, { message });
       }
     };
-    return this.#receive([name], options, ({ input }) => (wrong ? check(input, wrong) : input));
+    return this.#waits.receive([name], options, ({ input }) => (wrong ? check(input, wrong) : input));
   }
 
   receiveAny(names: readonly string[], options: WaitOptions = {}) {
-    return this.#receive([...names], options, ({ name, input }) => ({ name, input }));
+    return this.#waits.receive([...names], options, ({ name, input }) => ({ name, input }));
   }
 
   tryReceive(name: string) {
     this.#copy.reads("peek");
-    const signal = this.#take([name]);
+    const signal = this.#waits.take([name]);
     return signal && { input: signal.input };
   }
 
   until(condition: () => unknown, options: WaitOptions = {}) {
-    return this.#waitFor(options, "condition", undefined, () => {
+    return this.#waits.waitFor(options, "condition", undefined, () => {
       const holds = condition();
       if (holds instanceof Promise && this.#copy.adopts("edri.until")) {
         throw new TypeError("the condition of until cannot wait: make it a plain function that returns a boolean");
@@ -204,7 +198,7 @@ export class Calls implements Record<keyof Context, unknown> {
     const parent = this.#scope;
     if (parent.error) throw parent.error;
     const cancel = (error: Failure) => scope.cancel(error);
-    const stopTimer = this.#timer(time, () => cancel(new Failure(timedOut, `the time of ${time} is over`)));
+    const stopTimer = this.#waits.timer(time, () => cancel(new Failure(timedOut, `the time of ${time} is over`)));
     parent.listeners.add(cancel);
     try {
       return await code(new Calls(this.#copy, scope));
@@ -220,9 +214,9 @@ export class Calls implements Record<keyof Context, unknown> {
 
   withSignal(signal: AbortSignal): Calls {
     const scope = new Scope();
-    const error = this.#canceled(signal);
+    const error = this.#waits.canceled(signal);
     if (error) scope.cancel(error);
-    else this.#onCancel(signal, (error) => scope.cancel(error));
+    else this.#waits.onCancel(signal, (error) => scope.cancel(error));
     return new Calls(this.#copy, scope);
   }
 
@@ -282,137 +276,5 @@ export class Calls implements Record<keyof Context, unknown> {
     z = BigInt.asUintN(64, (z ^ (z >> 30n)) * 0xbf58476d1ce4e5b9n);
     z = BigInt.asUintN(64, (z ^ (z >> 27n)) * 0x94d049bb133111ebn);
     return z ^ (z >> 31n);
-  }
-
-  #operation(command: Message, { signal }: Cancelable, read = (value: unknown) => value, throws?: readonly ErrorClass[]) {
-    return this.#wait(signal, undefined, "", this.#begins(command, read, throws));
-  }
-
-  #begins(command: Message, read: (value: unknown) => unknown, throws?: readonly ErrorClass[]): Begin {
-    const copy = this.#copy;
-    const outcome = ({ value, error }: Message): unknown => {
-      if (error) throw errorOf(copy, command, error, throws);
-      return value;
-    };
-    return (settle) => {
-      const seq = copy.begin(command);
-      const awaited: Awaited = { op: command.op, onClose: command.onClose };
-      const forget = () => copy.branches.awaited.delete(seq) && copy.operations.delete(seq);
-      copy.branches.awaited.set(seq, awaited);
-      copy.operations.set(seq, (news) => {
-        forget();
-        settle(() => read(outcome(news)));
-      });
-      return ({ type, message }) => {
-        if (["spawn", "signal", "emit"].includes(command.op)) return false;
-        if (copy.branches.spares(awaited)) {
-          awaited.release = () => copy.operations.get(seq)?.({ error: { type, message } });
-          return false;
-        }
-        awaited.canceled = true;
-        copy.command({ op: "cancel", seq, message, timedOut: type === timedOut || undefined });
-        // A step or child is only asked to end, and the code gets its outcome.
-        return command.op !== "step" && command.op !== "child" && forget();
-      };
-    };
-  }
-
-  #receive(names: string[], options: WaitOptions, read: (signal: Message) => unknown): Promise<unknown> {
-    return this.#waitFor(options, `signal ${names.join(" or ")}`, names, () => {
-      const signal = this.#take(names);
-      return signal && (() => read(signal));
-    });
-  }
-
-  #take(names: string[]): Message | undefined {
-    const { mailbox } = this.#copy;
-    const index = mailbox.findIndex(({ name }) => names.includes(name));
-    if (index < 0) return undefined;
-    this.#copy.command({ op: "take", name: mailbox[index].name });
-    return mailbox.splice(index, 1)[0];
-  }
-
-  /** Waits until poll returns a function, which then gives the result. */
-  #waitFor(options: WaitOptions, what: string, signals: string[] | undefined, poll: () => (() => unknown) | undefined) {
-    const copy = this.#copy;
-    return this.#wait(options.signal, options.timeout, what, (settle) => {
-      const wake = () => {
-        let result;
-        try {
-          result = poll();
-        } catch (error) {
-          result = () => Promise.reject(error);
-        }
-        if (!result) return false;
-        copy.waiters.delete(waiter);
-        settle(result);
-        return true;
-      };
-      const waiter: Waiter = { signals, wake };
-      if (signals) copy.reads("peek");
-      if (!wake()) copy.waiters.add(waiter);
-      return () => copy.waiters.delete(waiter);
-    });
-  }
-
-  #wait(signal: AbortSignal | undefined, timeout: Duration | undefined, what: string, begin: Begin): Promise<unknown> {
-    if (!this.#copy.inTurn()) return new Promise(() => {});
-    this.#copy.mayChange();
-    return new Promise((resolve, reject) => {
-      const early = this.#canceled(signal);
-      if (early) return this.#copy.branches.abandons() || reject(early);
-      let over = false;
-      const cleanups: (() => void)[] = [];
-      const settle: Settle = (result) => {
-        over = true;
-        for (const cleanup of cleanups) cleanup();
-        try {
-          resolve(result());
-        } catch (error) {
-          reject(error);
-        }
-      };
-      const cancel = begin(settle);
-      if (over) return;
-      this.#copy.branches.count(1);
-      cleanups.push(() => this.#copy.branches.count(-1));
-      const stop = (error: Failure) => cancel(error) && settle(() => Promise.reject(error));
-      cleanups.push(this.#onCancel(signal, stop));
-      if (timeout !== undefined)
-        cleanups.push(this.#timer(timeout, () => stop(new Failure(timedOut, `no ${what} within ${timeout}`))));
-    });
-  }
-
-  /** Starts a timer that no scope cancels, and returns the function that stops it. */
-  #timer(time: Duration, onDue: () => void): () => void {
-    const { operations } = this.#copy;
-    const seq = this.#copy.begin({ op: "timer", ms: Math.max(0, milliseconds(time)) });
-    operations.set(seq, () => {
-      operations.delete(seq);
-      onDue();
-    });
-    return () => operations.delete(seq) && this.#copy.command({ op: "cancel", seq });
-  }
-
-  #canceled(signal?: AbortSignal): Failure | undefined {
-    if (this.#scope.error || !signal?.aborted) return this.#scope.error;
-    return signal.reason instanceof Failure ? signal.reason : new Failure(canceled, "the wait was canceled");
-  }
-
-  /** Calls a listener once, when the scope or the signal cancels. Returns the function that removes it. */
-  #onCancel(signal: AbortSignal | undefined, listener: (error: Failure) => void): () => void {
-    const remove = () => {
-      this.#scope.listeners.delete(fire);
-      signal?.removeEventListener("abort", fire);
-    };
-    const fire = () => {
-      remove();
-      const error = this.#canceled(signal);
-      if (error && this.#copy.inTurn() && !this.#copy.looking) listener(error);
-    };
-    this.#scope.listeners.add(fire);
-    if (signal) setMaxListeners(0, signal);
-    signal?.addEventListener("abort", fire);
-    return remove;
   }
 }
