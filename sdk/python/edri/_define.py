@@ -81,6 +81,8 @@ class Queue:
 def encode_queue(queue: Queue | None) -> Message | None:
     if queue is None:
         return None
+    if not isinstance(queue, Queue):
+        raise TypeError(f"queue is {queue!r}: pass the result of app.queue(name, ...)")
     times = present(perMs=milliseconds(queue.per), alarmAfterMs=milliseconds(queue.alarm_after))
     return {"name": queue.name, **queue._counts(), **times}
 

@@ -88,6 +88,8 @@ class Handlers(AppCase):
             (lambda: self.app.handler("a")(extra), "must be an edri.Delivery"),
             (lambda: self.app.handler("a", typs="t"), "no option 'typs'"),
             (lambda: self.app.tunnel("a", types="t")(untyped), "async def"),
+            (lambda: self.app.workflow(queue="q")(untyped), "result of app.queue"),
+            (lambda: self.app.step(queue="q"), "result of app.queue"),
         ):
             with self.subTest(text), self.assertRaisesRegex(TypeError, text):
                 declare()
