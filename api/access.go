@@ -8,7 +8,6 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
@@ -47,23 +46,19 @@ func init() {
 	changeAccess(edriv1connect.AccessRestoreKeyProcedure, func(ctx context.Context, s *service, m *edriv1.RevokedKey) error {
 		return withHash(m.Key, func(key access.Key) error { return access.Restore(ctx, s.cfg.Node, key) })
 	})
-	unary(edriv1connect.AccessListProcedure, (*service).listAccess, part(core.Read, core.PartAccess))
+	unary(edriv1connect.AccessListProcedure, decoded((*service).listAccess), part(core.Read, core.PartAccess))
 }
 
 // changeAccess adds the row of a procedure that changes roles, tokens or revoked keys.
 func changeAccess[Req any](name string, change func(context.Context, *service, *Req) error) {
-	unary(name, func(s *service, ctx context.Context, f *wire.Frame[Req]) (*edriv1.AccessChanged, error) {
-		request, err := f.Message()
-		if err != nil {
-			return nil, invalid(err)
-		}
+	unary(name, decoded(func(s *service, ctx context.Context, request *Req) (*edriv1.AccessChanged, error) {
 		ctx, cancel := s.untilStop(ctx)
 		defer cancel()
 		if err := change(ctx, s, request); err != nil {
 			return nil, err
 		}
 		return &edriv1.AccessChanged{}, nil
-	}, part(core.Control, core.PartAccess))
+	}), part(core.Control, core.PartAccess))
 }
 
 // checkRole returns not_found if there is no such role, also if it was made at another node just now.
@@ -83,11 +78,7 @@ func withHash(b []byte, f func(access.Key) error) error {
 	return f(access.Key(b))
 }
 
-func (s *service) listAccess(ctx context.Context, f *wire.Frame[edriv1.ListAccessRequest]) (*edriv1.ListAccessResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) listAccess(ctx context.Context, request *edriv1.ListAccessRequest) (*edriv1.ListAccessResponse, error) {
 	if err := s.awaitFresh(ctx, request.Consistency, 0); err != nil {
 		return nil, err
 	}

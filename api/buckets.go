@@ -5,47 +5,20 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/managers/kv"
 )
 
 func init() {
-	unary(edriv1connect.KeysCreateBucketProcedure, (*service).createBucket, byCommit)
-	unary(edriv1connect.KeysUpdateBucketProcedure, (*service).updateBucket, byCommit)
-	unary(edriv1connect.KeysDeleteBucketProcedure, (*service).deleteBucket, byCommit)
-	unary(edriv1connect.KeysGetBucketProcedure, (*service).getBucket,
+	unary(edriv1connect.KeysCreateBucketProcedure, namedOp(ops.CreateBucket, (*edriv1.CreateBucket).GetName, (*service).changeBucket), byCommit)
+	unary(edriv1connect.KeysUpdateBucketProcedure, namedOp(ops.UpdateBucket, (*edriv1.UpdateBucket).GetName, (*service).changeBucket), byCommit)
+	unary(edriv1connect.KeysDeleteBucketProcedure, opWithoutResult[edriv1.DeleteBucket, edriv1.DeleteBucketResponse](ops.DeleteBucket), byCommit)
+	unary(edriv1connect.KeysGetBucketProcedure, decoded((*service).getBucket),
 		on(core.Read, core.Keys, func(r *edriv1.GetBucketRequest) string {
 			return r.Name + "/*"
 		}))
-	unary(edriv1connect.KeysListBucketsProcedure, (*service).listBuckets, filtered)
-}
-
-func (s *service) createBucket(ctx context.Context, f *wire.Frame[edriv1.CreateBucket]) (*edriv1.Bucket, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
-	return s.changeBucket(ctx, ops.CreateBucket, f.Bytes, request.Name)
-}
-
-func (s *service) updateBucket(ctx context.Context, f *wire.Frame[edriv1.UpdateBucket]) (*edriv1.Bucket, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
-	return s.changeBucket(ctx, ops.UpdateBucket, f.Bytes, request.Name)
-}
-
-func (s *service) deleteBucket(ctx context.Context, f *wire.Frame[edriv1.DeleteBucket]) (*edriv1.DeleteBucketResponse, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
-	if _, err := s.executeOp(ctx, ops.DeleteBucket, f.Bytes); err != nil {
-		return nil, err
-	}
-	return &edriv1.DeleteBucketResponse{}, nil
+	unary(edriv1connect.KeysListBucketsProcedure, decoded((*service).listBuckets), filtered)
 }
 
 // changeBucket executes an operation and returns how the bucket is then.
@@ -66,11 +39,7 @@ func (s *service) bucket(name string) (*edriv1.Bucket, error) {
 	return bucketMessage(&b), nil
 }
 
-func (s *service) getBucket(ctx context.Context, f *wire.Frame[edriv1.GetBucketRequest]) (*edriv1.Bucket, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) getBucket(ctx context.Context, request *edriv1.GetBucketRequest) (*edriv1.Bucket, error) {
 	if err := kv.CheckBucketName(request.Name); err != nil {
 		return nil, err
 	}
@@ -80,11 +49,7 @@ func (s *service) getBucket(ctx context.Context, f *wire.Frame[edriv1.GetBucketR
 	return s.bucket(request.Name)
 }
 
-func (s *service) listBuckets(ctx context.Context, f *wire.Frame[edriv1.ListBucketsRequest]) (*edriv1.ListBucketsResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) listBuckets(ctx context.Context, request *edriv1.ListBucketsRequest) (*edriv1.ListBucketsResponse, error) {
 	limit, err := listedNames("buckets", request)
 	if err != nil {
 		return nil, err

@@ -22,39 +22,13 @@ const (
 )
 
 func init() {
-	unary(edriv1connect.SubscriptionsListDeadProcedure, (*service).listDead,
+	unary(edriv1connect.SubscriptionsListDeadProcedure, decoded((*service).listDead),
 		on(core.Read, core.Subscriptions, (*edriv1.ListDeadRequest).GetSubscription))
-	unary(edriv1connect.SubscriptionsRedriveProcedure, (*service).redrive, byCommit)
-	unary(edriv1connect.SubscriptionsDismissProcedure, (*service).dismiss, byCommit)
+	unary(edriv1connect.SubscriptionsRedriveProcedure, oneOp[edriv1.Redrive](ops.Redrive, (*edriv1.OpResult).GetRedriven), byCommit)
+	unary(edriv1connect.SubscriptionsDismissProcedure, oneOp[edriv1.Dismiss](ops.Dismiss, (*edriv1.OpResult).GetDismissed), byCommit)
 }
 
-func (s *service) redrive(ctx context.Context, f *wire.Frame[edriv1.Redrive]) (*edriv1.Redriven, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
-	r, err := s.executeOp(ctx, ops.Redrive, f.Bytes)
-	if err != nil {
-		return nil, err
-	}
-	return r.GetRedriven(), nil
-}
-
-func (s *service) dismiss(ctx context.Context, f *wire.Frame[edriv1.Dismiss]) (*edriv1.Dismissed, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
-	r, err := s.executeOp(ctx, ops.Dismiss, f.Bytes)
-	if err != nil {
-		return nil, err
-	}
-	return r.GetDismissed(), nil
-}
-
-func (s *service) listDead(ctx context.Context, f *wire.Frame[edriv1.ListDeadRequest]) (*edriv1.ListDeadResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) listDead(ctx context.Context, request *edriv1.ListDeadRequest) (*edriv1.ListDeadResponse, error) {
 	limit, err := listed("dead letters", request.Limit, defaultDead, maxDead)
 	if err != nil {
 		return nil, err

@@ -9,20 +9,15 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 )
 
 func init() {
-	unary(edriv1connect.DelayedListProcedure, (*service).listLater, filtered)
+	unary(edriv1connect.DelayedListProcedure, decoded((*service).listLater), filtered)
 }
 
-func (s *service) listLater(ctx context.Context, f *wire.Frame[edriv1.ListLaterRequest]) (*edriv1.ListLaterResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) listLater(ctx context.Context, request *edriv1.ListLaterRequest) (*edriv1.ListLaterResponse, error) {
 	limit, err := listed("delayed events", request.Limit, defaultStreams, maxListed)
 	if err := cmp.Or(err, checkPrefix("stream", request.Stream), checkPrefix("stream_prefix", request.StreamPrefix)); err != nil {
 		return nil, err

@@ -11,13 +11,12 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
 )
 
 func init() {
-	unary(edriv1connect.FailoverAwaitLossProcedure, (*service).awaitLoss, need{why: "every client must find the nodes that work"})
+	unary(edriv1connect.FailoverAwaitLossProcedure, decoded((*service).awaitLoss), need{why: "every client must find the nodes that work"})
 }
 
 const (
@@ -38,11 +37,7 @@ var _ lossWatcher = (*consensus.Node)(nil)
 
 // awaitLoss waits until the leader has lost a member. Only the leader hears all members, so a follower
 // passes the question on. If the member is the leader, the follower waits for the next leader.
-func (s *service) awaitLoss(ctx context.Context, f *wire.Frame[edriv1.AwaitLossRequest]) (*edriv1.AwaitLossResponse, error) {
-	r, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) awaitLoss(ctx context.Context, r *edriv1.AwaitLossRequest) (*edriv1.AwaitLossResponse, error) {
 	wait, self := time.Duration(r.Wait), s.cfg.Node.ServerID()
 	if wait < 0 || wait > maxLossWait {
 		return nil, event.Errorf(event.CodeInvalid, "wait %v: must be between 0 and %v", wait, maxLossWait)

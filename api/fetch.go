@@ -22,18 +22,14 @@ const (
 )
 
 func init() {
-	unaryAtLeader(edriv1connect.SubscriptionsFetchProcedure, (*service).fetch,
+	unaryAtLeader(edriv1connect.SubscriptionsFetchProcedure, decoded((*service).fetch),
 		on(core.Consume, core.Subscriptions, (*edriv1.FetchRequest).GetSubscription))
-	unaryAtLeader(edriv1connect.SubscriptionsExtendProcedure, (*service).extend,
+	unaryAtLeader(edriv1connect.SubscriptionsExtendProcedure, decoded((*service).extend),
 		on(core.Consume, core.Subscriptions, (*edriv1.ExtendRequest).GetSubscription))
 }
 
 // fetch answers with the next deliveries. This node leads.
-func (s *service) fetch(ctx context.Context, f *wire.Frame[edriv1.FetchRequest]) (*fetchedFrame, error) {
-	r, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) fetch(ctx context.Context, r *edriv1.FetchRequest) (*fetchedFrame, error) {
 	limit, err := listed("deliveries", r.Limit, 1, maxFetched)
 	if err != nil {
 		return nil, err
@@ -62,11 +58,7 @@ func (s *service) fetch(ctx context.Context, f *wire.Frame[edriv1.FetchRequest])
 	return &fetchedFrame{Bytes: deliveries}, nil
 }
 
-func (s *service) extend(_ context.Context, f *wire.Frame[edriv1.ExtendRequest]) (*edriv1.ExtendResponse, error) {
-	r, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) extend(_ context.Context, r *edriv1.ExtendRequest) (*edriv1.ExtendResponse, error) {
 	if n := len(r.Held) + len(r.GiveBack); n > maxFetched {
 		return nil, event.TooLarge("deliveries to extend or give back", int64(n), maxFetched)
 	}

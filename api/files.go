@@ -37,7 +37,7 @@ type (
 
 func init() {
 	unaryAtLeader(edriv1connect.FilesOfferProcedure, (*service).offerFiles, on(core.Append, core.Streams, (*edriv1.OfferFilesRequest).GetStream))
-	unaryAtLeader(edriv1connect.FilesReadProcedure, (*service).readFile, on(core.Consume, core.Subscriptions, (*edriv1.ReadFileRequest).GetSubscription))
+	unaryAtLeader(edriv1connect.FilesReadProcedure, decoded((*service).readFile), on(core.Consume, core.Subscriptions, (*edriv1.ReadFileRequest).GetSubscription))
 }
 
 func (s *service) offerFiles(ctx context.Context, f *wire.Frame[edriv1.OfferFilesRequest]) (*offeredFrame, error) {
@@ -68,11 +68,7 @@ func (s *service) offerFiles(ctx context.Context, f *wire.Frame[edriv1.OfferFile
 	}
 }
 
-func (s *service) readFile(ctx context.Context, f *wire.Frame[edriv1.ReadFileRequest]) (*pieceFrame, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) readFile(ctx context.Context, request *edriv1.ReadFileRequest) (*pieceFrame, error) {
 	if request.Offset < 0 || request.Length == 0 || request.Length > maxPieceBytes || len(request.Sha256) > maxDigestBytes {
 		return nil, event.Errorf(event.CodeInvalid, "offset must be at least 0, length 1 to %d, and sha256 the digest from the request's data", maxPieceBytes)
 	}

@@ -18,15 +18,11 @@ const (
 )
 
 func init() {
-	unary(edriv1connect.EventsGetProcedure, (*service).get, filtered)
+	unary(edriv1connect.EventsGetProcedure, decoded((*service).get), filtered)
 	unary(edriv1connect.EventsListStreamsProcedure, (*service).listStreams, filtered)
 }
 
-func (s *service) get(ctx context.Context, f *wire.Frame[edriv1.GetRequest]) (*recordedFrame, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) get(ctx context.Context, request *edriv1.GetRequest) (*recordedFrame, error) {
 	fresh, err := newFreshness(request.Consistency, request.MinPosition)
 	if err != nil {
 		return nil, err

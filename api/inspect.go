@@ -8,22 +8,18 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/workflows/engine"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
 func init() {
-	unary(edriv1connect.InspectWhoAmIProcedure, (*service).whoAmI, need{why: "callers learn only their own rights"})
-	unaryAtLeader(edriv1connect.InspectRatesProcedure, (*service).rates, part(core.Read, core.PartStatus))
-	unary(edriv1connect.InspectCountRunsProcedure, (*service).countRuns, filtered)
+	unary(edriv1connect.InspectWhoAmIProcedure, decoded((*service).whoAmI), need{why: "callers learn only their own rights"})
+	unaryAtLeader(edriv1connect.InspectRatesProcedure, decoded((*service).rates), part(core.Read, core.PartStatus))
+	unary(edriv1connect.InspectCountRunsProcedure, decoded((*service).countRuns), filtered)
 }
 
-func (s *service) whoAmI(ctx context.Context, f *wire.Frame[edriv1.WhoAmIRequest]) (*edriv1.Identity, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) whoAmI(ctx context.Context, _ *edriv1.WhoAmIRequest) (*edriv1.Identity, error) {
 	c := callerOf(ctx)
 	identity := &edriv1.Identity{Principal: cmp.Or(c.principal, Anonymous), Everything: true}
 	if c.rights == nil {
@@ -47,21 +43,14 @@ func (s *service) whoAmI(ctx context.Context, f *wire.Frame[edriv1.WhoAmIRequest
 	return identity, nil
 }
 
-func (s *service) rates(_ context.Context, f *wire.Frame[edriv1.RatesRequest]) (*edriv1.RatesResponse, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) rates(_ context.Context, _ *edriv1.RatesRequest) (*edriv1.RatesResponse, error) {
 	if s.cfg.Rates == nil {
 		return &edriv1.RatesResponse{}, nil
 	}
 	return &edriv1.RatesResponse{Samples: s.cfg.Rates()}, nil
 }
 
-func (s *service) countRuns(ctx context.Context, f *wire.Frame[edriv1.CountRunsRequest]) (*edriv1.CountRunsResponse, error) {
-	m, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) countRuns(ctx context.Context, m *edriv1.CountRunsRequest) (*edriv1.CountRunsResponse, error) {
 	if s.cfg.Workflows == nil {
 		return &edriv1.CountRunsResponse{Complete: true}, nil
 	}

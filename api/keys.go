@@ -21,54 +21,21 @@ const (
 )
 
 func init() {
-	unary(edriv1connect.KeysPutProcedure, (*service).putKey, byCommit)
-	unary(edriv1connect.KeysDeleteProcedure, (*service).deleteKey, byCommit)
-	unary(edriv1connect.KeysTransactProcedure, (*service).transactKeys, byCommit)
+	unary(edriv1connect.KeysPutProcedure, oneOp[edriv1.PutKey](ops.PutKey, (*edriv1.OpResult).GetKeyChanged), byCommit)
+	unary(edriv1connect.KeysDeleteProcedure, oneOp[edriv1.DeleteKey](ops.DeleteKey, (*edriv1.OpResult).GetKeyChanged), byCommit)
+	unary(edriv1connect.KeysTransactProcedure, oneOp[edriv1.KeyTransaction](ops.KeyTransaction, (*edriv1.OpResult).GetKeyTransactionDone), byCommit)
 	unary(edriv1connect.KeysGetProcedure, (*service).getKey,
 		on(core.Read, core.Keys, func(r *edriv1.GetKeyRequest) string {
 			return r.Bucket + "/" + r.Key
 		}))
-	unary(edriv1connect.KeysListProcedure, (*service).listKeys,
+	unary(edriv1connect.KeysListProcedure, decoded((*service).listKeys),
 		on(core.Read, core.Keys, func(r *edriv1.ListKeysRequest) string {
 			return r.Bucket + "/" + r.Prefix + "*"
 		}))
-	unary(edriv1connect.KeysHistoryProcedure, (*service).keyHistory,
+	unary(edriv1connect.KeysHistoryProcedure, decoded((*service).keyHistory),
 		on(core.Read, core.Keys, func(r *edriv1.KeyHistoryRequest) string {
 			return r.Bucket + "/" + r.Key
 		}))
-}
-
-func (s *service) putKey(ctx context.Context, f *wire.Frame[edriv1.PutKey]) (*edriv1.KeyChanged, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
-	r, err := s.executeOp(ctx, ops.PutKey, f.Bytes)
-	if err != nil {
-		return nil, err
-	}
-	return r.GetKeyChanged(), nil
-}
-
-func (s *service) deleteKey(ctx context.Context, f *wire.Frame[edriv1.DeleteKey]) (*edriv1.KeyChanged, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
-	r, err := s.executeOp(ctx, ops.DeleteKey, f.Bytes)
-	if err != nil {
-		return nil, err
-	}
-	return r.GetKeyChanged(), nil
-}
-
-func (s *service) transactKeys(ctx context.Context, f *wire.Frame[edriv1.KeyTransaction]) (*edriv1.KeyTransactionDone, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
-	r, err := s.executeOp(ctx, ops.KeyTransaction, f.Bytes)
-	if err != nil {
-		return nil, err
-	}
-	return r.GetKeyTransactionDone(), nil
 }
 
 // awaitKeys is awaitFresh with another default: a read that asks for nothing sees all
@@ -115,11 +82,7 @@ func (s *service) getKey(ctx context.Context, f *wire.Frame[edriv1.GetKeyRequest
 	return entryMessage(&e), nil
 }
 
-func (s *service) listKeys(ctx context.Context, f *wire.Frame[edriv1.ListKeysRequest]) (*edriv1.ListKeysResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) listKeys(ctx context.Context, request *edriv1.ListKeysRequest) (*edriv1.ListKeysResponse, error) {
 	limit, err := listed("keys", request.Limit, defaultKeys, maxListed)
 	if err != nil {
 		return nil, err
@@ -147,11 +110,7 @@ func (s *service) listKeys(ctx context.Context, f *wire.Frame[edriv1.ListKeysReq
 	return &edriv1.ListKeysResponse{Keys: entryMessages(list), More: more, Position: uint64(v.Journal().Last()), Reverse: request.Reverse}, nil
 }
 
-func (s *service) keyHistory(ctx context.Context, f *wire.Frame[edriv1.KeyHistoryRequest]) (*edriv1.KeyHistoryResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) keyHistory(ctx context.Context, request *edriv1.KeyHistoryRequest) (*edriv1.KeyHistoryResponse, error) {
 	limit, err := listed("entries", request.Limit, maxHistory, maxHistory)
 	if err != nil {
 		return nil, err

@@ -72,15 +72,11 @@ func init() {
 
 // onLinks adds a procedure that the leader's connector answers.
 func onLinks[M, Res any](name string, n need, call func(Links, context.Context, consensus.Caller, *M) (*Res, error)) {
-	unaryAtLeader(name, func(s *service, ctx context.Context, f *wire.Frame[M]) (*Res, error) {
-		request, err := f.Message()
-		if err != nil {
-			return nil, invalid(err)
-		}
+	unaryAtLeader(name, decoded(func(s *service, ctx context.Context, request *M) (*Res, error) {
 		ctx, cancel := s.untilStop(ctx)
 		defer cancel()
 		return call(s.cfg.Links, ctx, callerOf(ctx).submits(), request)
-	}, n)
+	}), n)
 }
 
 // decodeLeniently decodes a message of another cluster, which may run a newer version.

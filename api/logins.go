@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/remote"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // Wrong tokens and certificates of one address. Right ones are served all the time, since many
@@ -86,14 +87,7 @@ func (r *Refusals) slow(request *http.Request, err *event.Error) *event.Error {
 		busy.RetryAfter = wait
 		return busy
 	}
-	if wait > 0 {
-		timer := time.NewTimer(wait)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-		case <-request.Context().Done():
-		}
-	}
+	_ = timing.Sleep(request.Context(), wait) // a caller that has left is refused all the same
 	return err
 }
 

@@ -14,16 +14,12 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.ClusterRemoveMemberProcedure, (*service).removeMember, part(core.Control, core.PartMembers))
-	unary(edriv1connect.ClusterReplaceMemberProcedure, (*service).replaceMember, part(core.Control, core.PartMembers))
+	unary(edriv1connect.ClusterRemoveMemberProcedure, decoded((*service).removeMember), part(core.Control, core.PartMembers))
+	unary(edriv1connect.ClusterReplaceMemberProcedure, decoded((*service).replaceMember), part(core.Control, core.PartMembers))
 	unary(edriv1connect.ClusterResumeProcedure, (*service).resume, part(core.Control, core.PartStatus))
 }
 
-func (s *service) removeMember(ctx context.Context, f *wire.Frame[edriv1.RemoveMemberRequest]) (*edriv1.MemberResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) removeMember(ctx context.Context, request *edriv1.RemoveMemberRequest) (*edriv1.MemberResponse, error) {
 	id, err := s.cfg.Node.RemoveMember(ctx, request.Member, request.Force)
 	if err != nil {
 		return nil, err
@@ -31,11 +27,7 @@ func (s *service) removeMember(ctx context.Context, f *wire.Frame[edriv1.RemoveM
 	return &edriv1.MemberResponse{ServerId: id}, nil
 }
 
-func (s *service) replaceMember(ctx context.Context, f *wire.Frame[edriv1.ReplaceMemberRequest]) (*edriv1.MemberResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) replaceMember(ctx context.Context, request *edriv1.ReplaceMemberRequest) (*edriv1.MemberResponse, error) {
 	set := s.cfg.Node.ExpectReplacement
 	if request.Cancel {
 		set = s.cfg.Node.ForgetReplacement

@@ -7,6 +7,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 )
@@ -43,6 +44,55 @@ func unary[Req, Res any](name string, handle unaryHandler[Req, Res], n need) {
 			return connect.NewResponse(response), nil
 		}, common))
 	}})
+}
+
+// decoded adapts a handler that needs only the request's message, and not its bytes.
+func decoded[M, Res any](handle unaryHandler[M, Res]) unaryHandler[wire.Frame[M], Res] {
+	return func(s *service, ctx context.Context, f *wire.Frame[M]) (*Res, error) {
+		request, err := f.Message()
+		if err != nil {
+			return nil, invalid(err)
+		}
+		return handle(s, ctx, request)
+	}
+}
+
+// oneOp returns a handler that commits its request as one operation. pick takes the response from the result.
+func oneOp[M, Res any](op int32, pick func(*edriv1.OpResult) *Res) unaryHandler[wire.Frame[M], Res] {
+	return func(s *service, ctx context.Context, f *wire.Frame[M]) (*Res, error) {
+		result, err := executeFrame(ctx, s, op, f)
+		if err != nil {
+			return nil, err
+		}
+		return pick(result), nil
+	}
+}
+
+// opWithoutResult is oneOp for an operation whose response is empty.
+func opWithoutResult[M, Res any](op int32) unaryHandler[wire.Frame[M], Res] {
+	return func(s *service, ctx context.Context, f *wire.Frame[M]) (*Res, error) {
+		if _, err := f.Message(); err != nil {
+			return nil, invalid(err)
+		}
+		if _, err := s.execute(ctx, wire.AppendOp(nil, op, f.Bytes, nil)); err != nil {
+			return nil, err
+		}
+		return new(Res), nil
+	}
+}
+
+// namedOp returns a handler for an operation on a bucket, schedule or subscription. change commits
+// the operation, and reads the new state by the name in the request.
+func namedOp[M, Res any](op int32, name func(*M) string,
+	change func(*service, context.Context, int32, []byte, string) (*Res, error),
+) unaryHandler[wire.Frame[M], Res] {
+	return func(s *service, ctx context.Context, f *wire.Frame[M]) (*Res, error) {
+		request, err := f.Message()
+		if err != nil {
+			return nil, invalid(err)
+		}
+		return change(s, ctx, op, f.Bytes, name(request))
+	}
 }
 
 // serverStream adds a procedure with one request and a stream of responses.

@@ -16,7 +16,7 @@ type listProducersFrame = wire.Frame[edriv1.ListProducersRequest]
 
 func init() {
 	unary(edriv1connect.EventsListProducersProcedure, (*service).listProducers, filtered)
-	unary(edriv1connect.EventsDeleteProducerProcedure, (*service).deleteProducer, byCommit)
+	unary(edriv1connect.EventsDeleteProducerProcedure, opWithoutResult[edriv1.DeleteProducer, edriv1.DeleteProducerResponse](ops.DeleteProducer), byCommit)
 }
 
 func (s *service) listProducers(ctx context.Context, f *listProducersFrame) (*edriv1.ListProducersResponse, error) {
@@ -50,14 +50,4 @@ func (s *service) listProducers(ctx context.Context, f *listProducersFrame) (*ed
 		response.Producers[i] = &edriv1.Producer{Name: p.Name, LastSequence: p.Last, LastUsed: p.Used}
 	}
 	return response, nil
-}
-
-func (s *service) deleteProducer(ctx context.Context, f *wire.Frame[edriv1.DeleteProducer]) (*edriv1.DeleteProducerResponse, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
-	if _, err := s.execute(ctx, wire.AppendOp(nil, ops.DeleteProducer, f.Bytes, nil)); err != nil {
-		return nil, err
-	}
-	return &edriv1.DeleteProducerResponse{}, nil
 }

@@ -16,7 +16,7 @@ func init() {
 	unary(edriv1connect.QueuesSetProcedure, changeQueue[edriv1.SetQueue](ops.SetQueue), byCommit)
 	unary(edriv1connect.QueuesPauseProcedure, changeQueue[edriv1.PauseQueue](ops.PauseQueue), byCommit)
 	unary(edriv1connect.QueuesDeleteProcedure, changeQueue[edriv1.DeleteQueue](ops.DeleteQueue), byCommit)
-	unary(edriv1connect.QueuesGetProcedure, (*service).getQueue, on(core.Read, core.Queues, (*edriv1.GetQueueRequest).GetName))
+	unary(edriv1connect.QueuesGetProcedure, decoded((*service).getQueue), on(core.Read, core.Queues, (*edriv1.GetQueueRequest).GetName))
 	unary(edriv1connect.QueuesListProcedure, (*service).listQueues, filtered)
 }
 
@@ -28,11 +28,7 @@ func changeQueue[M any](op int32) func(*service, context.Context, *wire.Frame[M]
 	}
 }
 
-func (s *service) getQueue(ctx context.Context, f *wire.Frame[edriv1.GetQueueRequest]) (*edriv1.Queue, error) {
-	m, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) getQueue(ctx context.Context, m *edriv1.GetQueueRequest) (*edriv1.Queue, error) {
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err
 	}

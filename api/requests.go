@@ -23,7 +23,7 @@ type (
 func init() {
 	unary(edriv1connect.RequestsSendProcedure, (*service).sendRequest, byCommit)
 	unary(edriv1connect.RequestsCallProcedure, (*service).call, byCommit)
-	unary(edriv1connect.RequestsAttachProcedure, (*service).attach, inHandler)
+	unary(edriv1connect.RequestsAttachProcedure, decoded((*service).attach), inHandler)
 }
 
 func (s *service) sendRequest(ctx context.Context, f *sendFrame) (*edriv1.RequestSent, error) {
@@ -134,16 +134,12 @@ func addKind(f *sendFrame) error {
 // callField is SendRequest.call = true.
 var callField = []byte{4 << 3, 1}
 
-func (s *service) attach(ctx context.Context, f *wire.Frame[edriv1.AttachRequest]) (*outcomeFrame, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) attach(ctx context.Context, request *edriv1.AttachRequest) (*outcomeFrame, error) {
 	if request.Position == 0 {
 		return nil, event.Errorf(event.CodeInvalid, "position 0: positions begin at 1")
 	}
 	p := event.Position(request.Position)
-	err = s.awaitExisting(ctx, p)
+	err := s.awaitExisting(ctx, p)
 	if err == nil || event.CodeOf(err) == event.CodeNotFound {
 		err = cmp.Or(s.checkRequestEpoch(ctx, p, request.Epoch), err)
 	}

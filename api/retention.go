@@ -6,7 +6,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -14,18 +13,14 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.ClusterGetRetentionProcedure, (*service).getRetention, part(core.Read, core.PartRetention))
-	unary(edriv1connect.ClusterSetRetentionProcedure, (*service).setRetention, part(core.Control, core.PartRetention))
-	unary(edriv1connect.ClusterSetRetentionRuleProcedure, (*service).setRetentionRule, part(core.Control, core.PartRetention))
-	unary(edriv1connect.ClusterPurgeStreamProcedure, (*service).purgeStream, part(core.Control, core.PartRetention))
-	unary(edriv1connect.ClusterEraseProcedure, (*service).erase, part(core.Control, core.PartRetention))
+	unary(edriv1connect.ClusterGetRetentionProcedure, decoded((*service).getRetention), part(core.Read, core.PartRetention))
+	unary(edriv1connect.ClusterSetRetentionProcedure, decoded((*service).setRetention), part(core.Control, core.PartRetention))
+	unary(edriv1connect.ClusterSetRetentionRuleProcedure, decoded((*service).setRetentionRule), part(core.Control, core.PartRetention))
+	unary(edriv1connect.ClusterPurgeStreamProcedure, decoded((*service).purgeStream), part(core.Control, core.PartRetention))
+	unary(edriv1connect.ClusterEraseProcedure, decoded((*service).erase), part(core.Control, core.PartRetention))
 }
 
-func (s *service) getRetention(ctx context.Context, f *wire.Frame[edriv1.GetRetentionRequest]) (*edriv1.RetentionResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) getRetention(ctx context.Context, request *edriv1.GetRetentionRequest) (*edriv1.RetentionResponse, error) {
 	if err := s.awaitFresh(ctx, request.Consistency, 0); err != nil {
 		return nil, err
 	}
@@ -58,11 +53,7 @@ func (s *service) retentionHolders(c caller) (list []*edriv1.RetentionHolder, er
 	return list, tryAgainIfCompacted(err)
 }
 
-func (s *service) setRetention(ctx context.Context, f *wire.Frame[edriv1.SetRetentionRequest]) (*edriv1.RetentionResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) setRetention(ctx context.Context, request *edriv1.SetRetentionRequest) (*edriv1.RetentionResponse, error) {
 	change, err := retentionChange(request)
 	if err != nil {
 		return nil, err
@@ -89,11 +80,7 @@ func retentionChange(request *edriv1.SetRetentionRequest) (consensus.RetentionCh
 	return change, change.Check()
 }
 
-func (s *service) setRetentionRule(ctx context.Context, f *wire.Frame[edriv1.SetRetentionRuleRequest]) (*edriv1.RetentionResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) setRetentionRule(ctx context.Context, request *edriv1.SetRetentionRuleRequest) (*edriv1.RetentionResponse, error) {
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
 	rule := core.Rule{StreamPrefix: request.StreamPrefix, TypePrefix: request.TypePrefix, Age: time.Duration(request.Age)}
@@ -136,10 +123,7 @@ func (s *service) retention() (*edriv1.RetentionResponse, error) {
 	return response, nil
 }
 
-func (s *service) erase(ctx context.Context, f *wire.Frame[edriv1.EraseRequest]) (*edriv1.EraseResponse, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) erase(ctx context.Context, _ *edriv1.EraseRequest) (*edriv1.EraseResponse, error) {
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
 	position, err := s.cfg.Node.Erase(ctx)
@@ -149,11 +133,7 @@ func (s *service) erase(ctx context.Context, f *wire.Frame[edriv1.EraseRequest])
 	return &edriv1.EraseResponse{Position: uint64(position)}, nil
 }
 
-func (s *service) purgeStream(ctx context.Context, f *wire.Frame[edriv1.PurgeStreamRequest]) (*edriv1.PurgeStreamResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) purgeStream(ctx context.Context, request *edriv1.PurgeStreamRequest) (*edriv1.PurgeStreamResponse, error) {
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
 	if err := s.cfg.Node.PurgeStream(ctx, request.Stream, event.Revision(request.Before)); err != nil {

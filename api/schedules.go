@@ -22,49 +22,25 @@ const (
 )
 
 func init() {
-	unary(edriv1connect.SchedulesCreateProcedure, (*service).createSchedule, byCommit)
-	unary(edriv1connect.SchedulesUpdateProcedure, (*service).updateSchedule, byCommit)
-	unary(edriv1connect.SchedulesDeleteProcedure, (*service).deleteSchedule, byCommit)
-	unary(edriv1connect.SchedulesPauseProcedure, (*service).pauseSchedule, byCommit)
-	unary(edriv1connect.SchedulesTriggerProcedure, (*service).triggerSchedule, byCommit)
-	unary(edriv1connect.SchedulesBackfillProcedure, (*service).backfillSchedule, byCommit)
-	unary(edriv1connect.SchedulesStopBackfillProcedure, (*service).stopBackfill, byCommit)
-	unary(edriv1connect.SchedulesGetProcedure, (*service).getSchedule,
+	unary(edriv1connect.SchedulesCreateProcedure, namedOp(ops.CreateSchedule, (*edriv1.CreateSchedule).GetName, (*service).changeSchedule), byCommit)
+	unary(edriv1connect.SchedulesUpdateProcedure, namedOp(ops.UpdateSchedule, (*edriv1.UpdateSchedule).GetName, (*service).changeSchedule), byCommit)
+	unary(edriv1connect.SchedulesDeleteProcedure, opWithoutResult[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse](ops.DeleteSchedule), byCommit)
+	unary(edriv1connect.SchedulesPauseProcedure, namedOp(ops.PauseSchedule, (*edriv1.PauseSchedule).GetName, (*service).changeSchedule), byCommit)
+	unary(edriv1connect.SchedulesTriggerProcedure, oneOp[edriv1.TriggerSchedule](ops.TriggerSchedule, (*edriv1.OpResult).GetScheduleFired), byCommit)
+	unary(edriv1connect.SchedulesBackfillProcedure, oneOp[edriv1.BackfillSchedule](ops.BackfillSchedule, (*edriv1.OpResult).GetBackfillBegun), byCommit)
+	unary(edriv1connect.SchedulesStopBackfillProcedure, namedOp(ops.StopBackfill, (*edriv1.StopBackfill).GetName, (*service).changeSchedule), byCommit)
+	unary(edriv1connect.SchedulesGetProcedure, decoded((*service).getSchedule),
 		on(core.Read, core.Schedules, (*edriv1.GetScheduleRequest).GetName))
-	unary(edriv1connect.SchedulesListProcedure, (*service).listSchedules, filtered)
-	unary(edriv1connect.SchedulesPreviewProcedure, (*service).previewSchedule,
+	unary(edriv1connect.SchedulesListProcedure, decoded((*service).listSchedules), filtered)
+	unary(edriv1connect.SchedulesPreviewProcedure, decoded((*service).previewSchedule),
 		need{rights: func(request proto.Message) []core.Right {
 			if name := request.(*edriv1.PreviewScheduleRequest).Name; name != "" {
 				return []core.Right{{Verb: core.Read, Object: core.Schedules, Name: name}}
 			}
 			return nil // a preview of a spec reads no state
 		}})
-	unary(edriv1connect.SchedulesAppendLaterProcedure, (*service).appendLater, byCommit)
-	unary(edriv1connect.SchedulesCancelLaterProcedure, (*service).cancelLater, byCommit)
-}
-
-func (s *service) createSchedule(ctx context.Context, f *wire.Frame[edriv1.CreateSchedule]) (*edriv1.Schedule, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
-	return s.changeSchedule(ctx, ops.CreateSchedule, f.Bytes, request.Name)
-}
-
-func (s *service) updateSchedule(ctx context.Context, f *wire.Frame[edriv1.UpdateSchedule]) (*edriv1.Schedule, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
-	return s.changeSchedule(ctx, ops.UpdateSchedule, f.Bytes, request.Name)
-}
-
-func (s *service) pauseSchedule(ctx context.Context, f *wire.Frame[edriv1.PauseSchedule]) (*edriv1.Schedule, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
-	return s.changeSchedule(ctx, ops.PauseSchedule, f.Bytes, request.Name)
+	unary(edriv1connect.SchedulesAppendLaterProcedure, oneOp[edriv1.AppendLater](ops.AppendLater, (*edriv1.OpResult).GetAppendsLater), byCommit)
+	unary(edriv1connect.SchedulesCancelLaterProcedure, opWithoutResult[edriv1.CancelLater, edriv1.CancelLaterResponse](ops.CancelLater), byCommit)
 }
 
 // changeSchedule executes an operation and returns how the schedule is then.
@@ -79,72 +55,7 @@ func (s *service) changeSchedule(ctx context.Context, op int32, body []byte, nam
 	return m, err
 }
 
-func (s *service) deleteSchedule(ctx context.Context, f *wire.Frame[edriv1.DeleteSchedule]) (*edriv1.DeleteScheduleResponse, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
-	if _, err := s.execute(ctx, wire.AppendOp(nil, ops.DeleteSchedule, f.Bytes, nil)); err != nil {
-		return nil, err
-	}
-	return &edriv1.DeleteScheduleResponse{}, nil
-}
-
-func (s *service) triggerSchedule(ctx context.Context, f *wire.Frame[edriv1.TriggerSchedule]) (*edriv1.ScheduleFired, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
-	r, err := s.executeOp(ctx, ops.TriggerSchedule, f.Bytes)
-	if err != nil {
-		return nil, err
-	}
-	return r.GetScheduleFired(), nil
-}
-
-func (s *service) backfillSchedule(ctx context.Context, f *wire.Frame[edriv1.BackfillSchedule]) (*edriv1.BackfillBegun, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
-	r, err := s.executeOp(ctx, ops.BackfillSchedule, f.Bytes)
-	if err != nil {
-		return nil, err
-	}
-	return r.GetBackfillBegun(), nil
-}
-
-func (s *service) stopBackfill(ctx context.Context, f *wire.Frame[edriv1.StopBackfill]) (*edriv1.Schedule, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
-	return s.changeSchedule(ctx, ops.StopBackfill, f.Bytes, request.Name)
-}
-
-func (s *service) appendLater(ctx context.Context, f *wire.Frame[edriv1.AppendLater]) (*edriv1.AppendsLater, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
-	r, err := s.executeOp(ctx, ops.AppendLater, f.Bytes)
-	if err != nil {
-		return nil, err
-	}
-	return r.GetAppendsLater(), nil
-}
-
-func (s *service) cancelLater(ctx context.Context, f *wire.Frame[edriv1.CancelLater]) (*edriv1.CancelLaterResponse, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
-	if _, err := s.execute(ctx, wire.AppendOp(nil, ops.CancelLater, f.Bytes, nil)); err != nil {
-		return nil, err
-	}
-	return &edriv1.CancelLaterResponse{}, nil
-}
-
-func (s *service) getSchedule(ctx context.Context, f *wire.Frame[edriv1.GetScheduleRequest]) (*edriv1.Schedule, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) getSchedule(ctx context.Context, request *edriv1.GetScheduleRequest) (*edriv1.Schedule, error) {
 	if err := s.awaitFresh(ctx, request.Consistency, 0); err != nil {
 		return nil, err
 	}
@@ -161,11 +72,7 @@ func (s *service) schedule(name string) (*edriv1.Schedule, error) {
 	return scheduleMessage(&schedule)
 }
 
-func (s *service) listSchedules(ctx context.Context, f *wire.Frame[edriv1.ListSchedulesRequest]) (*edriv1.ListSchedulesResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) listSchedules(ctx context.Context, request *edriv1.ListSchedulesRequest) (*edriv1.ListSchedulesResponse, error) {
 	limit, err := listedNames("schedules", request)
 	if err != nil {
 		return nil, err
@@ -196,11 +103,7 @@ func (s *service) listSchedules(ctx context.Context, f *wire.Frame[edriv1.ListSc
 	return response, nil
 }
 
-func (s *service) previewSchedule(ctx context.Context, f *wire.Frame[edriv1.PreviewScheduleRequest]) (*edriv1.PreviewScheduleResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) previewSchedule(ctx context.Context, request *edriv1.PreviewScheduleRequest) (*edriv1.PreviewScheduleResponse, error) {
 	count, err := listed("times", request.Count, defaultPreview, maxPreview)
 	if err != nil {
 		return nil, err

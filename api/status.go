@@ -8,7 +8,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -16,13 +15,10 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.ClusterStatusProcedure, (*service).status, filtered)
+	unary(edriv1connect.ClusterStatusProcedure, decoded((*service).status), filtered)
 }
 
-func (s *service) status(ctx context.Context, f *wire.Frame[edriv1.StatusRequest]) (*edriv1.StatusResponse, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) status(ctx context.Context, _ *edriv1.StatusRequest) (*edriv1.StatusResponse, error) {
 	status, err := s.cfg.Node.Status()
 	if err != nil {
 		return nil, err

@@ -11,7 +11,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/api/internal/story"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
@@ -31,7 +30,7 @@ const (
 )
 
 func init() {
-	unary(edriv1connect.InspectStoryProcedure, (*service).story, filtered)
+	unary(edriv1connect.InspectStoryProcedure, decoded((*service).story), filtered)
 }
 
 // teller tells one story to one caller.
@@ -42,11 +41,7 @@ type teller struct {
 	caller        caller
 }
 
-func (s *service) story(ctx context.Context, f *wire.Frame[edriv1.StoryRequest]) (*edriv1.StoryResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) story(ctx context.Context, request *edriv1.StoryRequest) (*edriv1.StoryResponse, error) {
 	if err := s.awaitFresh(ctx, request.Consistency, 0); err != nil {
 		return nil, err
 	}

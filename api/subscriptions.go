@@ -14,9 +14,9 @@ import (
 
 func init() {
 	unary(edriv1connect.SubscriptionsCreateProcedure, (*service).createSubscription, byCommit)
-	unary(edriv1connect.SubscriptionsUpdateProcedure, (*service).updateSubscription, byCommit)
-	unary(edriv1connect.SubscriptionsDeleteProcedure, (*service).deleteSubscription, byCommit)
-	unary(edriv1connect.SubscriptionsPauseProcedure, (*service).pauseSubscription, byCommit)
+	unary(edriv1connect.SubscriptionsUpdateProcedure, namedOp(ops.UpdateSubscription, (*edriv1.UpdateSubscription).GetName, (*service).changeSubscription), byCommit)
+	unary(edriv1connect.SubscriptionsDeleteProcedure, opWithoutResult[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse](ops.DeleteSubscription), byCommit)
+	unary(edriv1connect.SubscriptionsPauseProcedure, namedOp(ops.PauseSubscription, (*edriv1.PauseSubscription).GetName, (*service).changeSubscription), byCommit)
 	unary(edriv1connect.SubscriptionsSeekProcedure, (*service).seekSubscription, byCommit)
 }
 
@@ -38,22 +38,6 @@ func (s *service) createSubscription(ctx context.Context, f *wire.Frame[edriv1.C
 	return answer, err
 }
 
-func (s *service) updateSubscription(ctx context.Context, f *wire.Frame[edriv1.UpdateSubscription]) (*edriv1.Subscription, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
-	return s.changeSubscription(ctx, ops.UpdateSubscription, f.Bytes, request.Name)
-}
-
-func (s *service) pauseSubscription(ctx context.Context, f *wire.Frame[edriv1.PauseSubscription]) (*edriv1.Subscription, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
-	return s.changeSubscription(ctx, ops.PauseSubscription, f.Bytes, request.Name)
-}
-
 func (s *service) seekSubscription(ctx context.Context, f *wire.Frame[edriv1.SeekSubscription]) (*edriv1.Subscription, error) {
 	request, err := f.Message()
 	if err != nil {
@@ -67,16 +51,6 @@ func (s *service) seekSubscription(ctx context.Context, f *wire.Frame[edriv1.See
 	answer, err := s.changeSubscription(ctx, ops.SeekSubscription, body, request.Name)
 	s.warnOfStart(ctx, answer, asked)
 	return answer, err
-}
-
-func (s *service) deleteSubscription(ctx context.Context, f *wire.Frame[edriv1.DeleteSubscription]) (*edriv1.DeleteSubscriptionResponse, error) {
-	if _, err := f.Message(); err != nil {
-		return nil, invalid(err)
-	}
-	if _, err := s.execute(ctx, wire.AppendOp(nil, ops.DeleteSubscription, f.Bytes, nil)); err != nil {
-		return nil, err
-	}
-	return &edriv1.DeleteSubscriptionResponse{}, nil
 }
 
 // executeOp executes a commit of one operation and returns the operation's result.

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // withStart returns a request's bytes with a position in the place of a time: apply
@@ -55,12 +56,8 @@ func (s *service) awaitTime(ctx context.Context, at int64) error {
 		return event.Errorf(event.CodeInvalid, "start: time %s is in the future, it is %s now; to get only new events, start now",
 			shownStamp(at), shownStamp(now))
 	}
-	timer := time.NewTimer(ahead)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
+	if timing.Sleep(ctx, ahead) != nil {
 		return ctx.Err()
 	}
+	return nil
 }

@@ -7,24 +7,19 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/router"
 )
 
 func init() {
-	unaryAtLeader(edriv1connect.SubscriptionsWaitProcedure, (*service).waitSubscription,
+	unaryAtLeader(edriv1connect.SubscriptionsWaitProcedure, decoded((*service).waitSubscription),
 		on(core.Read, core.Subscriptions, (*edriv1.WaitSubscriptionRequest).GetName))
 }
 
 // waitSubscription answers once a subscription has handled all events up to a position, or
 // when the wait is over.
-func (s *service) waitSubscription(ctx context.Context, f *wire.Frame[edriv1.WaitSubscriptionRequest]) (*edriv1.SubscriptionHandled, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) waitSubscription(ctx context.Context, request *edriv1.WaitSubscriptionRequest) (*edriv1.SubscriptionHandled, error) {
 	to := event.Position(request.Position)
 	if to == 0 || to > s.last() {
 		if err := s.await(ctx, freshness{linearizable: true}); err != nil {

@@ -25,10 +25,10 @@ const (
 
 func init() {
 	unary(edriv1connect.TunnelsOpenProcedure, (*service).openTunnel, byCommit)
-	unary(edriv1connect.TunnelsAttachProcedure, (*service).attachTunnel, byCommit)
-	unary(edriv1connect.TunnelsCloseProcedure, (*service).closeTunnel, byCommit)
-	unary(edriv1connect.TunnelsGetProcedure, (*service).getTunnel, inHandler) // read on its stream
-	unary(edriv1connect.TunnelsListProcedure, (*service).listTunnels, filtered)
+	unary(edriv1connect.TunnelsAttachProcedure, decoded((*service).attachTunnel), byCommit)
+	unary(edriv1connect.TunnelsCloseProcedure, decoded((*service).closeTunnel), byCommit)
+	unary(edriv1connect.TunnelsGetProcedure, decoded((*service).getTunnel), inHandler) // read on its stream
+	unary(edriv1connect.TunnelsListProcedure, decoded((*service).listTunnels), filtered)
 }
 
 func hashTunnelKey(key string) ([]byte, error) {
@@ -123,11 +123,7 @@ func (s *service) tunnel(id uint64) (*tunnels.Tunnel, error) {
 	return tunnels.Get(v, event.Position(id))
 }
 
-func (s *service) attachTunnel(ctx context.Context, f *wire.Frame[edriv1.AttachTunnel]) (*edriv1.Tunnel, error) {
-	op, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) attachTunnel(ctx context.Context, op *edriv1.AttachTunnel) (*edriv1.Tunnel, error) {
 	if err := s.executeTunnelOp(ctx, ops.AttachTunnel, op); err != nil {
 		return nil, err
 	}
@@ -138,19 +134,11 @@ func (s *service) attachTunnel(ctx context.Context, f *wire.Frame[edriv1.AttachT
 	return tunnelMessage(callerOf(ctx), t), nil
 }
 
-func (s *service) closeTunnel(ctx context.Context, f *wire.Frame[edriv1.CloseTunnel]) (*edriv1.CloseTunnelResponse, error) {
-	op, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) closeTunnel(ctx context.Context, op *edriv1.CloseTunnel) (*edriv1.CloseTunnelResponse, error) {
 	return &edriv1.CloseTunnelResponse{}, s.executeTunnelOp(ctx, ops.CloseTunnel, op)
 }
 
-func (s *service) getTunnel(ctx context.Context, f *wire.Frame[edriv1.GetTunnelRequest]) (*edriv1.Tunnel, error) {
-	r, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) getTunnel(ctx context.Context, r *edriv1.GetTunnelRequest) (*edriv1.Tunnel, error) {
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err
 	}
@@ -165,11 +153,7 @@ func (s *service) getTunnel(ctx context.Context, f *wire.Frame[edriv1.GetTunnelR
 	return tunnelMessage(c, t), nil
 }
 
-func (s *service) listTunnels(ctx context.Context, f *wire.Frame[edriv1.ListTunnelsRequest]) (*edriv1.ListTunnelsResponse, error) {
-	r, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) listTunnels(ctx context.Context, r *edriv1.ListTunnelsRequest) (*edriv1.ListTunnelsResponse, error) {
 	if r.Limit > maxTunnelsListed {
 		return nil, event.Errorf(event.CodeInvalid, "limit %d: at most %d tunnels at a time", r.Limit, maxTunnelsListed)
 	}

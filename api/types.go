@@ -5,7 +5,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/registry"
@@ -16,16 +15,12 @@ import (
 const maxPlans = 10
 
 func init() {
-	unary(edriv1connect.TypesApplyProcedure, (*service).applyTypes, changesInHandler) // for each difference
-	unary(edriv1connect.TypesListProcedure, (*service).listTypes, filtered)
-	unary(edriv1connect.TypesGetProcedure, (*service).getType, on(core.Read, core.EventTypes, (*edriv1.GetTypeRequest).GetName))
+	unary(edriv1connect.TypesApplyProcedure, decoded((*service).applyTypes), changesInHandler) // for each difference
+	unary(edriv1connect.TypesListProcedure, decoded((*service).listTypes), filtered)
+	unary(edriv1connect.TypesGetProcedure, decoded((*service).getType), on(core.Read, core.EventTypes, (*edriv1.GetTypeRequest).GetName))
 }
 
-func (s *service) applyTypes(ctx context.Context, f *wire.Frame[edriv1.ApplyTypesRequest]) (*edriv1.ApplyTypesResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) applyTypes(ctx context.Context, request *edriv1.ApplyTypesRequest) (*edriv1.ApplyTypesResponse, error) {
 	file, err := schema.Parse(request.Name, request.File)
 	if err != nil {
 		return nil, err
@@ -94,11 +89,7 @@ func (s *service) planTypes(ctx context.Context, file *schema.File) (*registry.P
 	return plan, c.stillNeeds(rights...)
 }
 
-func (s *service) listTypes(ctx context.Context, f *wire.Frame[edriv1.ListTypesRequest]) (*edriv1.ListTypesResponse, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) listTypes(ctx context.Context, request *edriv1.ListTypesRequest) (*edriv1.ListTypesResponse, error) {
 	if err := s.awaitFresh(ctx, request.Consistency, 0); err != nil {
 		return nil, err
 	}
@@ -135,11 +126,7 @@ func (s *service) listTypes(ctx context.Context, f *wire.Frame[edriv1.ListTypesR
 	return response, nil
 }
 
-func (s *service) getType(ctx context.Context, f *wire.Frame[edriv1.GetTypeRequest]) (*edriv1.EventType, error) {
-	request, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) getType(ctx context.Context, request *edriv1.GetTypeRequest) (*edriv1.EventType, error) {
 	if err := s.awaitFresh(ctx, request.Consistency, 0); err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 func init() {
 	unary(edriv1connect.WorkflowsSetVersionProcedure, (*service).setVersion, byCommit)
 	unaryAtLeader(edriv1connect.WorkflowsListVersionsProcedure, (*service).listVersions, filtered)
-	unaryAtLeader(edriv1connect.WorkflowsMoveRunsProcedure, (*service).moveRuns,
+	unaryAtLeader(edriv1connect.WorkflowsMoveRunsProcedure, decoded((*service).moveRuns),
 		on(core.Control, core.Workflows, (*edriv1.MoveRunsRequest).GetWorkflow))
 }
 
@@ -87,11 +87,7 @@ func (s *service) setVersion(ctx context.Context, f *wire.Frame[edriv1.SetWorkfl
 	return r.GetWorkflowDefined(), err
 }
 
-func (s *service) moveRuns(ctx context.Context, f *wire.Frame[edriv1.MoveRunsRequest]) (*edriv1.MoveRunsResponse, error) {
-	m, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) moveRuns(ctx context.Context, m *edriv1.MoveRunsRequest) (*edriv1.MoveRunsResponse, error) {
 	if err := s.cfg.Node.Paused(); err != nil {
 		return nil, err
 	}

@@ -27,8 +27,8 @@ func init() {
 	unary(edriv1connect.WorkflowsPauseProcedure, (*service).pauseRun, byCommit)
 	unary(edriv1connect.WorkflowsDeleteProcedure, changeRun[edriv1.DeleteRun](ops.DeleteRun), byCommit)
 	unary(edriv1connect.WorkflowsUpdateProcedure, (*service).updateRun, byCommit)
-	unaryAtLeader(edriv1connect.WorkflowsGetProcedure, (*service).getRun, inHandler)     // the request does not name the run's workflow
-	unaryAtLeader(edriv1connect.WorkflowsQueryProcedure, (*service).queryRun, inHandler) // the request does not name the run's workflow
+	unaryAtLeader(edriv1connect.WorkflowsGetProcedure, decoded((*service).getRun), inHandler)     // the request does not name the run's workflow
+	unaryAtLeader(edriv1connect.WorkflowsQueryProcedure, decoded((*service).queryRun), inHandler) // the request does not name the run's workflow
 }
 
 func (s *service) defineWorkflow(ctx context.Context, f *wire.Frame[edriv1.DefineWorkflow]) (*edriv1.WorkflowDefined, error) {
@@ -102,11 +102,7 @@ func (s *service) updateRun(ctx context.Context, f *wire.Frame[edriv1.UpdateRun]
 	return &edriv1.UpdateOutcome{Result: string(result), Error: string(failure)}, nil
 }
 
-func (s *service) getRun(ctx context.Context, f *wire.Frame[edriv1.GetRunRequest]) (*edriv1.WorkflowRun, error) {
-	m, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) getRun(ctx context.Context, m *edriv1.GetRunRequest) (*edriv1.WorkflowRun, error) {
 	if err := s.awaitKeys(ctx, m.Consistency, m.MinPosition); err != nil {
 		return nil, err
 	}
@@ -208,11 +204,7 @@ func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 	return m
 }
 
-func (s *service) queryRun(ctx context.Context, f *wire.Frame[edriv1.QueryRunRequest]) (*edriv1.QueryRunResponse, error) {
-	m, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) queryRun(ctx context.Context, m *edriv1.QueryRunRequest) (*edriv1.QueryRunResponse, error) {
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
@@ -18,15 +17,11 @@ import (
 const maxLooks = 20
 
 func init() {
-	unaryAtLeader(edriv1connect.WorkflowsCompleteProcedure, (*service).completeStep, byCommit)
+	unaryAtLeader(edriv1connect.WorkflowsCompleteProcedure, decoded((*service).completeStep), byCommit)
 }
 
 // completeStep gives a step of a run the result or the error that a person has for it.
-func (s *service) completeStep(ctx context.Context, f *wire.Frame[edriv1.CompleteStep]) (*edriv1.StepCompleted, error) {
-	m, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) completeStep(ctx context.Context, m *edriv1.CompleteStep) (*edriv1.StepCompleted, error) {
 	if m.Through != 0 {
 		return nil, event.Errorf(event.CodeInvalid, "through: the node sets this field; leave it out")
 	}

@@ -5,21 +5,16 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
 func init() {
-	unaryAtLeader(edriv1connect.RepairsListFailuresProcedure, (*service).listFailures, filtered)
+	unaryAtLeader(edriv1connect.RepairsListFailuresProcedure, decoded((*service).listFailures), filtered)
 }
 
-func (s *service) listFailures(ctx context.Context, f *wire.Frame[edriv1.ListFailuresRequest]) (*edriv1.ListFailuresResponse, error) {
-	m, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) listFailures(ctx context.Context, m *edriv1.ListFailuresRequest) (*edriv1.ListFailuresResponse, error) {
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
@@ -20,15 +19,11 @@ const (
 )
 
 func init() {
-	unary(edriv1connect.WorkflowsResetProcedure, (*service).resetRun, byCommit)
-	unary(edriv1connect.WorkflowsListProcedure, (*service).listRuns, filtered)
+	unary(edriv1connect.WorkflowsResetProcedure, decoded((*service).resetRun), byCommit)
+	unary(edriv1connect.WorkflowsListProcedure, decoded((*service).listRuns), filtered)
 }
 
-func (s *service) listRuns(ctx context.Context, f *wire.Frame[edriv1.ListRunsRequest]) (*edriv1.ListRunsResponse, error) {
-	m, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) listRuns(ctx context.Context, m *edriv1.ListRunsRequest) (*edriv1.ListRunsResponse, error) {
 	limit, err := listed("runs", m.Limit, defaultRuns, maxRuns)
 	if err != nil {
 		return nil, err
@@ -63,11 +58,7 @@ const maxResets = 10
 
 // resetRun collects the signals that are to be received again, and proposes the reset. It
 // is refused, and tried again, where the run went on meanwhile.
-func (s *service) resetRun(ctx context.Context, f *wire.Frame[edriv1.ResetRun]) (*edriv1.RunStarted, error) {
-	m, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) resetRun(ctx context.Context, m *edriv1.ResetRun) (*edriv1.RunStarted, error) {
 	if len(m.Signals) > 0 || m.Through != 0 || len(m.Failures) > 0 || len(m.Children) > 0 || m.Attributes != "" || len(m.Retry) > 0 {
 		return nil, event.Errorf(event.CodeInvalid, "signals, through, failures, children, attributes and retry: the node sets these fields; leave them out")
 	}

@@ -17,16 +17,12 @@ import (
 )
 
 func init() {
-	unaryAtLeader(edriv1connect.WorkflowsRetryProcedure, (*service).retryRun, byCommit)
+	unaryAtLeader(edriv1connect.WorkflowsRetryProcedure, decoded((*service).retryRun), byCommit)
 	unaryAtLeader(edriv1connect.RepairsPreviewProcedure, (*service).previewRepair, inHandler) // the request does not name the run's workflow
 }
 
 // retryRun lets a paused run go on, and starts another one in the place of a failed run.
-func (s *service) retryRun(ctx context.Context, f *wire.Frame[edriv1.RetryRun]) (*edriv1.RunChanged, error) {
-	m, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) retryRun(ctx context.Context, m *edriv1.RetryRun) (*edriv1.RunChanged, error) {
 	for try := 1; ; try++ {
 		number, failed, err := s.runToRepair(ctx, m.Id, m.Number)
 		switch {

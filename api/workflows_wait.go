@@ -8,7 +8,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
-	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
@@ -16,7 +15,7 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.WorkflowsWaitProcedure, (*service).waitRun, inHandler) // the request does not name the run's workflow
+	unary(edriv1connect.WorkflowsWaitProcedure, decoded((*service).waitRun), inHandler) // the request does not name the run's workflow
 }
 
 // stopError is the error of a wait that ends because the node stops.
@@ -27,11 +26,7 @@ func (s *service) stopError(err error) error {
 	return err
 }
 
-func (s *service) waitRun(ctx context.Context, f *wire.Frame[edriv1.WaitRunRequest]) (*edriv1.RunOutcome, error) {
-	m, err := f.Message()
-	if err != nil {
-		return nil, invalid(err)
-	}
+func (s *service) waitRun(ctx context.Context, m *edriv1.WaitRunRequest) (*edriv1.RunOutcome, error) {
 	if err := s.await(ctx, freshness{linearizable: true}); err != nil {
 		return nil, err
 	}
