@@ -170,7 +170,7 @@ var all = []struct {
 	{"schedules", (*bench).schedules, "lateness of 10,000 schedules"},
 	{"timers", (*bench).timers, "appends and an idle leader beside -full delayed events, and beside ten"},
 	{"queues", (*bench).queues, "runs in queues, grants with -full runs waiting, and a rate"},
-	{"sleeping", (*bench).sleeping, "memory and processor time of -sleepers runs; the replay of 10,000 steps"},
+	{"sleeping", (*bench).sleeping, "memory and processor time of -sleepers runs"},
 	{"languages", (*bench).languages, "runs, appends and deliveries in TypeScript and Python divided by Go's; a host's replays and memory"},
 	{"peers", (*bench).peers, "appends and deliveries beside those of NATS and etcd, after 'make peers'"},
 	{"large", (*bench).largeEvents, "appends of 16 KiB beside NATS, after 'make peers'"},

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // idle tells the memory of nodes that have stored nothing yet.
@@ -60,17 +62,10 @@ func (b *bench) watchMemory(ctx context.Context) func() int64 {
 	var wg sync.WaitGroup
 	var most int64
 	wg.Go(func() {
-		ticker := time.NewTicker(200 * time.Millisecond)
-		defer ticker.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-ticker.C:
-				// The measurement notices a node that is gone.
-				now, _ := b.memory()
-				most = max(most, now)
-			}
+		for timing.Sleep(ctx, 200*time.Millisecond) == nil {
+			// The measurement notices a node that is gone.
+			now, _ := b.memory()
+			most = max(most, now)
 		}
 	})
 	return func() int64 {

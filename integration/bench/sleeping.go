@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -16,35 +17,13 @@ const (
 	// sleepersBefore are there before the cost of more is measured, so that a node's fixed
 	// cost is not counted.
 	sleepersBefore = 10_000
-	// manySteps are of the run whose replay is measured, begun so many at a time.
-	manySteps, stepsAtOnce = 10_000, 500
+	// stepsAtOnce is how many steps a long run begins at a time.
+	stepsAtOnce = 500
 )
 
 // sleeper is a workflow that does nothing for a day.
 var sleeper = workflows.Define("bench-sleeper", 1, func(ctx workflows.Context, _ struct{}) (struct{}, error) {
 	return struct{}{}, workflows.Sleep(ctx, 24*time.Hour)
-})
-
-// long is a workflow of many steps, which then waits for a signal.
-var long = workflows.Define("bench-long", 1, func(ctx workflows.Context, _ struct{}) (int, error) {
-	step := workflows.NewStep("one", func(_ context.Context, n int) (int, error) { return n, nil })
-	sum := 0
-	for n := 0; n < manySteps; {
-		var some []*workflows.Future[int]
-		for range stepsAtOnce {
-			some = append(some, step.Start(ctx, 1))
-			n++
-		}
-		for _, f := range some {
-			one, err := f.Get(ctx)
-			if err != nil {
-				return sum, err
-			}
-			sum += one
-		}
-	}
-	_, err := workflows.Signals[string](ctx, "end").Receive(ctx)
-	return sum, err
 })
 
 // worker is one in this process.
@@ -77,16 +56,12 @@ func (w *worker) stop() error {
 
 // until waits until a condition holds, which nothing announces.
 func until(ctx context.Context, holds func() (bool, error)) error {
-	again := time.NewTicker(20 * time.Millisecond)
-	defer again.Stop()
 	for {
 		if ok, err := holds(); ok || err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-again.C:
+		if err := timing.Sleep(ctx, 20*time.Millisecond); err != nil {
+			return err
 		}
 	}
 }
@@ -99,7 +74,7 @@ func (w *worker) awaitDefined(ctx context.Context) error {
 }
 
 // sleeping tells the cost of sleeping runs in memory and processor time of the leader, and
-// in their worker's cache; and how long the replay of a run of many steps takes.
+// in their worker's cache.
 func (b *bench) sleeping(ctx context.Context) (err error) {
 	w, err := b.work(ctx, sleeper)
 	if err != nil {
@@ -142,7 +117,7 @@ func (b *bench) sleeping(ctx context.Context) (err error) {
 	}
 	fmt.Printf("%d runs sleep: anonymous memory of the leader %s, before %s: %d bytes for each\n",
 		total, mebibytes(after), mebibytes(before), (after-before)/int64(b.sleepers))
-	return b.replay(ctx)
+	return nil
 }
 
 // sleep starts runs first to last-1 and waits until all of them sleep.
@@ -160,62 +135,6 @@ func (b *bench) sleep(ctx context.Context, w *worker, first, last int) error {
 		return fmt.Errorf("start runs: %w", err)
 	}
 	return until(ctx, func() (bool, error) { return w.Stats().Advances >= int64(last), nil })
-}
-
-// replay tells how long a worker takes for the end of a run that it does not know, of
-// many steps.
-func (b *bench) replay(ctx context.Context) error {
-	first, err := b.work(ctx, long)
-	if err != nil {
-		return err
-	}
-	began := time.Now()
-	run, err := startSoon(ctx, first.client, workflows.Start{ID: "bench-long", Type: long.Name()})
-	if err == nil {
-		err = until(ctx, func() (bool, error) {
-			r, err := first.client.Run(ctx, run, client.Linearizable)
-			return r.Events > manySteps && !r.Busy, err
-		})
-	}
-	took := time.Since(began)
-	if err := errors.Join(err, first.stop()); err != nil {
-		return err
-	}
-	fmt.Printf("a run made %d steps, %d at a time, in %v\n", manySteps, stepsAtOnce, took.Round(time.Millisecond))
-	for round := range b.rounds {
-		w, err := b.work(ctx, long)
-		if err != nil {
-			return err
-		}
-		began := time.Now()
-		// It has no such query, which only its code knows.
-		_, err = w.client.QueryRun(ctx, run, "none", nil)
-		took := time.Since(began)
-		if e := (*workflows.Error)(nil); !errors.As(err, &e) {
-			return errors.Join(fmt.Errorf("query: %w", err), w.stop())
-		}
-		if round == b.rounds-1 {
-			if err := b.endLong(ctx, w, run); err != nil {
-				return errors.Join(err, w.stop())
-			}
-		}
-		if err := w.stop(); err != nil {
-			return err
-		}
-		fmt.Printf("a worker that did not know it answered a query after %v, the replay of its history included\n", took.Round(time.Millisecond))
-	}
-	return nil
-}
-
-func (b *bench) endLong(ctx context.Context, w *worker, run client.RunID) error {
-	if err := w.client.SignalRun(ctx, run, workflows.Signal{Name: "end"}); err != nil {
-		return err
-	}
-	o, err := w.client.WaitRun(ctx, run)
-	if err == nil && string(o.Result) != fmt.Sprint(manySteps) {
-		err = fmt.Errorf("run of %d steps is %s: %s, %v", manySteps, o.Status, o.Result, o.Err)
-	}
-	return err
 }
 
 // startSoon starts a run of a workflow that is about to be defined.

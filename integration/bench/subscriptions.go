@@ -164,20 +164,8 @@ func beginStuck(ctx context.Context, c *client.Client) (end func() error, err er
 		stop()
 		return errors.Join(<-ended, c.DeleteSubscription(ctx, stuckName))
 	}
-	again := time.NewTicker(100 * time.Millisecond)
-	defer again.Stop()
-	for {
+	return end, until(ctx, func() (bool, error) {
 		info, err := c.Subscription(ctx, stuckName, client.Linearizable)
-		if err != nil {
-			return end, err
-		}
-		if info.InFlight > 0 && (info.Blocked || info.InFlight == event.DefaultMaxInFlight) {
-			return end, nil
-		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
-			return end, context.Cause(ctx)
-		}
-	}
+		return info.InFlight > 0 && (info.Blocked || info.InFlight == event.DefaultMaxInFlight), err
+	})
 }

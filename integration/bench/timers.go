@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // schedules measures how late schedules fire.
@@ -88,12 +89,8 @@ func tellIdle(ctx context.Context, s side) error {
 	if err != nil {
 		return err
 	}
-	idle := time.NewTimer(idleFor)
-	defer idle.Stop()
-	select {
-	case <-idle.C:
-	case <-ctx.Done():
-		return context.Cause(ctx)
+	if err := timing.Sleep(ctx, idleFor); err != nil {
+		return err
 	}
 	after, err := processorTime(leader)
 	if err != nil {
