@@ -124,9 +124,7 @@ func (l *leader) establish(r *raft.Raft) bool {
 			l.failWith(ExitError, errTransferStuck)
 			return false
 		}
-		select {
-		case <-time.After(establishPause):
-		case <-l.closing:
+		if !l.pause(establishPause) {
 			return false
 		}
 	}

@@ -47,9 +47,7 @@ func (ms *members) findCluster() error {
 			told = why
 		}
 		ms.setWaiting(why)
-		select {
-		case <-time.After(discoverInterval):
-		case <-ms.closing:
+		if !ms.pause(discoverInterval) {
 			return ms.lifetime.Err()
 		}
 	}

@@ -110,9 +110,7 @@ func (ms *members) seeds() []string {
 func (ms *members) keepJoining() error {
 	told := ""
 	for !ms.votes() {
-		select {
-		case <-time.After(joinAgain):
-		case <-ms.closing:
+		if !ms.pause(joinAgain) {
 			return nil
 		}
 		if _, leader := ms.raft.Load().LeaderWithID(); leader != "" {

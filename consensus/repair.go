@@ -105,9 +105,7 @@ func (rp *repair) fetchState() error {
 			rp.logger.Warn("waiting for a state", "reason", why)
 			told = why
 		}
-		select {
-		case <-time.After(resyncInterval):
-		case <-rp.closing:
+		if !rp.pause(resyncInterval) {
 			return rp.lifetime.Err()
 		}
 	}

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"encoding/json"
 	"math/big"
 	"regexp"
@@ -156,9 +157,7 @@ func readNumber(text string, mayHaveFraction bool) string {
 		return ""
 	}
 	sign, digits, fraction, exponent := m[1], strings.TrimLeft(m[2], "0"), m[3], m[4]
-	if digits == "" {
-		digits = "0"
-	}
+	digits = cmp.Or(digits, "0")
 	if fraction != "" {
 		digits += "." + fraction
 	}

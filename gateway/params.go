@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"encoding/json"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -31,12 +32,7 @@ func (f fields) has(name string) bool {
 
 // names returns the names of the fields, sorted.
 func (f fields) names() []string {
-	names := make([]string, 0, len(f))
-	for name := range f {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
+	return slices.Sorted(maps.Keys(f))
 }
 
 // text returns a field as text. It is empty for a missing field, and for an array or object in JSON.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // leaderLook is how often a host looks whether its connections lead to the leader.
@@ -57,14 +59,7 @@ func (c *memberConn) Close() error {
 
 // watch closes the connections to former leaders until ctx ends.
 func (d *leaderDialer) watch(ctx context.Context) {
-	ticker := time.NewTicker(leaderLook)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
+	for timing.Sleep(ctx, leaderLook) == nil {
 		if leader, _ := d.leader(); leader != "" {
 			d.close(func(id string) bool { return id != leader && id != d.self })
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/ledger"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // Config has the settings of Start.
@@ -83,14 +84,7 @@ func (w *Writers) write(ctx, intake context.Context, writer int) {
 			Subject: stream,
 			Data:    fmt.Appendf(nil, "event %d of writer %d", n, writer),
 		})
-		if wait := w.cfg.Pace - time.Since(began); wait > 0 {
-			timer := time.NewTimer(wait)
-			select {
-			case <-intake.Done():
-			case <-timer.C:
-			}
-			timer.Stop()
-		}
+		_ = timing.Sleep(intake, w.cfg.Pace-time.Since(began)) // the loop checks intake
 	}
 }
 
@@ -131,13 +125,9 @@ func (w *Writers) Acknowledged() int { return int(w.acked.Load()) }
 // WaitFor waits until n more events are acknowledged.
 func (w *Writers) WaitFor(ctx context.Context, n int) error {
 	want := w.acked.Load() + int64(n)
-	ticker := time.NewTicker(5 * time.Millisecond)
-	defer ticker.Stop()
 	for w.acked.Load() < want {
-		select {
-		case <-ctx.Done():
+		if timing.Sleep(ctx, 5*time.Millisecond) != nil {
 			return fmt.Errorf("wait for %d acknowledgements, %d are missing: %w", n, want-w.acked.Load(), context.Cause(ctx))
-		case <-ticker.C:
 		}
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/freeport"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/server"
 )
 
@@ -70,8 +71,6 @@ func awaitReady(ctx context.Context, url string) error {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	defer transport.CloseIdleConnections()
 	asking := &http.Client{Transport: transport}
-	again := time.NewTicker(10 * time.Millisecond)
-	defer again.Stop()
 	for {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/readyz", nil)
 		if err != nil {
@@ -84,9 +83,7 @@ func awaitReady(ctx context.Context, url string) error {
 				return err
 			}
 		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
+		if timing.Sleep(ctx, 10*time.Millisecond) != nil {
 			return errors.Join(context.Cause(ctx), err)
 		}
 	}

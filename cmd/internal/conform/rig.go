@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/cmd/internal/testnode"
 	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/base/tap"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 // bucket has the keys that the step store puts.
@@ -133,15 +134,11 @@ func (r *rig) close() (err error) {
 
 // until waits for a condition that nothing announces.
 func until(ctx context.Context, what string, holds func() (bool, error)) error {
-	again := time.NewTicker(2 * time.Millisecond)
-	defer again.Stop()
 	for {
 		if ok, err := holds(); ok || err != nil {
 			return err
 		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
+		if timing.Sleep(ctx, 2*time.Millisecond) != nil {
 			return fmt.Errorf("wait for %s: %w", what, context.Cause(ctx))
 		}
 	}
