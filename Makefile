@@ -159,10 +159,17 @@ pictures: build ## Take the pictures of docs/console.md from the demo's cluster 
 	$(GO) build -o $(BIN)/ ./examples/orders ./examples/shop ./integration/demo
 	cd integration/browser && EDRI_PICTURES=$(CURDIR)/docs/console $(GO) test -count=1 -timeout 20m -run TestTakePictures .
 
+.PHONY: spark
+spark: ## Install Spark, with which make soak reads an export (needs micromamba; 2 GB)
+	test -x $(BIN)/.spark/bin/spark-sql || \
+	  micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.spark --override-channels --channel conda-forge pyspark=4.1 openjdk=21
+
 .PHONY: soak
 soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hours)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
+	if command -v micromamba; then $(MAKE) spark; fi
+	EDRI_SOAK=1 $(GO) test -count=1 -v -run Spark ./internal/ui/export
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -run CancelAtAnyPoint ./workflows
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h -run OutcomesWithout ./consensus -sim.seeds 5000

@@ -95,6 +95,18 @@ func TestAFollowerHoldsRetentionBackWhileItIsDown(t *testing.T) {
 	l.awaitFirst(got[3])
 }
 
+func TestAnInterruptedFollowerEndsItsFile(t *testing.T) {
+	l := setup(t)
+	l.wantExport(Config{}, nil)
+	l.append("order/1", 2, 1)
+	check(l.PurgeStream(l.ctx, "order/1", 2)) // the warning comes in one answer with the second event
+	ctx, interrupt := context.WithCancelCause(l.ctx)
+	defer interrupt(nil)
+	l.ctx = ctx
+	l.wantExport(Config{Follow: true, Query: client.Query{HideOwn: true}, AllowGaps: true, Warn: func(string) { interrupt(errKilled) }}, errKilled)
+	l.want(2)
+}
+
 func TestOnlyTheAuditOfTheHoldWaitsForMidnight(t *testing.T) {
 	t.Parallel()
 	noon := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
