@@ -1,6 +1,6 @@
-// Package timers is the one replicated table of due times: whatever has to happen
-// later, delayed events, nak delays, leases' ends, schedules, time to live and
-// workflows' timers, is a row of it, written in the transaction that wants it.
+// Package timers is the replicated table of due times. Delayed events, nak delays,
+// leases, schedules, times to live and workflows' timers each have a row in it,
+// written in the transaction that needs the timer.
 //
 // # Rows
 //

@@ -1,6 +1,6 @@
-// Package raftlog is the durable half of Raft on one node: the log (hashicorp's
-// raft-wal) and the stable store (raft-boltdb: current term and vote), wrapped so
-// that what those two leave open is closed.
+// Package raftlog keeps a node's Raft log, term and vote on disk. It wraps hashicorp's
+// raft-wal and raft-boltdb, so that damaged data is noticed and a failed write
+// stops the node.
 //
 // # Why wrappers
 //

@@ -1,2 +1,2 @@
-// Package coretest has what tests of several packages need to make small state machines.
+// Package coretest helps tests to make small state machines.
 package coretest

@@ -1,5 +1,4 @@
-// Command trial is a node like edri-server, made from the same parts, about which
-// something is as it should not be, or not yet.
+// Command trial is edri-server with a deliberate fault or a future feature level, for tests.
 //
 //	trial run [flags of edri-server run] [--trial-clock-ahead 2s]
 //	          [--trial-level 5 [--trial-wrong]] [--trial-hash-interval 500] [--trial-deadly]

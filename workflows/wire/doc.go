@@ -1,5 +1,5 @@
-// Package wire has what a worker of workflows and the leader say to each other, as bytes, in
-// both directions.
+// Package wire encodes and decodes the messages between a worker of workflows and
+// the leader.
 //
 //	worker   Hello, AppendReply ──▶ edri.v1.WorkRequest  ──▶ WorkerOf, Advance   leader
 //	worker   Decode             ◀── edri.v1.WorkResponse ◀── Frames, Append      leader

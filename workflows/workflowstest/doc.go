@@ -1,5 +1,4 @@
-// Package workflowstest has a cluster in memory for tests of workflows: those of package
-// workflows, and those of users.
+// Package workflowstest tests workflows on a cluster in memory, without a server.
 //
 // [Execute] runs a workflow and returns its result:
 //

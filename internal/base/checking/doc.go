@@ -1,5 +1,5 @@
-// Package checking is for the packages that a worker of workflows is made of: it tells them
-// that the program only replays histories, and ends the program when that is done.
+// Package checking tells a worker's packages that the program only replays histories,
+// and ends the program afterwards.
 //
 // `edri workflow check -- PROGRAM` runs the program of a worker as it is, with its managers,
 // its HTTP server and all else that goes on for ever. So the program cannot be relied on to
