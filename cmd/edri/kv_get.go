@@ -5,42 +5,67 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"strconv"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 func (a *app) kvGetCommand() *cobra.Command {
 	var bucket string
 	var fresh keyFreshness
-	var at uint64
+	var at string
 	cmd := &cobra.Command{
 		Use:   "get KEY",
 		Short: "Print the value of a key",
 		Long: `Print the value of a key. If the value is text without a final newline, one is added.
 A terminal shows control characters as escapes; a file or a pipe gets them unchanged.
-With --at, print an earlier value, if the bucket's history still has it.`,
+
+With --at, print an earlier value. A number is a position, which the bucket's history
+must reach. For a time or an age, the stream kv/BUCKET also serves. The error is
+not_found if the key had no value then, and compacted if that is no longer known.
+A restored cluster answers from its backup's history, without the lost changes.`,
 		Example: `  edri kv get greeting
-  edri kv get greeting --at 42 --output json`,
+  edri kv get greeting --at 42 --output json
+  edri kv get greeting --at 2026-03-01T12:00:00Z`,
 		Args: cobra.ExactArgs(1),
 	}
 	registerBucket(cmd.Flags(), &bucket)
 	fresh.register(cmd.Flags())
-	cmd.Flags().Uint64Var(&at, "at", 0, "print the value that the key had at this position")
+	cmd.Flags().StringVar(&at, "at", "", "print the value at this position, at this time, or so long ago, such as 1d")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		o, err := fresh.parse()
 		if err != nil {
 			return err
 		}
-		o.At = event.Position(at)
+		position, notNumber := strconv.ParseUint(at, 0, 64)
+		byTime := notNumber != nil && cmd.Flags().Changed("at")
+		past := explain.PastKey{Bucket: bucket, Key: args[0]}
+		if byTime {
+			past.Time, err = explain.ParseKeyTime(at, time.Now())
+		}
+		if err != nil {
+			return usagef("--at takes a position or a time: %s", event.AsError(err).Message)
+		}
 		return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
-			e, err := c.Bucket(bucket).Get(ctx, args[0], o)
+			var e client.KeyEntry
+			if byTime {
+				e, err = past.Get(ctx, c, o)
+			} else {
+				o.At = event.Position(position)
+				e, err = c.Bucket(bucket).Get(ctx, args[0], o)
+			}
 			if err != nil {
 				return err
+			}
+			if note := past.Overdue(e); note != "" {
+				a.note(note)
 			}
 			if a.output != outputText {
 				return a.writeJSON(newEntryJSON(e))

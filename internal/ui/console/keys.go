@@ -106,6 +106,7 @@ type keyPage struct {
 	Now         *client.KeyEntry // nil: the key does not exist now
 	Changes     []keyChange      // the newest first
 	Cut         bool             // there were earlier changes
+	Past        *pastValue       // nil: the reader has named no time
 }
 
 type keyChange struct {
@@ -125,10 +126,15 @@ func loadKey(v *visit) (any, error) {
 		return nil, missing
 	}
 	list, cut, err := keyHistory(v, b, now, p.Key)
-	if err != nil || len(list) == 0 {
-		return nil, cmp.Or(err, missing)
+	if err != nil && event.CodeOf(err) != event.CodeNotFound { // a deleted bucket still has its events
+		return nil, err
 	}
-	p.Cut = cut || len(list) > revisionsShown
+	if v.query.Get("at") != "" {
+		p.Past = loadPastValue(v, p.Bucket, p.Key, list)
+	} else if len(list) == 0 && missing != nil && !v.hadKey(p.Bucket, p.Key) {
+		return nil, missing
+	}
+	p.Cut = cut || len(list) > revisionsShown || len(list) == 0
 	for i := len(list) - 1; i >= max(len(list)-revisionsShown, 0); i-- {
 		c := keyChange{KeyEntry: list[i]}
 		if i > 0 && c.Kind == client.KeyPut && list[i-1].Kind == client.KeyPut {
