@@ -65,7 +65,7 @@ func init() {
 
 type accessPage struct {
 	Principals []principalRow
-	Next       string
+	List       listFrame
 	Roles      []roleRow
 	Revoked    []client.RevokedKey
 	Now        time.Time
@@ -76,6 +76,27 @@ type principalRow struct {
 	Name   string
 	Roles  []string
 	Tokens []client.TokenInfo
+}
+
+// newestToken returns when the principal's last token was made; zero: it has none.
+func (r principalRow) newestToken() (made time.Time) {
+	for _, t := range r.Tokens {
+		if t.Made.After(made) {
+			made = t.Made
+		}
+	}
+	return made
+}
+
+var principalListing = listing[principalRow]{
+	noun:      "principal",
+	time:      principalRow.newestToken,
+	timeLabel: "Newest token",
+	columns: []column[principalRow]{
+		byValue("name", func(r principalRow) string { return r.Name }),
+		byValue("roles", func(r principalRow) string { return strings.Join(r.Roles, " ") }),
+		byTime("token", principalRow.newestToken),
+	},
 }
 
 type roleRow struct {
@@ -105,7 +126,12 @@ func loadAccess(v *visit) (any, error) {
 			p.Principals = append(p.Principals, byName[name])
 		}
 	}
-	p.Principals, p.Next = pageAfter(p.Principals, v.query.Get("after"), func(r principalRow) string { return r.Name })
+	l := principalListing
+	if v.query.Get("until") != "" {
+		l.keep = func(r principalRow) bool { return len(r.Tokens) > 0 }
+	}
+	listed := l.page(v, p.Principals, false)
+	p.Principals, p.List = listed.Rows, listed.List
 	for _, r := range list.Roles {
 		p.Roles = append(p.Roles, roleRow{r, holders[r.Name]})
 	}

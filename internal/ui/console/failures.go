@@ -29,6 +29,7 @@ type failuresPage struct {
 	runsHead
 	Workflow string // empty: all
 	Complete bool
+	List     listFrame
 	Repairs  []repairRow
 	Kinds    []failureKind
 	Totals   []failureTotal
@@ -38,6 +39,7 @@ type failuresPage struct {
 type failureKind struct {
 	Title, Tone  string
 	Runs, Hidden uint64 // Hidden are in groups that are too small to be listed
+	Outside      uint64 // runs in groups that the time range leaves out
 	Groups       []failureRow
 }
 
@@ -73,12 +75,16 @@ func loadFailures(v *visit) (_ any, err error) {
 		return nil, err
 	}
 	p.Complete, p.Repairs = f.Complete, repairRows(f.Repairs)
+	p.List = listFrame{TimeLabel: "Last failure", Query: v.query, Path: v.request.URL.Path}
+	var within timeRange
+	within, p.List.Err = timeRangeOf(v.query)
 	for _, state := range workflows.FailureStates() {
 		if kind := newFailureKind(f, state); kind.Runs > 0 {
+			kind.arrange(within, v.query.Get("order"))
 			p.Kinds = append(p.Kinds, kind)
 		}
 	}
-	if f.RepairsInBulk {
+	if f.RepairsInBulk && !p.List.Ranged() { // the totals' buttons would also reach runs outside the range
 		p.Totals = failureTotals(f)
 	}
 	return p, nil
@@ -104,6 +110,18 @@ func newFailureKind(f client.Failures, state workflows.FailureState) failureKind
 	kind.Runs = cmp.Or(all, listed)
 	kind.Hidden = kind.Runs - listed
 	return kind
+}
+
+// arrange selects and sorts the groups by their last failures. A step that is being retried fails now.
+func (k *failureKind) arrange(within timeRange, order string) {
+	now := time.Now()
+	last := func(g failureRow) time.Time { return cmp.Or(g.Time, now) }
+	k.Groups = slices.DeleteFunc(k.Groups, func(g failureRow) bool { return !within.has(last(g)) })
+	k.Outside = k.Runs - k.Hidden
+	for _, g := range k.Groups {
+		k.Outside -= g.Runs
+	}
+	listing[failureRow]{columns: []column[failureRow]{byTime("last", last)}}.sort(k.Groups, order)
 }
 
 func newFailureRow(g client.FailureGroup, inBulk bool) failureRow {

@@ -3,7 +3,6 @@ package console
 import (
 	"encoding/json"
 	"net/url"
-	"sort"
 	"strconv"
 	"strings"
 	"unicode"
@@ -79,13 +78,4 @@ func required(a url.Values, name string) (string, error) {
 		return "", event.Errorf(event.CodeInvalid, "%s: must not be empty", name)
 	}
 	return text, nil
-}
-
-// pageAfter returns one page of a sorted list, and the cursor of the next page.
-func pageAfter[T any](list []T, after string, name func(T) string) (rows []T, next string) {
-	rows = list[sort.Search(len(list), func(i int) bool { return name(list[i]) > after }):]
-	if len(rows) > pageSize {
-		return rows[:pageSize], name(rows[pageSize-1])
-	}
-	return rows, ""
 }

@@ -88,7 +88,11 @@ var linkTones = map[client.LinkState]string{
 }
 
 func newLinkRow(l client.Link) linkRow {
-	return linkRow{l, status{string(l.State), linkTones[l.State]}, []linkFlow{{l.Sent, "Sent"}, {l.Received, "Received"}}}
+	state := status{string(l.State), linkTones[l.State]}
+	if l.State == client.LinkConnected && l.Reason != "" {
+		state = status{"stalled", "bad"}
+	}
+	return linkRow{l, state, []linkFlow{{l.Sent, "Sent"}, {l.Received, "Received"}}}
 }
 
 // Behind, Lag and Rate are for both directions.

@@ -20,7 +20,7 @@ type listing[T any] struct {
 	noun    string
 	columns []column[T]    // the first has the cluster's order
 	cursor  func(T) string // continues the list after a row; nil: the cluster returns all rows at once
-	// time is what the time range goes by, and timeLabel says so; nil: the rows have no time.
+	// time is what the time range goes by, and timeLabel says so; nil: the caller applies the range, if it has a label.
 	time      func(T) time.Time
 	timeLabel string
 	keep      func(T) bool // nil: all rows
@@ -95,14 +95,14 @@ func (l listing[T]) filter(v *visit, rows []T) ([]T, error) {
 	if l.keep != nil {
 		rows = slices.DeleteFunc(rows, func(row T) bool { return !l.keep(row) })
 	}
-	if l.time == nil {
+	if l.timeLabel == "" {
 		return rows, nil
 	}
 	within, err := timeRangeOf(v.query)
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(rows, func(row T) bool { return !within.has(l.time(row)) }), nil
+	return slices.DeleteFunc(rows, func(row T) bool { return l.time != nil && !within.has(l.time(row)) }), nil
 }
 
 func (l listing[T]) sort(rows []T, order string) {

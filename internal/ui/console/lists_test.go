@@ -175,3 +175,29 @@ func followQueueAndWorkers(h *harness) {
 	h.await("workers?type=pack", "fulfil v3")
 	h.expect(h.get("workers?type=count"), http.StatusOK, "No worker is connected")
 }
+
+func TestStreamsWorkflowsAndPrincipalsHaveARangeAndAnOrder(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	var stamps []string
+	for _, name := range []string{"n-b", "n-c", "n-a"} {
+		e, err := h.client.Get(t.Context(), h.append(name, "t", "1"), client.ReadOptions{})
+		h.must(err)
+		stamps = append(stamps, e.Stamp.UTC().Format(time.RFC3339Nano))
+		_, err = h.client.CreateToken(t.Context(), name, time.Time{})
+		h.must(err)
+		h.must(h.client.Define(t.Context(), workflows.Definition{Name: name, Version: 1}))
+	}
+	_, _, err := h.client.StartRun(t.Context(), workflows.Start{Type: "n-c", ID: "1"})
+	h.must(err)
+	h.await("workflows", "n-c 1")
+	for path, want := range map[string]string{
+		"streams?since=" + stamps[1]: "n-a n-c", "streams?until=" + stamps[1]: "n-b n-c", "streams?until=1d": "", "streams?since=soon": "",
+		"access?order=token": "n-b n-c n-a", "access?until=1d": "", "workflows?order=-running": "n-c n-a n-b",
+	} {
+		page := h.get(path)
+		h.expect(page, http.StatusOK)
+		page.Body, _, _ = strings.Cut(page.Body, "Categories")
+		h.expectRows(page, `\bn-[abc]\b`, want)
+	}
+}

@@ -122,9 +122,8 @@ type workflowsPage struct {
 	runsHead
 	Statuses []status
 	Counts   runCounts
-	Rows     []client.WorkflowVersions
-	Next     string
-	Counted  bool // the versions have the numbers of their runs
+	listPage[client.WorkflowVersions]
+	Counted bool // the versions have the numbers of their runs
 }
 
 func loadWorkflows(v *visit) (_ any, err error) {
@@ -133,13 +132,26 @@ func loadWorkflows(v *visit) (_ any, err error) {
 	if p.runsHead, err = loadRunsHead(v, "workflows"); err != nil {
 		return nil, err
 	}
-	p.Counts, _ = countRuns(v, "") // a node of an earlier release has no counts
+	p.Counts, _ = countSearch(v) // a node of an earlier release has no counts
 	v.Still = p.Counted
 	if p.Counted { // the node reads up to 100,000 runs for it
 		p.Rows, err = v.client.WorkflowVersions(v.ctx, "")
 	} else {
 		p.Rows, err = v.client.WorkflowWorkers(v.ctx, "")
 	}
-	p.Rows, p.Next = pageAfter(p.Rows, v.query.Get("after"), func(w client.WorkflowVersions) string { return w.Workflow })
+	p.listPage = p.listing().page(v, p.Rows, false)
 	return p, err
+}
+
+// listing sorts workflows by their counts. The time range applies to the counted runs.
+func (p workflowsPage) listing() listing[client.WorkflowVersions] {
+	byRuns := func(name, state string) column[client.WorkflowVersions] {
+		return byValue(name, func(w client.WorkflowVersions) uint64 { return p.Counts.Of(w.Workflow, state) })
+	}
+	l := listing[client.WorkflowVersions]{noun: "workflow", timeLabel: "Runs started"}
+	l.columns = append(l.columns, byValue("name", func(w client.WorkflowVersions) string { return w.Workflow }), byRuns("all", ""))
+	for _, s := range p.Statuses {
+		l.columns = append(l.columns, byRuns(s.Text, s.Text))
+	}
+	return l
 }

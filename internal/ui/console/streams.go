@@ -48,8 +48,9 @@ type streamsPage struct {
 }
 
 var streamListing = listing[client.Stream]{
-	noun:   "stream",
-	cursor: func(r client.Stream) string { return r.Name },
+	noun:      "stream",
+	timeLabel: "Last event",
+	cursor:    func(r client.Stream) string { return r.Name },
 	columns: []column[client.Stream]{
 		byValue("name", func(r client.Stream) string { return r.Name }),
 		byValue("revision", func(r client.Stream) event.Revision { return r.Revision }),
@@ -60,8 +61,12 @@ var streamListing = listing[client.Stream]{
 func loadStreams(v *visit) (any, error) {
 	prefix, after := v.query.Get("prefix"), v.query.Get("after")
 	p, err := remember(v, "streams "+v.query.Encode(), 10*time.Second, func() (p streamsPage, err error) {
+		l := streamListing
+		if l.keep, err = v.lastEventInRange(); err != nil {
+			return p, err
+		}
 		streams, more, err := v.client.StreamPage(v.ctx, prefix, after, listWindow)
-		listed := streamListing.page(v, streams, more)
+		listed := l.page(v, streams, more)
 		p.List = listed.List
 		for _, s := range listed.Rows {
 			row := streamRow{Stream: s}
@@ -84,12 +89,29 @@ func loadStreams(v *visit) (any, error) {
 	return p, nil
 }
 
+// lastEventInRange returns a test for the page's time range, or nil. A list of streams has positions, but no times.
+func (v *visit) lastEventInRange() (func(client.Stream) bool, error) {
+	within, _ := timeRangeOf(v.query) // the list shows the error
+	if within == (timeRange{}) {
+		return nil, nil
+	}
+	first, _, err := v.oneEvent(client.Query{Since: within.since, Until: within.until})
+	if err != nil {
+		return nil, err
+	}
+	last, _, err := v.oneEvent(client.Query{Since: within.since, Until: within.until, Reverse: true})
+	return func(s client.Stream) bool {
+		return first.Position != 0 && first.Position <= s.Position && (within.until.IsZero() || s.Position <= last.Position)
+	}, err
+}
+
 func (v *visit) oneEvent(q client.Query) (e event.Recorded, found bool, err error) {
 	q.Limit = 1
-	for e, err := range v.client.Read(v.ctx, q) {
-		return e, err == nil, err
-	}
-	return e, false, nil
+	r := v.client.OpenRead(v.ctx, q)
+	defer r.Close()
+	r.OnWarning(func(string) {}) // callers ask for an event that is left
+	found = r.Next()
+	return r.Event(), found, r.Err()
 }
 
 // usage measures the events that the user may read.
