@@ -29,8 +29,8 @@ var setWroteCookie = (&http.Cookie{
 
 // pageFor returns the page of a route, from the cache if its data has not changed.
 func (x *exchange) pageFor(of *route, given fields) (*rendered, error) {
-	if message := x.takeMessage(of.page); message != "" {
-		return x.makePage(of, given, map[string]any{"Message": message})
+	if message := x.waitingMessage(of.page); message != "" {
+		return x.makePageWithMessage(of, given, message)
 	}
 	if !of.isCacheable() || !takesCached(x.r) {
 		return x.makePage(of, given, nil)

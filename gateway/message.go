@@ -36,9 +36,9 @@ func (x *exchange) setMessage(value string, seconds int) {
 	})
 }
 
-// takeMessage returns the message that waits for a page, and deletes it. A script's request or a page
+// waitingMessage returns the message that waits for a page. A script's request or a page
 // without a place for the message leaves it for the next page.
-func (x *exchange) takeMessage(p *page) string {
+func (x *exchange) waitingMessage(p *page) string {
 	if !p.hasMessage || x.r.Method != http.MethodGet {
 		return ""
 	}
@@ -46,8 +46,18 @@ func (x *exchange) takeMessage(p *page) string {
 	if err != nil || !prefersHTML(x.r) {
 		return ""
 	}
-	x.showsMessage = true
-	x.setMessage("", -1)
 	text, _ := url.QueryUnescape(cookie.Value)
 	return strings.ToValidUTF8(text, "")
+}
+
+// makePageWithMessage deletes the message only if the page can be made. After a deletion, another tab
+// often asks for the missing page before the redirect arrives.
+func (x *exchange) makePageWithMessage(of *route, given fields, message string) (*rendered, error) {
+	html, err := x.makePage(of, given, map[string]any{"Message": message})
+	if err != nil {
+		return nil, err
+	}
+	x.showsMessage = true
+	x.setMessage("", -1)
+	return html, nil
 }

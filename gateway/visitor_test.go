@@ -130,6 +130,7 @@ func messages(t *testing.T, s *shop) {
 	saved := s.do(t, "PUT", "/notes/m", "text=%3Cb%3E+K%C3%B6ln%3B%0D%0A", browser...)
 	saved.want(t, 303)
 	s.do(t, "GET", "/plain", "", saved.withCookies()...).wantHeader(t, "Set-Cookie", "")
+	s.do(t, "GET", "/notes/none", "", saved.withCookies()...).wantHeader(t, "Set-Cookie", "")
 	s.do(t, "GET", "/notes/m", "", saved.withCookies()[:2]...).wantHeader(t, "Set-Cookie", "") // a script's request
 	shown := s.do(t, "GET", "/notes/m", "", saved.withCookies()...)
 	shown.want(t, 200, "(Saved &lt;b&gt; Köln;\r\n)")

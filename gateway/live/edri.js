@@ -4,6 +4,7 @@
   const {events, refused, last: first} = document.currentScript.dataset;
   let last = first; // the place up to which the blocks are true
   let stream, timer;
+  let submitted; // the event of the last form
 
   const later = (action, most) => {
     clearTimeout(timer);
@@ -16,6 +17,15 @@
     stream = undefined;
   };
 
+  // A reload would cancel the way to a form's answer, and that form has often caused the reset.
+  // The wait has an end, since the page stays after an answer such as a download.
+  const reload = () => {
+    const isLeaving = submitted && !submitted.defaultPrevented && performance.now() - submitted.timeStamp < 60000;
+    if (isLeaving) later(reload, 2000);
+    else if (refused === undefined) location.reload();
+    else location.replace(events); // to reload the answer to a refused form would send the form again
+  };
+
   const open = () => {
     if (document.hidden) return;
     close();
@@ -26,8 +36,7 @@
     stream.addEventListener("blocks", show);
     stream.addEventListener("reset", () => {
       close();
-      // To reload the answer to a refused form would send the form again.
-      later(() => (refused === undefined ? location.reload() : location.replace(events)), 2000);
+      later(reload, 2000);
     });
     stream.addEventListener("error", () => {
       // The browser comes back by itself, but not after an answer such as 502.
@@ -69,7 +78,13 @@
   };
 
   document.addEventListener("visibilitychange", () => (document.hidden ? close() : open()));
-  addEventListener("pagehide", close); // else the browser could not keep the page for the back button
+  addEventListener("submit", (event) => {
+    submitted = event;
+  });
+  addEventListener("pagehide", () => {
+    submitted = undefined;
+    close(); // else the browser could not keep the page for the back button
+  });
   addEventListener("pageshow", (event) => event.persisted && open());
   open();
 })();

@@ -70,6 +70,9 @@ func TestATicketFromSignUpToLogout(t *testing.T) {
 	}
 
 	// When its ticket is gone, it loads the page, and does not send the form again.
+	// Both tabs want to reload at once, which must cost neither the form's answer nor its message.
+	ask(t, tab, `Math.random = () => 0, ""`)
+	ask(t, other, `Math.random = () => 0, ""`)
 	submit(t, other, "Delete")
 	awaitText(t, other, "“No toner” is deleted.")
 	awaitText(t, tab, "there is nothing at this path")
