@@ -29,7 +29,7 @@ const (
 
 var readParameters = []string{
 	"stream", "stream_prefix", "type", "type_prefix", "subject", "source", "correlation", "actor", "from", "to", "since", "until",
-	"reverse", "limit", "cursor", "consistency", "min_position", "follow", "cursors", "last", "event_id", "hide_own",
+	"reverse", "limit", "cursor", "consistency", "min_position", "follow", "cursors", "last", "event_id", "hide_own", "where",
 }
 
 // parameters returns the query of a request that has no others than the named,
@@ -131,7 +131,7 @@ func (s *service) writeBatch(ctx context.Context, w http.ResponseWriter, scan *s
 		if err := ctx.Err(); err != nil {
 			return s.whyEnded(err)
 		}
-		events, _, err := scan.batch(func(r *log.Record) (n int, err error) {
+		events, _, err := s.batch(ctx, scan, func(r *log.Record) (n int, err error) {
 			if len(body) > 1 {
 				body = append(body, ',')
 			}
@@ -193,7 +193,7 @@ func (p *parser) request() *edriv1.ReadRequest {
 		Stream: p.query.Get("stream"), StreamPrefix: p.query.Get("stream_prefix"),
 		Types: p.types(), TypePrefix: p.query.Get("type_prefix"),
 		Subject: p.query.Get("subject"), Source: p.query.Get("source"), Correlation: p.query.Get("correlation"), Actor: p.query.Get("actor"),
-		EventId: p.query.Get("event_id"), HideOwn: p.boolean("hide_own"),
+		EventId: p.query.Get("event_id"), HideOwn: p.boolean("hide_own"), Where: p.query.Get("where"),
 		From: p.number("from"), To: p.number("to"), Since: p.time("since"), Until: p.time("until"),
 		Reverse: p.boolean("reverse"), Limit: p.number("limit"), Cursor: p.query.Get("cursor"),
 		Consistency: p.consistency(), MinPosition: p.number("min_position"),

@@ -42,14 +42,16 @@ func (s *service) writeEventStream(w http.ResponseWriter, r *http.Request, reque
 		return event.Errorf(event.CodeInvalid, "limit and to: server-sent events have no end, since a browser would reconnect; leave both out")
 	}
 	last := r.URL.Query().Get("last")
-	if _, err := sse.ParseID(last); last != "" && err != nil {
+	if _, err := sse.ParseSearchID(last); last != "" && err != nil {
 		return err
 	}
 	scan, reset, err := s.tailAfter(ctx, request, cmp.Or(r.Header.Get("Last-Event-ID"), last))
 	if err != nil {
 		return err
 	}
-	at := func(p event.Position) sse.ID { return sse.ID{Epoch: scan.epoch, Position: p} }
+	at := func(p event.Position) sse.SearchID {
+		return sse.SearchID{ID: sse.ID{Epoch: scan.epoch, Position: p}, Began: scan.began()}
+	}
 	var first []byte
 	if reset != "" {
 		first = sse.AppendReset(nil, at(scan.looked), reset) // before any message that moves the id past the gap
@@ -91,14 +93,19 @@ func (s *service) tailAfter(ctx context.Context, request *edriv1.ReadRequest, la
 		tail, err = s.beginScan(ctx, callerOf(ctx), request, true)
 		return tail, "", err
 	}
-	id, wrong := sse.ParseID(last)
+	parsed, wrong := sse.ParseSearchID(last)
+	id := parsed.ID
 	// The id may be of a node that is ahead of this one.
 	if err := s.await(ctx, freshness{linearizable: id.Epoch != s.epoch() || id.Position > s.last()}); err != nil {
 		return nil, "", err
 	}
 	after := func(p event.Position) (*scan, error) {
 		request.Cursor, request.From = "", uint64(p)+1
-		return s.beginScan(ctx, callerOf(ctx), request, true)
+		tail, err := s.beginScan(ctx, callerOf(ctx), request, true)
+		if err != nil {
+			return nil, err
+		}
+		return tail, tail.countFrom(parsed.Began)
 	}
 	skipped := event.Position(max(request.From, 1) - 1) // the greeting's id, even beyond the journal's end
 	switch {

@@ -40,6 +40,7 @@ type service struct {
 	files       fileRelay
 	sleepers    *wake.Watcher // has the tails and watches that have read everything
 	parking     parking
+	searchSlots *searchSlots
 	readiness   atomic.Pointer[readiness]
 	epochText   atomic.Pointer[string]
 }
@@ -76,6 +77,8 @@ func newService(cfg Config) (*service, error) {
 		leader:   newLeaderClient(cfg.Node),
 		progress: progressInterval,
 		sleepers: wake.New(cfg.Node),
+
+		searchSlots: newSearchSlots(),
 	}
 	s.metrics, err = newMetrics(cfg.Registerer)
 	return s, err

@@ -141,13 +141,14 @@ func (t *textRead) catchUp(ctx context.Context) error {
 	defer textBuffers.Put(buffer)
 	for {
 		text := (*buffer)[:0]
-		events, caughtUp, err := t.scan.batch(func(r *log.Record) (n int, err error) {
+		events, caughtUp, err := t.service.batch(ctx, t.scan, func(r *log.Record) (n int, err error) {
 			before := len(text)
 			text, err = t.format.record(text, r)
 			return len(text) - before, err
 		})
 		*buffer = text
-		if err == nil && (events > 0 || t.scan.over() || time.Since(t.sent) >= t.service.progress) {
+		searching := t.scan.search != nil && !caughtUp
+		if err == nil && (events > 0 || searching || t.scan.over() || time.Since(t.sent) >= t.service.progress) {
 			t.service.metrics.eventsRead.Add(float64(events))
 			err = t.send(ctx, text)
 		}

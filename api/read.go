@@ -62,6 +62,9 @@ func (s *service) beginScan(ctx context.Context, reader caller, request *edriv1.
 	if _, err := newQuery(request); err != nil {
 		return nil, err // before the wait
 	}
+	if _, err := newSearch(request.Where, s.cfg.Node.Now()); err != nil {
+		return nil, err
+	}
 	fresh, err := newFreshness(request.Consistency, request.MinPosition)
 	if err != nil {
 		return nil, err
@@ -143,7 +146,7 @@ func (s *service) copyEvents(ctx context.Context, scan *scan, send func(response
 	var response []byte
 	for sent := 0; ; sent++ {
 		response = response[:0]
-		events, caughtUp, err := scan.batch(func(r *log.Record) (int, error) {
+		events, caughtUp, err := s.batch(ctx, scan, func(r *log.Record) (int, error) {
 			before := len(response)
 			response = wire.AppendResponseEvent(response, uint64(r.Position), uint64(r.Revision), r.Stream, r.Stamp, r.Event, traces(r))
 			return len(response) - before, nil

@@ -40,6 +40,8 @@ type scan struct {
 	whole []string
 	// reader may not see all events; the zero caller may.
 	reader caller
+	// search is the read's where; nil: it has none.
+	search *search
 	// wakes selects the events that end a tail's sleep.
 	wakes wake.Filter
 	// warning says which events are missing, until the reader is told. See missing.go.
@@ -65,9 +67,13 @@ func newScan(node Reader, r *edriv1.ReadRequest, tail bool) (*scan, error) {
 	if tail && q.Reverse {
 		return nil, event.Errorf(event.CodeInvalid, "reverse: a tail goes forward only")
 	}
+	search, err := newSearch(r.Where, node.Now())
+	if err != nil {
+		return nil, err
+	}
 	v := node.View()
 	defer v.Close()
-	s := &scan{node: node, query: q, epoch: v.Epoch, tail: tail, left: r.Limit, tells: r.Progress, most: batchPositions}
+	s := &scan{node: node, query: q, search: search, epoch: v.Epoch, tail: tail, left: r.Limit, tells: r.Progress, most: batchPositions}
 	s.deletions = v.Journal().Deletions()
 	s.left = cmp.Or(s.left, math.MaxUint64)
 	s.lo, s.hi = q.From, v.Journal().Last()
@@ -117,7 +123,11 @@ func (s *scan) resume(text string) error {
 	if err != nil {
 		return err
 	}
+	c.Filter = s.search.mixInto(c.Filter)
 	if _, err := c.Resume(s.query); err != nil {
+		return err
+	}
+	if err := s.countFrom(c.Began); err != nil {
 		return err
 	}
 	switch {
@@ -167,15 +177,16 @@ func (s *scan) batch(emit func(*log.Record) (bytes int, err error)) (events int,
 	if err := s.checkWhole(v, window.From); err != nil {
 		return 0, false, err
 	}
-	search := window
-	if search.To, err = lastMatch(v, window); err != nil {
+	narrowed := window
+	if narrowed.To, err = lastMatch(v, window); err != nil {
 		return 0, false, err
 	}
-	r := v.Journal().Read(search)
+	r := v.Journal().Read(narrowed)
 	defer r.Close()
 	hides := s.reader.hides(core.Read, core.Streams)
 	hidden := 0
-	for bytes := 0; events < batchEvents && bytes < batchBytes && hidden < batchHidden && s.left > 0; {
+	searched := s.search.newBatch()
+	for bytes := 0; events < batchEvents && bytes < batchBytes && hidden < batchHidden && s.left > 0 && !searched.spent(); {
 		if !r.Next() {
 			if err := r.Err(); err != nil {
 				return events, false, err
@@ -188,6 +199,16 @@ func (s *scan) batch(emit func(*log.Record) (bytes int, err error)) (events int,
 			hidden++
 			s.move(record.Position, record.Position)
 			continue
+		}
+		if searched != nil { // only now, so that nothing depends on the data of a hidden event
+			selected, err := searched.selects(&record)
+			if err != nil {
+				return events, false, err
+			}
+			if !selected {
+				s.move(record.Position, record.Position)
+				continue
+			}
 		}
 		n, err := emit(&record)
 		if err != nil {
@@ -257,6 +278,7 @@ func (s *scan) patience(usual time.Duration) time.Duration {
 
 func (s *scan) cursor() string {
 	return log.EncodeCursor(log.Cursor{
-		Epoch: s.epoch, Position: s.looked, Reverse: s.query.Reverse, Filter: s.query.Hash(),
+		Epoch: s.epoch, Position: s.looked, Reverse: s.query.Reverse,
+		Filter: s.search.mixInto(s.query.Hash()), Began: s.began(),
 	})
 }

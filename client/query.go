@@ -55,6 +55,16 @@ type Query struct {
 	// MinPosition makes the read wait until the node has applied the position, such as that of your
 	// own write.
 	MinPosition event.Position
+
+	// Where is a condition that the node checks for each event that the other fields select. It uses no index.
+	//
+	//	data.customer = "c-17" and data.items[*].price > 9.5 and time >= "2026-03-01"
+	//
+	// Its fields are paths into JSON data, id, type, source, subject, stream, ext.NAME and the event's
+	// own time. It has =, !=, <, <=, >, >=, in (a, b), prefix, contains, exists FIELD, and, or and not. A missing
+	// value, or a value of another type, is neither equal, less nor greater. A relative time such as "1d" counts
+	// from the beginning of the read, also after a Cursor.
+	Where string
 }
 
 // Types is a list of event types. It is not a slice, so that Query values can be compared with ==.
@@ -95,7 +105,7 @@ func (q *Query) request() *edriv1.ReadRequest {
 	request := &edriv1.ReadRequest{
 		Stream: q.Stream, StreamPrefix: q.StreamPrefix, StreamPrefixes: split(q.StreamPrefixes.joined), Type: typ, Types: types, TypePrefix: q.TypePrefix,
 		Subject: q.Subject, Source: q.Source, Correlation: q.Correlation, Actor: q.Actor,
-		EventId: q.EventID, HideOwn: q.HideOwn,
+		EventId: q.EventID, HideOwn: q.HideOwn, Where: q.Where,
 		From: uint64(q.From), To: uint64(q.To),
 		Since: nanoseconds(q.Since), Until: nanoseconds(q.Until),
 		Reverse: q.Reverse, Limit: q.Limit, Cursor: q.Cursor,

@@ -3,6 +3,8 @@ package client
 import (
 	"context"
 	"iter"
+	"slices"
+	"strings"
 
 	"connectrpc.com/connect"
 
@@ -48,7 +50,8 @@ type Reader struct {
 	tail   bool
 	query  Query // the rest of the read: cursor, limit and min position move
 	pause  backoff
-	tried  tries // since the last batch
+	tried  tries    // since the last batch
+	older  []string // URLs of the servers that have refused Where since the last batch
 
 	ctx    context.Context
 	cancel func()
@@ -238,7 +241,7 @@ func (r *Reader) accept(b []byte) bool {
 		r.warn(warning)
 	}
 	r.pause.succeeded()
-	r.tried = tries{}
+	r.tried, r.older = tries{}, nil
 	if r.epoch.IsZero() {
 		r.epoch = r.client.epochs.of(r.server)
 		if len(batch) == 0 {
@@ -264,6 +267,9 @@ func (r *Reader) accept(b []byte) bool {
 
 // again waits before another server is tried. False: the error is final.
 func (r *Reader) again(e *event.Error, answered bool) bool {
+	if r.query.Where != "" && e.Code == event.CodeInvalid && strings.HasSuffix(e.Message, "bytes of unknown fields") {
+		e = r.refusedByOlder()
+	}
 	r.tried.failed(r.ctx, failure{r.server, e, answered})
 	if r.ctx.Err() == nil && retryable(e.Code) {
 		r.client.lost(r.server, e, answered)
@@ -277,4 +283,16 @@ func (r *Reader) again(e *event.Error, answered bool) bool {
 		r.err = ended(r.ctx, r.tried.last)
 	}
 	return false
+}
+
+// refusedByOlder notes that the server does not know Where. The error is unavailable while another server may know it.
+func (r *Reader) refusedByOlder() *event.Error {
+	if !slices.Contains(r.older, r.server.url) {
+		r.older = append(r.older, r.server.url)
+	}
+	code := event.CodeUnavailable
+	if _, err := r.client.consult(r.ctx, r.server); err == nil && r.client.servers.allAmong(r.older) { // consult learns the members
+		code = event.CodeInvalid
+	}
+	return event.Errorf(code, "where: the node at %s runs a release that cannot select by data; upgrade it", r.server.url)
 }

@@ -172,6 +172,13 @@ func (s *servers) allRefuse() bool {
 	return !slices.ContainsFunc(s.urls, func(url string) bool { return !s.callers.refused(url) })
 }
 
+// allAmong reports whether the list has the URL of each server.
+func (s *servers) allAmong(urls []string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !slices.ContainsFunc(s.urls, func(url string) bool { return !slices.Contains(urls, url) })
+}
+
 func (s *servers) nextLocked() string { return s.urls[s.next%len(s.urls)] }
 
 // any returns the server to read from: the first configured until it fails.

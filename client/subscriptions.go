@@ -223,19 +223,22 @@ func changeSubscription[Req any](ctx context.Context, c *Client,
 		return err
 	})
 	if err != nil {
-		return info, unsure, explainUnknownTarget(err)
+		return info, unsure, explainUnknownSetting(err)
 	}
 	info, err = newSubscriptionInfo(m)
 	return info, unsure, tookEffect(err)
 }
 
-// explainUnknownTarget replaces the error with which a node of an earlier release refuses a config's target.
-func explainUnknownTarget(err error) error {
-	if event.CodeOf(err) == event.CodeInvalid && strings.HasSuffix(err.Error(), "config: not a valid protobuf message: unknown field 17") {
+// explainUnknownSetting replaces the error with which a node of an earlier release refuses a setting.
+func explainUnknownSetting(err error) error {
+	switch {
+	case event.CodeOf(err) != event.CodeInvalid:
+	case strings.HasSuffix(err.Error(), "config: not a valid protobuf message: unknown field 17"):
 		return event.Errorf(event.CodeInvalid, "target: a node runs a release that cannot push, start runs or signal; upgrade all nodes first")
-	}
-	if event.CodeOf(err) == event.CodeInvalid && strings.HasSuffix(err.Error(), "unknown field 8") {
+	case strings.HasSuffix(err.Error(), "unknown field 8"):
 		return event.Errorf(event.CodeInvalid, "headers: a node runs a release that cannot push with headers; upgrade all nodes first")
+	case strings.HasSuffix(err.Error(), "unknown field 18"):
+		return event.Errorf(event.CodeInvalid, "where: a node runs a release that cannot select by data; upgrade all nodes first")
 	}
 	return err
 }

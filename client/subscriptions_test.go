@@ -201,7 +201,7 @@ func TestTheRefusalOfATargetByAnEarlierReleaseSaysWhatToDo(t *testing.T) {
 	t.Parallel()
 	for field, want := range map[string]string{"17": "upgrade all nodes", "170": "unknown field 170"} {
 		refusal := event.Errorf(event.CodeInvalid, "config: not a valid protobuf message: unknown field %s", field)
-		if err := explainUnknownTarget(refusal); event.CodeOf(err) != event.CodeInvalid || !strings.Contains(err.Error(), want) {
+		if err := explainUnknownSetting(refusal); event.CodeOf(err) != event.CodeInvalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("field %s: got %v, want %q", field, err, want)
 		}
 	}

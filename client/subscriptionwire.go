@@ -26,6 +26,7 @@ func configMessage(s event.Subscription) *edriv1.SubscriptionConfig {
 		MaxHoldBytes:     s.MaxHoldBytes,
 		Stream:           s.Stream,
 		StreamPrefix:     s.StreamPrefix,
+		Where:            s.Where,
 	}
 	if s.OnDead != event.OnDeadContinue { // the default, which earlier releases do not know
 		m.OnDead = s.OnDead
@@ -88,7 +89,7 @@ func newSubscriptionInfo(m *edriv1.Subscription) (SubscriptionInfo, error) {
 	s.Priority, s.Version = int(m.Config.Priority), m.Config.Version
 	s.MaxHoldAge, s.MaxHoldBytes = time.Duration(m.Config.MaxHoldAge), m.Config.MaxHoldBytes
 	s.Stream, s.StreamPrefix = m.Config.Stream, m.Config.StreamPrefix
-	s.OnDead = m.Config.OnDead
+	s.OnDead, s.Where = m.Config.OnDead, m.Config.Where
 	if t := m.Config.Target; t != nil {
 		s.Target = &event.Target{
 			Push: t.Push, Secret: t.Secret, Binary: t.Binary, Headers: t.Headers,

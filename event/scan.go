@@ -2,6 +2,7 @@ package event
 
 import (
 	"bytes"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
 )
@@ -33,6 +34,16 @@ func (h *Header) DefaultStream() []byte {
 		return h.Subject
 	}
 	return h.Source
+}
+
+// Time returns the event's own time, or the zero time if it has none.
+func (h *Header) Time() time.Time {
+	for a := range h.attributes {
+		if string(a.name) == attrTime {
+			return time.Unix(a.num, int64(a.nanos)).UTC()
+		}
+	}
+	return time.Time{}
 }
 
 // ScanHeader reads an encoded event without allocating. It accepts only one unambiguous CloudEvent

@@ -69,6 +69,9 @@ type Subscription struct {
 	// Target makes the nodes handle the events themselves. In an update, nil keeps the stored target, and
 	// a zero Target removes it. With a signal, OrderingKey defaults to the target's RunID.
 	Target *Target
+	// Where narrows the selection by a condition such as `data.total > 100`; see client.Query.Where. It
+	// cannot have a relative time. The cluster checks its syntax.
+	Where string
 }
 
 // Values of Subscription.OrderingKey, besides JSON pointers.
@@ -97,6 +100,8 @@ func (s *Subscription) Fields() []SubscriptionField {
 			"only events of this stream"),
 		textField("stream_prefix", &s.StreamPrefix, checkSelected("stream_prefix"),
 			"only events of streams with this prefix, such as account/"),
+		textField("where", &s.Where, checkWhere,
+			"only events that meet this condition, such as data.total > 100"),
 		textField("ordering_key", &s.OrderingKey, checkOrderingKey,
 			"deliver events with the same key one at a time, in order; the key is partitionkey, stream, subject, or a JSON pointer into the data"),
 		numberField("ack_wait", &s.AckWait, 100*time.Millisecond, 24*time.Hour,
@@ -126,7 +131,7 @@ func (s *Subscription) Fields() []SubscriptionField {
 	}
 }
 
-// Selects reports whether the subscription selects an event of a stream.
+// Selects reports whether Stream, StreamPrefix and Filter select an event of a stream. It does not evaluate Where.
 func (s *Subscription) Selects(h *Header, stream string) bool {
 	return (s.Stream == "" || s.Stream == stream) && strings.HasPrefix(stream, s.StreamPrefix) && s.Filter.Matches(h)
 }
@@ -198,6 +203,14 @@ func checkDeadLetterStream(name string) error {
 
 func checkSelected(field string) func(string) error {
 	return func(name string) error { return CheckText(field, name, MaxStreamBytes) }
+}
+
+// checkWhere allows a condition of several lines.
+func checkWhere(text string) error {
+	for _, space := range []string{"\t", "\r", "\n"} {
+		text = strings.ReplaceAll(text, space, " ")
+	}
+	return CheckText("where", text, 8<<10)
 }
 
 func checkDescription(text string) error { return CheckText("description", text, 8<<10) }

@@ -17,11 +17,16 @@ type Cursor struct {
 	Reverse  bool
 	// Filter is the Query.Hash of the read.
 	Filter [8]byte
+	// Began is the time from which the read's relative times count, in nanoseconds since 1970; 0: it has none.
+	Began int64
 }
 
 const (
 	cursorVersion = 1
 	cursorBytes   = 1 + 1 + 16 + 8 + 8 + crcBytes
+
+	timedCursorVersion = 2
+	timedCursorBytes   = cursorBytes + 8
 )
 
 // EncodeCursor returns the cursor as opaque text: base64url without padding of
@@ -32,6 +37,8 @@ const (
 //	18   8  position, big endian
 //	26   8  filter
 //	34   4  crc32c over the bytes before, big endian
+//
+// A cursor with Began has version 2, and this time in 8 bytes before the checksum.
 func EncodeCursor(c Cursor) string {
 	b := make([]byte, 0, cursorBytes)
 	b = append(b, cursorVersion, 0)
@@ -41,6 +48,10 @@ func EncodeCursor(c Cursor) string {
 	b = append(b, c.Epoch[:]...)
 	b = binary.BigEndian.AppendUint64(b, uint64(c.Position))
 	b = append(b, c.Filter[:]...)
+	if c.Began != 0 {
+		b[0] = timedCursorVersion
+		b = binary.BigEndian.AppendUint64(b, uint64(c.Began))
+	}
 	b = binary.BigEndian.AppendUint32(b, checksum(b))
 	return base64.RawURLEncoding.EncodeToString(b)
 }
@@ -49,13 +60,17 @@ func EncodeCursor(c Cursor) string {
 // invalid, a cursor of another epoch than the given one epoch_changed.
 func ParseCursor(s string, epoch event.Epoch) (Cursor, error) {
 	b, err := base64.RawURLEncoding.Strict().DecodeString(s)
-	if err != nil || len(b) != cursorBytes || b[0] != cursorVersion || b[1] > 1 ||
-		checksum(b[:cursorBytes-crcBytes]) != binary.BigEndian.Uint32(b[cursorBytes-crcBytes:]) {
+	plain := len(b) == cursorBytes && b[0] == cursorVersion
+	timed := len(b) == timedCursorBytes && b[0] == timedCursorVersion
+	if err != nil || !plain && !timed || b[1] > 1 || checksum(b[:len(b)-crcBytes]) != binary.BigEndian.Uint32(b[len(b)-crcBytes:]) {
 		return Cursor{}, event.Errorf(event.CodeInvalid, "cursor %s: is none that a server gave out", shorten(s))
 	}
 	c := Cursor{
 		Epoch: event.Epoch(b[2:18]), Position: event.Position(binary.BigEndian.Uint64(b[18:])),
 		Reverse: b[1] == 1, Filter: [8]byte(b[26:34]),
+	}
+	if timed {
+		c.Began = int64(binary.BigEndian.Uint64(b[34:]))
 	}
 	if c.Epoch != epoch {
 		return Cursor{}, event.Errorf(event.CodeEpochChanged, "cursor of epoch %s: the cluster's is %s", c.Epoch, epoch)

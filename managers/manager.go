@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 )
 
 // Bounds and defaults of a Config.
@@ -86,6 +87,9 @@ func (m *Manager) Name() string { return m.name }
 
 func (cfg Config) normalised() (Config, error) {
 	if _, err := cfg.Subscription.Normalised(); err != nil {
+		return cfg, err
+	}
+	if _, err := filter.ParseWhere(cfg.Subscription.Where, time.Time{}); err != nil {
 		return cfg, err
 	}
 	if cfg.Concurrency < 0 || cfg.Concurrency > maxConcurrency {

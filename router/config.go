@@ -59,6 +59,11 @@ func decodeConfig(b []byte) (s event.Subscription, filter []byte, err error) {
 				s.Target, err = decodeTarget(f.Bytes)
 				f.Fail(err)
 			}
+		case 18:
+			f.SetString(&s.Where)
+			if s.Where == "" { // levelOfConfig would not see the field, and older nodes cannot read it
+				f.Unknown()
+			}
 		default:
 			f.Unknown()
 		}
@@ -97,6 +102,9 @@ func parseConfig[T ~string | ~[]byte](name T, config []byte) (event.Subscription
 	if err == nil {
 		err = checkSecret(s.Target)
 	}
+	if err == nil {
+		_, err = parseWhere(&s)
+	}
 	return s, err
 }
 
@@ -129,6 +137,8 @@ func levelOfCreate(o createOp) uint32 {
 // levelOfConfig returns the feature level from which on all nodes know the fields of a config.
 func levelOfConfig(config []byte) uint32 {
 	switch s, _, err := decodeConfig(config); {
+	case err == nil && s.Where != "":
+		return feature.Where
 	case err == nil && s.Target != nil && s.Target.Headers != "":
 		return feature.PushHeaders
 	case err == nil && s.Target != nil:

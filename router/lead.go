@@ -30,6 +30,8 @@ const (
 	batchLooked = 4096
 	// The live queues are fed so many new positions at a time.
 	batchFed = 512
+	// A batch of either kind also ends when the conditions of subscriptions have examined so many bytes.
+	batchExamined = 1 << 20
 )
 
 // Node is the part of a consensus.Node that the dispatcher uses.

@@ -3,6 +3,7 @@ package router
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 )
 
 const (
@@ -11,6 +12,8 @@ const (
 	// A Backlog counts so many matching events, and looks at so many events for them.
 	maxMatching       = 10_000
 	maxMatchingLooked = 100_000
+	// maxMatchingExamined bounds the bytes that the subscription's where examines meanwhile.
+	maxMatchingExamined = 64 << 20
 )
 
 // Backlog is what a subscription has not done.
@@ -65,11 +68,12 @@ func countMatching(v *core.View, s *Subscription, most, look int) (count int, mo
 	query.To = v.Mark.Last
 	r := v.Journal().Read(query)
 	defer r.Close()
+	var cache filter.Cache
 	for ; r.Next(); look-- {
-		if count == most || look == 0 {
+		if count == most || look == 0 || cache.Work() >= maxMatchingExamined {
 			return count, true, nil
 		}
-		if match, err := selects(s, r.Record()); err != nil {
+		if match, err := selects(s, r.Record(), &cache); err != nil {
 			return count, false, err
 		} else if match {
 			count++

@@ -114,6 +114,7 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 	if old != nil && old.Generation == s.Generation {
 		d.matcher.remove(old)
 		old.Config, old.Paused, old.Note = s.Config, s.Paused, s.Note
+		old.where = s.where
 		old.order = parseOrderKey(s.Config.OrderingKey)
 		if err := old.loadBarriers(v); err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 )
 
 // matcher finds the queues that want an event: those whose filter asks for one exact
@@ -47,10 +48,16 @@ func without(list []*queue, q *queue) []*queue {
 
 // matching yields each queue that wants an event of a stream.
 func (m *matcher) matching(h *event.Header, stream string) iter.Seq[*queue] {
+	return m.matchingWith(h, stream, new(filter.Cache))
+}
+
+// matchingWith is matching with the caller's cache, which it resets.
+func (m *matcher) matchingWith(h *event.Header, stream string, cache *filter.Cache) iter.Seq[*queue] {
 	return func(yield func(*queue) bool) {
+		cache.Reset()
 		for _, list := range [...][]*queue{m.byType[string(h.Type)], m.others} {
 			for _, q := range list {
-				if matches(&q.Config, h, stream) && !yield(q) {
+				if matches(&q.Subscription, h, stream, cache) && !yield(q) {
 					return
 				}
 			}

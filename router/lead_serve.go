@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/log"
 )
 
@@ -24,13 +25,14 @@ func (d *dispatcher) feed() (more bool, err error) {
 	from := max(d.live+1, v.Journal().First())
 	r := v.Journal().Read(log.Query{From: from, To: from + batchFed - 1})
 	defer r.Close()
+	var cache filter.Cache
 	for r.Next() {
 		rec := r.Record()
 		h, err := event.ScanHeader(rec.Event)
 		if err != nil {
 			return false, err
 		}
-		for q := range d.matcher.matching(&h, rec.Stream) {
+		for q := range d.matcher.matchingWith(&h, rec.Stream, &cache) {
 			if !q.live || rec.Position <= q.matched {
 				continue
 			}
@@ -39,6 +41,9 @@ func (d *dispatcher) feed() (more bool, err error) {
 			}
 		}
 		d.live = rec.Position
+		if cache.Work() >= batchExamined {
+			return true, nil
+		}
 	}
 	if err := r.Err(); err != nil {
 		return false, passing(err)
@@ -213,9 +218,10 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 	r := v.Journal().Read(query)
 	defer r.Close()
 	aheadBytes := 0
+	var cache filter.Cache
 	for looked := 0; r.Next(); looked++ {
 		rec := r.Record()
-		if looked == batchLooked {
+		if looked == batchLooked || cache.Work() >= batchExamined {
 			q.aheadTo = rec.Position - 1
 			return nil
 		}
@@ -223,7 +229,8 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 		if err != nil {
 			return err
 		}
-		if !matches(&q.Config, &h, rec.Stream) {
+		cache.Reset()
+		if !matches(&q.Subscription, &h, rec.Stream, &cache) {
 			continue
 		}
 		if len(q.ahead) >= want || aheadBytes >= pushAheadBytes && q.pushes() {

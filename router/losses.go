@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/log"
 )
@@ -81,7 +82,8 @@ func countUndelivered(s *core.Search, sub *Subscription, l *core.Loss) error {
 	}
 	ahead := queryOf(&sub.Config)
 	ahead.From = sub.Cursor + 1
-	return s.Count(l, ahead, func(r *log.Record) (bool, error) { return selects(sub, *r) })
+	var cache filter.Cache
+	return s.Count(l, ahead, func(r *log.Record) (bool, error) { return selects(sub, *r, &cache) })
 }
 
 // lostDeadLetters counts the dead letters that nobody can redrive afterwards.

@@ -2,19 +2,26 @@ package router
 
 import (
 	"bytes"
+	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/log"
 )
 
 // matches reports whether a subscription selects an event of a stream. It selects events that
 // edri makes itself, such as dead letters, only if its filter names their type: else a handler
-// could cause its own events without end.
-func matches(s *event.Subscription, h *event.Header, stream string) bool {
-	if prefix := reserved(h.Type); prefix != "" && !names(&s.Filter, prefix) {
+// could cause its own events without end. The cache must have seen no other event since its reset.
+func matches(s *Subscription, h *event.Header, stream string, cache *filter.Cache) bool {
+	if prefix := reserved(h.Type); prefix != "" && !names(&s.Config.Filter, prefix) {
 		return false
 	}
-	return s.Selects(h, stream)
+	return s.Config.Selects(h, stream) && s.where.Matches(h, stream, cache)
+}
+
+// parseWhere refuses relative times, which each leader would fix differently.
+func parseWhere(s *event.Subscription) (*filter.Where, error) {
+	return filter.ParseWhere(s.Where, time.Time{})
 }
 
 var reservedPrefixes = [...]string{"edri.", "io.serverlessworkflow."}
@@ -56,7 +63,9 @@ func narrow(q *log.Query, f *event.Filter) {
 	}
 }
 
-func selects(s *Subscription, rec log.Record) (bool, error) {
+// selects is matches for the next record of a read.
+func selects(s *Subscription, rec log.Record, cache *filter.Cache) (bool, error) {
+	cache.Reset()
 	h, err := event.ScanHeader(rec.Event)
-	return err == nil && matches(&s.Config, &h, rec.Stream), err
+	return err == nil && matches(s, &h, rec.Stream, cache), err
 }

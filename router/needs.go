@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/log"
 )
 
@@ -80,13 +81,14 @@ func firstAhead(v *core.View, s *Subscription, q log.Query) (event.Position, err
 	}
 	r := v.Journal().Read(both)
 	defer r.Close()
+	var cache filter.Cache
 	for looked := 0; r.Next(); looked++ {
 		rec := r.Record()
-		h, err := event.ScanHeader(rec.Event)
+		selected, err := selects(s, rec, &cache)
 		if err != nil {
 			return 0, err
 		}
-		if looked == core.MaxNeedsLooked || matches(&s.Config, &h, rec.Stream) {
+		if looked == core.MaxNeedsLooked || selected {
 			return rec.Position, nil
 		}
 	}

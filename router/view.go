@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 )
 
 // Subscription is a subscription as the state has it.
@@ -30,6 +31,8 @@ type Subscription struct {
 	Linked bool
 	// PausedBy is the principal who has paused it; empty: nobody with a name.
 	PausedBy string
+
+	where *filter.Where // of Config.Where
 }
 
 // SubscriptionOf returns the subscription of a name, false if there is none.
@@ -74,7 +77,11 @@ func readSubscription(v *core.View, name string, row []byte) (Subscription, erro
 		return Subscription{}, err
 	}
 	out := Subscription{Actor: string(s.actor), Generation: s.generation, ID: s.id, Paused: s.paused, PausedBy: s.pausedBy, Note: string(s.note), Wire: bytes.Clone(s.config), Linked: s.linked}
-	if out.Config, err = readConfig(name, s.config); err != nil {
+	out.Config, err = readConfig(name, s.config)
+	if err == nil {
+		out.where, err = parseWhere(&out.Config)
+	}
+	if err != nil {
 		return Subscription{}, fmt.Errorf("%w: config of %q: %v", errRow, name, err)
 	}
 	row, err = v.Get(machineName, numberKey(kindProgress, s.generation))

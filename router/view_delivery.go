@@ -3,6 +3,7 @@ package router
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/log"
 )
 
@@ -24,8 +25,9 @@ func Standings(v *core.View, subscriptions []Subscription, r *log.Record) (list 
 	if err != nil {
 		return nil, err
 	}
+	var cache filter.Cache
 	for i := range subscriptions {
-		if s := &subscriptions[i]; matches(&s.Config, &h, r.Stream) {
+		if s := &subscriptions[i]; matches(s, &h, r.Stream, &cache) {
 			standing, err := standingOf(v, s, r.Position)
 			if err != nil {
 				return nil, err

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/origin"
@@ -103,8 +104,9 @@ func Maker(v *core.View, list []Subscription, cause event.Position, id string) (
 	if err != nil {
 		return nil, err
 	}
+	var cache filter.Cache
 	for i := range list {
-		if !matches(&list[i].Config, &h, rec.Stream) {
+		if !matches(&list[i], &h, rec.Stream, &cache) {
 			continue
 		}
 		key, err := effectKeyIn(v, list[i].Generation, &rec, &h)

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
 )
 
 func (a *app) queryCommand() *cobra.Command {
@@ -18,9 +19,23 @@ func (a *app) queryCommand() *cobra.Command {
 		Aliases: []string{"ls", "list"},
 		Short:   "Read events from the history",
 		Long: `Read the events that match all given flags, oldest first. With --limit, the cursor for
-the next page is printed to standard error.`,
+the next page is printed to standard error.
+
+--where takes a condition. It uses no index, so also give --type or --stream if you can.
+
+  data.a.b, data.a[0], data["odd name"]   a value in JSON data
+  data.a[*].b                             any element of an array
+  id, type, source, subject, stream       a text, as is the extension ext.NAME
+  time                                    the event's own time; --since is the commit's
+
+Compare with =, !=, <, <=, >, >=, in (a, b), prefix and contains, or write exists FIELD.
+Join with and, or, not and parentheses. Values are "texts", exact numbers, true, false,
+null, and times such as "2026-12-18 10:00" in UTC or "1d" ago. A missing value, or a value
+of another type, is neither equal, less nor greater; a != b means not (a = b). A condition
+may have 8 KiB and 8 different paths.`,
 		Example: `  edri events query --stream order/1
   edri events query --type-prefix order. --since 1d --reverse --limit 10
+  edri events query --type order.placed --where 'data.total > 100 and time >= "2026-03-01"'
   edri events query --stream-prefix account/ --output jsonl > accounts.ndjson`,
 		Args: cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {
@@ -48,6 +63,9 @@ func (a *app) query(ctx context.Context, q client.Query) error {
 	r := c.OpenRead(ctx, q)
 	defer r.Close()
 	r.OnWarning(func(warning string) { a.warn([]string{warning}) })
+	if q.Where != "" { // a search may take long to find its first event
+		r.OnProgress(func(event.Position) { answered() })
+	}
 	for r.Next() {
 		answered()
 		e := r.Event()

@@ -24,6 +24,7 @@ func (a *app) tailCommand() *cobra.Command {
 elsewhere, use --from, --since or --cursor. If a node fails, the command continues
 without missing or repeating an event.`,
 		Example: `  edri events tail --type-prefix order.
+  edri events tail --where 'data.items[*].sku = "sku-17"'
   edri events tail --stream-prefix account/ --from 1 --output jsonl`,
 		Args: cobra.NoArgs,
 	}

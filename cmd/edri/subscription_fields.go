@@ -20,7 +20,7 @@ func fieldVar(flags *pflag.FlagSet, f event.SubscriptionField) {
 	name, usage := f.Flag(), f.Help()
 	switch v := f.Value.(type) {
 	case *string:
-		if strings.HasPrefix(name, "stream") {
+		if strings.HasPrefix(name, "stream") || name == "where" {
 			selectVar(flags, v, name, usage)
 			return
 		}

@@ -101,7 +101,7 @@ var layers = map[string]string{
 
 	// For tests.
 	"core/coretest":           "event core",
-	"managers/managerstest":   "event managers",
+	"managers/managerstest":   "BASE managers",
 	"workflows/workflowstest": "MACHINES PROTO internal/node/machines managers workflows workflows/wire",
 	"client/clienttest":       "SDK managers/managerstest workflows/workflowstest",
 	"server/servertest":       "BASE server",

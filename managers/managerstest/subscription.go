@@ -8,12 +8,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/managers"
 )
 
 // subscription is one with its pending events, under the cluster's mu.
 type subscription struct {
 	event.Subscription
+	where      *filter.Where
 	generation uint64
 	cursor     event.Position
 	pending    []*pending // by position
@@ -42,6 +44,10 @@ func (c *Cluster) Subscribe(_ context.Context, def event.Subscription, start man
 	if err != nil {
 		return err
 	}
+	where, err := filter.ParseWhere(def.Where, time.Time{})
+	if err != nil {
+		return err
+	}
 	if strings.HasPrefix(def.OrderingKey, "/") {
 		return event.Errorf(event.CodeInvalid, "ordering key %s: JSON pointers are not supported here", def.OrderingKey)
 	}
@@ -54,12 +60,12 @@ func (c *Cluster) Subscribe(_ context.Context, def event.Subscription, start man
 		if def.Version < s.Version {
 			return newer(s)
 		}
-		s.Subscription = def
+		s.Subscription, s.where = def, where
 		c.changedLocked()
 		return nil
 	}
 	c.generation++
-	s := &subscription{Subscription: def, generation: c.generation, cursor: c.beforeLocked(start)}
+	s := &subscription{Subscription: def, where: where, generation: c.generation, cursor: c.beforeLocked(start)}
 	c.subscriptions[def.Name] = s
 	c.matchLocked(s)
 	c.changedLocked()
@@ -106,7 +112,7 @@ func (c *Cluster) matchLocked(s *subscription) {
 
 func (s *subscription) selects(e *event.Event, stream string) bool {
 	h, err := event.ScanHeader(event.AppendEvent(nil, e))
-	return err == nil && s.Selects(&h, stream)
+	return err == nil && s.Selects(&h, stream) && s.where.Matches(&h, stream, new(filter.Cache))
 }
 
 func (s *subscription) keyOf(e *event.Recorded) string {

@@ -2,13 +2,13 @@ package engine
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 )
 
 // Fields that every run has, beside the attributes of its workflow.
@@ -41,27 +41,9 @@ var yielding = []string{fieldOfError, fieldOfFailing, fieldOfLastError, fieldOfU
 // this status, and by "running".
 const pausedStatus = "paused"
 
-// Bounds of a filter.
-const (
-	maxFilterBytes = 8 << 10
-	maxFilterDepth = 64
-)
-
-// condition is a filter, or a part of one:
-//
-//	or        = and { "or" and }
-//	and       = part { "and" part }
-//	part      = "not" part | "(" or ")" | field compare value |
-//	            field "in" "(" value { "," value } ")" | field ( "prefix" | "contains" ) text
-//	compare   = "=" | "!=" | "<" | "<=" | ">" | ">="
-//	value     = text | number | "true" | "false"
-//	text      = '"' ... '"' | "'" ... "'", where \ takes the meaning of the next character
-//
-// A time is a text, as event.ParsePast reads it: a time, or how long ago. A field that a run
-// does not have, or has as a value of another type, is neither equal to anything nor less or
-// more; a != b is not (a = b).
+// condition is a filter of runs, or a part of one. Package filter has the syntax.
 type condition struct {
-	op    operator
+	op    filter.Op
 	parts []*condition // of and, or, not
 
 	field string
@@ -69,21 +51,6 @@ type condition struct {
 	// declare with more than one type, a text may stand for more than one value.
 	values []value
 }
-
-type operator int
-
-const (
-	opAnd operator = iota
-	opOr
-	opNot
-	opEqual // one of the values
-	opLess
-	opLessEqual
-	opMore
-	opMoreEqual
-	opPrefix
-	opContains
-)
 
 // subject is a run that is held against a filter. Fields that are not in its row are read when
 // they are asked for.
@@ -197,22 +164,22 @@ func (s *subject) field(name string) (value, error) {
 // holds reports whether the run matches.
 func (c *condition) holds(s *subject) (bool, error) {
 	switch c.op {
-	case opAnd, opOr:
+	case filter.And, filter.Or:
 		var open error
 		for _, part := range c.parts {
 			ok, err := part.holds(s)
 			if err != nil && isUndecided(err) {
 				open = err
-			} else if err != nil || ok == (c.op == opOr) {
+			} else if err != nil || ok == (c.op == filter.Or) {
 				return ok, err
 			}
 		}
-		return c.op == opAnd, open
-	case opNot:
+		return c.op == filter.And, open
+	case filter.Not:
 		ok, err := c.parts[0].holds(s)
 		return !ok, err
 	}
-	if c.field == fieldOfStatus && c.op == opEqual && s.run.is(flagPaused) && slices.Contains(c.values, value(pausedStatus)) {
+	if c.field == fieldOfStatus && c.op == filter.Equal && s.run.is(flagPaused) && slices.Contains(c.values, value(pausedStatus)) {
 		return true, nil
 	}
 	if c.field == fieldOfWaitsIn {
@@ -222,17 +189,20 @@ func (c *condition) holds(s *subject) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	if c.op == filter.Exists {
+		return have != nil, nil
+	}
 	for _, want := range c.values {
 		if err := checkRounded(s.run, c.field, have, want); err != nil {
 			return false, err
 		}
-		if c.op.compares(have, want) {
+		if compares(c.op, have, want) {
 			return true, nil
 		}
 	}
 	if c.field == fieldOfLastError && s.run.status == statusRunning && s.run.is(flagBlocked) {
 		fault := lastPause(s.v, s.run).fault // both the reason "panic" and the exception find the run
-		return fault != "" && slices.ContainsFunc(c.values, func(want value) bool { return c.op.compares(fault, want) }), nil
+		return fault != "" && slices.ContainsFunc(c.values, func(want value) bool { return compares(c.op, fault, want) }), nil
 	}
 	return false, nil
 }
@@ -241,17 +211,16 @@ func (c *condition) holds(s *subject) (bool, error) {
 func (c *condition) holdsForAQueue(s *subject) (bool, error) {
 	claims, err := viewClaims(s.v, s.run)
 	for _, claim := range claims {
-		for _, want := range c.values {
-			if claim.state != claimHolds && c.op.compares(string(claim.queue), want) {
-				return true, nil
-			}
+		named := func(want value) bool { return compares(c.op, string(claim.queue), want) }
+		if claim.state != claimHolds && (c.op == filter.Exists || slices.ContainsFunc(c.values, named)) {
+			return true, nil
 		}
 	}
 	return false, err
 }
 
 // compares reports whether a value is to another as the operator says.
-func (o operator) compares(have, want value) bool {
+func compares(o filter.Op, have, want value) bool {
 	var order int
 	switch have := have.(type) {
 	case string:
@@ -260,9 +229,9 @@ func (o operator) compares(have, want value) bool {
 			return false
 		}
 		switch o {
-		case opPrefix:
+		case filter.Prefix:
 			return strings.HasPrefix(have, want)
-		case opContains:
+		case filter.Contains:
 			return strings.Contains(have, want)
 		}
 		order = cmp.Compare(have, want)
@@ -280,23 +249,11 @@ func (o operator) compares(have, want value) bool {
 		order = cmp.Compare(have, want)
 	case bool:
 		want, ok := want.(bool)
-		return ok && o == opEqual && have == want
+		return ok && o == filter.Equal && have == want
 	default:
 		return false
 	}
-	switch o {
-	case opEqual:
-		return order == 0
-	case opLess:
-		return order < 0
-	case opLessEqual:
-		return order <= 0
-	case opMore:
-		return order > 0
-	case opMoreEqual:
-		return order >= 0
-	}
-	return false
+	return o.Accepts(order)
 }
 
 // fieldTypes returns the types that a field's values may have, none for a field that
@@ -338,8 +295,4 @@ func declaredAttributes(v *core.View) (map[string][]attributeType, error) {
 func parseTime(text string, now time.Time) (int64, bool) {
 	t, err := event.ParsePast(text, now)
 	return t.UnixNano(), err == nil && t.Year() > 1700 && t.Year() < 2200
-}
-
-func filterError(column int, format string, args ...any) *event.Error {
-	return event.Errorf(event.CodeInvalid, "filter, column %d: %s", column, fmt.Sprintf(format, args...))
 }

@@ -39,6 +39,15 @@ func TestRunsAreFoundByTheirError(t *testing.T) {
 	if got := found(`error = "sold out"`) + " " + found(`status = "failed" and not (error prefix "sold")`) + " " + found(`type = "order" and error != "late" and error != "sold out"`); got != "a b c" {
 		t.Errorf("found %q", got)
 	}
+	if got := found(`exists error and id != "a"`) + " " + found(`exists ended and not exists error`) + " " + found(`exists waits_in`); got != "b c " {
+		t.Errorf("with exists: found %q", got)
+	}
+	// The words of the language are valid names of attributes.
+	p.must(defineOp(&edriv1.DefineWorkflow{Name: "odd", Version: 1, Attributes: []*edriv1.WorkflowAttribute{{Name: "exists"}, {Name: "null"}}}))
+	p.begin(&edriv1.StartRun{Id: "e", Type: "odd", Attributes: `{"exists":"x","null":"y"}`})
+	if got := found(`exists = "x" and exists in ("x") and exists prefix "x" and null = "y" and exists exists`); got != "e" {
+		t.Errorf("with attributes named exists and null: found %q", got)
+	}
 	// An attribute of that name wins.
 	p.must(defineOp(&edriv1.DefineWorkflow{Name: "other", Version: 1, Attributes: []*edriv1.WorkflowAttribute{{Name: "error"}}}))
 	p.begin(&edriv1.StartRun{Id: "d", Type: "other", Attributes: `{"error":"late"}`})

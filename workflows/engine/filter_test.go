@@ -66,7 +66,7 @@ func TestParseFilter(t *testing.T) {
 			t.Errorf("%s\n\tgot  %v\n\twant %s", c.filter, err, c.want)
 		}
 	}
-	if _, err := parseFilter(strings.Repeat(" ", maxFilterBytes+1), nil, time.Now()); event.CodeOf(err) != event.CodeTooLarge {
+	if _, err := parseFilter(strings.Repeat(" ", 8<<10+1), nil, time.Now()); event.CodeOf(err) != event.CodeTooLarge {
 		t.Errorf("long filter: %v", err)
 	}
 }

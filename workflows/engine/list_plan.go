@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/store"
 )
 
@@ -124,7 +125,7 @@ const (
 func drive(v *core.View, c *condition) (best []*source, rank int, err error) {
 	switch {
 	case c == nil:
-	case c.op == opAnd:
+	case c.op == filter.And:
 		for _, part := range c.parts {
 			sources, r, err := drive(v, part)
 			if err != nil {
@@ -134,7 +135,7 @@ func drive(v *core.View, c *condition) (best []*source, rank int, err error) {
 				best, rank = sources, r
 			}
 		}
-	case c.op == opOr:
+	case c.op == filter.Or:
 		rank = rankID
 		for _, part := range c.parts {
 			sources, r, err := drive(v, part)
@@ -143,7 +144,7 @@ func drive(v *core.View, c *condition) (best []*source, rank int, err error) {
 			}
 			best, rank = append(best, sources...), min(rank, r)
 		}
-	case c.op == opEqual && len(c.values) <= maxSources:
+	case c.op == filter.Equal && len(c.values) <= maxSources:
 		return driveEqual(v, c)
 	}
 	return best, rank, nil
@@ -214,7 +215,7 @@ func conjuncts(c *condition) []*condition {
 	switch {
 	case c == nil:
 		return nil
-	case c.op == opAnd:
+	case c.op == filter.And:
 		var list []*condition
 		for _, part := range c.parts {
 			list = append(list, conjuncts(part)...)
@@ -231,7 +232,7 @@ func spanOf(c *condition, declared map[string][]attributeType) *span {
 	for _, part := range conjuncts(c) {
 		types := declared[part.field]
 		// Values of more than one type are not in one order.
-		if len(types) != 1 || part.op < opLess || part.op == opContains || len(part.values) != 1 || field != "" && field != part.field {
+		if len(types) != 1 || part.op < filter.Less || part.op == filter.Contains || len(part.values) != 1 || field != "" && field != part.field {
 			continue
 		}
 		if s == nil {
@@ -258,16 +259,16 @@ func (c *condition) keys() (lo, hi []byte) {
 	here := indexPrefix(c.field, c.values[0])
 	_, shared := c.values[0].(largeNumber) // smaller and larger numbers have the same prefix
 	switch {
-	case c.op == opLess && !shared:
+	case c.op == filter.Less && !shared:
 		return all, here
-	case c.op == opLess, c.op == opLessEqual:
+	case c.op == filter.Less, c.op == filter.LessEqual:
 		return all, after(here)
-	case c.op == opMore && !shared:
+	case c.op == filter.More && !shared:
 		return after(here), after(all)
-	case c.op == opMore, c.op == opMoreEqual:
+	case c.op == filter.More, c.op == filter.MoreEqual:
 		return here, after(all)
 	}
-	text, _ := c.values[0].(string) // opPrefix
+	text, _ := c.values[0].(string) // filter.Prefix
 	begin := appendTextPrefix(all, text)
 	return begin, after(begin)
 }
@@ -287,18 +288,18 @@ func after(prefix []byte) []byte {
 
 // bound narrows the numbers to those of runs that started at a time.
 func (p *plan) bound(v *core.View, c *condition) error {
-	if c.op == opNot || c.op == opOr || len(c.values) != 1 {
+	if c.op == filter.Not || c.op == filter.Or || len(c.values) != 1 {
 		return nil
 	}
 	at, _ := c.values[0].(int64)
-	if c.op == opEqual || c.op == opMore || c.op == opMoreEqual {
+	if c.op == filter.Equal || c.op == filter.More || c.op == filter.MoreEqual {
 		from, err := firstStarted(v, at)
 		if err != nil {
 			return err
 		}
 		p.from = max(p.from, from)
 	}
-	if c.op == opEqual || c.op == opLess || c.op == opLessEqual {
+	if c.op == filter.Equal || c.op == filter.Less || c.op == filter.LessEqual {
 		below, err := firstStarted(v, at+1)
 		if err != nil {
 			return err

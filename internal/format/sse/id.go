@@ -34,3 +34,41 @@ func ParseID(s string) (ID, error) {
 	}
 	return id, nil
 }
+
+func (id ID) isKnown() bool { return !id.Epoch.IsZero() }
+
+// SearchID is an ID in a stream whose filter may have relative times.
+type SearchID struct {
+	ID ID
+	// Began is the time from which these times count, in nanoseconds since 1970. Unless it is 0, it follows
+	// the ID after a tilde.
+	Began int64
+}
+
+// ParseSearchID is ParseID for a SearchID.
+func ParseSearchID(s string) (SearchID, error) {
+	place, suffix, _ := strings.Cut(s, "~")
+	began, err := strconv.ParseInt(suffix, 10, 64)
+	if err != nil || began <= 0 {
+		place, began = s, 0
+	}
+	id, err := ParseID(place)
+	return SearchID{id, began}, err
+}
+
+func (id SearchID) append(b []byte) []byte {
+	b = id.ID.append(b)
+	if id.Began == 0 {
+		return b
+	}
+	return strconv.AppendInt(append(b, '~'), id.Began, 10)
+}
+
+func (id SearchID) isKnown() bool { return id.ID.isKnown() }
+
+// AnyID is the id of a message.
+type AnyID interface {
+	ID | SearchID
+	append(b []byte) []byte
+	isKnown() bool
+}

@@ -36,29 +36,29 @@ func Postpone(w http.ResponseWriter) {
 
 // AppendGreeting appends the first message, after which the browser knows where to go on even if
 // no event comes.
-func AppendGreeting(b []byte, at ID) []byte {
+func AppendGreeting[I AnyID](b []byte, at I) []byte {
 	b = append(b, "retry: "...)
 	b = strconv.AppendInt(b, (minRetry + rand.N(maxRetry-minRetry)).Milliseconds(), 10)
-	if at.Epoch.IsZero() {
+	if !at.isKnown() {
 		return append(b, "\n\n"...)
 	}
 	return AppendID(append(b, '\n'), at)
 }
 
 // AppendID appends a message that moves the browser's last id, and is no event.
-func AppendID(b []byte, at ID) []byte {
+func AppendID[I AnyID](b []byte, at I) []byte {
 	return append(at.append(append(b, "id: "...)), "\n\n"...)
 }
 
 // AppendEvent appends an event in the JSON of CloudEvents.
-func AppendEvent(b []byte, at ID, e *event.Recorded) []byte {
+func AppendEvent[I AnyID](b []byte, at I, e *event.Recorded) []byte {
 	b = at.append(append(b, "id: "...))
 	b = e.AppendJSON(append(b, "\ndata: "...)) // has no line breaks
 	return append(b, "\n\n"...)
 }
 
 // AppendReset says that events before this place may be missing, and why.
-func AppendReset(b []byte, at ID, why event.Code) []byte {
+func AppendReset[I AnyID](b []byte, at I, why event.Code) []byte {
 	b = at.append(append(b, "event: reset\nid: "...))
 	return append(append(append(b, "\ndata: "...), why...), "\n\n"...)
 }

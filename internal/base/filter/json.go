@@ -1,0 +1,230 @@
+package filter
+
+import (
+	"bytes"
+	"strconv"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// maxNesting is the depth up to which encoding/json reads, so a filter sees all data that a handler in Go sees.
+const maxNesting = 10_000
+
+// malformed is returned in place of an offset if the data is not JSON.
+const malformed = -1
+
+// find appends the JSON texts to which the steps lead. It appends nothing if data is not JSON.
+func find(dst [][]byte, data []byte, steps []step) [][]byte {
+	s := scanner{data: data, steps: steps, found: dst}
+	after := s.value(skipSpace(data, 0), 0, true)
+	if after == malformed || skipSpace(data, after) < len(data) || len(s.found) > len(dst) && !utf8.Valid(data) {
+		return dst
+	}
+	return s.found
+}
+
+// scanner checks JSON and follows a path in one pass. Its methods take the offset of a value, and
+// return the offset after it. onPath says that the first depth steps lead to this value.
+type scanner struct {
+	data  []byte
+	steps []step
+	found [][]byte
+}
+
+func (s *scanner) value(i, depth int, onPath bool) (after int) {
+	goesOn := onPath && depth < len(s.steps)
+	switch byteAt(s.data, i) {
+	case '"':
+		after = skipString(s.data, i)
+	case '{':
+		after = s.object(i, depth, goesOn && s.steps[depth].kind == toMember)
+	case '[':
+		after = s.array(i, depth, goesOn && s.steps[depth].kind != toMember)
+	case 't':
+		after = skipWord(s.data, i, "true")
+	case 'f':
+		after = skipWord(s.data, i, "false")
+	case 'n':
+		after = skipWord(s.data, i, "null")
+	default:
+		after = skipNumber(s.data, i)
+	}
+	if onPath && !goesOn && after != malformed {
+		s.found = append(s.found, s.data[i:after])
+	}
+	return after
+}
+
+func (s *scanner) object(i, depth int, onPath bool) int {
+	if depth == maxNesting {
+		return malformed
+	}
+	b, before := s.data, len(s.found)
+	i = skipSpace(b, i+1)
+	if byteAt(b, i) == '}' {
+		return i + 1
+	}
+	for byteAt(b, i) == '"' {
+		after := skipString(b, i)
+		if after == malformed {
+			break
+		}
+		wanted := onPath && isName(b[i:after], s.steps[depth].name)
+		if wanted {
+			s.found = s.found[:before] // of repeated names the last counts
+		}
+		i = skipSpace(b, after)
+		if byteAt(b, i) != ':' {
+			break
+		}
+		i = skipSpace(b, s.value(skipSpace(b, i+1), depth+1, wanted))
+		if byteAt(b, i) != ',' {
+			return skipWord(b, i, "}")
+		}
+		i = skipSpace(b, i+1)
+	}
+	return malformed
+}
+
+func (s *scanner) array(i, depth int, onPath bool) int {
+	if depth == maxNesting {
+		return malformed
+	}
+	b := s.data
+	i = skipSpace(b, i+1)
+	if byteAt(b, i) == ']' {
+		return i + 1
+	}
+	for index := 0; ; index++ {
+		wanted := onPath && (s.steps[depth].kind == toAllElements || s.steps[depth].index == index)
+		i = skipSpace(b, s.value(i, depth+1, wanted))
+		if byteAt(b, i) != ',' {
+			return skipWord(b, i, "]")
+		}
+		i = skipSpace(b, i+1)
+	}
+}
+
+// isName reports whether a JSON string stands for the name. An escape is never shorter than its character.
+func isName(quoted []byte, name string) bool {
+	return len(quoted) >= len(name)+2 && string(Unquote(quoted)) == name
+}
+
+// byteAt returns 0 outside b, also for the offset malformed. Valid JSON has no such byte.
+func byteAt(b []byte, i int) byte {
+	if uint(i) < uint(len(b)) {
+		return b[i]
+	}
+	return 0
+}
+
+func skipSpace(b []byte, i int) int {
+	for ; ; i++ {
+		if c := byteAt(b, i); c > ' ' || c != ' ' && c != '\n' && c != '\t' && c != '\r' {
+			return i
+		}
+	}
+}
+
+func skipWord(b []byte, i int, word string) int {
+	if i == malformed || len(b)-i < len(word) || string(b[i:i+len(word)]) != word {
+		return malformed
+	}
+	return i + len(word)
+}
+
+// skipDigits needs at least one digit.
+func skipDigits(b []byte, i int) int {
+	begin := i
+	for byteAt(b, i)-'0' <= 9 {
+		i++
+	}
+	if i == begin {
+		return malformed
+	}
+	return i
+}
+
+func skipNumber(b []byte, i int) int {
+	if byteAt(b, i) == '-' {
+		i++
+	}
+	if byteAt(b, i) == '0' {
+		i++
+	} else {
+		i = skipDigits(b, i)
+	}
+	if byteAt(b, i) == '.' {
+		i = skipDigits(b, i+1)
+	}
+	if c := byteAt(b, i); c != 'e' && c != 'E' {
+		return i
+	}
+	if c := byteAt(b, i+1); c == '+' || c == '-' {
+		i++
+	}
+	return skipDigits(b, i+1)
+}
+
+// escaped has the characters for which a backslash and a letter stand.
+var escaped = [256]byte{'"': '"', '\\': '\\', '/': '/', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t'}
+
+func skipString(b []byte, i int) int {
+	for i++; i < len(b); i++ {
+		switch c := b[i]; {
+		case c == '"':
+			return i + 1
+		case c < ' ':
+			return malformed
+		case c != '\\':
+		case escaped[byteAt(b, i+1)] != 0 || codeUnit(b[i:]) != malformed:
+			i++
+		default:
+			return malformed
+		}
+	}
+	return malformed
+}
+
+const codeUnitBytes = len(`\u0000`)
+
+// codeUnit returns the number of the escape \uXXXX at the beginning of b, or malformed.
+func codeUnit(b []byte) rune {
+	if len(b) < codeUnitBytes || b[0] != '\\' || b[1] != 'u' {
+		return malformed
+	}
+	n, err := strconv.ParseUint(string(b[2:codeUnitBytes]), 16, 16)
+	if err != nil {
+		return malformed
+	}
+	return rune(n)
+}
+
+// Unquote returns the text of a valid JSON string, as a part of it if it has no escapes. Half a
+// surrogate pair becomes U+FFFD.
+func Unquote(quoted []byte) []byte {
+	b := quoted[1 : len(quoted)-1]
+	if bytes.IndexByte(b, '\\') < 0 {
+		return b
+	}
+	text := make([]byte, 0, len(b))
+	for len(b) > 0 {
+		size := 1
+		switch {
+		case b[0] != '\\':
+			text = append(text, b[0])
+		case b[1] != 'u':
+			text = append(text, escaped[b[1]])
+			size = 2
+		default:
+			r := codeUnit(b)
+			size = codeUnitBytes
+			if pair := utf16.DecodeRune(r, codeUnit(b[size:])); pair != utf8.RuneError {
+				r, size = pair, 2*codeUnitBytes
+			}
+			text = utf8.AppendRune(text, r)
+		}
+		b = b[size:]
+	}
+	return text
+}

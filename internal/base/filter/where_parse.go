@@ -1,0 +1,160 @@
+package filter
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/event"
+)
+
+// maxPaths bounds the different paths of a Where. Each takes one pass over an event's data.
+const maxPaths = 8
+
+var decimal = regexp.MustCompile(`^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$`)
+
+// ParseWhere reads a filter on events, and returns nil for "". Relative times count back from now; a zero now
+// refuses them. An error is an *event.Error that names the column.
+func ParseWhere(text string, now time.Time) (*Where, error) {
+	if text == "" {
+		return nil, nil
+	}
+	b := &whereBuilder{now: now}
+	root, err := Parse("where", text, b)
+	if err != nil {
+		return nil, err
+	}
+	if root == nil {
+		return nil, event.Errorf(event.CodeInvalid, "where: has only white space; leave it out to select all events")
+	}
+	return &Where{root: root, relative: b.relative}, nil
+}
+
+type whereBuilder struct {
+	now      time.Time
+	relative bool
+	paths    []string
+}
+
+// Join implements Builder.
+func (*whereBuilder) Join(op Op, parts ...*condition) *condition {
+	return &condition{op: op, parts: parts}
+}
+
+// Compare implements Builder.
+func (b *whereBuilder) Compare(name Token, op Op, values []Token) (*condition, error) {
+	f, err := b.field(name)
+	if err != nil {
+		return nil, err
+	}
+	c := &condition{op: op, field: f}
+	for _, t := range values {
+		switch {
+		case f.kind != fieldData && t.is(Word, "null"):
+			err = t.Errorf("%s is never null; write exists %[1]s, or not exists %[1]s", name.Text)
+		case f.kind == fieldTime:
+			err = b.addTime(c, t)
+		case f.kind != fieldData && t.Kind != Text:
+			err = t.Errorf("%s is a text; write %q in quotation marks", name.Text, t.Text)
+		default:
+			err = c.addValue(t)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	c.values = sortValues(c.values)
+	return c, nil
+}
+
+func (b *whereBuilder) field(t Token) (field, error) {
+	switch t.name {
+	case "data":
+		return b.path(t)
+	case "ext":
+		return extension(t)
+	}
+	switch t.Text {
+	case "id", "type", "source", "subject":
+		return field{kind: fieldAttribute, key: t.Text}, nil
+	case "stream":
+		return field{kind: fieldStream, key: ".stream"}, nil // an extension may have the name stream
+	case "time":
+		return field{kind: fieldTime}, nil
+	}
+	switch lower := strings.ToLower(t.name); lower {
+	case "data", "ext", "not", "exists":
+		if t.name != lower {
+			return field{}, t.Errorf("write %s in lower case", lower)
+		}
+	}
+	return field{}, t.Errorf("an event has no field %s; write data.%[1]s for a value in its data, "+
+		"or one of id, type, source, subject, stream, time and ext.NAME", t.Text)
+}
+
+func (b *whereBuilder) path(t Token) (field, error) {
+	f := field{kind: fieldData, key: keyOf(t.steps), steps: t.steps}
+	if !slices.Contains(b.paths, f.key) {
+		b.paths = append(b.paths, f.key)
+	}
+	if len(b.paths) > maxPaths {
+		return f, t.Errorf("%s is one path too many; a filter may have %d different paths into the data", t.Text, maxPaths)
+	}
+	return f, nil
+}
+
+func extension(t Token) (field, error) {
+	if len(t.steps) != 1 || t.steps[0].kind != toMember {
+		return field{}, t.Errorf("write an extension as ext.NAME, such as ext.correlationid")
+	}
+	name := t.steps[0].name
+	byName := event.Filter{Exact: map[string]string{name: "any"}}
+	if byName.Validate() != nil {
+		return field{}, t.Errorf("no extension can have the name %q; names have lower-case letters and digits", name)
+	}
+	if byName.CheckAttributes() != nil {
+		return field{}, t.Errorf("%s is not an extension of the stored event; select by stream, position, actor or commit time instead", name)
+	}
+	return field{kind: fieldAttribute, key: name}, nil
+}
+
+func (b *whereBuilder) addTime(c *condition, t Token) error {
+	if c.op == Prefix || c.op == Contains {
+		return t.Errorf(`time is not a text; write a range, such as time >= "2026-03-01" and time < "2026-04-01"`)
+	}
+	at, err := event.ParsePast(t.Text, b.now)
+	if err != nil || t.Kind != Text {
+		return t.Errorf(`%s is not a time in quotation marks; write "2026-12-18 10:00", or how long ago, such as "1d"`, t.Text)
+	}
+	if _, err := event.ParseTime(t.Text); err != nil {
+		if b.now.IsZero() {
+			return t.Errorf(`%q is a relative time, which a filter that lasts cannot have; write a time such as "2026-12-18 10:00"`, t.Text)
+		}
+		b.relative = true
+	}
+	c.times = append(c.times, at)
+	return nil
+}
+
+func (c *condition) addValue(t Token) error {
+	v := value{kind: kindText, text: []byte(t.Text)}
+	switch {
+	case t.Kind == Text:
+	case c.op == Prefix || c.op == Contains:
+		return t.Errorf("prefix and contains take a text in quotation marks; for an element of an array write data.list[*] = %s", t.Text)
+	case decimal.MatchString(t.Text):
+		v = numberOf(v.text)
+		if v.hasHugeExponent() {
+			return t.Errorf("the exponent of %s is too large", t.Text)
+		}
+	case t.Text != "true" && t.Text != "false" && t.Text != "null":
+		return t.Errorf("%s is not a number, true, false or null; write a text in quotation marks", t.Text)
+	case c.op != Equal:
+		return t.Errorf("%s is neither less nor greater than anything; write = or !=", t.Text)
+	default:
+		v = valueOf(v.text)
+	}
+	c.values = append(c.values, v)
+	return nil
+}
