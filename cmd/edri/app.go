@@ -47,6 +47,9 @@ const (
 
 var outputs = []string{outputText, outputJSON, outputJSONL}
 
+// extraOutput is the annotation that names a command's own output format.
+const extraOutput = "output"
+
 const defaultTimeout = 10 * time.Second
 
 // run executes the command line and returns the exit code. ctx ends with a cause
@@ -98,7 +101,7 @@ func (a *app) root() *cobra.Command {
 	root.SetIn(a.stdin)
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
-	root.AddCommand(a.retentionCommand(), a.consoleCommand())
+	root.AddCommand(a.sqlCommand(), a.retentionCommand(), a.consoleCommand())
 	root.SetFlagErrorFunc(flagRefused)
 	flags := root.PersistentFlags()
 	a.accessFlags(flags)
@@ -134,8 +137,9 @@ func (a *app) does(f func(ctx context.Context, args []string) error) func(*cobra
 	return func(cmd *cobra.Command, args []string) error {
 		a.began, a.flags = true, cmd.Flags()
 		a.impatient = cmd.Flags().Changed("timeout")
-		if !slices.Contains(outputs, a.output) {
-			return usagef("--output %q: must be one of %s", a.output, strings.Join(outputs, ", "))
+		allowed := slices.Concat(outputs, strings.Fields(cmd.Annotations[extraOutput]))
+		if !slices.Contains(allowed, a.output) {
+			return usagef("--output %q: must be one of %s", a.output, strings.Join(allowed, ", "))
 		}
 		if a.timeout <= 0 {
 			return usagef("--timeout %s: must be more than 0", event.FormatDays(a.timeout))

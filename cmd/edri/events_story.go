@@ -96,29 +96,29 @@ type storyJSON struct {
 }
 
 type storyEventJSON struct {
-	Position     event.Position     `json:"position,string"`
-	Parent       event.Position     `json:"parent,omitempty,string"`
-	Stamp        time.Time          `json:"stamp"`
-	Stream       string             `json:"stream"`
-	Type         string             `json:"type"`
-	ID           string             `json:"id"`
-	Source       string             `json:"source"`
-	Subject      string             `json:"subject,omitempty"`
-	Kind         string             `json:"kind,omitempty"`
-	Actor        string             `json:"actor,omitempty"`
-	Origin       string             `json:"origin,omitempty"`
-	Subscription string             `json:"subscription,omitempty"`
-	Schedule     string             `json:"schedule,omitempty"`
-	Run          string             `json:"run,omitempty"`
-	Workflow     string             `json:"workflow,omitempty"`
-	Name         string             `json:"name,omitempty"`
-	RunStatus    workflows.Status   `json:"run_status,omitempty"`
-	RunPaused    bool               `json:"run_paused,omitempty"`
-	RunError     string             `json:"run_error,omitempty"`
-	Failing      []failingJSON      `json:"failing,omitempty"`
-	ScheduledFor time.Time          `json:"scheduled_for,omitzero"`
-	Open         []openDeliveryJSON `json:"open,omitempty"`
-	MoreOpen     int                `json:"more_open,omitempty"`
+	Position     event.Position        `json:"position,string"`
+	Parent       event.Position        `json:"parent,omitempty,string"`
+	Stamp        time.Time             `json:"stamp"`
+	Stream       string                `json:"stream"`
+	Type         string                `json:"type"`
+	ID           string                `json:"id"`
+	Source       string                `json:"source"`
+	Subject      string                `json:"subject,omitempty"`
+	Kind         string                `json:"kind,omitempty"`
+	Actor        string                `json:"actor,omitempty"`
+	Origin       string                `json:"origin,omitempty"`
+	Subscription string                `json:"subscription,omitempty"`
+	Schedule     string                `json:"schedule,omitempty"`
+	Run          string                `json:"run,omitempty"`
+	Workflow     string                `json:"workflow,omitempty"`
+	Name         string                `json:"name,omitempty"`
+	RunStatus    workflows.Status      `json:"run_status,omitempty"`
+	RunPaused    bool                  `json:"run_paused,omitempty"`
+	RunError     string                `json:"run_error,omitempty"`
+	Failing      []explain.FailingJSON `json:"failing,omitempty"`
+	ScheduledFor time.Time             `json:"scheduled_for,omitzero"`
+	Open         []openDeliveryJSON    `json:"open,omitempty"`
+	MoreOpen     int                   `json:"more_open,omitempty"`
 }
 
 type openDeliveryJSON struct {
@@ -139,7 +139,7 @@ func newStoryJSON(s client.Story) storyJSON {
 			Name: e.Name, RunStatus: e.RunStatus, RunPaused: e.RunPaused, ScheduledFor: e.ScheduledFor, MoreOpen: e.MoreOpen, RunError: e.RunError,
 		}
 		for _, f := range e.Failing {
-			one.Failing = append(one.Failing, failingJSON(f))
+			one.Failing = append(one.Failing, explain.FailingJSON(f))
 		}
 		for _, o := range e.Open {
 			open := openDeliveryJSON{Subscription: o.Subscription, Dead: o.Dead, Paused: o.Paused, Behind: o.Behind, Attempts: o.Attempts}

@@ -11,14 +11,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// onScreen returns what f writes to a real terminal.
-func onScreen(t *testing.T, f func(screen io.Writer)) string {
+// openTerminal returns the two ends of a real terminal. The caller closes them.
+func openTerminal(t *testing.T) (outer, inner *os.File) {
 	t.Helper()
 	outer, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		t.Skipf("no pseudo-terminal: %v", err)
 	}
-	defer outer.Close()
 	n, err := unix.IoctlGetInt(int(outer.Fd()), unix.TIOCGPTN)
 	if err == nil {
 		err = unix.IoctlSetPointerInt(int(outer.Fd()), unix.TIOCSPTLCK, 0)
@@ -26,10 +25,18 @@ func onScreen(t *testing.T, f func(screen io.Writer)) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	inner, err := os.OpenFile(fmt.Sprint("/dev/pts/", n), os.O_RDWR|unix.O_NOCTTY, 0)
+	inner, err = os.OpenFile(fmt.Sprint("/dev/pts/", n), os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		t.Skipf("no pseudo-terminal: %v", err)
 	}
+	return outer, inner
+}
+
+// onScreen returns what f writes to a real terminal.
+func onScreen(t *testing.T, f func(screen io.Writer)) string {
+	t.Helper()
+	outer, inner := openTerminal(t)
+	defer outer.Close()
 	f(inner)
 	_ = inner.Close()
 	shown, _ := io.ReadAll(outer) // it ends with EIO

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -40,38 +41,38 @@ own id has the form ID/NUMBER, that run is chosen.`,
 
 // runJSON is a run as JSON.
 type runJSON struct {
-	ID          string           `json:"id"`
-	Number      uint64           `json:"number,string"`
-	Type        string           `json:"type"`
-	Version     uint32           `json:"version"`
-	Status      workflows.Status `json:"status"`
-	Paused      bool             `json:"paused,omitempty"`
-	PausedBy    string           `json:"paused_by,omitempty"`
-	CanceledBy  string           `json:"canceled_by,omitempty"`
-	Note        string           `json:"note,omitempty"`
-	Started     time.Time        `json:"started"`
-	Ended       *time.Time       `json:"ended,omitempty"`
-	Advance     uint64           `json:"advance,string"`
-	Events      uint64           `json:"events,string"`
-	Attributes  map[string]any   `json:"attributes,omitempty"`
-	Memo        json.RawMessage  `json:"memo,omitempty"`
-	Correlation string           `json:"correlation,omitempty"`
-	Result      json.RawMessage  `json:"result,omitempty"`
-	Error       *workflows.Error `json:"error,omitempty"`
-	Parent      string           `json:"parent,omitempty"`
-	Scheduled   *time.Time       `json:"scheduled_for,omitempty"`
-	First       uint64           `json:"first,omitempty,string"`
-	Next        uint64           `json:"next,omitempty,string"`
-	Unread      uint64           `json:"unread,omitempty,string"`
-	Busy        bool             `json:"busy,omitempty"`
-	Worker      string           `json:"worker,omitempty"`
-	Open        []openJSON       `json:"open,omitempty"`
-	Workers     *int             `json:"workers,omitempty"` // that have its code
-	Signals     []string         `json:"awaited_signals,omitempty"`
-	Fault       string           `json:"fault,omitempty"`
-	Failing     *failingJSON     `json:"failing,omitempty"`
-	Queued      bool             `json:"queued,omitempty"`
-	Permits     []permitJSON     `json:"permits,omitempty"`
+	ID          string                 `json:"id"`
+	Number      uint64                 `json:"number,string"`
+	Type        string                 `json:"type"`
+	Version     uint32                 `json:"version"`
+	Status      workflows.Status       `json:"status"`
+	Paused      bool                   `json:"paused,omitempty"`
+	PausedBy    string                 `json:"paused_by,omitempty"`
+	CanceledBy  string                 `json:"canceled_by,omitempty"`
+	Note        string                 `json:"note,omitempty"`
+	Started     time.Time              `json:"started"`
+	Ended       *time.Time             `json:"ended,omitempty"`
+	Advance     uint64                 `json:"advance,string"`
+	Events      uint64                 `json:"events,string"`
+	Attributes  map[string]any         `json:"attributes,omitempty"`
+	Memo        json.RawMessage        `json:"memo,omitempty"`
+	Correlation string                 `json:"correlation,omitempty"`
+	Result      json.RawMessage        `json:"result,omitempty"`
+	Error       *workflows.Error       `json:"error,omitempty"`
+	Parent      string                 `json:"parent,omitempty"`
+	Scheduled   *time.Time             `json:"scheduled_for,omitempty"`
+	First       uint64                 `json:"first,omitempty,string"`
+	Next        uint64                 `json:"next,omitempty,string"`
+	Unread      uint64                 `json:"unread,omitempty,string"`
+	Busy        bool                   `json:"busy,omitempty"`
+	Worker      string                 `json:"worker,omitempty"`
+	Open        []explain.OpenItemJSON `json:"open,omitempty"`
+	Workers     *int                   `json:"workers,omitempty"` // that have its code
+	Signals     []string               `json:"awaited_signals,omitempty"`
+	Fault       string                 `json:"fault,omitempty"`
+	Failing     *explain.FailingJSON   `json:"failing,omitempty"`
+	Queued      bool                   `json:"queued,omitempty"`
+	Permits     []permitJSON           `json:"permits,omitempty"`
 }
 
 type permitJSON struct {
@@ -84,20 +85,6 @@ type permitJSON struct {
 	Why      string    `json:"why,omitempty"`
 }
 
-type failingJSON struct {
-	Seq      uint64 `json:"seq"`
-	Name     string `json:"name"`
-	Attempts int    `json:"attempts"`
-	Error    string `json:"error"`
-}
-
-type openJSON struct {
-	Kind string     `json:"kind"`
-	Seq  uint64     `json:"seq,omitempty"`
-	Due  *time.Time `json:"due,omitempty"`
-	What string     `json:"what,omitempty"`
-}
-
 func newRunJSON(r client.Run) runJSON {
 	j := runJSON{
 		ID: r.ID, Number: r.Number, Type: r.Type, Version: r.Version, Status: r.Status, Paused: r.Paused, Note: r.Note,
@@ -105,13 +92,10 @@ func newRunJSON(r client.Run) runJSON {
 		Started: r.Started, Ended: timeOrNil(r.Ended), Advance: r.Advance, Events: r.Events, Attributes: r.Attributes,
 		Memo: r.Memo, Correlation: r.Correlation, Result: r.Result, Error: r.Err, Parent: r.Parent, Scheduled: timeOrNil(r.ScheduledFor), First: r.First,
 		Next: r.Next, Unread: r.Unread, Busy: r.Busy, Worker: r.Worker, Workers: r.Workers, Signals: r.Signals,
-		Failing: (*failingJSON)(r.Failing), Fault: r.Fault, Queued: r.Queued,
+		Failing: (*explain.FailingJSON)(r.Failing), Fault: r.Fault, Queued: r.Queued, Open: explain.OpenItemsJSON(r),
 	}
 	for _, p := range r.Permits {
 		j.Permits = append(j.Permits, permitJSON(p))
-	}
-	for _, o := range r.Open {
-		j.Open = append(j.Open, openJSON{Kind: o.Kind, Seq: o.Seq, Due: timeOrNil(o.Due), What: o.What})
 	}
 	return j
 }

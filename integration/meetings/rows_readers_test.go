@@ -12,11 +12,12 @@ import (
 // readModel follows the orders, and keeps its cursor outside edri. Its keys are the events' own ids.
 type readModel struct {
 	cursor string
+	file   []byte // of the row "SQL files", while its program is stopped
 	// losses counts how often edri has said that events are missing.
 	losses atomic.Uint64
 }
 
-func (m *readModel) clone() *readModel { return &readModel{cursor: m.cursor} }
+func (m *readModel) clone() *readModel { return &readModel{cursor: m.cursor, file: m.file} }
 
 func readers() row {
 	r := deliveries("readers")

@@ -37,7 +37,7 @@ func rows() []row {
 	return []row{
 		deliveries("deliveries"), streamChecks(), requests(), pushes(), webhooks(), links(), schedules(), scheduledRuns(), delayedEvents(),
 		runsInGo(), runsInPython(), runsInTypeScript(), bulkRetries(), children(), spawnedRuns(), requestsOfRuns(), queues(),
-		changedInputs(), cleanups(), keptTunnels(), suspendedTunnels(), keys(), readers(),
+		changedInputs(), cleanups(), keptTunnels(), suspendedTunnels(), keys(), readers(), sqlFiles(),
 	}
 }
 

@@ -117,6 +117,7 @@ var testLayers = map[string]string{
 	"router/connector":     "timers",
 	"api":                  "client",
 	"client":               "api core server",
+	"internal/ui/sqldb":    "server", // to restore a backup
 	"server":               "integration/line",
 	"traces":               "SDK gateway integration/collector",
 	"internal/worker/host": "SDK",
@@ -156,6 +157,7 @@ var external = map[string][]string{
 	"github.com/go-jose/go-jose/v4":          {"server/login"},
 	"go.yaml.in/yaml/v4":                     {"schema/check", "gateway", "server", "cmd/..."},
 	"github.com/santhosh-tekuri/jsonschema":  {"schema/check"},
+	"github.com/ncruces/go-sqlite3":          {"internal/ui/sqldb"},
 	"github.com/google/jsonschema-go":        {"schema/check"},
 	"github.com/cloudevents/sdk-go/v2/event": {},
 }

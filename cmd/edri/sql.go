@@ -1,0 +1,177 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/cmd/internal/cli"
+	"github.com/edri-io/edri/internal/base/textfile"
+	"github.com/edri-io/edri/internal/ui/sqldb"
+)
+
+const sqlHelp = `Run SQL over the cluster's events, keys and runs. SQLite runs in this command, and reads
+with your rights. Without statements, read standard input, or show a prompt on a terminal.
+
+  events  position, stream, revision, type, id, source, subject, correlation, actor,
+          cause, time, stamp, extensions, data (if it is JSON), bytes (other data)
+  keys    bucket, key, value, revision, stamp, expires
+  runs    id, type, status, started, ended and the other fields of 'workflow ls -o jsonl'
+
+Speed: the node selects by = and in on names, by glob 'prefix*' on stream, type and key,
+and by ranges of position and stamp. events('FILTER') passes a --where to the node, and
+runs('FILTER') a --filter. All reads of events end at one position, the parameter :last.
+Keys and runs are read as they are now.
+
+Times are UTC, such as 2026-03-01 10:00:00.5. Compare a time column with a date, RFC 3339
+or datetime('now', '-1 day'). A date means the start of that day.
+
+Numbers: data->>'total' and data->>'$.items[0].price' give values, and fail rather than
+round. Of repeated names they take the first. sum adds decimals exactly. Other arithmetic
+on fractions uses floats, as does json_each. For any number of digits, give the text
+data->'total' to decimal_sum, decimal_mul or decimal_cmp.
+
+Deleted events: a statement fails if it names a stream, a first position or a first
+stamp, and some of these events may be deleted. Otherwise it reads the events that are left.
+
+--db keeps your own tables in a file. All statements are one transaction. The command fails
+if a restore has lost the file's last position, or if events may have been deleted before
+a statement saw them. An erasure does not reach the file: delete it and build it again.
+
+--output also takes csv. A text that a spreadsheet would run as a formula gets a ' before
+it. Bytes are written as base64.`
+
+func (a *app) sqlCommand() *cobra.Command {
+	var cfg sqldb.Config
+	cmd := &cobra.Command{
+		Use:   "sql [STATEMENTS | @FILE]",
+		Short: "Query events, keys and runs with SQL",
+		Long:  sqlHelp,
+		Example: `  edri sql "select date(time), count(*) from events where type = 'order.placed' group by 1"
+  edri sql "select stream, data->>'total' from events('data.total > 100')" -o csv
+  edri sql --db shop.db "create table if not exists orders(position integer primary key, total);
+    insert into orders select position, data->>'total' from events where type = 'order.placed'
+    and position > (select coalesce(max(position), 0) from orders)"`,
+		Annotations: map[string]string{extraOutput: outputCSV},
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			if len(args) > 1 {
+				return usagef("got %d arguments; put the statements into one pair of double quotes", len(args))
+			}
+			if a.flags.Changed("db") && cfg.Path == "" {
+				return usagef("--db is empty; give the path of a file")
+			}
+			return a.sql(ctx, cfg, args)
+		}),
+	}
+	cmd.Flags().StringVar(&cfg.Path, "db", "", "SQLite file that keeps your own tables; created if missing")
+	cmd.Flags().BoolVar(&cfg.AllowGaps, "allow-gaps", false, "only warn if retention or a purge may have deleted events that a statement asks for")
+	return cmd
+}
+
+// sqlRunner runs scripts and shows their progress and results.
+type sqlRunner struct {
+	*app
+	db       *sqldb.DB
+	progress *progress // of the script that runs
+}
+
+func (a *app) sql(ctx context.Context, cfg sqldb.Config, args []string) error {
+	c, err := a.connect(a.timeout)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	r := &sqlRunner{app: a}
+	cfg.Timeout = a.timeout
+	cfg.Warn = func(warning string) { r.progress.line("edri: warning: %s", printable(warning)) }
+	r.db, err = sqldb.Open(ctx, c, cfg)
+	if err != nil {
+		return err
+	}
+	defer r.db.Close()
+	if keyboard, ok := a.stdin.(*os.File); ok && len(args) == 0 && onTerminal(keyboard) {
+		return r.prompt(ctx, keyboard)
+	}
+	script, err := a.sqlScript(args)
+	if err != nil {
+		return err
+	}
+	return r.runScript(ctx, script)
+}
+
+func (a *app) sqlScript(args []string) (string, error) {
+	path := "-"
+	if len(args) > 0 && args[0] != "-" {
+		name, isFile := strings.CutPrefix(args[0], "@")
+		if !isFile {
+			return args[0], nil
+		}
+		path = name
+	}
+	script, err := a.readInput("statements", path)
+	return string(textfile.Unmark(script)), err
+}
+
+func (r *sqlRunner) runScript(ctx context.Context, script string) error {
+	r.progress = newProgress(r.stderr, !onTerminal(unfiltered(r.stderr)))
+	r.progress.start(func(took time.Duration) string {
+		return fmt.Sprintf("read %d rows in %s", r.db.Rows(), took.Round(time.Second))
+	})
+	stopProgress := sync.OnceFunc(r.progress.stop)
+	stdout := r.stdout
+	if !isRegularFile(stdout) { // a pipe often ends on the same screen
+		stdout = announcedWriter{stdout, stopProgress}
+	}
+	out := newSQLOutput(stdout, r.output)
+	err := r.db.Run(ctx, script, out)
+	stopProgress()
+	err = cmp.Or(err, out.flush())
+	if mistake, ok := errors.AsType[*sqldb.Mistake](err); ok {
+		r.note(pointAt(mistake.Text, mistake.Column))
+		return &cli.UsageError{Err: err}
+	}
+	return err
+}
+
+func isRegularFile(w io.Writer) bool {
+	file, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode().IsRegular()
+}
+
+// announcedWriter calls a function before each write.
+type announcedWriter struct {
+	out    io.Writer
+	before func()
+}
+
+// Write implements io.Writer.
+func (w announcedWriter) Write(b []byte) (int, error) {
+	w.before()
+	return w.out.Write(b)
+}
+
+// pointAt returns the part of a line around a column, and a second line with a mark at that column.
+func pointAt(line string, column int) string {
+	const before, width = 50, 76
+	text := []rune(line)
+	for i, r := range text {
+		if unicode.IsControl(r) {
+			text[i] = ' '
+		}
+	}
+	start := max(column-1-before, 0)
+	return fmt.Sprintf("  %s\n  %*s", string(text[start:min(start+width, len(text))]), column-start, "^")
+}

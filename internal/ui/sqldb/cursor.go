@@ -1,0 +1,170 @@
+package sqldb
+
+import (
+	"fmt"
+	"iter"
+	"strings"
+	"time"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"github.com/edri-io/edri/event"
+)
+
+// A statement gets advice after manyReads reads, or sooner if one cursor has read more than manyRereadRows.
+const (
+	manyReads      = 1000
+	manyRereadRows = 1_000_000
+)
+
+// rawText is a column's text as bytes; nil is null.
+type rawText []byte
+
+// cursor implements sqlite3.VTabCursor. In a join, SQLite calls Filter for each row of the outer table.
+type cursor[R any] struct {
+	table     *table[R]
+	statement *statement
+	filter    string
+	next      func() (R, error, bool)
+	stop      func()
+	rows      int // of all reads
+
+	more   bool
+	row    R
+	values []any // of the row; nil until SQLite asks
+}
+
+// Filter begins a read with a plan of table.BestIndex.
+func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) error {
+	c.stop()
+	c.more = false
+	chosen := selection{reverse: reverse == 1}
+	steps := strings.Split(plan, ",")
+	for i, arg := range args {
+		name, operator, _ := strings.Cut(steps[i], " ")
+		value := goValue(arg)
+		switch {
+		case name == filterColumn && arg.Type() != sqlite3.TEXT:
+			return fmt.Errorf("the filter of %s must be a text in single quotes", c.table.name)
+		case name == filterColumn:
+			chosen.filter = arg.Text()
+		case value == nil:
+			return nil // no comparison with null holds
+		case c.table.isTime(name):
+			t, err := c.statement.parseTime(fmt.Sprint(value))
+			if err != nil {
+				c.statement.fail(err)
+				return err
+			}
+			chosen.conditions = append(chosen.conditions, condition{name, operator, t})
+		default:
+			chosen.conditions = append(chosen.conditions, condition{name, operator, value})
+		}
+	}
+	c.filter = chosen.filter
+	c.countRead()
+	c.next, c.stop = iter.Pull2(c.table.read(c.statement, chosen))
+	return c.Next()
+}
+
+func (c *cursor[R]) countRead() {
+	s := c.statement
+	s.reads++
+	if s.reads > manyReads || s.reads > 10 && c.rows > manyRereadRows {
+		s.warn("this statement reads %[1]s again for each row, which is slow; read the table once, as in: "+
+			"with t as materialized (select ... from %[1]s where ...) select ... join t ...", c.table.name)
+	}
+}
+
+// Next reads the next row.
+func (c *cursor[R]) Next() (err error) {
+	clear(c.values)
+	c.row, err, c.more = c.next()
+	if c.filter != "" && event.CodeOf(err) == event.CodeInvalid {
+		err = c.statement.mistake(c.filter, err.Error(), "")
+	}
+	if err != nil {
+		c.statement.fail(err)
+		return err
+	}
+	if c.more {
+		c.rows++
+		c.table.db.rows.Add(1)
+	}
+	return nil
+}
+
+// EOF reports whether the read has ended.
+func (c *cursor[R]) EOF() bool { return !c.more }
+
+// RowID is the same for a row in each read.
+func (c *cursor[R]) RowID() (int64, error) { return c.table.rowID(&c.row), nil }
+
+// Close ends the read.
+func (c *cursor[R]) Close() error {
+	c.stop()
+	return nil
+}
+
+// Column gives SQLite one value of the row.
+func (c *cursor[R]) Column(ctx sqlite3.Context, n int) error {
+	if n == len(c.values) {
+		ctx.ResultText(c.filter)
+		return nil
+	}
+	if c.values[n] == nil {
+		c.values[n] = c.table.columns[n].value(&c.row)
+	}
+	return setResult(ctx, c.values[n])
+}
+
+// setResult leaves the result null for nil, an empty string and the zero time.
+func setResult(ctx sqlite3.Context, value any) error {
+	switch v := value.(type) {
+	case int64:
+		ctx.ResultInt64(v)
+	case bool:
+		ctx.ResultBool(v)
+	case string:
+		if v != "" {
+			ctx.ResultText(v)
+		}
+	case time.Time:
+		if !v.IsZero() {
+			ctx.ResultText(v.UTC().Format(timeLayout))
+		}
+	case rawText:
+		if v != nil {
+			ctx.ResultRawText(v)
+		}
+	case []byte:
+		if v != nil {
+			ctx.ResultBlob(v)
+		}
+	case error:
+		return v
+	}
+	return nil
+}
+
+func goValue(v sqlite3.Value) any {
+	switch v.Type() {
+	case sqlite3.INTEGER:
+		return v.Int64()
+	case sqlite3.FLOAT:
+		return v.Float()
+	case sqlite3.TEXT:
+		return v.Text()
+	case sqlite3.BLOB:
+		return v.Blob(nil)
+	}
+	return nil
+}
+
+// unlessZero returns a number for a column in which 0 means none.
+func unlessZero(n uint64) any {
+	if n == 0 {
+		return nil
+	}
+	return int64(n)
+}

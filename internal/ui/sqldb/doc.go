@@ -1,0 +1,13 @@
+// Package sqldb runs SQL over a cluster's events, keys and runs, for 'edri sql'.
+//
+// SQLite runs in the caller's process. Its virtual tables (table.go) read through package client, so the
+// caller's rights apply. No node links this package.
+//
+// Invariants:
+//
+//  1. A table passes conditions to the node only to read less. SQLite checks each condition again.
+//  2. One call of [DB.Run] is one transaction. All its reads of events end at one position, :last.
+//  3. A failed read fails the statement, and so do deleted events that the statement asks for (gaps.go).
+//  4. A file records its progress in the transaction of its rows (file.go).
+//  5. Time columns compare as times (times.go). Neither ->> nor sum rounds in silence (extract.go, sum.go).
+package sqldb

@@ -1,0 +1,161 @@
+package sqldb
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"github.com/edri-io/edri/internal/base/filter"
+)
+
+const (
+	pureFunction = sqlite3.DETERMINISTIC | sqlite3.INNOCUOUS
+	// jsonSubtype marks a text as JSON for SQLite's other functions.
+	jsonSubtype = 'J'
+	// floatDigits is how many decimal digits a float64 always keeps.
+	floatDigits = 15
+	// maxPaths bounds statement.paths, since a statement may compute its paths.
+	maxPaths = 100
+)
+
+// registerExtract replaces ->> and json_extract, which round long numbers in silence.
+func (db *DB) registerExtract() (err error) {
+	db.arrow, _, err = db.conn.Prepare("select ?1 -> ?2")
+	extract := func(marksJSON bool) sqlite3.ScalarFunction {
+		return func(ctx sqlite3.Context, args ...sqlite3.Value) {
+			if err := db.current.extract(ctx, args[0], args[1], marksJSON); err != nil {
+				ctx.ResultError(err)
+			}
+		}
+	}
+	return errors.Join(err,
+		db.conn.CreateFunction("->>", 2, pureFunction, extract(false)),
+		db.conn.CreateFunction("json_extract", 2, pureFunction|sqlite3.RESULT_SUBTYPE, extract(true)),
+	)
+}
+
+func (s *statement) extract(ctx sqlite3.Context, document, path sqlite3.Value, marksJSON bool) error {
+	if document.Type() == sqlite3.NULL {
+		return nil
+	}
+	known := s.pathOf(path)
+	text := known.findMember(document)
+	if text == "" {
+		var err error
+		text, err = s.db.findWithSQLite(document, path)
+		if err != nil {
+			return err
+		}
+	}
+	known.found = known.found || text != ""
+	switch {
+	case text == "" || text == "null":
+	case text == "true" || text == "false":
+		ctx.ResultBool(text == "true")
+	case text[0] == '{' || text[0] == '[':
+		ctx.ResultText(text)
+		if marksJSON {
+			ctx.ResultSubtype(jsonSubtype)
+		}
+	case text[0] == '"':
+		ctx.ResultRawText(filter.Unquote([]byte(text)))
+	case !setNumber(ctx, text):
+		s.fail(s.mistake(path.Text(), fmt.Sprintf("the number %.60s has too many digits for SQLite", text),
+			"-> keeps its text, for decimal_sum, decimal_mul and decimal_cmp; cast(... -> ... as real) rounds it"))
+	}
+	return nil
+}
+
+// findWithSQLite returns a value as JSON, or "" if it is missing.
+func (db *DB) findWithSQLite(document, path sqlite3.Value) (string, error) {
+	defer db.arrow.Reset()
+	if err := errors.Join(db.arrow.BindValue(1, document), db.arrow.BindValue(2, path)); err != nil {
+		return "", err
+	}
+	if !db.arrow.Step() {
+		return "", db.arrow.Err()
+	}
+	return db.arrow.ColumnText(0), nil
+}
+
+// jsonPath is a path that a statement has given to ->>.
+type jsonPath struct {
+	found bool // some row had a value
+	// member and quoted are set if the path is one plain name.
+	member *filter.Path
+	quoted []byte
+}
+
+func (s *statement) pathOf(path sqlite3.Value) *jsonPath {
+	if path.Type() != sqlite3.TEXT || len(s.paths) >= maxPaths {
+		return &jsonPath{}
+	}
+	if known := s.paths[string(path.RawText())]; known != nil {
+		return known
+	}
+	p := &jsonPath{}
+	s.paths[path.Text()] = p
+	name := strings.TrimPrefix(path.Text(), "$.")
+	member, err := filter.ParsePath("data." + name)
+	if err == nil && !strings.ContainsAny(name, "$.[ \t\r\n") {
+		p.member = member
+		p.quoted = []byte(`"` + name + `"`)
+	}
+	return p
+}
+
+// findMember is a faster findWithSQLite for the usual case. It returns "" wherever the two could differ:
+// for repeated or escaped names, and for objects and arrays, which SQLite writes without white space.
+func (p *jsonPath) findMember(document sqlite3.Value) string {
+	if p.member == nil || document.Type() != sqlite3.TEXT {
+		return ""
+	}
+	text := document.RawText()
+	if bytes.Count(text, p.quoted) != 1 || bytes.IndexByte(text, '\\') >= 0 {
+		return ""
+	}
+	values := p.member.Values(text)
+	if len(values) != 1 || values[0][0] == '{' || values[0][0] == '[' {
+		return ""
+	}
+	return string(values[0])
+}
+
+// setNumber sets the result to a number of JSON. It returns false if that would lose digits.
+func setNumber(ctx sqlite3.Context, text string) bool {
+	if !strings.ContainsAny(text, ".eE") {
+		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
+			ctx.ResultInt64(n)
+			return true
+		}
+	}
+	f, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		return false
+	}
+	ctx.ResultFloat(f)
+	if len(text) <= floatDigits && !strings.ContainsAny(text, "eE") {
+		return true
+	}
+	want := filter.CanonicalNumber([]byte(text))
+	return want == filter.CanonicalNumber(strconv.AppendFloat(nil, f, 'e', -1, 64))
+}
+
+// warnOfPaths tells of paths that are probably misspelt. A read model's few new events often lack optional values.
+func (s *statement) warnOfPaths() {
+	var missing []string
+	for path, known := range s.paths {
+		if !known.found {
+			missing = append(missing, "'"+path+"'")
+		}
+	}
+	if len(missing) > 0 && len(s.paths) < maxPaths && s.unseen == 0 {
+		slices.Sort(missing)
+		s.warn("no row had a value at %s; check the spelling, and write a nested path as '$.a.b'", strings.Join(missing, " or "))
+	}
+}

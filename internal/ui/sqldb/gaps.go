@@ -1,0 +1,122 @@
+package sqldb
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+)
+
+// A read that names no stream, first position or first stamp asks for the events that are left. Any other read
+// fails if the node says that some of its events may be deleted. A statement that has written to the file before
+// reads in two parts:
+//
+//	its lower bound ……… unseen-1    unseen ……… :last
+//	read before: may have gaps      must be whole, even without a lower bound
+
+// errStopped says that SQLite wants no more rows.
+var errStopped = errors.New("stopped")
+
+// part is a range of a read. Its function gap gets each report of deleted events, and returns nil to read on.
+type part struct {
+	client.Query
+	gap func(reason string) error
+}
+
+// readWhole gives the events of a read to emit, until emit returns false.
+func (s *statement) readWhole(r eventRead, emit func(event.Recorded) bool) error {
+	s.readEvents = true
+	if r.continues {
+		s.unfinished++
+	}
+	for _, p := range s.partsOf(r) {
+		if r.empty || max(p.From, 1) > p.To {
+			continue
+		}
+		if err := s.readPart(p, emit); err != nil {
+			return err
+		}
+	}
+	if r.continues && r.To == s.db.last && r.Until.IsZero() {
+		s.unfinished--
+	}
+	return nil
+}
+
+func (s *statement) partsOf(r eventRead) []part {
+	whole := part{r.Query, s.refuseGap}
+	if s.unseen == 0 {
+		return []part{whole}
+	}
+	seen, unseen := whole, whole
+	seen.To = min(r.To, s.unseen-1)
+	unseen.From = max(r.From, s.unseen)
+	if r.continues {
+		seen.gap = func(string) error { return nil }
+	}
+	parts := []part{seen, unseen}
+	if r.Reverse {
+		slices.Reverse(parts)
+	}
+	return parts
+}
+
+func (s *statement) refuseGap(reason string) error {
+	if s.db.cfg.AllowGaps {
+		s.warn("the result may lack deleted events: %s", reason)
+		return nil
+	}
+	return event.Errorf(event.CodeCompacted, "%s; to go on with the events that are left, add --allow-gaps", reason)
+}
+
+func (s *statement) readPart(p part, emit func(event.Recorded) bool) error {
+	for rest := p; rest.To > 0; rest.From = 0 { // after a gap, all events that are left lie behind it
+		reason, err := s.readUntilGap(rest, func(e event.Recorded) bool {
+			if p.Reverse {
+				rest.To = e.Position - 1
+			}
+			return emit(e)
+		})
+		if err != nil {
+			return err
+		}
+		if reason == "" {
+			break
+		}
+		if err := p.gap(reason); err != nil {
+			return err
+		}
+	}
+	if !p.Reverse {
+		return nil
+	}
+	// A node tells only forward reads of earlier deletions.
+	p.Reverse = false
+	p.Limit = 1
+	return s.readPart(p, func(event.Recorded) bool { return true })
+}
+
+// readUntilGap returns a reason if the node ends the read because its next position is deleted.
+func (s *statement) readUntilGap(p part, emit func(event.Recorded) bool) (reason string, _ error) {
+	r := s.db.client.OpenRead(s.ctx, p.Query)
+	defer r.Close()
+	var warning string
+	r.OnWarning(func(text string) { warning = text })
+	for more := true; more; warning = "" {
+		more = r.Next()
+		hasItsOnlyEvent := more && p.From == p.To
+		if warning != "" && !hasItsOnlyEvent {
+			if err := p.gap(warning); err != nil {
+				return "", err
+			}
+		}
+		if more && !emit(r.Event()) {
+			return "", errStopped
+		}
+	}
+	if refused, ok := errors.AsType[*event.Error](r.Err()); ok && refused.Code == event.CodeCompacted {
+		return refused.Message, nil
+	}
+	return "", r.Err()
+}

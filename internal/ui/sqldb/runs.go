@@ -1,0 +1,95 @@
+package sqldb
+
+import (
+	"encoding/json"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/workflows"
+)
+
+// runsPerCall is the largest page of runs.
+const runsPerCall = 1000
+
+var statuses = []workflows.Status{
+	workflows.Running, workflows.Completed, workflows.Failed, workflows.Canceled, workflows.Terminated, workflows.TimedOut, workflows.Continued,
+}
+
+// runsTable has the fields that a list of runs has in JSON.
+func runsTable() *table[client.Run] {
+	type row = client.Run
+	return &table[row]{
+		name: "runs", filtered: true, size: 1e5, read: readRuns,
+		rowID: func(r *row) int64 { return int64(r.Number) },
+		columns: []column[row]{
+			{"id", textType, func(r *row) any { return r.ID }},
+			{"number", integerType, func(r *row) any { return int64(r.Number) }},
+			{"type", textType, func(r *row) any { return r.Type }},
+			{"version", integerType, func(r *row) any { return int64(r.Version) }},
+			{"status", textType, func(r *row) any { return string(r.Status) }},
+			{"paused", integerType, func(r *row) any { return r.Paused }},
+			{"paused_by", textType, func(r *row) any { return r.PausedBy }},
+			{"canceled_by", textType, func(r *row) any { return r.CanceledBy }},
+			{"note", textType, func(r *row) any { return r.Note }},
+			{"started", timeType, func(r *row) any { return r.Started }},
+			{"ended", timeType, func(r *row) any { return r.Ended }},
+			{"advance", integerType, func(r *row) any { return int64(r.Advance) }},
+			{"events", integerType, func(r *row) any { return int64(r.Events) }},
+			{"attributes", jsonType, func(r *row) any { return encoded(r.Attributes) }},
+			{"memo", jsonType, func(r *row) any { return string(r.Memo) }},
+			{"correlation", textType, func(r *row) any { return r.Correlation }},
+			{"result", jsonType, func(r *row) any { return string(r.Result) }},
+			{"error", jsonType, func(r *row) any { return encoded(r.Err) }},
+			{"parent", textType, func(r *row) any { return r.Parent }},
+			{"scheduled_for", timeType, func(r *row) any { return r.ScheduledFor }},
+			{"first", integerType, func(r *row) any { return unlessZero(r.First) }},
+			{"next", integerType, func(r *row) any { return unlessZero(r.Next) }},
+			{"unread", integerType, func(r *row) any { return int64(r.Unread) }},
+			{"busy", integerType, func(r *row) any { return r.Busy }},
+			{"open", jsonType, func(r *row) any { return encoded(explain.OpenItemsJSON(*r)) }},
+			{"awaited_signals", jsonType, func(r *row) any { return encoded(r.Signals) }},
+			{"fault", textType, func(r *row) any { return r.Fault }},
+			{"failing", jsonType, func(r *row) any { return encoded((*explain.FailingJSON)(r.Failing)) }},
+			{"queued", integerType, func(r *row) any { return r.Queued }},
+		},
+		shares: map[string]float64{"id =": 1e-5, "type =": 0.3, "status =": 0.3},
+	}
+}
+
+// encoded returns the value of a JSON column, or an error.
+func encoded(value any) any {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	if string(text) == "null" {
+		return nil
+	}
+	return rawText(text)
+}
+
+func readRuns(s *statement, chosen selection) iter.Seq2[client.Run, error] {
+	var parts []string
+	for _, c := range chosen.conditions {
+		text, ok := c.text()
+		switch {
+		case !ok:
+		case c.column == "status" && !slices.Contains(statuses, workflows.Status(text)):
+			s.warn("no run can have the status %q: the statuses are %v; paused and queued are columns", text, statuses)
+		case event.CheckName(c.column, text) == nil:
+			parts = append(parts, c.column+" = "+explain.FilterText(text))
+		}
+	}
+	filter := chosen.filter
+	if len(parts) > 0 {
+		if strings.TrimSpace(filter) != "" {
+			parts = slices.Insert(parts, 0, "("+filter+")")
+		}
+		filter = strings.Join(parts, " and ")
+	}
+	return s.db.client.ListRuns(s.ctx, filter, client.ListOptions{Page: runsPerCall, Consistency: client.Linearizable})
+}

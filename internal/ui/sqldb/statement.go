@@ -1,0 +1,160 @@
+package sqldb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+
+	"github.com/edri-io/edri/event"
+)
+
+// Output gets the result of each statement that has columns. End is not called for an incomplete result.
+type Output interface {
+	Begin(columns []Column) error
+	// Row gets values of the types int64, float64, string and []byte, or nil. The slice is valid during the call.
+	Row(values []any) error
+	End() error
+}
+
+// Column describes a column of a result.
+type Column struct {
+	Name string
+	// JSON is true if the column is declared as JSON, like the data of events.
+	JSON bool
+}
+
+// statement is the state of the statement that runs.
+type statement struct {
+	db     *DB
+	script string
+	words  tokens
+
+	ctx context.Context
+	// fail ends the statement with an error. SQLite would keep only the error's text, and lets no collation fail.
+	fail context.CancelCauseFunc
+
+	warned map[string]bool // by format
+	reads  int             // of the cluster's tables
+	paths  map[string]*jsonPath
+	// zonedTimes are the statement's RFC 3339 texts that no time column has been compared with.
+	zonedTimes map[string]bool
+
+	// unseen is the first position that earlier runs of this statement have not read; 0: unknown.
+	unseen     event.Position
+	readEvents bool
+	// unfinished counts the reads with a lower bound that have not reached :last.
+	unfinished int
+}
+
+// execute runs one statement of a script.
+func (db *DB) execute(ctx context.Context, script string, words tokens, out Output) error {
+	s := &statement{db: db, script: script, words: words, warned: map[string]bool{}, paths: map[string]*jsonPath{}, zonedTimes: words.zonedTimes()}
+	s.ctx, s.fail = context.WithCancelCause(ctx)
+	defer s.fail(nil)
+	db.current = s
+	db.conn.SetInterrupt(s.ctx)
+	defer db.conn.SetInterrupt(ctx)
+
+	if err := s.checkWords(); err != nil {
+		return err
+	}
+	if err := s.run(out); err != nil {
+		return s.explain(err)
+	}
+	s.warnOfPaths()
+	s.warnOfTimes()
+	return nil
+}
+
+func (s *statement) run(out Output) (err error) {
+	defer recoverFromFullMemory(&err)
+	stmt, rest, err := s.db.conn.Prepare(s.script[s.words[0].at:s.words.end()])
+	if err != nil {
+		return err
+	}
+	defer stmt.Close()
+	if stmt == nil || rest != "" {
+		return mistakeAt(s.script, s.words.end()-len(rest), "SQLite cannot read this text", "save the statements as UTF-8")
+	}
+	for i := range stmt.BindCount() {
+		if name := stmt.BindName(i + 1); name != ":last" {
+			return s.mistake(name, "unknown parameter "+name, "the only parameter is :last")
+		}
+		if err := stmt.BindInt64(i+1, int64(s.db.last)); err != nil {
+			return err
+		}
+	}
+	if !s.words.writes() {
+		return s.copyRows(stmt, out)
+	}
+	if err := s.loadProgress(); err != nil {
+		return err
+	}
+	if err := s.copyRows(stmt, out); err != nil {
+		return err
+	}
+	if err := s.checkTableNames(); err != nil {
+		return err
+	}
+	return s.saveProgress()
+}
+
+// recoverFromFullMemory is deferred. The library panics when SQLite reports that it has no memory left.
+func recoverFromFullMemory(err *error) {
+	failure := recover()
+	if failure == nil {
+		return
+	}
+	if !strings.Contains(fmt.Sprint(failure), "out of memory") {
+		panic(failure)
+	}
+	*err = errors.New("the statement needs more than 1 GiB of memory; collect fewer rows into one value")
+}
+
+// copyRows writes nothing if the statement fails before its first row.
+func (s *statement) copyRows(stmt *sqlite3.Stmt, out Output) error {
+	more, err := s.step(stmt)
+	if err != nil || stmt.ColumnCount() == 0 {
+		return err
+	}
+	columns := make([]Column, stmt.ColumnCount())
+	for i := range columns {
+		columns[i] = Column{Name: stmt.ColumnName(i), JSON: strings.HasPrefix(strings.ToLower(stmt.ColumnDeclType(i)), "json")}
+	}
+	if err := out.Begin(columns); err != nil {
+		return err
+	}
+	values := make([]any, len(columns))
+	for more {
+		if err := stmt.Columns(values...); err != nil {
+			return err
+		}
+		if err := out.Row(values); err != nil {
+			return err
+		}
+		more, err = s.step(stmt)
+		if err != nil {
+			return err
+		}
+	}
+	return out.End()
+}
+
+func (s *statement) step(stmt *sqlite3.Stmt) (more bool, err error) {
+	more = stmt.Step()
+	if s.ctx.Err() != nil {
+		return false, context.Cause(s.ctx)
+	}
+	return more, stmt.Err()
+}
+
+// warn gives the first warning of each format.
+func (s *statement) warn(format string, args ...any) {
+	if !s.warned[format] && s.db.cfg.Warn != nil {
+		s.warned[format] = true
+		s.db.cfg.Warn(fmt.Sprintf(format, args...))
+	}
+}

@@ -1,0 +1,100 @@
+package sqldb
+
+import (
+	"math"
+	"math/big"
+	"strconv"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+)
+
+// registerSum replaces sum, with which 0.1 and 0.2 give 0.30000000000000004.
+func (db *DB) registerSum() error {
+	return db.conn.CreateWindowFunction("sum", 1, pureFunction, func() sqlite3.AggregateFunction { return &sum{statement: db.current} })
+}
+
+// sum adds floats as the decimal numbers that they print as.
+type sum struct {
+	statement *statement
+	integers  big.Int
+	fractions big.Rat
+	// These count the values in the window. A long float is the result of a division or the like, so it is rounded already.
+	values, floats, longFloats int64
+}
+
+var _ sqlite3.WindowFunction = (*sum)(nil)
+
+// Step adds a value.
+func (s *sum) Step(_ sqlite3.Context, args ...sqlite3.Value) { s.add(args[0], 1) }
+
+// Inverse takes a value out of the window.
+func (s *sum) Inverse(_ sqlite3.Context, args ...sqlite3.Value) { s.add(args[0], -1) }
+
+func (s *sum) add(value sqlite3.Value, sign int64) {
+	if value.Type() == sqlite3.NULL {
+		return
+	}
+	s.values += sign
+	isLongText := value.Type() == sqlite3.TEXT && len(value.RawText()) > floatDigits+1
+	switch value.NumericType() {
+	case sqlite3.INTEGER:
+		n := big.NewInt(value.Int64())
+		if sign < 0 {
+			n.Neg(n)
+		}
+		s.integers.Add(&s.integers, n)
+		return
+	case sqlite3.FLOAT:
+		if isLongText {
+			s.statement.warn("sum rounds numbers that are texts to %d digits; decimal_sum keeps all digits", floatDigits)
+		}
+	default:
+		s.statement.warn("sum counts %.40q as %v, because it is not a number", value.Text(), value.Float())
+	}
+	f := value.Float()
+	if math.IsInf(f, 0) {
+		s.refuse()
+		return
+	}
+	decimal, digits := decimalOf(f * float64(sign))
+	s.fractions.Add(&s.fractions, decimal)
+	s.floats += sign
+	if digits > floatDigits {
+		s.longFloats += sign
+	}
+}
+
+// Value returns the sum.
+func (s *sum) Value(ctx sqlite3.Context) {
+	switch {
+	case s.values == 0:
+	case s.floats == 0 && s.integers.IsInt64():
+		ctx.ResultInt64(s.integers.Int64())
+	case s.floats == 0:
+		s.refuse()
+	default:
+		exact := new(big.Rat).SetInt(&s.integers)
+		f, _ := exact.Add(exact, &s.fractions).Float64()
+		if math.IsInf(f, 0) {
+			s.refuse()
+			return
+		}
+		shown, _ := decimalOf(f)
+		if s.longFloats == 0 && shown.Cmp(exact) != 0 {
+			s.statement.warn("a sum was rounded to %v; decimal_sum keeps all digits", f)
+		}
+		ctx.ResultFloat(f)
+	}
+}
+
+func (s *sum) refuse() {
+	s.statement.fail(s.statement.mistake("sum", "the sum is too large for SQLite", "decimal_sum keeps all digits, and total rounds"))
+}
+
+// decimalOf returns the shortest decimal number that gives a finite float, and the number of its digits.
+func decimalOf(f float64) (decimal *big.Rat, digits int) {
+	text := strconv.FormatFloat(f, 'e', -1, 64)
+	decimal, _ = new(big.Rat).SetString(text)
+	return decimal, max(strings.IndexByte(strings.TrimPrefix(text, "-"), 'e')-1, 1)
+}

@@ -1,0 +1,173 @@
+package sqldb
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/ncruces/go-sqlite3"
+)
+
+// The declared types of columns.
+const (
+	integerType = "integer"
+	textType    = "text"
+	jsonType    = "json text"
+	timeType    = "text collate " + timeCollation
+)
+
+// filterColumn is the hidden column that takes the argument of events('...') and runs('...').
+const filterColumn = "_filter"
+
+// callCostRows is the cost of one call to the cluster for SQLite's planner.
+const callCostRows = 200
+
+// table is a virtual table whose rows come from the cluster.
+type table[R any] struct {
+	db      *DB
+	name    string
+	columns []column[R]
+	// SQLite unites the parts of an "or" by the row's identity, which is rowID or else primaryKey.
+	rowID      func(*R) int64
+	primaryKey string
+	filtered   bool    // the table takes a filter as its argument
+	ordered    bool    // read can return the rows in both orders of the first column
+	size       float64 // a guess at the number of rows
+	// shares has the conditions that read wants, such as "type =", with a guess at the share of the rows that remain.
+	// "stamp range" stands for <, <=, > and >=.
+	shares map[string]float64
+	// read returns at least the selected rows.
+	read func(*statement, selection) iter.Seq2[R, error]
+}
+
+type column[R any] struct {
+	name, declared string
+	// value returns a type that setResult knows.
+	value func(*R) any
+}
+
+// selection describes one read of a table.
+type selection struct {
+	conditions []condition
+	filter     string
+	reverse    bool
+}
+
+// condition compares a column with an int64, a float64, a string or a []byte; a time column with a time.Time.
+type condition struct {
+	column, operator string
+	value            any
+}
+
+// text returns the text that a column must equal, or for "glob" begin with.
+func (c condition) text() (text string, ok bool) {
+	text, ok = c.value.(string)
+	if c.operator == "glob" {
+		text = text[:strings.IndexAny(text+"*", "*?[\x00\ufffd")]
+	}
+	return text, ok
+}
+
+func (t *table[R]) register(db *DB) error {
+	t.db = db
+	var parts []string
+	for _, c := range t.columns {
+		parts = append(parts, fmt.Sprintf("%q %s", c.name, c.declared))
+	}
+	if t.filtered {
+		parts = append(parts, filterColumn+" hidden")
+	}
+	end := ")"
+	if t.primaryKey != "" {
+		end = ", primary key (" + t.primaryKey + ")) without rowid"
+	}
+	//lint:ignore SA1019 The method that replaces this function needs Go 1.27.
+	return sqlite3.CreateModule(db.conn, t.name, nil, func(conn *sqlite3.Conn, _, _, _ string, _ ...string) (*table[R], error) {
+		if err := conn.DeclareVTab("create table x(" + strings.Join(parts, ", ") + end); err != nil {
+			return nil, err
+		}
+		return t, conn.VTabConfig(sqlite3.VTAB_INNOCUOUS) // views may use it
+	})
+}
+
+// BestIndex implements sqlite3.VTab. The plan's text lists the conditions, and its number is 1 for a reverse read.
+func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
+	var plan []string
+	rows := t.size
+	needsFilter := t.filtered && info.ColumnsUsed&(1<<len(t.columns)) != 0
+	for i, c := range info.Constraint {
+		if !c.Usable || c.Column < 0 {
+			continue
+		}
+		operator, kind := operatorOf(c.Op)
+		if c.Column == len(t.columns) {
+			if operator != "=" {
+				continue
+			}
+			plan = append(plan, filterColumn+" =")
+			needsFilter = false
+			rows /= 2
+		} else {
+			column := t.columns[c.Column]
+			share := t.shares[column.name+" "+kind]
+			if share == 0 && kind != "" && kind != "glob" && column.declared == timeType {
+				share = 1 // the cursor refuses a wrong time, even if there are no rows
+			}
+			if share == 0 || !strings.EqualFold(info.Collation(i), collationOf(column.declared)) {
+				continue
+			}
+			plan = append(plan, column.name+" "+operator)
+			rows *= share
+		}
+		info.ConstraintUsage[i].ArgvIndex = len(plan)
+	}
+	if needsFilter {
+		return sqlite3.CONSTRAINT // SQLite tries another plan
+	}
+	info.IdxStr = strings.Join(plan, ",")
+	info.EstimatedRows = int64(rows) + 1
+	info.EstimatedCost = rows + callCostRows
+	if len(info.OrderBy) == 1 && t.ordered && info.OrderBy[0].Column == 0 {
+		info.OrderByConsumed = true
+		if info.OrderBy[0].Desc {
+			info.IdxNum = 1
+		}
+	}
+	return nil
+}
+
+// Open implements sqlite3.VTab.
+func (t *table[R]) Open() (sqlite3.VTabCursor, error) {
+	return &cursor[R]{table: t, statement: t.db.current, stop: func() {}, values: make([]any, len(t.columns))}, nil
+}
+
+func (t *table[R]) isTime(name string) bool {
+	return slices.ContainsFunc(t.columns, func(c column[R]) bool { return c.name == name && c.declared == timeType })
+}
+
+func collationOf(declared string) string {
+	if declared == timeType {
+		return timeCollation
+	}
+	return "binary"
+}
+
+// operatorOf returns an operator's text, and its name in table.shares.
+func operatorOf(op sqlite3.IndexConstraintOp) (operator, kind string) {
+	switch op {
+	case sqlite3.INDEX_CONSTRAINT_EQ:
+		return "=", "="
+	case sqlite3.INDEX_CONSTRAINT_GLOB:
+		return "glob", "glob"
+	case sqlite3.INDEX_CONSTRAINT_GT:
+		return ">", "range"
+	case sqlite3.INDEX_CONSTRAINT_GE:
+		return ">=", "range"
+	case sqlite3.INDEX_CONSTRAINT_LT:
+		return "<", "range"
+	case sqlite3.INDEX_CONSTRAINT_LE:
+		return "<=", "range"
+	}
+	return "", ""
+}
