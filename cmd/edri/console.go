@@ -36,7 +36,7 @@ Each page reads a bounded amount, at most:
   search by name      the newest 10,000 runs, 200 keys in each of 20 buckets, and 5,000
                       names of each other kind
   search by id        the newest 100,000 events
-  counts              100,000 runs or 1,000 events
+  counts              100,000 runs; events for 5 s at a time, in 1,000 groups
   a page of runs      10,000 runs; Failures counts all, and lists the 100 largest groups
   a timeline          200 lines at a time
   dead letters        100 at a time; Redrive all and Dismiss all take all of them

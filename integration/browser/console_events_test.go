@@ -42,11 +42,12 @@ func fillEvents(t *testing.T, c *consoleCluster) []string {
 		Data:       []byte(`{` + quoted(hostile) + `:` + quoted(hostile) + `,"link":"javascript:alert(6)","web":"https://shop.example/\"onclick=\"alert(7)"}`),
 	})
 	must(t, err)
-	return []string{"events", "event?position=" + bad.Position.String(), "event?position=" + large.String()}
+	return []string{"events?group=type", "event?position=" + bad.Position.String(), "event?position=" + large.String()}
 }
 
 func useEvents(t *testing.T, c *consoleCluster, tab *consoleTab) {
 	searchEvents(t, tab)
+	searchByData(t, c, tab)
 	appendByKeyboard(t, c, tab)
 	watchList(t, c, tab)
 	keepFolds(t, c, tab)
@@ -69,7 +70,7 @@ func searchEvents(t *testing.T, tab *consoleTab) {
 	tab.fill(".filters", "type", "order.*", "source", "/shop", "stream", "order/50*")
 	tab.click(".filters button")
 	tab.await(`new URLSearchParams(location.search).get("type") === "order.*" && !` + find("[data-loading]"))
-	const rows = `document.querySelectorAll("tbody tr").length`
+	const rows = `document.querySelectorAll(".events tbody tr").length`
 	tab.await(rows + " === 50")
 	tab.click("a[rel=next]")
 	tab.await(rows + " === 10")
@@ -81,6 +82,20 @@ func searchEvents(t *testing.T, tab *consoleTab) {
 	tab.visit("events?since=" + url.QueryEscape(hostileName))
 	tab.awaitText(".problem", "invalid")
 	tab.checkClean("bad-search")
+}
+
+// searchByData corrects a filter, sees a new hit arrive, and narrows the search to a group.
+func searchByData(t *testing.T, c *consoleCluster, tab *consoleTab) {
+	tab.visit("events?stream=order/50*&group=data.gift&where=total+>+4249")
+	tab.awaitText("#mistake mark", "total")
+	tab.fill(".filters", "where", "data.total > 4249")
+	tab.click(".filters button")
+	tab.awaitText("#hits h2", "10 events")
+	c.append(t, "order/5099", "gift.wrapped", `{"total":1,"gift":true}`)
+	c.append(t, "order/5099", "gift.wrapped", `{"total":5000,"gift":true}`)
+	tab.awaitText("#hits h2", "11 events")
+	tab.click("#groups tr + tr a")
+	tab.await(find("#hits h2") + `?.innerText === "1 event"`)
 }
 
 // download clicks the page's link for a download, and returns the file.
@@ -119,7 +134,7 @@ func appendByKeyboard(t *testing.T, c *consoleCluster, tab *consoleTab) {
 	tab.fill("#dialog", "data", `{"n": 1}`)
 	tab.ask(`(f => { f.requestSubmit(); f.requestSubmit() })(` + find("#dialog form") + `)`)
 	tab.awaitText("#notice", `--data '{"n": 1}'`)
-	tab.awaitText("tbody", "a/b")
+	tab.awaitText(".events tbody", "a/b")
 	tab.await(`document.activeElement.dataset.action === "events.append"`)
 	tab.checkClean("appended")
 	if got := c.read(t, client.Query{Stream: "typed"}); len(got) != 1 || string(got[0].Data) != `{"n": 1}` {
@@ -130,7 +145,7 @@ func appendByKeyboard(t *testing.T, c *consoleCluster, tab *consoleTab) {
 // watchList sees new rows arrive, except while the reader scrolls, selects or has hidden the tab.
 func watchList(t *testing.T, c *consoleCluster, tab *consoleTab) {
 	tab.open("events?stream=order/*")
-	first := find("tbody tr") + ".innerText.includes"
+	first := find(".events tbody tr") + ".innerText.includes"
 	tab.fill(".filters", "subject", "half typed")
 	c.append(t, "order/1", "seen.live", "{}")
 	tab.await(first + `("seen.live")`)
@@ -138,7 +153,7 @@ func watchList(t *testing.T, c *consoleCluster, tab *consoleTab) {
 		t.Errorf("an update changed the typed text to %q", got)
 	}
 
-	tab.ask("scrollTo(0, 600)")
+	tab.ask("scrollTo(0, 1000)")
 	c.append(t, "order/1", "held.back", "{}")
 	c.append(t, "order/1", "held.back", "{}")
 	tab.awaitText("#fresh", "2 new rows")
@@ -219,6 +234,6 @@ func useOverview(t *testing.T, c *consoleCluster, tab *consoleTab) {
 	}
 	c.append(t, "tabs", "seen.everywhere", "{}")
 	for _, tab := range tabs {
-		tab.awaitText("tbody", "seen.everywhere")
+		tab.awaitText(".events tbody", "seen.everywhere")
 	}
 }

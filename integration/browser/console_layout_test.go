@@ -56,7 +56,7 @@ func useUnderPrefix(t *testing.T, c *consoleCluster, beside *consoleTab) {
 	tab.act("events.append", "type", "behind.proxy", "stream", "proxied")
 	c.settle(t)
 	tab.open("find?q=proxied")
-	tab.awaitText("tbody", "behind.proxy")
+	tab.awaitText(".events tbody", "behind.proxy")
 	tab.awaitText("#top", "token/proxied")
 	tab.checkFaults() // also that no request has left the prefix
 }

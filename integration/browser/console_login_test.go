@@ -157,7 +157,7 @@ func useToken(t *testing.T, c *securedCluster, tab *consoleTab) {
 	tab.awaitText(".problem", "unknown or has expired")
 	tab.checkClean("login")
 	tab.login(c.newToken(t, "bob", "writer"))
-	tab.awaitText("tbody", "secret.type") // the address that a colleague has sent
+	tab.awaitText(".events tbody", "secret.type") // the address that a colleague has sent
 	tab.open("events")
 	tab.awaitText(".user", "token/bob")
 	if got := tab.download(); !strings.Contains(got, "secret.type") {
@@ -255,10 +255,10 @@ func useOpenID(t *testing.T, c *securedCluster, tab *consoleTab) {
 	tab.click("[data-openid]")
 	tab.awaitText(".problem", "edri roles bind oidc/ann")
 	must(t, c.client.BindRole(t.Context(), "oidc/ann", "reader"))
-	tab.awaitText("tbody", "secret.type")
+	tab.awaitText(".events tbody", "secret.type")
 	awaitWithin(t, time.Minute, "the page logs in again when its token has expired", func() bool { return c.issuer.logins.Load() == 2 })
 	c.append(t, "order/1", "after.renewal", "{}")
-	tab.awaitText("tbody", "after.renewal")
+	tab.awaitText(".events tbody", "after.renewal")
 	tab.awaitText(".user", "oidc/ann")
 	tab.await(`location.search === "?stream=order/1" && !` + find("[data-action]"))
 	tab.click("[data-logout]")
@@ -286,7 +286,7 @@ func useCommand(t *testing.T, c *securedCluster, tab *consoleTab) {
 	tab.awaitText(".user", "client/admin")
 	tab.await(`location.hash === ""`)
 	tab.open("events")
-	tab.awaitText("tbody", "secret.type")
+	tab.awaitText(".events tbody", "secret.type")
 	visitNeighbour(t, c, tab, httptest.NewServer)
 
 	second := openConsole(t, server)
@@ -317,5 +317,5 @@ func useProxy(t *testing.T, c *securedCluster, tab *consoleTab) {
 	tab.awaitText("#connection", "The connection is lost") // nginx answers 502
 	must(t, c.nodes.StartAll(t.Context()))
 	c.append(t, "notes", "after.restart", "{}")
-	tab.awaitText("tbody", "after.restart") // in the same session
+	tab.awaitText(".events tbody", "after.restart") // in the same session
 }

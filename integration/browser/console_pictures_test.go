@@ -44,7 +44,7 @@ func TestTakePictures(t *testing.T) {
 	take("overview", "light", 860)
 
 	tab.visit("events?type=order.paid")
-	tab.click("tbody tr:nth-child(20) a")
+	tab.click(".events tbody tr:nth-child(20) a")
 	tab.await(find("#data"))
 	take("event", "light", 620)
 

@@ -183,7 +183,7 @@ func killLeader(t *testing.T, c *consoleCluster, tab *consoleTab) {
 	if n := len(c.read(t, client.Query{Stream: "failover"})); n != 1 {
 		t.Errorf("the dialog appended %d events, want 1", n)
 	}
-	tab.awaitText("tbody", "leader.killed")
+	tab.awaitText(".events tbody", "leader.killed")
 	tab.visit("")
 	tab.awaitText("h1", "1 node does not answer")
 	tab.awaitText("#nodes", "no answer")
@@ -219,7 +219,7 @@ func loseNodes(t *testing.T, c *consoleCluster, tab *consoleTab) {
 	tab.ask(`new MutationObserver(() => window.back ||= ` + find("#connection") + `.innerText.includes("is back")).observe(` + find("#connection") + `, {childList: true})`)
 	must(t, c.nodes.StartAll(t.Context()))
 	c.append(t, "outage", "cluster.returned", "{}")
-	tab.awaitText("tbody", "cluster.returned")
+	tab.awaitText(".events tbody", "cluster.returned")
 	tab.await("window.back")
 	tab.checkFaults()
 }

@@ -1,6 +1,7 @@
 package meetings
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -91,20 +92,20 @@ var columns = []column{
 	{"erasure", func(s *site) {
 		s.interrupt()
 		s.risk()
-		must(s.PurgeStreams(s.ctx, orders))
+		must(s.PurgeStreams(s.ctx, s.orderStreams()))
 		check(s.WaitErased(s.ctx, must(s.Erase(s.ctx)), func([]string) {}))
 		s.goOn("new")
 	}},
 	{"retention", func(s *site) {
 		s.interrupt()
 		s.risk()
-		must(s.SetRetentionRule(s.ctx, client.RetentionRule{StreamPrefix: orders, Age: day}))
+		must(s.SetRetentionRule(s.ctx, client.RetentionRule{StreamPrefix: s.orderStreams(), Age: day}))
 		s.outage(2 * holdAge)
 		s.await("the end of the orders, or their holder", func() bool {
-			old := s.events(client.Query{StreamPrefix: orders, Until: s.now().Add(-day)})
+			old := s.events(client.Query{StreamPrefix: s.orderStreams(), Until: s.now().Add(-day)})
 			return len(old) == 0 || slices.ContainsFunc(must(s.RetentionHolders(s.ctx, client.Linearizable)), holdsForEver)
 		})
-		must(s.SetRetentionRule(s.ctx, client.RetentionRule{StreamPrefix: orders}))
+		must(s.SetRetentionRule(s.ctx, client.RetentionRule{StreamPrefix: s.orderStreams()}))
 		s.goOn("new")
 	}},
 	{"outage", func(s *site) {
@@ -125,3 +126,6 @@ func (s *site) outage(d time.Duration) {
 }
 
 func holdsForEver(h client.RetentionHolder) bool { return h.Kind != "subscription" && h.Kind != "link" }
+
+// orderStreams returns the prefix of the streams that have the orders.
+func (s *site) orderStreams() string { return cmp.Or(s.row.streams, orders) }

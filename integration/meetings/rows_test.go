@@ -28,6 +28,7 @@ type row struct {
 	retry func(*site, *piece)
 	// repeat has a finished piece done a second time.
 	repeat    func(*site, *piece)
+	streams   string            // the prefix of the streams that columns delete; empty: orders
 	slots     int               // for tunnels, in each manager; 0: the default
 	expires   bool              // a piece has a deadline of less than a week
 	senseless map[string]string // why a column does not apply
@@ -35,6 +36,7 @@ type row struct {
 
 func rows() []row {
 	return []row{
+		searches(), pastValues(),
 		deliveries("deliveries"), streamChecks(), requests(), pushes(), webhooks(), links(), schedules(), scheduledRuns(), delayedEvents(),
 		runsInGo(), runsInPython(), runsInTypeScript(), bulkRetries(), children(), spawnedRuns(), requestsOfRuns(), queues(),
 		changedInputs(), cleanups(), keptTunnels(), suspendedTunnels(), keys(), readers(), sqlFiles(),

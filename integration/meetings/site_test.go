@@ -48,6 +48,8 @@ type site struct {
 	reader  *readModel
 	// received are the pieces that came as webhooks.
 	received []*piece
+	// values are all values that the key of the row "past values" has had.
+	values []client.KeyEntry
 }
 
 func (w *world) newSite(level uint32) *site {
@@ -167,9 +169,11 @@ func (s *site) notice(p *piece) string {
 // save takes a backup, and returns a function that makes a site of it.
 func (s *site) save() (restore func() *site) {
 	backup, open := s.backUp(), slices.Clone(s.open)
+	values := slices.Clone(s.values)
 	received := slices.Clone(s.received)
 	return func() *site {
 		restored := &site{node: s.restoreNode(backup), name: s.name, version: s.version, open: open, reader: s.reader.clone(), received: received}
+		restored.values = values
 		restored.startNode()
 		return restored
 	}

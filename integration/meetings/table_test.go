@@ -69,6 +69,7 @@ type world struct {
 	bank         *bank
 	pieces       []*piece
 	sites        int
+	search       openSearch
 	headquarters *node        // to which the sites link, or nil
 	ahead        atomic.Int64 // of the real time
 }

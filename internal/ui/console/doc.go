@@ -10,9 +10,10 @@
 //	action.go     the table of actions and their dialogs; once.go makes a repeated click harmless
 //	problem.go    an error's picture
 //	memo.go       results that are too costly for every request
+//	search.go     a search of events that takes many requests; search_*.go keep, count and draw it
 //	format.go, data.go, chart.go    what templates call
 //	list.go       the count, order, time range and pages of a list
-//	forms.go, difference.go         what several pages share
+//	forms.go, difference.go, mistake.go    what several pages share
 //
 // Each other file has pages or their actions, which it adds in init. A page's template is in templates/.
 //
@@ -21,6 +22,7 @@
 //   - GET changes nothing.
 //   - Every page is live: the script asks for it again every two seconds. So a page reads a bounded
 //     amount, however much the cluster holds. No connection stays busy between two requests.
+//   - A count says so if it lacks events. A kept search never shows the row or the value of a deleted event.
 //   - All data is text. Templates escape it, and hidden characters become visible (escape.go). Package shell writes all commands.
 //   - The console hides an action that its user lacks, but only the node enforces rights.
 //   - A cookie alone gives nothing. See session.go.

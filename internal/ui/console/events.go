@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/base/shell"
 )
 
@@ -48,6 +49,7 @@ var eventFilters = []eventFilter{
 	{Name: "correlation", Label: "Correlation"},
 	{Name: "actor", Label: "Actor"},
 	{Name: "event_id", Label: "Id"},
+	{Name: "where"},
 	{Name: "since", isTime: true},
 	{Name: "until", isTime: true},
 }
@@ -78,7 +80,7 @@ func queryOf(s url.Values) (q client.Query, err error) {
 	q = client.Query{
 		Type: s.Get("type"), TypePrefix: s.Get("type_prefix"), Stream: s.Get("stream"), StreamPrefix: s.Get("stream_prefix"),
 		Subject: s.Get("subject"), Source: s.Get("source"), Correlation: s.Get("correlation"), Actor: s.Get("actor"),
-		EventID: s.Get("event_id"), HideOwn: s.Has(hideOwn),
+		EventID: s.Get("event_id"), Where: s.Get("where"), HideOwn: s.Has(hideOwn),
 	}
 	if q.Since, err = commitTime(s.Get("since")); err == nil {
 		q.Until, err = commitTime(s.Get("until"))
@@ -105,7 +107,11 @@ func parsePosition(text string) (event.Position, error) {
 
 type eventsPage struct {
 	foundEvents
-	Count   eventCount
+	Count searchResult
+	// Later is the search for the rows of a later page, while it is not done.
+	Later   *searchResult
+	GoOn    string // the address that gives the searches another round
+	Mistake *mistake
 	Filters []eventFilter
 	// Folded are the rarer filters. UsesFolded says that one of them has a value.
 	Folded     []eventFilter
@@ -124,41 +130,79 @@ func loadEvents(v *visit) (any, error) {
 	if v.OldestFirst() {
 		p.Cursor = "from"
 	}
-	p.foundEvents, p.Err = v.readPage(s, v.query.Get(p.Cursor))
+	p.describe(v.query, s)
+	p.Err = p.search(v, s)
 	if event.CodeOf(p.Err) == event.CodeInvalid && s.Has(hideOwn) { // a node of an earlier release cannot hide them
 		s.Del(hideOwn)
-		p.foundEvents, p.Err = v.readPage(s, v.query.Get(p.Cursor))
+		p = eventsPage{Cursor: p.Cursor}
+		p.describe(v.query, s)
+		p.Err = p.search(v, s)
 	}
 	switch event.CodeOf(p.Err) {
 	case event.CodeUnavailable, event.CodeNotLeader:
 		return nil, p.Err
 	}
-	p.Count = p.count(v, s)
-	p.describe(v.query, s)
 	return p, nil
 }
 
-// count counts the selection's events on all pages.
-func (p *eventsPage) count(v *visit, s url.Values) eventCount {
-	shown := eventCount{len(p.Rows), p.Next != 0 || v.query.Get(p.Cursor) != ""}
+// search counts the selection's events, and finds the page's rows.
+func (p *eventsPage) search(v *visit, s url.Values) error {
 	q, err := queryOf(s)
-	if err != nil || !shown.Partial || shown.Events == 0 {
-		return shown
+	if err != nil {
+		return err
 	}
-	q.Reverse = true
-	all, err := remember(v, "count events "+s.Encode(), 15*time.Second, func() (eventCount, error) { return v.countEvents(q) })
-	if err != nil || all.Events < shown.Events {
-		return shown
+	q.Reverse = !v.OldestFirst()
+	if _, err := filter.ParseWhere(q.Where, time.Now()); err != nil {
+		p.Mistake = newMistake("where", q.Where, err)
+		return nil
 	}
-	return all
+	groupBy := strings.TrimSpace(v.query.Get("group"))
+	counts, err := newTally(v.query.Get("by") == "time", groupBy)
+	if err != nil {
+		p.Mistake = newMistake("group", groupBy, err)
+		return nil
+	}
+	rounds, _ := numberOf(v.query, "rounds") // a wrong number gives the default
+	if p.Filtered || groupBy != "" || counts.ownTime {
+		rounds = max(rounds, 1)
+	}
+	// The hits of these conditions may be far apart, so only a search finds a page of them.
+	lists := q.Where != "" || q.Actor != "" || q.EventID != ""
+	name := fmt.Sprintf("%s %t %q", s.Encode(), q.Reverse, v.query.Get("again"))
+	p.Count, err = v.runSearch(fmt.Sprintf("count %s %t %s", name, counts.ownTime, groupBy), &search{query: q, tally: counts, lists: lists}, rounds)
+	if err != nil {
+		return err
+	}
+	p.GoOn = v.With("rounds", p.Count.Rounds+1)
+	switch cursor := v.query.Get(p.Cursor); {
+	case !lists:
+		p.foundEvents, err = v.readPage(q, cursor)
+	case cursor == "":
+		p.foundEvents = p.Count.foundEvents
+	default:
+		err = p.searchLaterPage(v, name, q, cursor)
+	}
+	v.Unfinished = err == nil && (p.Count.Running || p.Later != nil && p.Later.Running)
+	return err
 }
 
-// readPage reads the page of a selection that begins at a position; empty: the first page.
-func (v *visit) readPage(s url.Values, cursor string) (foundEvents, error) {
-	q, err := queryOf(s)
-	q.Reverse = !v.OldestFirst()
+func (p *eventsPage) searchLaterPage(v *visit, name string, q client.Query, cursor string) (err error) {
+	if *nearEnd(&q), err = parsePosition(cursor); err != nil {
+		return err
+	}
+	later, err := v.runSearch("page "+name+cursor, &search{query: q, lists: true}, p.Count.Rounds)
+	p.foundEvents = later.foundEvents
+	if !later.Done {
+		p.Later = &later
+		p.GoOn = v.With("rounds", later.Rounds+1)
+	}
+	return err
+}
+
+// readPage reads the page of a query that begins at a position; empty: the first page.
+func (v *visit) readPage(q client.Query, cursor string) (_ foundEvents, err error) {
 	span := event.Position(firstSpan)
-	if err == nil && cursor != "" {
+	if cursor != "" {
 		*nearEnd(&q), err = parsePosition(cursor)
 		v.Still = lacksIndex(q)
 		span = nextSpan
@@ -177,7 +221,7 @@ func (p *eventsPage) describe(query, s url.Values) {
 		p.Filtered = p.Filtered || f.Value != ""
 		if f.prefix {
 			p.Filters = append(p.Filters, f)
-		} else if !f.isTime {
+		} else if f.Label != "" {
 			p.Folded = append(p.Folded, f)
 			p.UsesFolded = p.UsesFolded || f.Value != ""
 		}

@@ -3,13 +3,14 @@ package console_test
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 )
 
-func TestASearchByActorGoesBackPageByPage(t *testing.T) {
+func TestASearchByActorFindsHitsThatAreFarApart(t *testing.T) {
 	t.Parallel()
 	h := open(t)
 	writer := h.as("writer")
@@ -23,11 +24,13 @@ func TestASearchByActorGoesBackPageByPage(t *testing.T) {
 		h.must(err)
 	}
 	writer.append("a", "new.one", "1")
-	h.expect(h.get("events?actor=token/writer"), http.StatusOK, "new.one", fmt.Sprintf("No other event of this actor is found back to position %d.", old+2), "Next page")
+	first := h.send(http.MethodGet, "events?actor=token/writer&rounds=100", nil)
+	if strings.Contains(first.Body, "new.one") { // else the machine is busy, and the page has timed out
+		h.expect(first, http.StatusOK, "At least 1 event", "Searching…", fmt.Sprintf("Positions %d to", old+2))
+	}
+	h.expectRows(h.get("events?actor=token/writer&rounds=100"), countPattern+`|\w+\.one`, "2 events By new.one old.one")
 	h.expect(h.get(fmt.Sprintf("events?actor=token/writer&to=%d", old+1)), http.StatusOK, "old.one")
-	oldest := h.get("events?actor=token/writer&order=oldest")
-	h.expect(oldest, http.StatusOK, "old.one", "up to position 20,000.")
-	h.expect(h.follow(oldest, "Next page"), http.StatusOK, "1 event", "new.one")
+	h.expectRows(h.get("events?actor=token/writer&order=oldest&rounds=100"), `\w+\.one`, "old.one new.one")
 	h.expect(h.get("events?actor=token/writer&stream=a"), http.StatusOK, "new.one")
 	h.expect(h.get(fmt.Sprintf("events?actor=token/nobody&to=%d", old+1)), http.StatusOK, "No event matches")
 }

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -21,6 +22,10 @@ type eventRow struct {
 	Type, Stream, Preview string
 }
 
+func newEventRow(e *event.Recorded) eventRow {
+	return eventRow{e.Position, e.Stamp, strings.Clone(e.Type), strings.Clone(e.Stream), strings.Clone(preview(e.Data))}
+}
+
 // foundEvents is one page of a search.
 type foundEvents struct {
 	Rows []eventRow
@@ -39,14 +44,15 @@ func (v *visit) readRows(q client.Query, n int) (rows []eventRow, next event.Pos
 		if len(rows) == n {
 			return rows, e.Position, nil
 		}
-		rows = append(rows, eventRow{e.Position, e.Stamp, e.Type, e.Stream, preview(e.Data)})
+		rows = append(rows, newEventRow(&e))
 	}
 	return rows, 0, nil
 }
 
 // indexedPart returns a query without the conditions that no index has.
 func indexedPart(q client.Query) client.Query {
-	q.Actor, q.EventID, q.HideOwn = "", "", false
+	q.Actor, q.EventID, q.Where = "", "", ""
+	q.HideOwn = false
 	return q
 }
 
@@ -71,31 +77,6 @@ func (v *visit) searchEvents(q client.Query, n int, span event.Position) (found 
 		found.Next, found.StoppedAt = beyond, last
 	}
 	return found, err
-}
-
-// eventCount is the number of a search's events. Partial says that there may be more.
-type eventCount struct {
-	Events  int
-	Partial bool
-}
-
-// countEvents counts up to listWindow events of a query. It has to read them, so it counts fewer if they are large.
-func (v *visit) countEvents(q client.Query) (eventCount, error) {
-	const maxBytes = 4 << 20
-	beyond, _, err := v.limitToSpan(&q, firstSpan)
-	if err != nil {
-		return eventCount{}, err
-	}
-	q.Limit = listWindow + 1
-	var events, size int
-	for e, err := range v.client.Read(v.ctx, q) {
-		if err != nil || events == listWindow || size > maxBytes {
-			return eventCount{events, true}, err
-		}
-		events++
-		size += len(e.Data)
-	}
-	return eventCount{events, beyond != 0}, nil
 }
 
 // limitToSpan ends a query after span positions if no index helps. It returns the first position that is

@@ -7,3 +7,6 @@ import (
 
 // ActionNames returns the names of all actions.
 func ActionNames() []string { return slices.Sorted(maps.Keys(actions)) }
+
+// ShortenRounds ends each round of a search after one batch of the node.
+func (h *Handler) ShortenRounds() { h.searches.roundTime = 1 }

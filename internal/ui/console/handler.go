@@ -48,10 +48,11 @@ type Issuer interface {
 
 // Handler serves the paths that begin with Base. It starts no goroutine that outlives a request.
 type Handler struct {
-	cfg    Config
-	routes http.Handler
-	clicks clicks
-	memos  memos
+	cfg      Config
+	routes   http.Handler
+	clicks   clicks
+	memos    memos
+	searches searches
 
 	// A private console trades its code for its secret, once.
 	code, secret string
@@ -63,7 +64,7 @@ func New(cfg Config) *Handler {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	h := &Handler{cfg: cfg, code: randomText(), secret: randomText()}
+	h := &Handler{cfg: cfg, code: randomText(), secret: randomText(), searches: searches{roundTime: roundTime}}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+Base+"static/{version}/{name}", serveStatic)
 	mux.HandleFunc("GET "+Base+"login", h.serveLoginPage)

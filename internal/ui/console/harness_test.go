@@ -114,11 +114,12 @@ func (h *harness) send(method, path string, form url.Values) reply {
 	return reply{w.Code, w.Header(), string(body)}
 }
 
-// get asks for a path after /console/. On a busy machine the page's calls may time out, so it asks again as the script does.
+// get asks for a path after /console/. Like the script, it asks again while a search runs, or if the page's calls time out.
 func (h *harness) get(path string) reply {
 	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		r := h.send(http.MethodGet, path, nil)
-		if r.Status != http.StatusServiceUnavailable && !strings.Contains(r.Body, ">deadline_exceeded<") || time.Now().After(end) {
+		again := r.Status == http.StatusServiceUnavailable || strings.Contains(r.Body, ">deadline_exceeded<") || strings.Contains(r.Body, " data-unfinished")
+		if !again || time.Now().After(end) {
 			return r
 		}
 	}

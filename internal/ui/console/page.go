@@ -44,18 +44,19 @@ func (r redirect) Error() string { return "see " + string(r) }
 
 // layout is the data of the template around every page.
 type layout struct {
-	Title    string
-	Main     template.HTML
-	Static   string // begins the addresses of the static files
-	Still    bool
-	Shell    bool   // the page has no content yet, and its script must ask for it
-	Trouble  string // why the page cannot be shown now, though it may be in a moment
-	Bare     bool   // no navigation
-	Menu     []entry
-	NoLeader bool // pages show what their node knew last
-	User     string
-	Session  bool // the user can log out
-	Login    bool // the user can log in
+	Title      string
+	Main       template.HTML
+	Static     string // begins the addresses of the static files
+	Still      bool
+	Unfinished bool
+	Shell      bool   // the page has no content yet, and its script must ask for it
+	Trouble    string // why the page cannot be shown now, though it may be in a moment
+	Bare       bool   // no navigation
+	Menu       []entry
+	NoLeader   bool // pages show what their node knew last
+	User       string
+	Session    bool // the user can log out
+	Login      bool // the user can log in
 }
 
 func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
@@ -99,7 +100,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 }
 
 func (v *visit) layout(section string) layout {
-	l := layout{Title: cmp.Or(v.Title, sectionName(section)), Still: v.Still, Menu: v.menu(section)}
+	l := layout{Title: cmp.Or(v.Title, sectionName(section)), Still: v.Still, Unfinished: v.Unfinished, Menu: v.menu(section)}
 	if v.user != nil {
 		l.User = v.user.Principal
 	}

@@ -153,6 +153,7 @@ func doPurge(v *visit, a url.Values) (outcome, error) {
 		text += " Note: " + said
 	}
 	err = v.client.PurgeStream(v.ctx, a.Get("stream"), event.Revision(before))
+	v.handler.searches.clear()
 	return outcome{Text: text}, err
 }
 

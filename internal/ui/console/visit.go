@@ -37,6 +37,8 @@ type visit struct {
 	Title string
 	// Still says that the page's content cannot change, so the script asks for it less often.
 	Still bool
+	// Unfinished says that each request brings the page further, so the script asks again at once.
+	Unfinished bool
 	// Data is the result of the page's Load.
 	Data any
 }

@@ -2,7 +2,7 @@
 // current, and runs dialogs. session.go explains the ticket that it sends with each request.
 
 const base = new URL("../..", import.meta.url).pathname, prefixed = base !== "/console/"; // see prefix.go
-const liveEvery = 2000, stillEvery = 20000, lostEvery = 1000, answerWithin = 12000; // milliseconds
+const liveEvery = 2000, stillEvery = 20000, lostEvery = 1000, unfinishedEvery = 20, answerWithin = 12000; // milliseconds
 
 /** @type {(selector: string, within?: ParentNode) => HTMLElement | null} */
 const one = (selector, within = document) => within.querySelector(selector);
@@ -228,6 +228,10 @@ const update = () => load(location.href, "update");
 function schedule(took) {
   clearTimeout(timer);
   const failing = trouble || app.dataset.trouble;
+  if (app.hasAttribute("data-unfinished") && !failing) { // a search ends its round even if the page is paused
+    timer = setTimeout(update, unfinishedEvery);
+    return;
+  }
   if (paused || document.hidden || (app.matches(".bare") && !failing)) return; // nodes would log each poll of the login as a refusal
   timer = setTimeout(update, failing ? lostEvery : app.hasAttribute("data-still") ? stillEvery : Math.max(liveEvery, Math.min(4 * took, stillEvery)));
 }
