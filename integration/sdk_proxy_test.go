@@ -33,6 +33,7 @@ import (
 //	hang        the request gets no answer
 //	empty       the proxy answers 200 without a body
 //	missing     the proxy answers 404, as a node that lacks the route
+//	no-where    the proxy refuses a read, as a node that does not know where
 //	lose        the request is executed, and its answer is lost
 //	502         the request is executed, and the proxy answers in the node's place
 //	deny        the request arrives with a wrong token
@@ -130,6 +131,10 @@ func (p *sdkProxy) forward(w http.ResponseWriter, r *http.Request, fault string)
 		return nil
 	case "missing":
 		http.NotFound(w, r)
+		return nil
+	case "no-where":
+		w.Header().Set("Edri-Error-Code", "invalid")
+		http.Error(w, `{"detail":"unknown parameter \"where\"; use one of stream, type"}`, http.StatusBadRequest)
 		return nil
 	case "deny":
 		r.Header.Set("Authorization", "Bearer wrong")

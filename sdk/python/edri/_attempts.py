@@ -21,12 +21,13 @@ from ._failure import describe, encode_failure
 from ._json import encode_as, to_json
 from ._link import start_thread
 from ._mismatch import Unsendable
-from ._ops import Append, AppendLater, Delete, Put, Signal, Start, worker_effects
+from ._ops import Append, AppendLater, CheckStream, Delete, Put, Signal, Start
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire
 from ._places import stack_of_error
 from ._raised import Classes, as_failure
 from ._transport import logger
 from ._values import Message
+from ._writes import worker_effects
 
 _MAX_HEARTBEAT_BYTES = 64 << 10
 _IDLE_THREAD_SECONDS = 60
@@ -80,7 +81,7 @@ class Attempt:
     def effect_id(self, id: str) -> None:
         self._effect_id = id
 
-    def commit(self, *effects: Append | AppendLater | Put | Delete | Start | Signal) -> None:
+    def commit(self, *effects: Append | AppendLater | CheckStream | Put | Delete | Start | Signal) -> None:
         """Adds effects. They are committed once, with the step's result, or not at all if the attempt fails."""
         encoded = [(kind, to_json(item)) for kind, items in worker_effects(effects).items() for item in items]
         with self._lock:

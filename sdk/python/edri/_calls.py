@@ -114,12 +114,16 @@ class EventCalls(Base):
         type_prefix: str = "",
         subject: str = "",
         correlation: str = "",
+        where: str = "",
         start: int = 0,
         reverse: bool = False,
         limit: int | None = None,
     ) -> AsyncGenerator[Recorded, None]:
-        """Yields the matching events from position start on, including all that were acknowledged before."""
-        query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, start)
+        """Yields the matching events from position start on, including all that were acknowledged before.
+
+        where is a condition on data and attributes, such as 'data.total > 100'. See docs/history.md.
+        """
+        query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, where, start)
         return read_events(self._transport, {**query, "reverse": reverse, "consistency": "linearizable"}, limit)
 
     def follow(
@@ -131,10 +135,11 @@ class EventCalls(Base):
         type_prefix: str = "",
         subject: str = "",
         correlation: str = "",
+        where: str = "",
         start: int = 0,
     ) -> AsyncGenerator[Recorded, None]:
         """Like read, and then waits for new events. It reconnects for as long as the cluster is unavailable."""
-        query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, start)
+        query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, where, start)
         return read_events(self._transport, {**query, "follow": True}, None)
 
     def read_batches(
@@ -146,6 +151,7 @@ class EventCalls(Base):
         type_prefix: str = "",
         subject: str = "",
         correlation: str = "",
+        where: str = "",
         start: int = 0,
         reverse: bool = False,
         limit: int | None = None,
@@ -155,7 +161,7 @@ class EventCalls(Base):
 
         A cursor from before a restore raises Error "epoch_changed".
         """
-        query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, start)
+        query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, where, start)
         query = {**query, "reverse": reverse, "consistency": "linearizable"}
         return read_batches(self._transport, query, limit, cursor or "")
 
@@ -168,11 +174,12 @@ class EventCalls(Base):
         type_prefix: str = "",
         subject: str = "",
         correlation: str = "",
+        where: str = "",
         start: int = 0,
         cursor: str | None = None,
     ) -> AsyncGenerator[Batch, None]:
         """Like follow, in batches as in read_batches. While no event matches, an empty batch comes every 5 s."""
-        query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, start)
+        query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, where, start)
         return read_batches(self._transport, {**query, "follow": True}, None, cursor or "")
 
     async def call(
@@ -230,7 +237,14 @@ def decode_problem(data: object) -> Problem:
 
 
 def _query(
-    stream: str, stream_prefix: str, types: Types, type_prefix: str, subject: str, correlation: str, start: int
+    stream: str,
+    stream_prefix: str,
+    types: Types,
+    type_prefix: str,
+    subject: str,
+    correlation: str,
+    where: str,
+    start: int,
 ) -> Message:
     named = {"stream": stream, "stream_prefix": stream_prefix, "type": type_names(types), "type_prefix": type_prefix}
-    return {**named, "subject": subject, "correlation": correlation, "from": start}
+    return {**named, "subject": subject, "correlation": correlation, "where": where, "from": start}

@@ -36,6 +36,7 @@ class DefiningCalls(Base):
         backoff: Sequence[float] = (),
         target: Target | None = None,
         filter: Mapping[str, Any] | None = None,
+        where: str | None = None,
         stream: str | None = None,
         max_in_flight: int | None = None,
         max_pending: int | None = None,
@@ -50,8 +51,10 @@ class DefiningCalls(Base):
         """Creates a subscription, or sets these settings of it. start applies only to a new one.
 
         Up to backoff, an option that is left out gets its default. From target on, it stays as it is.
+        where is a condition as in read, without relative times; "" removes it.
         """
         optional = {
+            "where": where,
             "stream": stream,
             "maxInFlight": max_in_flight,
             "maxPending": max_pending,

@@ -93,7 +93,8 @@ class Epochs:
             return None
         error = None
         earlier: Counter[str] = Counter()  # appends of this commit
-        for name, revision in map(_expectation, ops):
+        for op in ops:
+            name, revision = _expectation(op)
             if revision > self._highest(epoch, name) + earlier[name]:
                 self.saw(epoch, _REFUSED + name, revision)
                 error = Error(
@@ -101,7 +102,7 @@ class Epochs:
                     f"the cluster was restored or replaced, so revision {revision} of {name} may mean another state; "
                     "read it again with this client",
                 )
-            elif name.startswith("stream "):
+            elif "append" in json.loads(op):
                 earlier[name] += 1
         return error
 
@@ -124,6 +125,8 @@ def _expectation(op: bytes) -> tuple[str, int]:
     if kind == "append":
         subject = body["event"].get("attributes", {}).get("subject", {}).get("ceString")
         name = stream_name(body["stream"] or subject or body["event"]["source"])
+    elif kind == "checkStream":
+        name = stream_name(body["stream"])
     elif kind in ("putKey", "deleteKey", "compareKey"):
         name = key_name(body["bucket"], body["key"])
     else:

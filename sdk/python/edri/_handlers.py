@@ -35,6 +35,7 @@ class Settings(TypedDict, total=False):
     max_deliver: int
     backoff: Sequence[float]
     filter: Mapping[str, Any]
+    where: str
     stream: str
     max_in_flight: int
     max_pending: int
@@ -47,7 +48,7 @@ class Settings(TypedDict, total=False):
     version: int
 
 
-_SELECTING = {"types", "type_prefix", "stream", "stream_prefix", "filter"}
+_SELECTING = {"types", "type_prefix", "stream", "stream_prefix", "filter", "where"}
 
 
 class Bound:
@@ -186,6 +187,6 @@ def _bind(function: Callable[..., Any], second: type, settings: Settings) -> tup
     if not _SELECTING & set(settings):
         raise TypeError(
             f"{function!r} selects no events: annotate its first parameter with a class that is defined "
-            "at the top of a module, or give types, type_prefix, stream, stream_prefix or filter"
+            "at the top of a module, or give types, type_prefix, stream, stream_prefix, filter or where"
         )
     return call, settings

@@ -22,7 +22,7 @@ from ._errors import Error, NoToken, OutcomeUnknown, Problem
 from ._handlers import Declared
 from ._ids import Keys
 from ._io import Blocking, finish
-from ._ops import Op, worker_effects
+from ._ops import Op
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire, encode_line
 from ._processes import InProcesses
 from ._reader import decode_structured
@@ -32,6 +32,7 @@ from ._servers import Server
 from ._transport import Transport, Tries, encode, logger
 from ._types import type_of
 from ._values import Message
+from ._writes import worker_effects
 
 _CALL_SECONDS = 30
 _JOIN_SECONDS = 15

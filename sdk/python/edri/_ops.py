@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import base64
 import hashlib
-import math
 import time
 import uuid
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any, Literal, Protocol, Union
@@ -20,7 +19,6 @@ from ._values import (
     Message,
     Run,
     as_event,
-    decode_time,
     encode_data,
     encode_event,
     encode_time,
@@ -97,6 +95,14 @@ class Check:
 
 
 @dataclass(frozen=True)
+class CheckStream:
+    """Fails the commit unless a stream has this revision; 0 for a stream that must not exist. Appends nothing."""
+
+    stream: str
+    expected: int | Literal["exists"]
+
+
+@dataclass(frozen=True)
 class Start:
     """Starts a run, by default with a new id. Fails with "exists" while a run with this id is under way."""
 
@@ -162,7 +168,7 @@ class Respond:
     content_type: str = ""
 
 
-Op = Union[Append, AppendLater, CancelLater, Put, Delete, Check, Start, Signal, Cancel, Terminate]
+Op = Union[Append, AppendLater, CancelLater, Put, Delete, Check, CheckStream, Start, Signal, Cancel, Terminate]
 
 
 @dataclass(frozen=True)
@@ -177,8 +183,10 @@ class Appended:
 
 def encode_op(op: Op, source: str) -> Message:
     """Returns an edri.v1.Op. In its JSON form, null is an absent field."""
-    if isinstance(op, Append):
+    if isinstance(op, (Append, CheckStream)):
         expected: Message = {"exists": True} if op.expected == "exists" else {"revision": op.expected}
+        if isinstance(op, CheckStream):
+            return {"checkStream": {"stream": op.stream, **expected}}
         return {"append": {"stream": op.stream, **expected, "event": encode_event(op.event, source)}}
     if isinstance(op, Put):
         value, content_type = encode_data(op.value, "text/plain; charset=utf-8" if isinstance(op.value, str) else "")
@@ -188,7 +196,7 @@ def encode_op(op: Op, source: str) -> Message:
         key = {"bucket": op.bucket, "key": op.key, "revision": op.expected}
         return {"deleteKey" if isinstance(op, Delete) else "compareKey": key}
     if isinstance(op, AppendLater):
-        return {"appendLater": {"stream": op.stream, "event": encode_event(op.event, source), "at": _due(op)}}
+        return {"appendLater": {"stream": op.stream, "event": encode_event(op.event, source), "at": encode_due(op)}}
     if isinstance(op, CancelLater):
         return {"cancelLater": {"source": op.source or source, "id": op.id}}
     if isinstance(op, Start):
@@ -205,7 +213,7 @@ def encode_start(op: Start) -> Message:
     return {
         "type": op.workflow if isinstance(op.workflow, str) else op.workflow.name,
         "id": op.id,
-        "input": str(_input(op)),
+        "input": str(start_input(op)),
         "version": op.version,
         "reuse": op.reuse.upper(),
         "conflict": op.conflict.upper(),
@@ -220,7 +228,7 @@ def encode_start(op: Start) -> Message:
     }
 
 
-def _input(op: Start) -> str:
+def start_input(op: Start) -> str:
     """Another version of the workflow may have another annotation."""
     same = not op.version or op.version == getattr(op.workflow, "version", 0)
     return encode_input(op.workflow if same else "", op.input)
@@ -228,52 +236,6 @@ def _input(op: Start) -> str:
 
 def encode_run(run: Run | str) -> Message:
     return {"id": run} if isinstance(run, str) else {"id": run.id, "number": str(run.number)}
-
-
-def worker_effects(ops: Iterable[Op]) -> Message:
-    """Returns the effects of the worker protocol. The host completes the events."""
-    effects: Message = {}
-    effect: Message
-    for op in ops:
-        if isinstance(op, (Append, AppendLater)):
-            event = as_event(op.event)
-            named = {"type": event.type, "id": event.id, "source": event.source}
-            fields: Message = {**event.attributes, **{name: text for name, text in named.items() if text}}
-            if event.data is not None:
-                content_type = str(fields.get("datacontenttype", ""))
-                fields["data_base64"], fields["datacontenttype"] = encode_data(event.data, content_type)
-            kind, effect = "append", {"stream": op.stream, "event": fields}
-            if isinstance(op, Append):
-                effect["expected"] = op.expected
-            else:
-                effect["at"] = decode_time(_due(op) or 0).isoformat()
-        elif isinstance(op, Put):
-            put = encode_op(op, "")["putKey"]
-            kind, effect = "put", {"bucket": op.bucket, "key": op.key, "expected": op.expected}
-            effect.update(valueBase64=put["value"], contentType=put["contentType"])
-            effect["ttlMs"] = None if op.ttl is None else math.ceil(op.ttl * 1000)
-        elif isinstance(op, Delete):
-            kind, effect = "delete", {"bucket": op.bucket, "key": op.key, "expected": op.expected}
-        elif isinstance(op, Start):
-            kind, effect = "start", _worker_start(op)
-        elif isinstance(op, Signal):
-            if not isinstance(op.run, str) and op.run.number:
-                raise ValueError("here a signal goes to the last run with an id: give the id instead of the run")
-            kind, effect = "signal", {"id": encode_run(op.run)["id"], "name": op.name, "input": op.input}
-        else:
-            raise TypeError(f"{op!r} cannot be committed here: use Append, AppendLater, Put, Delete, Start or Signal")
-        effects.setdefault(kind, []).append({name: value for name, value in effect.items() if value is not None})
-    return effects
-
-
-def _worker_start(op: Start) -> Message:
-    conflict: Conflict = "use" if op.signal else "fail"
-    plain = Start(op.workflow, op.input, op.id, conflict=conflict, attributes=op.attributes, signal=op.signal)
-    if op != replace(plain, priority=op.priority):
-        raise ValueError('here a start takes only input, id, attributes, priority, and signal with conflict="use"')
-    named = {"workflow": encode_start(op)["type"], "id": op.id or None, "priority": op.priority or None}
-    signal = op.signal and {"name": op.signal[0], "input": op.signal[1]}
-    return {**named, "input": _input(op), "attributes": op.attributes, "signal": signal}
 
 
 def with_event(op: Op, change: Callable[[Event], Event]) -> Op:
@@ -300,7 +262,7 @@ def _filled(message: Any) -> Any:
     return {name: _filled(message[name]) for name in sorted(message) if message[name] is not None}
 
 
-def _due(op: AppendLater) -> str | None:
+def encode_due(op: AppendLater) -> str | None:
     if (op.at is None) == (op.delay is None):
         raise ValueError("a delayed event needs either at or delay")
     return encode_time(op.at) if op.delay is None else nanoseconds(time.time() + op.delay)

@@ -17,6 +17,7 @@ from ._epochs import stream_name
 from ._errors import Error
 from ._http import Response
 from ._json import from_json
+from ._older_nodes import skip_older_node
 from ._transport import Attempt, Transport, Tries, logger
 from ._values import Batch, Message, Recorded
 
@@ -71,7 +72,7 @@ async def read_batches(
             raise Error("unavailable", "the answer was cut")
         except Error as error:
             if limit != 0 and reached < goal:
-                await transport.back_off(tries, error)
+                await transport.back_off(tries, skip_older_node(transport, tries, error))
 
 
 def _path(parameters: Message) -> str:

@@ -9,10 +9,11 @@ from typing import Any
 from ._effects import Delivery
 from ._errors import Error
 from ._json import from_json
-from ._ops import Append, Delete, Put, worker_effects
+from ._ops import Append, CheckStream, Delete, Put
 from ._parts import MAX_LINE_BYTES, Outbox, encode_line
 from ._tunnel import End, decode_file, encode_message
 from ._values import Message
+from ._writes import worker_effects
 
 _FIRST_WINDOW_BYTES = 64 << 10
 
@@ -62,13 +63,13 @@ class HandlerTunnel(End):
             self._output_ended = True
             self._outbox.send("end", {"id": self._id})
 
-    async def commit(self, *effects: Append | Put | Delete) -> None:
+    async def commit(self, *effects: Append | CheckStream | Put | Delete) -> None:
         """Queues a commit of effects. If the cluster refuses it, the attempt fails.
 
         In a kept tunnel it also has the messages that were sent, and the next attempt gets only later input.
         """
-        if not all(isinstance(effect, (Append, Put, Delete)) for effect in effects):
-            raise TypeError("a tunnel commits Append, Put and Delete; the handler may return other effects at its end")
+        if not all(isinstance(effect, (Append, CheckStream, Put, Delete)) for effect in effects):
+            raise TypeError("a tunnel commits Append, CheckStream, Put and Delete; return other effects at its end")
         commit = {"read": self._read, **worker_effects(effects)}
         await self._await_window()
         self._put("commit", commit)

@@ -86,6 +86,8 @@ async def subscribe(
         config = {**kept, **named, "filter": _with_types(was.get("filter", ""), selection)}
         if found and all((config[k] or _DEFAULTS.get(k, "")) == was.get(k, "") for k in (*named, "filter")):
             break
+        if config.get("where") == "":
+            del config["where"]  # an older node refuses even an empty field
         create = {"name": name, "config": config, "start": start, "ensure": bool(found)}
         try:
             if "time" in start:  # a commit takes no time

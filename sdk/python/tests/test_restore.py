@@ -43,6 +43,7 @@ class Restore(AsyncCase):
 
         stale = [edri.Append("account", self.event(), expected=1), edri.Check("lock", expected=lock)]
         stale += [edri.Put("lock", 1, expected=lock), edri.Delete("lock", expected=lock)]
+        stale += [edri.CheckStream("account", 1)]
         for client in (writer, reader):
             with self.assertLogs("edri") as logs:
                 if client is writer:  # its connection breaks under this commit, which the backup might have

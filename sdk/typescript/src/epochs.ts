@@ -113,6 +113,10 @@ function expectation(op: Message): { name: string; revision: number } {
     const name = streamName(stream || event.attributes.subject?.ceString || event.source);
     return { name, revision: Number(revision) };
   }
+  if (op.checkStream) {
+    const { stream, revision = 0 } = op.checkStream;
+    return { name: streamName(stream), revision: Number(revision) };
+  }
   const { bucket, key, revision = 0 } = op.putKey ?? op.deleteKey ?? op.compareKey ?? {};
   return { name: keyName(bucket, key), revision: Number(revision) };
 }

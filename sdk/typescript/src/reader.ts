@@ -7,6 +7,7 @@
 import { nameOf } from "./definitions.js";
 import { EdriError } from "./errors.js";
 import { fromJSON } from "./json.js";
+import { skipOlderNode } from "./older-nodes.js";
 import { join } from "./server.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Batch, ReadQuery, Recorded, Resume } from "./types.js";
@@ -37,9 +38,9 @@ export async function* readBatches<T>(
 ): AsyncGenerator<Batch<T>, void> {
   const { stream, streamPrefix, types = [], start, reverse, cursor, signal } = query;
   const parameters = new URLSearchParams(types.map((type) => ["type", nameOf(type)]));
-  const { typePrefix, subject, source, correlation } = query;
+  const { typePrefix, subject, source, correlation, where } = query;
   const selected = { stream, stream_prefix: streamPrefix, type_prefix: typePrefix, subject, source, correlation };
-  const others = { ...selected, from: start, reverse, follow, cursor, cursors: true };
+  const others = { ...selected, where, from: start, reverse, follow, cursor, cursors: true };
   for (const [name, value] of Object.entries(others)) if (value) parameters.set(name, String(value));
   if (!follow) parameters.set("consistency", "linearizable");
 
@@ -77,7 +78,7 @@ export async function* readBatches<T>(
       }
       if (unfinished()) throw new EdriError("unavailable", "the answer was cut");
     } catch (error) {
-      if (unfinished()) await transport.backOff(tries, error);
+      if (unfinished()) await transport.backOff(tries, skipOlderNode(transport, tries, error));
     }
   }
 }

@@ -61,6 +61,7 @@ export async function subscribe(
       filter: options.filter
         ? wholeFilter(options.filter, withTypes("", types.map(nameOf), typePrefix))
         : withTypes(was?.filter ?? "", types.map(nameOf), typePrefix),
+      where: (options.where ?? was?.where) || undefined, // an older node refuses even an empty field
       streamPrefix: options.streamPrefix,
       orderingKey: options.orderingKey || (target?.signal ? target.runId : undefined),
       ackWait: nanoseconds(options.ackWaitMs),

@@ -74,6 +74,8 @@ export interface Query {
   source?: string;
   /** The attribute correlationid. */
   correlation?: string;
+  /** A condition on data and attributes, such as `data.total > 100`. See docs/history.md. */
+  where?: string;
   /** The first position. */
   start?: number;
   /** Aborts the iteration, which then throws the signal's reason. */
@@ -128,7 +130,7 @@ export interface Run<Result = unknown> {
   readonly "~result"?: Result;
 }
 
-/** An operation of a commit. Each does the same as the client's method of that name. check only compares a key's revision. */
+/** An operation of a commit. Each does the same as the client's method of that name. The checks only compare a revision. */
 export type Op =
   | ({ op: "append"; stream: string; event: NewEvent } & Expected)
   | ({ op: "put"; key: string; value: unknown } & PutOptions)
@@ -136,6 +138,7 @@ export type Op =
   | ({ op: "start" } & Start)
   | { op: "signal"; run: Run | string; name: string; input?: unknown }
   | ({ op: "check"; key: string; expected: number } & InBucket)
+  | { op: "checkStream"; stream: string; expected: number | "exists" }
   | { op: "cancel" | "terminate"; run: Run | string; reason?: string }
   | ({ op: "appendLater"; stream: string; event: NewEvent } & Due)
   | { op: "cancelLater"; source: string; id: string };
@@ -280,6 +283,8 @@ export interface SubscribeOptions {
   target?: Target;
   /** Conditions beside the types. This setting and all below stay as they are if they are left out. */
   filter?: Filter;
+  /** A condition as in a read, without relative times. "" removes it. */
+  where?: string;
   stream?: string;
   maxInFlight?: number;
   maxPending?: number;

@@ -54,6 +54,9 @@ export function encodeOp(op: Op, source: string): Message {
       return { cancelLater: { source: op.source, id: op.id } };
     case "check":
       return { compareKey: { bucket: op.bucket ?? "default", key: op.key, revision: revision(op) } };
+    case "checkStream":
+      if (op.expected === "exists") return { checkStream: { stream: op.stream, exists: true } };
+      return { checkStream: { stream: op.stream, revision: op.expected?.toString() } };
     case "cancel":
     case "terminate":
       return { [op.op + "Run"]: { ...encodeRun(op.run), reason: op.reason } };

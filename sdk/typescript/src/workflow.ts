@@ -59,7 +59,7 @@ export interface StepDefinition extends StepOptions {
 
 /** An effect of a step, or of a tunnel's commit. */
 export type Write =
-  | Extract<Op, { op: "append" | "appendLater" | "put" | "delete" }>
+  | Extract<Op, { op: "append" | "appendLater" | "checkStream" | "put" | "delete" }>
   | ({ op: "start" } & Pick<Start, "workflow" | "input" | "id" | "attributes" | "priority" | "signal">)
   | { op: "signal"; run: string; name: string; input?: unknown };
 

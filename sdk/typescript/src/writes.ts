@@ -33,6 +33,8 @@ function encode(write: Write): [string, Message] {
       return ["append", { stream: write.stream, expected: write.expected, event: encodeEvent(write.event) }];
     case "appendLater":
       return ["append", { stream: write.stream, at: dueTime(write), event: encodeEvent(write.event) }];
+    case "checkStream":
+      return ["append", { stream: write.stream, expected: write.expected, checkOnly: true }];
     case "put": {
       const { bucket, key, value, contentType } = encodeOp(write, "").putKey;
       return ["put", { bucket, key, expected: write.expected, valueBase64: value, contentType, ttlMs: write.ttlMs }];
@@ -50,7 +52,7 @@ function encode(write: Write): [string, Message] {
       return ["signal", fromJSON(toJSON({ id: write.run, name: write.name, input: write.input })) as Message];
     default:
       throw new TypeError(
-        `${describe(write)} is not an effect: op is append, appendLater, put, delete, start or signal`,
+        `${describe(write)} is not an effect: op is append, appendLater, checkStream, put, delete, start or signal`,
       );
   }
 }

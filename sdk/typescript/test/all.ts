@@ -6,6 +6,8 @@ import "./values.js";
 import "./waits.js";
 import "./features.js";
 import "./handlers.js";
+import "./check-stream.js";
+import "./where.js";
 import "./repairs.js";
 import "./uploads.js";
 import "./missing.js";

@@ -42,6 +42,7 @@ test("numbers from before a restore are refused", async (t) => {
   const changed = { code: "epoch_changed" };
   const stale: Op[] = [
     { op: "append", stream: "account", event: t.event(), expected: 1 },
+    { op: "checkStream", stream: "account", expected: 1 },
     { op: "check", key: "lock", expected },
     { op: "put", key: "lock", value: 1, expected },
     { op: "delete", key: "lock", expected },

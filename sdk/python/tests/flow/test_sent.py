@@ -11,8 +11,9 @@ import edri
 from edri import _digits, flow
 from edri._corrections import with_rules
 from edri._json import encode_as, from_json, to_json
-from edri._ops import encode_op, worker_effects
+from edri._ops import encode_op
 from edri._typed import from_plain
+from edri._writes import worker_effects
 from playing import Player
 from shop import Approved, Declined, Fraud, report
 from test_round_trip import pydantic

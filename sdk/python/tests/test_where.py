@@ -1,0 +1,55 @@
+"""Conditions on the data of events."""
+
+import edri
+from harness import control
+from test_app import AppCase
+
+LARGE = 'data.total > 2 and data.shop = "a&b +ü"'
+
+
+def totals(events):
+    return [e.data["total"] for e in events]
+
+
+class Where(AppCase):
+    def order(self, *amounts):
+        self.client.commit(*(edri.Append(self.name, self.event({"total": n, "shop": "a&b +ü"})) for n in amounts))
+
+    async def test_reads_and_tails_select_and_resume(self):
+        self.order(1, 3, 2, 4, 0, 5)
+        self.assertEqual(totals(self.client.read(self.name, where=LARGE, reverse=True)), [5, 4, 3])
+        self.assertEqual(totals(await self.take(3, self.aio.follow(self.name, where=LARGE))), [3, 4, 5])
+        self.assertEqual(totals(self.faulty("/v1/events", "cut-event").read(self.name, where=LARGE)), [3, 4, 5])
+        *_, last = self.client.read_batches(self.name, where=LARGE, limit=1)
+        for read in (self.client.read_batches, self.client.follow_batches):
+            batches = read(self.name, where=LARGE, cursor=last.cursor)
+            self.assertEqual(next(totals(b.events) for b in batches if b.events), [4, 5])
+            batches.close()
+            with self.fails("invalid"):
+                next(read(self.name, cursor=last.cursor))
+        with self.fails("invalid"):
+            next(self.client.follow(self.name, where="total > 2"))
+
+    def test_a_read_passes_an_older_node(self):
+        self.order(1, 3)
+        client = self.faulty("/v1/events", "no-where", *control("/servers").split(","))
+        client._transport.current = client._transport.servers[0]
+        self.assertEqual(totals(client.read(self.name, where=LARGE)), [3])
+        self.assertEqual(control("/faults"), "")
+        with self.fails("invalid") as caught:
+            next(self.faulty("/v1/events", "no-where").follow(self.name, where=LARGE))
+        self.assertIn("upgrade", caught.exception.message)
+
+    def test_a_subscription_keeps_its_condition_until_it_is_named(self):
+        for n, (where, want) in enumerate([(LARGE, LARGE), (None, LARGE), ("data.a = 1", "data.a = 1"), ("", None)]):
+            self.client.subscribe(self.name, types=self.name, where=where, max_deliver=3 if n else 2)
+            self.assertEqual(self.stored("Subscriptions/Get")["config"].get("where"), want)
+
+    async def test_a_handler_gets_only_matching_events(self):
+        @self.app.handler(self.name, where=f'stream = "{self.name}" and {LARGE}', ordering_key="stream")
+        def review(event: edri.Recorded):
+            return edri.Append(self.name + "/out", edri.Event("done", event.data))
+
+        await self.serve()
+        self.order(1, 3, 2, 4)
+        self.assertEqual(totals(await self.done(2)), [3, 4])

@@ -1,0 +1,58 @@
+// Conditions on the data of events.
+import { deepEqual, rejects } from "node:assert/strict";
+import { env } from "node:process";
+import { eventType, handler, type Recorded, work } from "edri";
+import { type Case, control, take, test } from "./harness.js";
+
+const where = 'data.total > 2 and data.shop = "a&b +ü"';
+
+const totals = (events: Recorded[]) => events.map(({ data }) => (data as { total: number }).total);
+
+function order(t: Case, ...amounts: number[]) {
+  const events = amounts.map((total) => t.event({ total, shop: "a&b +ü" }));
+  return t.client.commit(events.map((event) => ({ op: "append", stream: t.name, event })));
+}
+
+test("reads and tails select by where, and resume", async (t) => {
+  const stream = t.name;
+  await order(t, 1, 3, 2, 4, 0, 5);
+  deepEqual(totals(await take(t.client.read({ stream, where, reverse: true }))), [5, 4, 3]);
+  deepEqual(totals(await take(t.client.follow({ stream, where }), 3)), [3, 4, 5]);
+  const cut = await t.faulty("/v1/events", "cut-event");
+  deepEqual(totals(await take(cut.read({ stream, where }))), [3, 4, 5]);
+  const cursor = (await take(t.client.readBatches({ stream, where, limit: 1 }))).at(-1)?.cursor;
+  const rest = await take(t.client.readBatches({ stream, where, cursor }));
+  deepEqual(totals(rest.flatMap(({ events }) => events)), [4, 5]);
+  await rejects(take(t.client.readBatches({ stream, cursor })), { code: "invalid" });
+  await rejects(take(t.client.follow({ stream, where: "total > 2" })), { code: "invalid" });
+});
+
+test("a read with where passes an older node", async (t) => {
+  await order(t, 1, 3);
+  const mixed = t.connect({ servers: `http://${env.EDRI_TEST_PROXY},${await control("/servers")}` });
+  await control("/faults?path=/v1/events&plan=no-where");
+  deepEqual(totals(await take(mixed.read({ stream: t.name, where }))), [3]);
+  deepEqual(await control("/faults"), "");
+  const older = await t.faulty("/v1/events", "no-where");
+  await rejects(take(older.follow({ stream: t.name, where })), { code: "invalid", message: /upgrade/ });
+});
+
+test("a handler gets only events that match where, until it is removed", async (t) => {
+  const settings = { types: [t.name], orderingKey: "stream" };
+  const review = handler(t.name, { ...settings, where }).on(eventType(t.name), (data) => [t.done(data)]);
+  const stop = new AbortController();
+  const working = work({ client: t.client, handlers: [review], signal: stop.signal });
+  t.cleanups.push(
+    () => working,
+    () => stop.abort(),
+  );
+  const handled = async (n: number) => totals(await take(t.client.follow({ stream: t.out }), n));
+  await order(t, 1, 3);
+  deepEqual(await handled(1), [3]);
+  await t.client.subscribe(t.name, { ...settings, maxDeliver: 7 });
+  await order(t, 2, 4);
+  deepEqual(await handled(2), [3, 4]);
+  await t.client.subscribe(t.name, { ...settings, maxDeliver: 7, where: "" });
+  await order(t, 0, 5);
+  deepEqual(await handled(3), [3, 4, 0]);
+});
