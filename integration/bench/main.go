@@ -37,6 +37,8 @@ type settings struct {
 	sleepers      int
 	idleReaders   int
 	consoleRuns   int
+	orderEvents   int
+	tenfold       bool
 	held          int
 	replayed      int
 	backlog       int
@@ -64,6 +66,8 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.IntVar(&s.sleepers, "sleepers", 100_000, "runs of a workflow that sleep, a multiple of 100")
 	flags.IntVar(&s.idleReaders, "readers", 10_000, "idle readers for tails; the limit of open files must allow as many")
 	flags.IntVar(&s.consoleRuns, "runs", 1_000_000, "runs for console, which adds ten times as many events; the default takes 5 GB of the disk for each node")
+	flags.IntVar(&s.orderEvents, "orders", 1_000_000, "events of orders for history, a multiple of 1,000")
+	flags.BoolVar(&s.tenfold, "tenfold", false, "history also exports ten times -orders, to compare the memory")
 	flags.IntVar(&s.held, "held", 10_000, "runs that a host holds, for languages")
 	flags.IntVar(&s.replayed, "replayed", 10_000, "steps of the run that languages replays")
 	flags.IntVar(&s.backlog, "backlog", 5_000_000, "events that a link catches up with")
@@ -186,6 +190,7 @@ var all = []struct {
 	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},
 	{"console", (*bench).console, "each page with -runs runs, divided by the same with a thousandth; a first visit; a long run; appends beside open consoles"},
 	{"links", (*bench).links, "a link's rate, delay and cost, and a switch's rate; beside NATS after 'make peers'"},
+	{"history", (*bench).history, "where, SQL and exports on -orders events, beside jq, PostgreSQL and DuckDB; after 'make outside'"},
 }
 
 // usual are the parts that are measured unasked: all but the longest.

@@ -71,6 +71,9 @@ func (d *demo) show(ctx context.Context, binaries, site, dir string) error {
 	if err := d.run(ctx); err != nil {
 		return err
 	}
+	if err := d.ask(ctx); err != nil {
+		return err
+	}
 	if err := d.orders(ctx, binaries, dir); err != nil {
 		return err
 	}

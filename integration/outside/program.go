@@ -30,6 +30,9 @@ func Find(name string) (string, error) {
 		if path, err := exec.LookPath(filepath.Join(dir, "bin", ".outside", "bin", name)); err == nil {
 			return filepath.EvalSymlinks(path)
 		}
+		if _, err := os.Stat(filepath.Join(dir, "Makefile")); err == nil {
+			break // the checkout's root
+		}
 	}
 	return "", fmt.Errorf("%s %w: install it with make outside", name, errUnavailable)
 }
