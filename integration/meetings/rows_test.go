@@ -39,7 +39,7 @@ func rows() []row {
 		searches(), pastValues(),
 		deliveries("deliveries"), streamChecks(), requests(), pushes(), webhooks(), links(), schedules(), scheduledRuns(), delayedEvents(),
 		runsInGo(), runsInPython(), runsInTypeScript(), bulkRetries(), children(), spawnedRuns(), requestsOfRuns(), queues(),
-		changedInputs(), cleanups(), keptTunnels(), suspendedTunnels(), keys(), readers(), sqlFiles(),
+		changedInputs(), cleanups(), keptTunnels(), suspendedTunnels(), keys(), readers(), sqlFiles(), exports(),
 	}
 }
 

@@ -46,6 +46,7 @@ type site struct {
 	stops   []func() // end the program; empty: it does not run
 	open    []*piece // not known to be finished
 	reader  *readModel
+	lake    *lake
 	// received are the pieces that came as webhooks.
 	received []*piece
 	// values are all values that the key of the row "past values" has had.
@@ -174,6 +175,7 @@ func (s *site) save() (restore func() *site) {
 	return func() *site {
 		restored := &site{node: s.restoreNode(backup), name: s.name, version: s.version, open: open, reader: s.reader.clone(), received: received}
 		restored.values = values
+		restored.lake = s.lake.clone(s.T)
 		restored.startNode()
 		return restored
 	}
