@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/base/timing"
 )
 
 const (
@@ -86,7 +87,7 @@ func Run(ctx context.Context, c *client.Client, store objects.Store, cfg Config)
 	err := r.export(ctx)
 	for r.Follow && isTransient(err) && ctx.Err() == nil {
 		r.Warn(fmt.Sprintf("%v; trying again", err))
-		pause(ctx, min(r.Every, checkInterval))
+		_ = timing.Sleep(ctx, min(r.Every, checkInterval)) // the next call reports an ended context
 		err = r.export(ctx)
 	}
 	if err != nil && !isTransient(err) && errors.Is(r.checkpoints.check(ctx), ErrTakenOver) {
@@ -136,7 +137,7 @@ func (r *run) follow(ctx context.Context) error {
 		if err := r.tick(ctx); err != nil {
 			return err
 		}
-		pause(ctx, min(r.Every, pollInterval))
+		_ = timing.Sleep(ctx, min(r.Every, pollInterval)) // the next call reports an ended context
 	}
 }
 
@@ -247,11 +248,4 @@ func (r *run) advance(ctx context.Context) error {
 	}
 	r.flushed = time.Now()
 	return r.moveHold(ctx)
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

@@ -11,12 +11,18 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/origin"
 )
 
 // claim takes the destination, unless this run could not continue its export.
 func (r *run) claim(ctx context.Context) error {
+	// A relative time would select other events in each run.
+	if _, err := filter.ParseWhere(r.Query.Where, time.Time{}); err != nil {
+		return err
+	}
 	// The read finds mistakes in the filter before the destination is bound to that filter.
 	q := r.Query
 	q.From = 0
@@ -75,7 +81,7 @@ func (r *run) lineage(ctx context.Context) (origin.Lineage, error) {
 		case !status.Epoch.IsZero(): // an older node
 			return origin.Lineage{{Epoch: status.Epoch}}, nil
 		}
-		pause(ctx, pollInterval) // the node has no state yet
+		_ = timing.Sleep(ctx, pollInterval) // the node has no state yet
 	}
 }
 
