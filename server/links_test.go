@@ -232,6 +232,7 @@ func TestBadLinksAreRefused(t *testing.T) {
 		"1 to 16 addresses":    {Send: anyType},
 		"carry nothing":        {To: to},
 		"only at the end":      {To: to, Send: []string{"a.*.b"}},
+		"such as a.*,b.*":      {To: to, Send: []string{"a.* b.*"}},
 		"links do not carry":   {To: to, Receive: []string{"edri.run.*"}},
 		"links do not copy":    {To: to, Send: anyType, Prefix: "kv/"},
 		"without a path":       {To: to, Send: anyType, Token: "../node.json"},

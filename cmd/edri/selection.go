@@ -3,6 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -43,12 +45,21 @@ func (f *selectFlag) Set(s string) error {
 // Type implements pflag.Value.
 func (*selectFlag) Type() string { return "string" }
 
+// typeListFlags take lists of types or patterns.
+var typeListFlags = []string{"type", "send", "receive", "ask", "answer", "share"}
+
+// spacedTypes finds two dotted names with a space between them. That is one valid name, but seldom meant so.
+var spacedTypes = regexp.MustCompile(`\.[^\s,]+ +[^\s,]+\.`)
+
 // doubts returns why flags may select something else than their author means: an empty one,
 // such as of a variable that is not set, restricts nothing, of several the last counts, and a
 // * stands for itself.
 func doubts(flags *pflag.FlagSet) (found []string) {
 	subscribes := flags.Lookup("filter") != nil // then the cluster tells of the *
 	flags.Visit(func(f *pflag.Flag) {
+		if slices.Contains(typeListFlags, f.Name) && spacedTypes.MatchString(f.Value.String()) {
+			found = append(found, fmt.Sprintf("a space in --%s is part of one type's name; separate several types by commas", f.Name))
+		}
 		var values []string
 		switch v := f.Value.(type) {
 		case *selectFlag:

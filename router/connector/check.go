@@ -103,7 +103,7 @@ func checkPattern(p string) error {
 	case err != nil:
 		return err
 	case strings.Contains(strings.TrimSuffix(p, "*"), "*"):
-		return invalid("pattern %q: * may stand only at the end", p)
+		return invalid("pattern %q: * may stand only at the end; give several patterns as a list, such as a.*,b.*", p)
 	case strings.HasPrefix(p, event.OwnTypePrefix):
 		return invalid("pattern %q: types that begin with %q are edri's own, and links do not carry them", p, event.OwnTypePrefix)
 	}
