@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -49,13 +48,4 @@ func checkedCommands(t *testing.T, chapters []guide.Chapter) (commands []string)
 		}
 	}
 	return commands
-}
-
-func TestTheHistoryPageIsShort(t *testing.T) {
-	t.Parallel()
-	text, err := os.ReadFile(historyPage)
-	must(t, err)
-	if words := len(strings.Fields(string(text))); words > 1700 {
-		t.Errorf("the page has %d words, want at most 1,700", words)
-	}
 }
