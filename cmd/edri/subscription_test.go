@@ -31,9 +31,13 @@ func sampleFields(t *testing.T, s *event.Subscription) map[string]string {
 		text := fmt.Sprint(f.Max - int64(i)) // a number
 		switch f.Value.(type) {
 		case *string:
-			// A JSON pointer too, as the ordering key needs.
-			if text = "/" + f.Name; f.Name == "on_dead" {
+			switch f.Name {
+			case "on_dead":
 				text = event.OnDeadHold
+			case "where":
+				text = "data.total = 100"
+			default:
+				text = "/" + f.Name // a JSON pointer too, as the ordering key needs
 			}
 		case *int64:
 			text = fmt.Sprint(20+i, "MiB")
