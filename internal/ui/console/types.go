@@ -46,7 +46,7 @@ func newTypeRow(t client.EventType, subscriptions []client.SubscriptionInfo) typ
 	row := typeRow{EventType: t, Kind: d.Kind, Data: d.Data, Response: d.Response, Schemas: d.Schemas}
 	for _, s := range subscriptions {
 		if may, must := selectsType(&s.Filter, t.Name); may {
-			row.Readers = append(row.Readers, typeReader{newSubscriptionState(s), must && s.Stream == "" && s.StreamPrefix == ""})
+			row.Readers = append(row.Readers, typeReader{newSubscriptionState(s), must && s.Stream == "" && s.StreamPrefix == "" && s.Where == ""})
 		}
 	}
 	return row

@@ -13,9 +13,15 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
+// everyEvent stands for an empty filter.
+const everyEvent = "every event"
+
 // SubscriptionSettings says which events a subscription selects, and how it delivers them.
 func SubscriptionSettings(s client.SubscriptionInfo) (facts Facts) {
-	facts.add("filter", FormatFilter(s.Filter))
+	filter := FormatFilter(s.Filter)
+	if filter != everyEvent || s.Where == "" {
+		facts.add("filter", filter)
+	}
 	for _, warning := range s.Warnings {
 		facts.add("warning", warning)
 	}
@@ -68,7 +74,7 @@ func FormatFilter(f event.Filter) string {
 	if text := string(b); err == nil && text != "{}" {
 		return text
 	}
-	return "every event"
+	return everyEvent
 }
 
 // PlaceText says which events are delivered after a cursor was set.
