@@ -32,6 +32,7 @@ func TestNodesOfTodayWorkBesideReleasedOnes(t *testing.T) {
 	t.Run("queues", testQueuesWaitForTheUpgrade)
 	t.Run("deliveries", testDeliveriesOutliveTheUpgrade)
 	t.Run("traces", testReleasedNodesTakeTracedWork)
+	t.Run("where", testReleasedNodesNeverAnswerUnfiltered)
 }
 
 // startReleased starts three nodes of a released version.

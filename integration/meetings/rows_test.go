@@ -36,7 +36,7 @@ type row struct {
 
 func rows() []row {
 	return []row{
-		searches(), pastValues(),
+		searches(), pastValues(), filteredDeliveries(),
 		deliveries("deliveries"), streamChecks(), requests(), pushes(), webhooks(), links(), schedules(), scheduledRuns(), delayedEvents(),
 		runsInGo(), runsInPython(), runsInTypeScript(), bulkRetries(), children(), spawnedRuns(), requestsOfRuns(), queues(),
 		changedInputs(), cleanups(), keptTunnels(), suspendedTunnels(), keys(), readers(), sqlFiles(), exports(),

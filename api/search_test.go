@@ -1,0 +1,172 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
+)
+
+func TestASearchWithoutHitsSendsCursorsThatResumeIt(t *testing.T) {
+	t.Parallel()
+	f := serve(t, Config{})
+	const events, paths = 6, 8
+	for i := range events {
+		e := testEvent(fmt.Sprint(i))
+		e.Data = fmt.Appendf(nil, `[%d,"%s"]`, i, strings.Repeat("x", batchExamined/paths/4))
+		if _, err := f.client.Append(testContext(t), "s", event.ExpectAny, e); err != nil {
+			t.Fatal(err)
+		}
+	}
+	q := client.Query{Where: "data[0] = 5"}
+	for i := 1; i < paths; i++ {
+		q.Where += fmt.Sprintf(" or data[%d] = 5", i)
+	}
+	r := f.client.OpenRead(testContext(t), q)
+	defer r.Close()
+	r.OnProgress(func(p event.Position) {
+		if p == 4 {
+			q.Cursor = r.Cursor()
+		}
+	})
+	if !r.Next() || q.Cursor == "" {
+		t.Fatalf("got the cursor %q and %v, want a batch that ends at position 4", q.Cursor, r.Err())
+	}
+	got := f.positions(q)
+	if !slices.Equal(got, []event.Position{events}) {
+		t.Errorf("after the cursor: got %v, want the last event", got)
+	}
+	for _, other := range []string{"", "data[0] = 4"} {
+		_, err := newScan(f.node, &edriv1.ReadRequest{Cursor: q.Cursor, Where: other}, false)
+		wantCode(t, err, event.CodeInvalid)
+	}
+}
+
+func TestSearchesShareHalfOfTheProcessors(t *testing.T) {
+	t.Parallel()
+	f := serve(t, Config{})
+	f.fill(1)
+	slots := f.service.searchSlots
+	for range max(1, runtime.GOMAXPROCS(0)/2) {
+		slots.take(testContext(t))
+	}
+	search := func(ctx context.Context) <-chan bool {
+		found := make(chan bool, 1)
+		go func() {
+			r := f.client.OpenRead(ctx, client.Query{Where: "exists id"})
+			defer r.Close()
+			found <- r.Next()
+		}()
+		eventually(t, "the search waits", func() bool { return slots.waiting.Load() == 1 })
+		return found
+	}
+	ctx, cancel := context.WithCancel(testContext(t))
+	found := search(ctx)
+	if len(f.positions(client.Query{})) != 1 {
+		t.Error("a plain read found nothing")
+	}
+	cancel()
+	if <-found {
+		t.Error("a search ran without a slot")
+	}
+	eventually(t, "the canceled search leaves", func() bool { return slots.waiting.Load() == 0 })
+	found = search(testContext(t))
+	slots.release()
+	if !<-found {
+		t.Error("a search with a slot found nothing")
+	}
+}
+
+func TestARelativeTimeCountsFromTheBeginningOfTheRead(t *testing.T) {
+	t.Parallel()
+	f := serve(t, Config{})
+	yesterday := time.Now().Add(-24 * time.Hour)
+	for i, at := range []time.Time{time.Now(), yesterday, time.Now()} {
+		e := testEvent(fmt.Sprint(i))
+		e.Time = at
+		if _, err := f.client.Append(testContext(t), "s", event.ExpectAny, e); err != nil {
+			t.Fatal(err)
+		}
+	}
+	q := client.Query{Where: `time > "1h"`}
+	got := f.positions(q)
+	if !slices.Equal(got, []event.Position{1, 3}) {
+		t.Errorf("a new read: got %v, want 1 and 3", got)
+	}
+	r := f.client.OpenRead(testContext(t), client.Query{Where: q.Where, Limit: 1})
+	defer r.Close()
+	r.Next()
+	cursor, err := log.ParseCursor(r.Cursor(), testEpoch)
+	if err != nil || cursor.Began == 0 {
+		t.Fatalf("got the cursor %+v, %v; want one with a time", cursor, err)
+	}
+	cursor.Began = yesterday.UnixNano()
+	q.Cursor = log.EncodeCursor(cursor)
+	got = f.positions(q)
+	if !slices.Equal(got, ascending(2, 3)) {
+		t.Errorf("a read that began yesterday: got %v, want 2 and 3", got)
+	}
+	began := fmt.Sprint("~", cursor.Began)
+	stream := f.follow("&where="+url.QueryEscape(q.Where), "Accept", "text/event-stream", "Last-Event-ID", idOf(1)+began)
+	for line := ""; !strings.HasPrefix(line, "data: "); {
+		line = stream.line()
+	}
+	if stream.id != idOf(2)+began {
+		t.Errorf("server-sent events that began yesterday go on with %s, want position 2", stream.id)
+	}
+}
+
+// serveAsOlder returns the URL of a node to which the where of a read is an unknown field.
+func (f *fixture) serveAsOlder() string {
+	where := protowire.AppendTag(nil, 24, protowire.BytesType)
+	unknown := protowire.AppendTag(nil, 2000, protowire.BytesType)
+	handler := f.service.handler()
+	older := httptest.NewUnstartedServer(nil)
+	older.Config = NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // the handler refuses a cut body
+		r.Body = io.NopCloser(bytes.NewReader(bytes.Replace(body, where, unknown, 1)))
+		handler.ServeHTTP(w, r)
+	}), Times{})
+	older.Start()
+	f.t.Cleanup(older.Close)
+	return older.URL
+}
+
+func TestASearchGoesPastAnOlderNode(t *testing.T) {
+	t.Parallel()
+	f := serve(t, Config{})
+	f.fill(3)
+	older := f.serveAsOlder()
+	search := func(servers ...string) (id string, _ error) {
+		c, err := client.New(client.Config{Servers: servers})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		r := c.OpenRead(testContext(t), client.Query{Where: `id = "3"`})
+		defer r.Close()
+		r.Next()
+		return r.Event().ID, r.Err()
+	}
+	if id, err := search(older, f.url); id != "3" {
+		t.Errorf("with a newer node: got %q, %v; want the event 3", id, err)
+	}
+	if id, err := search(older); id != "" || !strings.Contains(fmt.Sprint(err), "upgrade it") {
+		t.Errorf("without a newer node: got %q, %v; want the advice to upgrade", id, err)
+	}
+}
