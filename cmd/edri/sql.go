@@ -36,9 +36,10 @@ Times are UTC, such as 2026-03-01 10:00:00.5. Compare a time column with a date,
 or datetime('now', '-1 day'). A date means the start of that day.
 
 Numbers: data->>'total' and data->>'$.items[0].price' give values, and fail rather than
-round. Of repeated names they take the first. sum adds decimals exactly. Other arithmetic
-on fractions uses floats, as does json_each. For any number of digits, give the text
-data->'total' to decimal_sum, decimal_mul or decimal_cmp.
+round. Of repeated names they take the first. sum and avg add decimals exactly. Other
+arithmetic on fractions uses floats, as does json_each. For any number of digits, give the
+text data->'total' to decimal_sum, decimal_mul or decimal_cmp. 7 / 2 is 3; write 7 / 2.0.
+A text such as "19.99" is greater than every number; write cast(... as numeric).
 
 Deleted events: a statement fails if it names a stream, a first position or a first
 stamp, and some of these events may be deleted. Otherwise it reads the events that are left.

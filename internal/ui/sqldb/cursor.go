@@ -49,6 +49,9 @@ func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) erro
 		case name == filterColumn:
 			chosen.filter = arg.Text()
 		case value == nil:
+			if operator[0] == '>' && c.statement.words.writes() {
+				c.statement.warn("no row has %s %s null; the max of an empty table is null, so put it into coalesce(...)", name, operator)
+			}
 			return nil // no comparison with null holds
 		case c.table.isTime(name):
 			t, err := c.statement.parseTime(fmt.Sprint(value))
@@ -114,6 +117,9 @@ func (c *cursor[R]) Column(ctx sqlite3.Context, n int) error {
 	}
 	if c.values[n] == nil {
 		c.values[n] = c.table.columns[n].value(&c.row)
+		if text, ok := c.values[n].(rawText); ok && c.statement.walksJSON && c.table.columns[n].declared == jsonType {
+			c.statement.warnOfLongNumbers(text)
+		}
 	}
 	return setResult(ctx, c.values[n])
 }

@@ -53,6 +53,7 @@ func (s *statement) extract(ctx sqlite3.Context, document, path sqlite3.Value, m
 		}
 	}
 	known.found = known.found || text != ""
+	s.warnOfKind(known, text)
 	switch {
 	case text == "" || text == "null":
 	case text == "true" || text == "false":
@@ -85,7 +86,9 @@ func (db *DB) findWithSQLite(document, path sqlite3.Value) (string, error) {
 
 // jsonPath is a path that a statement has given to ->>.
 type jsonPath struct {
-	found bool // some row had a value
+	text     string
+	compared valueKind // see kindsComparedWith
+	found    bool      // some row had a value
 	// member and quoted are set if the path is one plain name.
 	member *filter.Path
 	quoted []byte
@@ -98,7 +101,7 @@ func (s *statement) pathOf(path sqlite3.Value) *jsonPath {
 	if known := s.paths[string(path.RawText())]; known != nil {
 		return known
 	}
-	p := &jsonPath{}
+	p := &jsonPath{text: path.Text(), compared: s.words.kindsComparedWith(path.Text())}
 	s.paths[path.Text()] = p
 	name := strings.TrimPrefix(path.Text(), "$.")
 	member, err := filter.ParsePath("data." + name)
@@ -134,16 +137,47 @@ func setNumber(ctx sqlite3.Context, text string) bool {
 			return true
 		}
 	}
+	f, exact := parseFloat(text)
+	ctx.ResultFloat(f)
+	return exact
+}
+
+// parseFloat returns the float for a number of JSON, and whether the float prints as the same number.
+func parseFloat(text string) (f float64, exact bool) {
 	f, err := strconv.ParseFloat(text, 64)
 	if err != nil {
-		return false
+		return 0, false
 	}
-	ctx.ResultFloat(f)
 	if len(text) <= floatDigits && !strings.ContainsAny(text, "eE") {
-		return true
+		return f, true
 	}
 	want := filter.CanonicalNumber([]byte(text))
-	return want == filter.CanonicalNumber(strconv.AppendFloat(nil, f, 'e', -1, 64))
+	return f, want == filter.CanonicalNumber(strconv.AppendFloat(nil, f, 'e', -1, 64))
+}
+
+// warnOfLongNumbers examines valid JSON that may reach json_each or json_tree, which round in silence.
+func (s *statement) warnOfLongNumbers(document []byte) {
+	quoted := false
+	for i := 0; i < len(document); i++ {
+		c := document[i]
+		switch {
+		case c == '\\':
+			i++
+		case c == '"':
+			quoted = !quoted
+		case !quoted && (c == '-' || '0' <= c && c <= '9'):
+			end := len(document) - len(bytes.TrimLeft(document[i:], "0123456789+-.eE"))
+			number := string(document[i:end])
+			i = end - 1
+			_, exact := parseFloat(number)
+			if exact {
+				continue
+			}
+			if _, err := strconv.ParseInt(number, 10, 64); err != nil {
+				s.warn("json_each and json_tree round a value such as %.60s; json->fullkey keeps its text", number)
+			}
+		}
+	}
 }
 
 // warnOfPaths tells of paths that are probably misspelt. A read model's few new events often lack optional values.

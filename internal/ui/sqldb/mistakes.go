@@ -2,7 +2,6 @@ package sqldb
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -61,14 +60,9 @@ func (s *statement) checkWords() error {
 	if first := s.words[0]; first.is("begin", "commit", "end", "rollback") {
 		return s.mistake(first.text, "all statements are one transaction", "leave out begin, commit and rollback")
 	}
-	for i, t := range s.words {
-		if !t.is("->") || !s.words.get(i+2).compares() {
-			continue
-		}
-		value := s.words.get(i + 3)
-		isNumber := strings.IndexAny(value.text, "-0123456789") == 0 || value.is("true", "false")
-		if isNumber || value.isText() && !json.Valid([]byte(strings.Trim(value.text, "'"))) {
-			return mistakeAt(s.script, t.at, "-> returns JSON text, which cannot be compared with this value", "write ->>, or use decimal_cmp")
+	for i := range s.words {
+		if err := s.checkKinds(i); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -119,6 +113,8 @@ func (s *statement) hint(kind, name string) string {
 		return "check that each quote and parenthesis is closed"
 	case name == "syntax error":
 		return "check this word and the word before it; texts and paths need single quotes"
+	case kind == "bad JSON path":
+		return "write '$.items[0].sku'; for all elements, join json_each(data, '$.items')"
 	case kind == "malformed JSON":
 		return "select the rows with JSON first, as in: where json_valid(value)"
 	case strings.HasSuffix(kind, "may not be modified"):

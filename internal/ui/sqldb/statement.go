@@ -39,6 +39,8 @@ type statement struct {
 	warned map[string]bool // by format
 	reads  int             // of the cluster's tables
 	paths  map[string]*jsonPath
+	// walksJSON is true if the statement has json_each or json_tree.
+	walksJSON bool
 	// zonedTimes are the statement's RFC 3339 texts that no time column has been compared with.
 	zonedTimes map[string]bool
 
@@ -52,6 +54,7 @@ type statement struct {
 // execute runs one statement of a script.
 func (db *DB) execute(ctx context.Context, script string, words tokens, out Output) error {
 	s := &statement{db: db, script: script, words: words, warned: map[string]bool{}, paths: map[string]*jsonPath{}, zonedTimes: words.zonedTimes()}
+	s.walksJSON = words.has("json_each", "json_tree")
 	s.ctx, s.fail = context.WithCancelCause(ctx)
 	defer s.fail(nil)
 	db.current = s

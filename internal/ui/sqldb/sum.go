@@ -1,6 +1,7 @@
 package sqldb
 
 import (
+	"errors"
 	"math"
 	"math/big"
 	"strconv"
@@ -9,16 +10,34 @@ import (
 	"github.com/ncruces/go-sqlite3"
 )
 
-// registerSum replaces sum, with which 0.1 and 0.2 give 0.30000000000000004.
+// registerSum replaces sum, with which 0.1 and 0.2 give 0.30000000000000004, and avg.
 func (db *DB) registerSum() error {
-	return db.conn.CreateWindowFunction("sum", 1, pureFunction, func() sqlite3.AggregateFunction { return &sum{statement: db.current} })
+	newSum := func() sqlite3.AggregateFunction { return &sum{statement: db.current, name: "sum"} }
+	newAverage := func() sqlite3.AggregateFunction { return &average{sum{statement: db.current, name: "avg"}} }
+	return errors.Join(
+		db.conn.CreateWindowFunction("sum", 1, pureFunction, newSum),
+		db.conn.CreateWindowFunction("avg", 1, pureFunction, newAverage),
+	)
+}
+
+// average divides an exact sum, so it rounds only once.
+type average struct{ sum }
+
+// Value returns the average.
+func (a *average) Value(ctx sqlite3.Context) {
+	if a.values > 0 {
+		f, _ := new(big.Rat).Quo(a.exact(), big.NewRat(a.values, 1)).Float64()
+		ctx.ResultFloat(f)
+	}
 }
 
 // sum adds floats as the decimal numbers that they print as.
 type sum struct {
-	statement *statement
-	integers  big.Int
-	fractions big.Rat
+	statement  *statement
+	name       string // of the function
+	integers   big.Int
+	millionths big.Int // of the floats with few digits, which are faster to add this way
+	fractions  big.Rat // the other floats
 	// These count the values in the window. A long float is the result of a division or the like, so it is rounded already.
 	values, floats, longFloats int64
 }
@@ -47,19 +66,24 @@ func (s *sum) add(value sqlite3.Value, sign int64) {
 		return
 	case sqlite3.FLOAT:
 		if isLongText {
-			s.statement.warn("sum rounds numbers that are texts to %d digits; decimal_sum keeps all digits", floatDigits)
+			s.statement.warn("%s rounds numbers that are texts to %d digits; decimal_sum keeps all digits", s.name, floatDigits)
 		}
 	default:
-		s.statement.warn("sum counts %.40q as %v, because it is not a number", value.Text(), value.Float())
+		s.statement.warn("%s counts %.40q as %v, because it is not a number", s.name, value.Text(), value.Float())
 	}
 	f := value.Float()
 	if math.IsInf(f, 0) {
 		s.refuse()
 		return
 	}
+	s.floats += sign
+	millionths := math.Round(f * 1e6)
+	if math.Abs(millionths) < 1e15 && millionths/1e6 == f {
+		s.millionths.Add(&s.millionths, big.NewInt(sign*int64(millionths)))
+		return
+	}
 	decimal, digits := decimalOf(f * float64(sign))
 	s.fractions.Add(&s.fractions, decimal)
-	s.floats += sign
 	if digits > floatDigits {
 		s.longFloats += sign
 	}
@@ -74,13 +98,16 @@ func (s *sum) Value(ctx sqlite3.Context) {
 	case s.floats == 0:
 		s.refuse()
 	default:
-		exact := new(big.Rat).SetInt(&s.integers)
-		f, _ := exact.Add(exact, &s.fractions).Float64()
+		exact := s.exact()
+		f, _ := exact.Float64()
 		if math.IsInf(f, 0) {
 			s.refuse()
 			return
 		}
-		shown, _ := decimalOf(f)
+		shown, digits := decimalOf(f)
+		if s.longFloats > 0 && digits > floatDigits && s.statement.words.multiplies() {
+			s.statement.warn("* rounds fractions, so the last digits of the sum %v may be wrong; decimal_sum(decimal_mul(a, b)) is exact", f)
+		}
 		if s.longFloats == 0 && shown.Cmp(exact) != 0 {
 			s.statement.warn("a sum was rounded to %v; decimal_sum keeps all digits", f)
 		}
@@ -88,8 +115,14 @@ func (s *sum) Value(ctx sqlite3.Context) {
 	}
 }
 
+func (s *sum) exact() *big.Rat {
+	total := new(big.Rat).SetInt(&s.integers)
+	total.Add(total, new(big.Rat).SetFrac(&s.millionths, big.NewInt(1e6)))
+	return total.Add(total, &s.fractions)
+}
+
 func (s *sum) refuse() {
-	s.statement.fail(s.statement.mistake("sum", "the sum is too large for SQLite", "decimal_sum keeps all digits, and total rounds"))
+	s.statement.fail(s.statement.mistake(s.name, "the sum is too large for SQLite", "decimal_sum keeps all digits, and total rounds"))
 }
 
 // decimalOf returns the shortest decimal number that gives a finite float, and the number of its digits.

@@ -52,6 +52,16 @@ func (ts tokens) has(words ...string) bool {
 
 func (ts tokens) writes() bool { return ts.has("into", "update", "delete", "create", "alter", "drop") }
 
+// multiplies reports whether the argument of a sum has a product.
+func (ts tokens) multiplies() bool {
+	for i, t := range ts {
+		if t.is("sum") && ts[i:ts.closing(i+1)].has("*") {
+			return true
+		}
+	}
+	return false
+}
+
 // inTrigger reports whether a semicolon after the tokens belongs to the body of a trigger.
 func (ts tokens) inTrigger() bool {
 	isTrigger := ts.get(0).is("create") && (ts.get(1).is("trigger") || ts.get(1).is("temp", "temporary") && ts.get(2).is("trigger"))

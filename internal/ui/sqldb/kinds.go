@@ -1,0 +1,166 @@
+package sqldb
+
+import (
+	"encoding/json"
+	"strings"
+	"time"
+)
+
+// SQLite compares values of different kinds without an error: every text is greater than every number, and
+// '7' is not 7. This file finds the usual forms of that mistake in a statement's tokens.
+
+// valueKind is a set of the kinds of values.
+type valueKind int
+
+const (
+	numberKind valueKind = 1 << iota
+	textKind
+	datetimeKind // a text with a space between its date and its time
+)
+
+func (t token) isNumber() bool { return strings.IndexAny(t.text, "0123456789") == 0 }
+
+func (t token) computes() bool { return t.is("+", "-", "*", "/", "%", "|", "&", "->", "->>") }
+
+// closing returns the index of the parenthesis that closes the parenthesis at open.
+func (ts tokens) closing(open int) int {
+	depth := 0
+	for i := open; i < len(ts); i++ {
+		switch ts[i].text {
+		case "(":
+			depth++
+		case ")":
+			depth--
+		}
+		if depth == 0 {
+			return i
+		}
+	}
+	return len(ts)
+}
+
+// startOfPath returns the index of the first token of an expression such as e.data->'a'->>'b', given its last arrow.
+func (ts tokens) startOfPath(arrow int) int {
+	start := arrow - 1
+	for ts.get(start-1).is(".", "->", "->>") {
+		start -= 2
+	}
+	return start
+}
+
+// comparedWith returns the constant with which the tokens from first to last are compared, and its kind; 0: none.
+func (ts tokens) comparedWith(first, last int) (token, valueKind) {
+	i := last + 1
+	if ts.get(i).is("not") {
+		i++
+	}
+	switch {
+	case ts.get(first - 1).computes():
+		return token{}, 0
+	case ts.get(i).compares():
+		i++
+	case ts.get(i).is("in"):
+		i += 2
+	default:
+		return token{}, 0
+	}
+	value := ts.get(i)
+	switch {
+	case value.isNumber() && !ts.get(i+1).is("|"), value.is("-", "true", "false"):
+		return value, numberKind
+	case value.is("datetime", "current_timestamp"), value.isText() && hasTimeAfter(value.unquoted(), ' '):
+		return value, textKind | datetimeKind
+	case value.isText() && !ts.get(i+1).computes():
+		return value, textKind
+	}
+	return token{}, 0
+}
+
+// hasTimeAfter reports whether a text begins with a date and a separator.
+func hasTimeAfter(text string, separator byte) bool {
+	const day = len(time.DateOnly)
+	return len(text) > day && text[day] == separator && beginsWithDate(text)
+}
+
+func beginsWithDate(text string) bool {
+	_, err := time.Parse(time.DateOnly, text[:min(len(text), len(time.DateOnly))])
+	return err == nil
+}
+
+// checkKinds refuses or warns of the expression at a token, if it is wrong whatever the data is.
+func (s *statement) checkKinds(i int) error {
+	ts := s.words
+	t := ts[i]
+	switch {
+	case t.is("->", "->>") && ts.get(ts.startOfPath(i)-1).is("|") && ts.get(ts.startOfPath(i)-2).is("|"):
+		return mistakeAt(s.script, ts[ts.startOfPath(i)].at, "SQLite would apply the path to the joined text",
+			"add parentheses, as in: a || (data->>'b')")
+	case t.is("->"):
+		return s.checkArrow(i)
+	case t.isNumber() && beginsWithDate(s.script[t.at:]):
+		return mistakeAt(s.script, t.at, "this is a subtraction, not a time", "put the date into single quotes")
+	case t.is("date", "time", "datetime", "strftime") && ts.get(i+1).is("("):
+		_, kind := ts.comparedWith(i, ts.closing(i+1))
+		if kind == numberKind {
+			return mistakeAt(s.script, t.at, t.text+" returns text, which cannot be compared with a number",
+				"put the number into single quotes, or write cast(... as integer)")
+		}
+	case t.is("cast") && ts.get(i+1).is("("):
+		target := ts.get(ts.closing(i+1) - 1)
+		if target.is("date", "time", "datetime", "timestamp", "timestamptz", "string", "json") {
+			return mistakeAt(s.script, target.at, "SQLite has no type "+target.text+", and would return a number",
+				"write date(...), datetime(...), json(...) or cast(... as text)")
+		}
+	}
+	return nil
+}
+
+func (s *statement) checkArrow(i int) error {
+	ts := s.words
+	start := ts.startOfPath(i)
+	value, kind := ts.comparedWith(start, i+1)
+	if kind != 0 && (kind != textKind || !json.Valid([]byte(strings.Trim(value.text, "'")))) {
+		return mistakeAt(s.script, ts[i].at, "-> returns JSON text, which cannot be compared with this value", "write ->>, or use decimal_cmp")
+	}
+	next := ts.get(i + 2)
+	sorted := ts.get(start-2).is("min", "max", "order") && ts.get(start-1).is("(", "by") && !next.computes() && !next.is("collate")
+	if sorted || !ts.get(start-1).computes() && next.is("<", "<=", ">", ">=", "between", "asc", "desc") {
+		s.warn("-> returns JSON text, in which 9 is greater than 10; write ->>")
+	}
+	return nil
+}
+
+// kindsComparedWith returns the kinds of the constants with which the statement compares the values at a path.
+func (ts tokens) kindsComparedWith(path string) (kinds valueKind) {
+	for i, t := range ts {
+		if t.text != "'"+path+"'" {
+			continue
+		}
+		var kind valueKind
+		start := ts.startOfPath(i - 1)
+		switch {
+		case ts.get(i - 1).is("->>"):
+			_, kind = ts.comparedWith(start, i)
+		case ts.get(start - 2).is("json_extract"):
+			_, kind = ts.comparedWith(start-2, i+1)
+		}
+		kinds |= kind
+	}
+	return kinds
+}
+
+// warnOfKind warns if a value, given as JSON, is not of a kind with which the statement compares its path.
+func (s *statement) warnOfKind(p *jsonPath, value string) {
+	if p.compared == 0 || value == "" || strings.IndexByte("n[{", value[0]) >= 0 {
+		return
+	}
+	isText := value[0] == '"'
+	switch {
+	case isText && p.compared&textKind == 0:
+		s.warn("'%s' has the text %.40s, which is greater than every number; write cast(... as numeric), or compare with a text", p.text, value)
+	case !isText && p.compared&numberKind == 0:
+		s.warn("'%s' has the value %.40s, which is less than every text; compare with a value without quotes", p.text, value)
+	case p.compared&datetimeKind != 0 && hasTimeAfter(value[1:], 'T'):
+		s.warn("'%s' has the time %.40s, which is compared as text with a time of another form; put it into datetime(...)", p.text, value)
+	}
+}
