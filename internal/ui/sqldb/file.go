@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -94,9 +95,15 @@ func (db *DB) epochAt(p event.Position) event.Epoch {
 
 func (s *statement) loadProgress() error {
 	rows, err := s.db.query("select last + 1 from edri_progress where statement = ?", s.words)
-	if err == nil && len(rows) > 0 {
-		s.unseen, err = parsePosition(rows[0][0])
+	if err != nil || len(rows) == 0 {
+		return err
 	}
+	tables, err := s.db.query("select name from pragma_table_list")
+	if err != nil {
+		return err
+	}
+	s.resumes = slices.ContainsFunc(tables, func(row []string) bool { return s.words.readsTable(row[0]) })
+	s.unseen, err = parsePosition(rows[0][0])
 	return err
 }
 

@@ -77,6 +77,8 @@ func TestOnlyTheLossOfUnseenEventsStopsAReadModel(t *testing.T) {
 			batch := strings.Replace(strings.ReplaceAll(model("batch"), "'batch'", "'late'"), "from batch)", "from batch) limit 1", 1)
 			f.want(batch, "1")
 			f.want(model("paid"), "1")
+			const rebuild = "drop table if exists report; create table report as select count(*) from events where position >= 2"
+			f.want(rebuild)
 			remove(f)
 			f.add("new", "paid", "10")
 			f.add("new", "late", "10")
@@ -84,7 +86,7 @@ func TestOnlyTheLossOfUnseenEventsStopsAReadModel(t *testing.T) {
 			f.want(model("paid"), "11")
 			f.want("select count(*) from events where type = 'late' and position > 0", "1")
 			for _, script := range []string{
-				model("late"), model("late"), model("empty"), batch,
+				model("late"), model("late"), model("empty"), batch, rebuild,
 				"select 1 from events where position >= 2", "select 1 from events where position >= 2 order by position desc",
 				"select 1 from events where stream = 'old'", "select 1 from events where position = 2",
 			} {

@@ -14,6 +14,9 @@ import (
 //
 //	its lower bound ……… unseen-1    unseen ……… :last
 //	read before: may have gaps      must be whole, even without a lower bound
+//
+// A statement that reads no table of the file cannot know where it ended. It computes its rows anew, so both
+// parts must be whole.
 
 // errStopped says that SQLite wants no more rows.
 var errStopped = errors.New("stopped")
@@ -52,7 +55,7 @@ func (s *statement) partsOf(r eventRead) []part {
 	seen, unseen := whole, whole
 	seen.To = min(r.To, s.unseen-1)
 	unseen.From = max(r.From, s.unseen)
-	if r.continues {
+	if r.continues && s.resumes {
 		seen.gap = func(string) error { return nil }
 	}
 	parts := []part{seen, unseen}

@@ -47,6 +47,8 @@ type statement struct {
 	// unseen is the first position that earlier runs of this statement have not read; 0: unknown.
 	unseen     event.Position
 	readEvents bool
+	// resumes is true if the statement reads a table of the file, which may give its lower bound.
+	resumes bool
 	// unfinished counts the reads with a lower bound that have not reached :last.
 	unfinished int
 }

@@ -52,6 +52,16 @@ func (ts tokens) has(words ...string) bool {
 
 func (ts tokens) writes() bool { return ts.has("into", "update", "delete", "create", "alter", "drop") }
 
+// readsTable reports whether a name follows the statement's first "from", in a place where a table can be.
+func (ts tokens) readsTable(name string) bool {
+	for i, t := range ts {
+		if strings.EqualFold(t.unquoted(), name) && ts.get(i-1).is("from", "join", ",", ".") && ts[:i].has("from") {
+			return true
+		}
+	}
+	return false
+}
+
 // multiplies reports whether the argument of a sum has a product.
 func (ts tokens) multiplies() bool {
 	for i, t := range ts {
