@@ -13,7 +13,7 @@ from urllib.parse import quote
 from ._errors import Problem
 from ._ids import Keys
 from ._json import to_json
-from ._ops import Op, Respond, Start, encode_op, with_event
+from ._ops import CheckStream, Op, Respond, Start, encode_op, with_event
 from ._values import PROBLEM_TYPE, Event, Message, Recorded, encode_event, nanoseconds
 
 _MAX_REASON_BYTES = 8 << 10
@@ -73,7 +73,15 @@ class Effects:
         effects = [returned] if isinstance(returned, _EFFECTS) else returned or ()
         if not isinstance(effects, Iterable):
             raise TypeError(f"the handler returned {returned!r:.80}: return effects, as in edri.Append(stream, event)")
-        return [self._encode(i, effect) for i, effect in enumerate(effects)]
+        # Checks of streams come first and have no index, so a new check changes no id.
+        checks: list[Message] = []
+        others: list[Message] = []
+        for effect in effects:
+            if isinstance(effect, CheckStream):
+                checks.append(encode_op(effect, self._source))
+            else:
+                others.append(self._encode(len(others), effect))
+        return checks + others
 
     def refuse(self, problem: Problem) -> list[Message]:
         """Answers a request with a problem. For any other event the problem is a failure."""

@@ -42,3 +42,13 @@ class CheckStream(AppCase):
         await self.aio.append(self.name, self.event())
         await self.aio.start(order)
         self.assertEqual([e.data for e in await self.done(3)], [True] * 3)
+
+    async def test_a_handlers_checks_come_first_and_change_no_id(self):
+        def handle(delivery):
+            yield from self.effects(2)
+            yield edri.CheckStream(self.name + "/out", 0)
+
+        self.consume(handle)
+        await self.aio.append(self.name, self.event())
+        (done,) = await self.done(1)
+        self.assertRegex(done.id, "/0$")

@@ -25,7 +25,7 @@ async function call<T>(subscription: string, handler: Handler<T>, delivery: Deli
   try {
     const returned = (await handler(delivery)) ?? [];
     await checkOps(returned);
-    return returned.map((effect, i) => effects.encode(effect, i));
+    return effects.encodeAll(returned);
   } catch (error) {
     if (!(error instanceof Problem && effects.mayRespond)) throw error;
     const { status, title, detail, type } = error;
@@ -50,6 +50,17 @@ export class Effects {
 
   get mayRespond(): boolean {
     return this.cause.attributes.edrikind === "request";
+  }
+
+  /** Checks of streams come first and have no index, so a new check changes no id. */
+  encodeAll(effects: readonly Effect[]): Message[] {
+    const checks: Message[] = [];
+    const others: Message[] = [];
+    for (const effect of effects) {
+      if (effect.op === "checkStream") checks.push(encodeOp(effect, this.source));
+      else others.push(this.encode(effect, others.length));
+    }
+    return checks.concat(others);
   }
 
   encode(effect: Effect, index: number): Message {

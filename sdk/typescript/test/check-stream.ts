@@ -36,3 +36,9 @@ test("handlers and steps check streams", async (t) => {
   await t.client.start(order, undefined);
   for (const { data } of await take(t.client.follow({ stream: t.out }), 3)) deepEqual(data, true);
 });
+
+test("a handler's checks come first and change no id", async (t) => {
+  await t.consume(() => [...effects(t, 2), { op: "checkStream", stream: t.out, expected: 0 }]);
+  await t.client.append(t.name, t.event());
+  deepEqual((await t.first(t.out)).id.slice(-2), "/0");
+});
