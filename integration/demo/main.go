@@ -71,7 +71,7 @@ func (d *demo) show(ctx context.Context, binaries, site, dir string) error {
 	if err := d.run(ctx); err != nil {
 		return err
 	}
-	if err := d.ask(ctx); err != nil {
+	if err := d.askInSQL(ctx); err != nil {
 		return err
 	}
 	if err := d.orders(ctx, binaries, dir); err != nil {

@@ -11,8 +11,8 @@ import (
 const bestSellers = `select count(*) orders, sum(data->>'total_cents') cents, data->>'item' item
   from events where type = 'com.example.order.placed' group by item order by cents desc limit 3`
 
-// ask asks the imported events one question in SQL.
-func (d *demo) ask(ctx context.Context) error {
+// askInSQL asks the imported events one question in SQL.
+func (d *demo) askInSQL(ctx context.Context) error {
 	fmt.Printf("\nWhich items earn the most?\n$ edri sql \"%s\"\n", bestSellers)
 	cmd := exec.CommandContext(ctx, d.cluster.Edri(), "--server", strings.Join(d.cluster.URLs(), ","), "sql", bestSellers)
 	cmd.Stdout = os.Stdout
