@@ -112,7 +112,7 @@ func (h *history) reach(ctx context.Context) error {
 	// An import need not read its own events: that would cost a long one more than
 	// appending them.
 	if h.depth() > 1 && to >= h.own.from && to <= h.own.to {
-		if err := h.readTo(ctx, h.own.from-1); err != nil {
+		if err := h.readTo(ctx, max(h.own.from, 1)-1); err != nil {
 			return err
 		}
 		h.looked = to

@@ -91,22 +91,24 @@ func TestEveryEventIsInTheWindowOrWasRead(t *testing.T) {
 // and none of its own.
 func TestAnImportDoesNotReadItsOwnEvents(t *testing.T) {
 	t.Parallel()
-	f := &fakeHistory{window: 20_000}
-	for range 5000 {
-		f.append("/s", "before", time.Time{})
-	}
-	h := &history{cluster: f, note: t.Logf}
-	for range 200 {
-		if _, err := h.find(t.Context(), []line{lineOf("/s", "new", time.Time{})}); err != nil {
-			t.Fatal(err)
+	for _, before := range []int{0, 5000} {
+		f := &fakeHistory{window: 20_000}
+		for range before {
+			f.append("/s", "before", time.Time{})
 		}
-		for range maxBatchLines {
-			f.append("/s", "own", time.Time{})
+		h := &history{cluster: f, note: t.Logf}
+		for range 200 {
+			if _, err := h.find(t.Context(), []line{lineOf("/s", "new", time.Time{})}); err != nil {
+				t.Fatal(err)
+			}
+			for range maxBatchLines {
+				f.append("/s", "own", time.Time{})
+			}
+			h.reached(event.Position(len(f.events)), maxBatchLines)
 		}
-		h.reached(event.Position(len(f.events)), maxBatchLines)
-	}
-	if h.looked < 30_000 || f.read != 5000 {
-		t.Errorf("read %d events up to position %d, want the 5000 from before", f.read, h.looked)
+		if h.looked < 30_000 || f.read < before || f.read > 5000 { // the first search of a source may include own events
+			t.Errorf("read %d events up to position %d, want %d to 5000", f.read, h.looked, before)
+		}
 	}
 }
 
