@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // readings are the values that a field's texts can mean, the most literal first. The value nil leaves
@@ -143,8 +144,10 @@ func readText(k kinds, text string, plain bool) (all readings) {
 }
 
 // typedNumber is a number as <input type=number> sends it, or as people type it: sign, digits, fraction
-// and exponent.
-var typedNumber = regexp.MustCompile(`^(?:\+|(-))?([0-9]{0,400})(?:\.([0-9]{0,400}))?([eE][+-]?[0-9]{1,3})?$`)
+// and exponent. Compiling it at once would add milliseconds to the start of each command.
+var typedNumber = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(?:\+|(-))?([0-9]{0,400})(?:\.([0-9]{0,400}))?([eE][+-]?[0-9]{1,3})?$`)
+})
 
 // readNumber returns a number in JSON, or "". An integer gets plain digits, which every decoder takes.
 // It must not have three digits after a point: 1.000 is a thousand in many countries.
@@ -152,7 +155,7 @@ func readNumber(text string, mayHaveFraction bool) string {
 	if text != "" && text[0] != '0' && strings.Trim(text, "0123456789") == "" {
 		return text
 	}
-	m := typedNumber.FindStringSubmatch(text)
+	m := typedNumber().FindStringSubmatch(text)
 	if m == nil || m[2]+m[3] == "" {
 		return ""
 	}
