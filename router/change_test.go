@@ -134,6 +134,26 @@ func TestAFilterHoldsFromWhereTheLeaderHasLooked(t *testing.T) {
 	s.expectState("s", "cursor 7;;")
 }
 
+// The change and the event both arrive after the dispatcher has taken its notes.
+func TestAnEventAfterAChangeMeetsTheNewFilter(t *testing.T) {
+	t.Parallel()
+	for _, live := range []bool{true, false} {
+		s := newStage(t)
+		s.subscribe("s", of("a"))
+		m := s.join("s", "m", 5)
+		if live {
+			s.run()
+		}
+		s.must(update("s", of("b")))
+		s.append("a", "b")
+		if _, err := s.d.step(nil); err != nil {
+			t.Fatal(err)
+		}
+		s.run()
+		m.gets("2")
+	}
+}
+
 func TestOlderDefinitionsLeave(t *testing.T) {
 	t.Parallel()
 	s := newStage(t)

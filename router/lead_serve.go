@@ -22,6 +22,9 @@ func (d *dispatcher) feed() (more bool, err error) {
 	if v.Mark.Last <= d.live || d.liveQueues == 0 {
 		return false, nil // those that are behind read for themselves
 	}
+	if d.inbox.behind() {
+		return true, nil // the view may have events that must meet a changed filter
+	}
 	from := max(d.live+1, v.Journal().First())
 	r := v.Journal().Read(log.Query{From: from, To: from + batchFed - 1})
 	defer r.Close()
@@ -90,6 +93,14 @@ func (d *dispatcher) serveAll() (more bool, err error) {
 	}
 	v := d.node.View()
 	defer v.Close()
+	if d.inbox.behind() { // as in feed
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		for _, q := range work {
+			d.enqueue(q)
+		}
+		return true, nil
+	}
 	for _, q := range work {
 		if err := d.serve(v, q); err != nil {
 			return false, err
