@@ -141,8 +141,12 @@ func TestAnEventAfterAChangeMeetsTheNewFilter(t *testing.T) {
 		s := newStage(t)
 		s.subscribe("s", of("a"))
 		m := s.join("s", "m", 5)
-		if live {
-			s.run()
+		s.run()
+		if !live { // after a change, a queue reads for itself
+			s.must(update("s", of("c")))
+			if err := s.d.note(s.d.inbox.take()); err != nil {
+				t.Fatal(err)
+			}
 		}
 		s.must(update("s", of("b")))
 		s.append("a", "b")
