@@ -42,9 +42,10 @@ type DB struct {
 	current *statement
 
 	// These fields are fixed at the start of each Run.
-	lineage origin.Lineage
-	epoch   event.Epoch
-	last    event.Position
+	lineage  origin.Lineage
+	epoch    event.Epoch
+	last     event.Position
+	identity client.Identity
 }
 
 // Open opens a database. It does not call the cluster yet.
@@ -128,6 +129,11 @@ func (db *DB) begin(ctx context.Context, writes bool) error {
 	if err := db.fixLast(ctx); err != nil {
 		return err
 	}
+	identity, err := db.client.Identity(ctx)
+	if err != nil {
+		return err
+	}
+	db.identity = identity
 	return db.checkSource(writes)
 }
 

@@ -208,3 +208,10 @@ func TestScriptsAreSplitAtTheirOwnSemicolons(t *testing.T) {
 		create trigger t after insert on a begin insert into b select case when 1 then ';''' end; end;;
 		create view v as select * from events; insert into a select count(*) from v; select * from b`, ";'")
 }
+
+func TestTheExtensionOfLongKeysIsNoMisspelling(t *testing.T) {
+	f := setup(t, Config{})
+	f.fill()
+	f.want("select count(extensions->>'kvkey') from events where stream = 'kv/a'", "0")
+	f.wantWarning("select count(extensions->>'kvkye') from events where stream = 'kv/a'", "spelling")
+}

@@ -21,6 +21,8 @@ const (
 	floatDigits = 15
 	// maxPaths bounds statement.paths, since a statement may compute its paths.
 	maxPaths = 100
+	// longKeyExtension is only on the events of keys that are too long for a subject, so most histories lack it.
+	longKeyExtension = "kvkey"
 )
 
 // registerExtract replaces ->> and json_extract, which round long numbers in silence.
@@ -184,7 +186,7 @@ func (s *statement) warnOfLongNumbers(document []byte) {
 func (s *statement) warnOfPaths() {
 	var missing []string
 	for path, known := range s.paths {
-		if !known.found {
+		if !known.found && strings.TrimPrefix(path, "$.") != longKeyExtension {
 			missing = append(missing, "'"+path+"'")
 		}
 	}

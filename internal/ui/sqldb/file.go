@@ -19,9 +19,9 @@ import (
 
 // ownTables are in each file. The one row of edri_source has the :last of the last write, and the epoch in which
 // that event was appended. edri_progress has the :last up to which each statement has read. One position for the
-// file would not do, because its tables may be filled at different times.
+// file would not do, because its tables may be filled at different times. For the rights, see rights.go.
 const ownTables = `create table if not exists main.edri_source(epoch text, last integer);
-	create table if not exists main.edri_progress(statement text primary key, last integer)`
+	create table if not exists main.edri_progress(statement text primary key, last integer, rights text)`
 
 // createFile creates a missing file for its owner alone, and returns the file's URI for SQLite.
 func createFile(path string) (uri string, err error) {
@@ -94,7 +94,7 @@ func (db *DB) epochAt(p event.Position) event.Epoch {
 }
 
 func (s *statement) loadProgress() error {
-	rows, err := s.db.query("select last + 1 from edri_progress where statement = ?", s.words)
+	rows, err := s.db.query("select coalesce(last + 1, 0), rights from edri_progress where statement = ?", s.words)
 	if err != nil || len(rows) == 0 {
 		return err
 	}
@@ -103,15 +103,19 @@ func (s *statement) loadProgress() error {
 		return err
 	}
 	s.resumes = slices.ContainsFunc(tables, func(row []string) bool { return s.words.readsTable(row[0]) })
+	s.builtWith = rows[0][1]
 	s.unseen, err = parsePosition(rows[0][0])
 	return err
 }
 
 func (s *statement) saveProgress() error {
-	if !s.readEvents || s.unfinished > 0 {
+	if len(s.selected) == 0 {
 		return nil
 	}
-	_, err := s.db.query("replace into edri_progress values (?, ?)", s.words, s.db.last)
+	if err := s.keepRights(); err != nil || s.unfinished > 0 {
+		return err
+	}
+	_, err := s.db.query("update edri_progress set last = ? where statement = ?", s.db.last, s.words)
 	return err
 }
 

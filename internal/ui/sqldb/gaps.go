@@ -29,7 +29,8 @@ type part struct {
 
 // readWhole gives the events of a read to emit, until emit returns false.
 func (s *statement) readWhole(r eventRead, emit func(event.Recorded) bool) error {
-	s.readEvents = true
+	s.selected[streams{r.Stream, r.StreamPrefix}] = true
+	s.skips = s.skips || r.continues && (r.From > 1 || !r.Since.IsZero())
 	if r.continues {
 		s.unfinished++
 	}

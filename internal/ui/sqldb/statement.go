@@ -45,8 +45,12 @@ type statement struct {
 	zonedTimes map[string]bool
 
 	// unseen is the first position that earlier runs of this statement have not read; 0: unknown.
-	unseen     event.Position
-	readEvents bool
+	unseen event.Position
+	// builtWith has the rights of the earlier runs, as JSON.
+	builtWith string
+	selected  map[streams]bool // by the reads of events
+	// skips is true if a read's lower bound leaves old events out.
+	skips bool
 	// resumes is true if the statement reads a table of the file, which may give its lower bound.
 	resumes bool
 	// unfinished counts the reads with a lower bound that have not reached :last.
@@ -56,6 +60,7 @@ type statement struct {
 // execute runs one statement of a script.
 func (db *DB) execute(ctx context.Context, script string, words tokens, out Output) error {
 	s := &statement{db: db, script: script, words: words, warned: map[string]bool{}, paths: map[string]*jsonPath{}, zonedTimes: words.zonedTimes()}
+	s.selected = map[streams]bool{}
 	s.walksJSON = words.has("json_each", "json_tree")
 	s.ctx, s.fail = context.WithCancelCause(ctx)
 	defer s.fail(nil)

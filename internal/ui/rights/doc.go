@@ -1,0 +1,2 @@
+// Package rights tells which rights decide the result of a read, for readers that go on from a position.
+package rights
