@@ -42,7 +42,7 @@ type spool struct {
 	File
 	day    time.Time
 	local  *os.File
-	writer *parquet.Writer
+	writer *parquet.GenericWriter[columns]
 
 	batch            []parquet.Row
 	batched, grouped int   // bytes
@@ -57,7 +57,7 @@ func newSpool() (*spool, error) {
 	if err := os.Remove(local.Name()); err != nil {
 		return nil, errors.Join(err, local.Close())
 	}
-	writer := parquet.NewWriter(local, parquet.SchemaOf(columns{}), parquet.Compression(&parquet.Zstd),
+	writer := parquet.NewGenericWriter[columns](local, parquet.Compression(&parquet.Zstd),
 		// Statistics would repeat whole values, without compression.
 		parquet.DataPageStatistics(false), parquet.SkipPageBounds("extensions"), parquet.SkipPageBounds("data"), parquet.SkipPageBounds("bytes"))
 	return &spool{local: local, writer: writer}, nil
