@@ -120,12 +120,15 @@ func (s *search) newBatch() *searchBatch {
 }
 
 func (b *searchBatch) selects(r *log.Record) (bool, error) {
+	b.read += len(r.Event)
+	if b.where.Excludes(r.Event, &b.cache) {
+		return false, nil
+	}
 	h, err := event.ScanHeader(r.Event)
 	if err != nil {
 		// Not the caller's fault, so not with the code that it carries.
 		return false, fmt.Errorf("decode event at position %d: %v", r.Position, err)
 	}
-	b.read += len(r.Event)
 	b.cache.Reset()
 	return b.where.Matches(&h, r.Stream, &b.cache), nil
 }

@@ -236,12 +236,11 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 			q.aheadTo = rec.Position - 1
 			return nil
 		}
-		h, err := event.ScanHeader(rec.Event)
+		selected, err := selects(&q.Subscription, rec, &cache)
 		if err != nil {
 			return err
 		}
-		cache.Reset()
-		if !matches(&q.Subscription, &h, rec.Stream, &cache) {
+		if !selected {
 			continue
 		}
 		if len(q.ahead) >= want || aheadBytes >= pushAheadBytes && q.pushes() {

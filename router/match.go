@@ -65,6 +65,9 @@ func narrow(q *log.Query, f *event.Filter) {
 
 // selects is matches for the next record of a read.
 func selects(s *Subscription, rec log.Record, cache *filter.Cache) (bool, error) {
+	if s.where.Excludes(rec.Event, cache) {
+		return false, nil
+	}
 	cache.Reset()
 	h, err := event.ScanHeader(rec.Event)
 	return err == nil && matches(s, &h, rec.Stream, cache), err

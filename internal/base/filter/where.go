@@ -11,6 +11,7 @@ import (
 type Where struct {
 	root     *condition
 	relative bool
+	needle   []byte // see Excludes
 }
 
 // IsRelative reports whether the filter has a time that counts back from now, such as "1d".

@@ -28,7 +28,7 @@ func ParseWhere(text string, now time.Time) (*Where, error) {
 	if root == nil {
 		return nil, event.Errorf(event.CodeInvalid, "where: has only white space; leave it out to select all events")
 	}
-	return &Where{root: root, relative: b.relative}, nil
+	return &Where{root: root, relative: b.relative, needle: root.needle()}, nil
 }
 
 type whereBuilder struct {

@@ -1,0 +1,35 @@
+package filter
+
+import "bytes"
+
+// Excludes reports whether an encoded event lacks a text that the filter requires. That is several times
+// faster than Matches, which decides if the result is false. The cache only counts the work.
+func (w *Where) Excludes(encoded []byte, cache *Cache) bool {
+	if w == nil || len(w.needle) == 0 {
+		return false
+	}
+	// An escape could spell the text in another way.
+	if bytes.Contains(encoded, w.needle) || bytes.IndexByte(encoded, '\\') >= 0 {
+		return false
+	}
+	cache.work += len(encoded)
+	return true
+}
+
+// needle returns the longest text that the data must contain for the condition to hold, or nil.
+func (c *condition) needle() (longest []byte) {
+	switch c.op {
+	case And:
+		for _, part := range c.parts {
+			text := part.needle()
+			if len(text) > len(longest) {
+				longest = text
+			}
+		}
+	case Equal, Prefix, Contains:
+		if c.field.kind == fieldData && len(c.values) == 1 && c.values[0].kind == kindText {
+			return c.values[0].text
+		}
+	}
+	return longest
+}
