@@ -18,6 +18,7 @@ GEN_GO      := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 GEN_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 OTEL_PYTHON := python=3.11 opentelemetry-sdk=1.40.0 opentelemetry-exporter-otlp-proto-http=1.40.0 pydantic=2.14.1
+OUTSIDE     := postgresql=18.6 python=3.14 psycopg=3.3.3 duckdb-cli=1.5.1 jq=1.8.2 minio-server=2025.01.20.14.49.07
 
 # The program that makes the site. By default micromamba installs it.
 export MDBOOK ?= $(BIN)/.mdbook/bin/mdbook
@@ -96,6 +97,11 @@ otel: ## Install a Python with OpenTelemetry and Pydantic, with which make test 
 	rm -rf $(BIN)/.otel
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.otel --override-channels --channel conda-forge $(OTEL_PYTHON)
 
+.PHONY: outside
+outside: ## Install PostgreSQL, DuckDB, jq and MinIO, with which make test checks read models and exports (needs micromamba)
+	rm -rf $(BIN)/.outside
+	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.outside --override-channels --channel conda-forge $(OUTSIDE)
+
 .PHONY: race
 race: ## Run all tests with the race detector (needs a C compiler)
 	CGO_ENABLED=1 $(GO) test -race -timeout 40m ./...
@@ -153,10 +159,18 @@ pictures: build ## Take the pictures of docs/console.md from the demo's cluster 
 	$(GO) build -o $(BIN)/ ./examples/orders ./examples/shop ./integration/demo
 	cd integration/browser && EDRI_PICTURES=$(CURDIR)/docs/console $(GO) test -count=1 -timeout 20m -run TestTakePictures .
 
+.PHONY: spark
+spark: ## Install Spark, with which make soak reads an export (needs micromamba; 2 GB)
+	test -x $(BIN)/.spark/bin/spark-sql || \
+	  micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.spark --override-channels --channel conda-forge pyspark=4.1 openjdk=21
+
 .PHONY: soak
 soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hours)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
+	if command -v micromamba; then $(MAKE) spark; fi
+	EDRI_SOAK=1 $(GO) test -count=1 -v -run Spark ./internal/ui/export
+	EDRI_SOAK=1 $(GO) test -count=1 -timeout 1h -run 'RandomStatements|ExactUnderKills' ./internal/ui/sqldb ./cmd/edri
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -run CancelAtAnyPoint ./workflows
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h -run OutcomesWithout ./consensus -sim.seeds 5000

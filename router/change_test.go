@@ -134,6 +134,30 @@ func TestAFilterHoldsFromWhereTheLeaderHasLooked(t *testing.T) {
 	s.expectState("s", "cursor 7;;")
 }
 
+// The change and the event both arrive after the dispatcher has taken its notes.
+func TestAnEventAfterAChangeMeetsTheNewFilter(t *testing.T) {
+	t.Parallel()
+	for _, live := range []bool{true, false} {
+		s := newStage(t)
+		s.subscribe("s", of("a"))
+		m := s.join("s", "m", 5)
+		s.run()
+		if !live { // after a change, a queue reads for itself
+			s.must(update("s", of("c")))
+			if err := s.d.note(s.d.inbox.take()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.must(update("s", of("b")))
+		s.append("a", "b")
+		if _, err := s.d.step(nil); err != nil {
+			t.Fatal(err)
+		}
+		s.run()
+		m.gets("2")
+	}
+}
+
 func TestOlderDefinitionsLeave(t *testing.T) {
 	t.Parallel()
 	s := newStage(t)

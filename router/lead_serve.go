@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/log"
 )
 
@@ -21,16 +22,20 @@ func (d *dispatcher) feed() (more bool, err error) {
 	if v.Mark.Last <= d.live || d.liveQueues == 0 {
 		return false, nil // those that are behind read for themselves
 	}
+	if d.inbox.behind() {
+		return true, nil // the view may have events that must meet a changed filter
+	}
 	from := max(d.live+1, v.Journal().First())
 	r := v.Journal().Read(log.Query{From: from, To: from + batchFed - 1})
 	defer r.Close()
+	var cache filter.Cache
 	for r.Next() {
 		rec := r.Record()
 		h, err := event.ScanHeader(rec.Event)
 		if err != nil {
 			return false, err
 		}
-		for q := range d.matcher.matching(&h, rec.Stream) {
+		for q := range d.matcher.matchingWith(&h, rec.Stream, &cache) {
 			if !q.live || rec.Position <= q.matched {
 				continue
 			}
@@ -39,6 +44,9 @@ func (d *dispatcher) feed() (more bool, err error) {
 			}
 		}
 		d.live = rec.Position
+		if cache.Work() >= batchExamined {
+			return true, nil
+		}
 	}
 	if err := r.Err(); err != nil {
 		return false, passing(err)
@@ -85,6 +93,14 @@ func (d *dispatcher) serveAll() (more bool, err error) {
 	}
 	v := d.node.View()
 	defer v.Close()
+	if d.inbox.behind() { // as in feed
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		for _, q := range work {
+			d.enqueue(q)
+		}
+		return true, nil
+	}
 	for _, q := range work {
 		if err := d.serve(v, q); err != nil {
 			return false, err
@@ -213,17 +229,18 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 	r := v.Journal().Read(query)
 	defer r.Close()
 	aheadBytes := 0
+	var cache filter.Cache
 	for looked := 0; r.Next(); looked++ {
 		rec := r.Record()
-		if looked == batchLooked {
+		if looked == batchLooked || cache.Work() >= batchExamined {
 			q.aheadTo = rec.Position - 1
 			return nil
 		}
-		h, err := event.ScanHeader(rec.Event)
+		selected, err := selects(&q.Subscription, rec, &cache)
 		if err != nil {
 			return err
 		}
-		if !matches(&q.Config, &h, rec.Stream) {
+		if !selected {
 			continue
 		}
 		if len(q.ahead) >= want || aheadBytes >= pushAheadBytes && q.pushes() {

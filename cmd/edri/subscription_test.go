@@ -31,9 +31,13 @@ func sampleFields(t *testing.T, s *event.Subscription) map[string]string {
 		text := fmt.Sprint(f.Max - int64(i)) // a number
 		switch f.Value.(type) {
 		case *string:
-			// A JSON pointer too, as the ordering key needs.
-			if text = "/" + f.Name; f.Name == "on_dead" {
+			switch f.Name {
+			case "on_dead":
 				text = event.OnDeadHold
+			case "where":
+				text = "data.total = 100"
+			default:
+				text = "/" + f.Name // a JSON pointer too, as the ordering key needs
 			}
 		case *int64:
 			text = fmt.Sprint(20+i, "MiB")
@@ -129,6 +133,7 @@ func TestEveryFieldOfASubscriptionIsReadFromANodesFile(t *testing.T) {
 	}
 }
 
+// The help describes each field. The guide names it, and may add its default.
 func TestTheGuideDescribesEveryFieldOfASubscription(t *testing.T) {
 	t.Parallel()
 	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "delivery.md"))
@@ -136,15 +141,18 @@ func TestTheGuideDescribesEveryFieldOfASubscription(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := event.Subscription{Name: "NAME"}.WithDefaults()
-	table := "| key and flag | default | is |\n|---|---|---|\n"
-	for _, f := range s.Fields() {
-		value := explain.FieldText(f)
-		if value == "" {
-			value = "none"
-		}
-		table += fmt.Sprintf("| `%s` | %s | %s |\n", f.Flag(), value, f.Help())
+	create, _, err := commandTree().Find([]string{"subscriptions", "create"})
+	if err != nil {
+		t.Fatal(err)
 	}
-	if !strings.Contains(string(guide), "\n\n"+table+"\n") {
-		t.Errorf("the guide should have this table:\n%s", table)
+	for _, f := range s.Fields() {
+		flag := create.Flag(f.Flag())
+		if flag == nil || flag.Usage != f.Help() {
+			t.Errorf("--%s should have the help %q", f.Flag(), f.Help())
+		}
+		named := regexp.MustCompile("(?m)^\\|.*`" + f.Flag() + "`(?: \\((.*?)\\))?").FindStringSubmatch(string(guide))
+		if named == nil || named[1] != "" && named[1] != explain.FieldText(f) {
+			t.Errorf("the guide has %q, want %s with the default %q", named, f.Flag(), explain.FieldText(f))
+		}
 	}
 }

@@ -46,8 +46,11 @@ type site struct {
 	stops   []func() // end the program; empty: it does not run
 	open    []*piece // not known to be finished
 	reader  *readModel
+	lake    *lake
 	// received are the pieces that came as webhooks.
 	received []*piece
+	// values are all values that the key of the row "past values" has had.
+	values []client.KeyEntry
 }
 
 func (w *world) newSite(level uint32) *site {
@@ -167,9 +170,12 @@ func (s *site) notice(p *piece) string {
 // save takes a backup, and returns a function that makes a site of it.
 func (s *site) save() (restore func() *site) {
 	backup, open := s.backUp(), slices.Clone(s.open)
+	values := slices.Clone(s.values)
 	received := slices.Clone(s.received)
 	return func() *site {
 		restored := &site{node: s.restoreNode(backup), name: s.name, version: s.version, open: open, reader: s.reader.clone(), received: received}
+		restored.values = values
+		restored.lake = s.lake.clone(s.T)
 		restored.startNode()
 		return restored
 	}

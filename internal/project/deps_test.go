@@ -101,7 +101,7 @@ var layers = map[string]string{
 
 	// For tests.
 	"core/coretest":           "event core",
-	"managers/managerstest":   "event managers",
+	"managers/managerstest":   "BASE managers",
 	"workflows/workflowstest": "MACHINES PROTO internal/node/machines managers workflows workflows/wire",
 	"client/clienttest":       "SDK managers/managerstest workflows/workflowstest",
 	"server/servertest":       "BASE server",
@@ -110,18 +110,19 @@ var layers = map[string]string{
 }
 
 // testLayers lists the imports that the tests of a folder may have beyond its own layer. Every test
-// may also import FORMATS, PROTO and testSupport.
+// may also import FORMATS, PROTO, integration/outside and testSupport.
 var testLayers = map[string]string{
 	"core":                 "MACHINES internal/node/machines",
 	"consensus":            "MACHINES internal/node/...",
 	"router/connector":     "timers",
 	"api":                  "client",
 	"client":               "api core server",
+	"internal/ui/sqldb":    "server", // to restore a backup
 	"server":               "integration/line",
 	"traces":               "SDK gateway integration/collector",
 	"internal/worker/host": "SDK",
 	"internal/project":     "internal/node/machines",
-	"integration/meetings": "consensus gateway", // to set a node's clock, and to send webhooks
+	"integration/meetings": "consensus gateway internal/ui/...", // to set a node's clock, to send webhooks, and to export
 	"integration/...":      "internal/ui/linkfields",
 	"examples/...":         "gateway",
 }
@@ -145,6 +146,8 @@ var external = map[string][]string{
 	"pgregory.net/rapid":                     {},
 	"google.golang.org/protobuf":             {"router/connector", "event", "log", "core", "timers", "router", "cron", "workflows/wire", "workflows/workflowstest", "api/edriv1/...", "api", "client", "traces", "integration/collector"},
 	"go.opentelemetry.io":                    {"traces", "integration/collector"},
+	"github.com/minio/minio-go/v7":           {"internal/base/objects"},
+	"github.com/parquet-go/parquet-go":       {"internal/ui/export"},
 	"github.com/robfig/cron/v3":              {"cron"},
 	"github.com/tidwall/btree":               {"store", "log"},
 	"github.com/klauspost/compress":          {"log", "router/connector", "gateway", "cmd/internal/importer"},
@@ -154,6 +157,7 @@ var external = map[string][]string{
 	"github.com/go-jose/go-jose/v4":          {"server/login"},
 	"go.yaml.in/yaml/v4":                     {"schema/check", "gateway", "server", "cmd/..."},
 	"github.com/santhosh-tekuri/jsonschema":  {"schema/check"},
+	"github.com/ncruces/go-sqlite3":          {"internal/ui/sqldb"},
 	"github.com/google/jsonschema-go":        {"schema/check"},
 	"github.com/cloudevents/sdk-go/v2/event": {},
 }
@@ -214,7 +218,7 @@ func violations(f goFile) []string {
 	own := folders(layers[layer])
 	if f.test {
 		extra, _ := lookup(testLayers, f.dir)
-		own = slices.Concat(own, folders("FORMATS PROTO "+testLayers[extra]), testSupport, []string{f.dir})
+		own = slices.Concat(own, folders("FORMATS PROTO integration/outside "+testLayers[extra]), testSupport, []string{f.dir})
 	}
 	var found []string
 	for _, imported := range f.imports {
