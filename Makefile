@@ -78,7 +78,7 @@ test: export RAPID_SEED ?= 1
 test: export EDRI_POISON ?= 1
 test: export TMPDIR = $(or $(MEMORY),$(DISK))
 test: export EDRI_TEST_DISK = $(DISK)
-test: ## Run all tests (about 15 minutes on two cores)
+test: ## Run all tests (about 20 minutes on two cores)
 	$(GO) test -vet=off -p $$(($(CORES) + 1)) -parallel $$(($(CORES) + 2)) -timeout 45m ./integration ./consensus ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
 	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) test ./..."; (cd $$m && $(GO) test -vet=off -timeout 15m ./...); done
 
