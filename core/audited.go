@@ -18,6 +18,8 @@ const (
 	typeRetentionSet        = "edri.retention.set"
 	typeStreamPurged        = "edri.stream.purged"
 	typeClusterResumed      = "edri.cluster.resumed"
+	typeArchiveSet          = "edri.cluster.archive.set"
+	typeArchiveResumed      = "edri.cluster.archive.resumed"
 )
 
 // auditOwn appends an event if somebody with a name has asked for the change. In a cluster that is open
@@ -63,6 +65,8 @@ func (c *State) auditSetting(name string, value uint64) error {
 		return c.auditOwn(typeRetentionSet, data.Number("bytes", value))
 	case SettingRetentionEvents:
 		return c.auditOwn(typeRetentionSet, data.Number("events", value))
+	case SettingArchiveKeep:
+		return c.auditOwn(typeArchiveSet, data.String("keep", seconds(value)))
 	case SettingPaused:
 		if value == 0 {
 			return c.auditOwn(typeClusterResumed, &data)

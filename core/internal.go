@@ -29,6 +29,8 @@ import (
 //	112 set_rule         1 prefix of streams, 2 age, 3 prefix of types, see rules.go
 //	113 pass_rules       1 packed: prefix of streams and of types with their lengths,
 //	                     age, position of the last event that goes, …
+//	114 archive_row      1 key, 2 row; an empty row deletes, see archive.go
+//	115 own_archive      1 the epochs that the cluster takes over, 16 bytes each
 //
 // Retain, purge and pass_rules have their losses in field 4, see losses_tell.go.
 type internalOp struct {
@@ -127,6 +129,8 @@ var internalOps = [...]struct {
 	ops.Erase - ops.Lead:       {"erase", func(c *State, in internalOp) error { return c.erase(in.text) }},
 	ops.SetRule - ops.Lead:     {"set_rule", (*State).setRule},
 	ops.PassRules - ops.Lead:   {"pass_rules", func(c *State, in internalOp) error { return c.passRules(in.text, in.losses) }},
+	ops.ArchiveRow - ops.Lead:  {"archive_row", (*State).setArchiveRow},
+	ops.OwnArchive - ops.Lead:  {"own_archive", (*State).ownArchive},
 }
 
 // isInternal reports whether this node knows an operation as the cluster's own.

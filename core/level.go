@@ -16,6 +16,9 @@ func (m *Mux) level(o op) uint32 {
 	if o.number == ops.SetRule || o.number == ops.PassRules {
 		return feature.RetentionRules
 	}
+	if o.number == ops.ArchiveRow || o.number == ops.OwnArchive {
+		return feature.Archive
+	}
 	return feature.First
 }
 

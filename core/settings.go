@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
@@ -30,6 +31,8 @@ const (
 	// SettingPaused is 1 from a restore on, until a person lets the cluster go on: nothing
 	// that is due executes by itself, and retention ends nothing.
 	SettingPaused = "paused"
+	// SettingArchiveKeep is how far back a restore from the archive can go, in nanoseconds.
+	SettingArchiveKeep = "archive_keep"
 
 	// settingErased and settingErasedLog are the fields of the last Erasure. Only erase sets them.
 	settingErased    = "erased"
@@ -46,6 +49,7 @@ var settings = map[string]struct{ least, most uint64 }{
 	SettingRetentionBytes:    {0, math.MaxInt64},
 	SettingRetentionEvents:   {0, math.MaxInt64},
 	SettingPaused:            {0, 1},
+	SettingArchiveKeep:       {uint64(time.Second), uint64(100 * 365 * 24 * time.Hour)},
 	settingErased:            {0, math.MaxInt64},
 	settingErasedIncarnation: {0, math.MaxUint64},
 	settingErasedLog:         {0, math.MaxInt64},
@@ -65,7 +69,8 @@ func SettingCommit(name string, value uint64, waiter uint64) []byte {
 func (c *State) set(name string, value uint64) error {
 	bounds, known := settings[name]
 	switch {
-	case !known || strings.HasPrefix(name, settingErased) || name == SettingPaused && c.meta.Feature < feature.PausedRestore:
+	case !known || strings.HasPrefix(name, settingErased) || name == SettingPaused && c.meta.Feature < feature.PausedRestore,
+		name == SettingArchiveKeep && c.meta.Feature < feature.Archive:
 		return event.Errorf(event.CodeInvalid, "unknown setting %q", name)
 	case value < bounds.least || value > bounds.most:
 		return event.Errorf(event.CodeInvalid, "%s is %d, must be %d to %d", name, value, bounds.least, bounds.most)

@@ -62,6 +62,16 @@ func (j *Journal) Erase(ctx context.Context, before event.Position, pace store.P
 // Erased returns the position that the last Erase has done since the journal was opened.
 func (j *Journal) Erased() event.Position { return event.Position(j.erased.Load()) }
 
+// ErasedBytes returns how many bytes were erased from this node's file of the sealed segment that
+// begins at first. Of two files of one segment, the file with fewer erased bytes has more events.
+func (j *Journal) ErasedBytes(first event.Position) int64 {
+	s := j.sealed(first)
+	if s == nil {
+		return 0
+	}
+	return s.header.erased
+}
+
 // erasable are the records that may leave the disk.
 type erasable struct {
 	purges *Purges        // nil: none

@@ -218,4 +218,7 @@ const (
 	Where = 5
 	// CheckStream adds the operation that expects a revision of a stream without appending to it.
 	CheckStream = 5
+
+	// Archive adds the rows and the setting of the archive. Below it, no leader writes to an archive.
+	Archive = 5
 )

@@ -24,6 +24,8 @@ const (
 	Erase          = 111
 	SetRule        = 112
 	PassRules      = 113
+	ArchiveRow     = 114
+	OwnArchive     = 115
 )
 
 // Of the state machines. MachineLast stays free for the machines of tests.
