@@ -20,9 +20,14 @@ import (
 // goroutine calls Pack. Damage of the plain file is store.ErrCorrupt. Any other error leaves the
 // journal as it was.
 func (j *Journal) Pack(ctx context.Context, durable Mark, pace store.Pace) (packed bool, err error) {
+	return j.PackAfter(ctx, durable, durable.Last, pace)
+}
+
+// PackAfter is Pack, but prefers the oldest plain segment that begins after a position.
+func (j *Journal) PackAfter(ctx context.Context, durable Mark, after event.Position, pace store.Pace) (packed bool, err error) {
 	j.packing.take()
 	defer j.packing.release()
-	s := j.current.Load().packable(durable)
+	s := j.current.Load().packable(durable, after)
 	if s == nil {
 		return false, nil
 	}
@@ -36,6 +41,17 @@ func (j *Journal) Pack(ctx context.Context, durable Mark, pace store.Pace) (pack
 			"record_bytes", s.header.bytes, "took", time.Since(start))
 	}
 	return replaced, nil
+}
+
+// Packed returns the packed segments, from the oldest.
+func (j *Journal) Packed() []SegmentInfo {
+	var infos []SegmentInfo
+	for _, s := range j.current.Load().segments {
+		if s.header.packed {
+			infos = append(infos, infoOf(&s.header))
+		}
+	}
+	return infos
 }
 
 // replace puts a packed copy, without hidden records, in the place of a segment's file. It
@@ -87,12 +103,15 @@ func (j *Journal) exchange(s segmentState, draft string, erases bool) (bool, err
 	return true, s.reopen()
 }
 
-// packable returns the newest segment that Pack may pack, nil if there is none.
-func (s *snapshot) packable(durable Mark) *segmentState {
-	for i := len(s.segments) - 1; i >= 0; i-- {
+// packable returns the segment that PackAfter packs, nil if there is none.
+func (s *snapshot) packable(durable Mark, after event.Position) (found *segmentState) {
+	for i := range s.segments {
 		if h := &s.segments[i].header; h.sealed && !h.packed && h.last < durable.Segment {
-			return &s.segments[i]
+			found = &s.segments[i]
+			if h.first > after {
+				break
+			}
 		}
 	}
-	return nil
+	return found
 }

@@ -23,6 +23,11 @@ type SealedFile struct {
 // Size is how many bytes Read gives.
 func (f *SealedFile) Size() int64 { return f.size }
 
+// ReadAt implements io.ReaderAt for the same bytes as Read.
+func (f *SealedFile) ReadAt(p []byte, offset int64) (int, error) {
+	return io.NewSectionReader(f.file, 0, f.size).ReadAt(p, offset)
+}
+
 // Close closes the file.
 func (f *SealedFile) Close() error { return f.file.Close() }
 
