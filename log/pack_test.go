@@ -198,7 +198,7 @@ func TestADamagedSegmentIsNotPacked(t *testing.T) {
 		t.Fatal(err)
 	}
 	j := mustOpen(t, p.dir, p.mark(90), p.cfg)
-	s := j.current.Load().packable(p.mark(90))
+	s := j.current.Load().packable(p.mark(90), 90)
 	path := filepath.Join(p.dir, segmentName(s.first))
 	content, err := os.ReadFile(path)
 	if err != nil {
