@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -124,13 +123,7 @@ func openDestination(place string) (objects.Store, error) {
 	if place == "-" {
 		return nil, usagef("DEST: must be a folder or a bucket; 'edri events query' writes to standard output")
 	}
-	store, err := objects.Open(place, objects.S3Config{
-		Endpoint:     cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL")),
-		Region:       cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
-		AccessKey:    os.Getenv("AWS_ACCESS_KEY_ID"),
-		SecretKey:    os.Getenv("AWS_SECRET_ACCESS_KEY"),
-		SessionToken: os.Getenv("AWS_SESSION_TOKEN"),
-	})
+	store, err := objects.Open(place, objects.FromEnvironment())
 	switch {
 	case errors.Is(err, objects.ErrNoCredentials):
 		return nil, usagef("%w; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY", err)

@@ -19,31 +19,11 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 )
 
-// A call gets callTimeout, and a second more for each slowestBytes that it moves. So no server can hang it.
-const (
-	callTimeout  = 5 * time.Minute
-	slowestBytes = 32 << 10
-	attempts     = 4
-)
-
-// ErrNoCredentials says that the access key or the secret key of a bucket is missing.
-var ErrNoCredentials = errors.New("a bucket needs an access key and a secret key")
-
-// S3Config says how to reach a bucket. The parameters of the bucket's URL win.
-type S3Config struct {
-	Endpoint string // the server's URL; default Amazon's
-	Region   string // default: the server is asked
-
-	AccessKey, SecretKey string
-	SessionToken         string // of temporary keys
-}
-
 type bucket struct {
-	api    *minio.Core
+	conn   *connection
 	name   string
 	prefix string // empty, or ends with a slash
 }
@@ -69,25 +49,11 @@ func openBucket(place string, cfg S3Config) (Store, error) {
 	}
 	cfg.Endpoint = cmp.Or(parameters.Get("endpoint"), cfg.Endpoint, "https://s3.amazonaws.com")
 	cfg.Region = cmp.Or(parameters.Get("region"), cfg.Region)
-	api, err := cfg.client()
+	conn, err := newConnection(cfg)
 	if err != nil {
 		return nil, err
 	}
-	return &bucket{api: api, name: u.Host, prefix: keyPrefix(prefix)}, nil
-}
-
-func (cfg S3Config) client() (*minio.Core, error) {
-	u, err := url.Parse(cfg.Endpoint)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.User != nil || strings.Trim(u.Path, "/") != "" {
-		return nil, errors.New("the endpoint must be https://HOST or http://HOST, with an optional port")
-	}
-	if cfg.AccessKey == "" || cfg.SecretKey == "" {
-		return nil, ErrNoCredentials // the library would go on as anonymous
-	}
-	return minio.NewCore(u.Host, &minio.Options{
-		Creds:  credentials.NewStaticV4(cfg.AccessKey, cfg.SecretKey, cfg.SessionToken),
-		Secure: u.Scheme == "https", Region: cfg.Region, MaxRetries: attempts,
-	})
+	return &bucket{conn: conn, name: u.Host, prefix: keyPrefix(prefix)}, nil
 }
 
 func keyPrefix(folder string) string {
@@ -103,9 +69,11 @@ func (b *bucket) Put(ctx context.Context, name string, content io.ReaderAt, size
 	if _, err := io.CopyN(io.MultiWriter(md, sha), io.NewSectionReader(content, 0, size), size); err != nil {
 		return fmt.Errorf("read the content of %s: %w", name, err)
 	}
-	return b.call(ctx, "put", name, size, func(ctx context.Context) error {
+	borrowed := &borrowedContent{content: content}
+	defer borrowed.release()
+	return b.call(ctx, "put", name, timeFor(size), func(ctx context.Context, api *minio.Core) error {
 		plain := minio.PutObjectOptions{DisableContentSha256: true} // turns aws-chunked off
-		_, err := b.api.PutObject(ctx, b.name, b.prefix+name, io.NewSectionReader(content, 0, size), size,
+		_, err := api.PutObject(ctx, b.name, b.prefix+name, io.NewSectionReader(borrowed, 0, size), size,
 			base64.StdEncoding.EncodeToString(md.Sum(nil)), hex.EncodeToString(sha.Sum(nil)), plain)
 		return err
 	})
@@ -118,8 +86,8 @@ func (b *bucket) Get(ctx context.Context, name string, offset, length int64) ([]
 		return nil, err
 	}
 	var data []byte
-	err := b.call(ctx, "get", name, length, func(ctx context.Context) error {
-		body, _, _, err := b.api.GetObject(ctx, b.name, b.prefix+name, options)
+	err := b.call(ctx, "get", name, timeFor(length), func(ctx context.Context, api *minio.Core) error {
+		body, _, _, err := api.GetObject(ctx, b.name, b.prefix+name, options)
 		if err != nil {
 			return err
 		}
@@ -136,13 +104,14 @@ func (b *bucket) Get(ctx context.Context, name string, offset, length int64) ([]
 // List implements Store.
 func (b *bucket) List(ctx context.Context, folder string) ([]Object, error) {
 	var list []Object
-	err := b.call(ctx, "list", folder, 0, func(ctx context.Context) error {
-		for o := range b.api.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + keyPrefix(folder), Recursive: true}) {
+	err := b.call(ctx, "list", folder, listTimeout, func(ctx context.Context, api *minio.Core) error {
+		options := minio.ListObjectsOptions{Prefix: b.prefix + keyPrefix(folder), Recursive: true, WithRestoreStatus: true}
+		for o := range api.ListObjectsIter(ctx, b.name, options) {
 			if o.Err != nil {
 				return o.Err
 			}
 			if !strings.HasSuffix(o.Key, "/") { // some tools mark folders so
-				list = append(list, Object{Name: strings.TrimPrefix(o.Key, b.prefix), Size: o.Size})
+				list = append(list, Object{Name: strings.TrimPrefix(o.Key, b.prefix), Size: o.Size, Frozen: isFrozen(o)})
 			}
 		}
 		return ctx.Err() // the library cuts the list without an error
@@ -151,21 +120,30 @@ func (b *bucket) List(ctx context.Context, folder string) ([]Object, error) {
 	return list, err
 }
 
+func isFrozen(o minio.ObjectInfo) bool {
+	thawed := o.Restore != nil && !o.Restore.OngoingRestore
+	return (o.StorageClass == "GLACIER" || o.StorageClass == "DEEP_ARCHIVE") && !thawed
+}
+
 // Delete implements Store.
 func (b *bucket) Delete(ctx context.Context, name string) error {
-	return ignoreMissing(b.call(ctx, "delete", name, 0, func(ctx context.Context) error {
-		return b.api.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{})
+	return ignoreMissing(b.call(ctx, "delete", name, callTimeout, func(ctx context.Context, api *minio.Core) error {
+		return api.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{})
 	}))
 }
 
 // call limits the time of a request, and sorts its error.
-func (b *bucket) call(ctx context.Context, verb, name string, bytes int64, request func(context.Context) error) error {
+func (b *bucket) call(ctx context.Context, verb, name string, limit time.Duration, request func(context.Context, *minio.Core) error) error {
 	if err := checkCall(ctx, name); err != nil {
 		return err
 	}
-	limited, cancel := context.WithTimeout(ctx, callTimeout+time.Duration(bytes/slowestBytes)*time.Second)
+	api, err := b.conn.client()
+	if err != nil {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	err := request(limited)
+	err = request(limited, api)
 	answer := minio.ToErrorResponse(err)
 	switch {
 	case err == nil:
@@ -174,6 +152,8 @@ func (b *bucket) call(ctx context.Context, verb, name string, bytes int64, reque
 		return ctx.Err()
 	case answer.Code == minio.NoSuchKey:
 		err = fs.ErrNotExist
+	case answer.Code == "InvalidObjectState":
+		err = ErrFrozen
 	case answer.StatusCode == 0, answer.StatusCode == http.StatusTooManyRequests, answer.StatusCode >= http.StatusInternalServerError:
 		err = fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}

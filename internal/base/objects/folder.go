@@ -16,10 +16,13 @@ import (
 // unfinishedPrefix begins with a dot, so query engines skip the file.
 const unfinishedPrefix = ".edri-unfinished-"
 
-// folder is the path of a store in the file system. Its owner and group may read the files.
-type folder string
+// folder is a store in the file system. Its owner and group may read the files.
+type folder struct {
+	root      string
+	mustExist bool // Put does not create root
+}
 
-func (f folder) path(name string) string { return filepath.Join(string(f), filepath.FromSlash(name)) }
+func (f folder) path(name string) string { return filepath.Join(f.root, filepath.FromSlash(name)) }
 
 // Put implements Store.
 func (f folder) Put(ctx context.Context, name string, content io.ReaderAt, size int64) error {
@@ -27,7 +30,7 @@ func (f folder) Put(ctx context.Context, name string, content io.ReaderAt, size 
 		return err
 	}
 	dir := filepath.Dir(f.path(name))
-	if err := makeFolder(dir); err != nil {
+	if err := f.makeFolder(dir); err != nil {
 		return err
 	}
 	temp, err := os.OpenFile(filepath.Join(dir, unfinishedPrefix+rand.Text()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
@@ -55,6 +58,13 @@ func (f folder) Get(ctx context.Context, name string, offset, length int64) ([]b
 		return nil, err
 	}
 	defer file.Close()
+	info, err := file.Stat()
+	if err != nil {
+		return nil, err
+	}
+	if length < 1 || length > info.Size()-offset {
+		return nil, fmt.Errorf("read %d bytes of %s from offset %d: %w", length, file.Name(), offset, io.ErrUnexpectedEOF)
+	}
 	data := make([]byte, length)
 	if _, err := file.ReadAt(data, offset); err != nil {
 		return nil, fmt.Errorf("read %s: %w", file.Name(), err)
@@ -68,7 +78,7 @@ func (f folder) List(ctx context.Context, below string) ([]Object, error) {
 		return nil, err
 	}
 	var list []Object
-	err := fs.WalkDir(os.DirFS(string(f)), below, func(name string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(os.DirFS(f.root), below, func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			return nil
@@ -87,7 +97,7 @@ func (f folder) List(ctx context.Context, below string) ([]Object, error) {
 		return ignoreMissing(err)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("list %s: %w", f, err)
+		return nil, fmt.Errorf("list %s: %w", f.root, err)
 	}
 	slices.SortFunc(list, byName)
 	return list, nil
@@ -109,15 +119,15 @@ func ignoreMissing(err error) error {
 }
 
 // makeFolder is os.MkdirAll, and makes each new folder durable.
-func makeFolder(dir string) error {
+func (f folder) makeFolder(dir string) error {
 	parent := filepath.Dir(dir)
-	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir {
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir || f.mustExist && dir == f.root {
 		return err
 	}
-	if err := makeFolder(parent); err != nil {
+	if err := f.makeFolder(parent); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(dir, 0o750); err != nil {
+	if err := os.Mkdir(dir, 0o750); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return syncFolder(parent)
