@@ -1,0 +1,97 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/event"
+)
+
+const (
+	archiveStatus unary[edriv1.ArchiveStatusRequest, edriv1.ArchiveStatus]         = edriv1connect.ArchiveStatusProcedure
+	archiveSet    unary[edriv1.SetArchiveRequest, edriv1.SetArchiveResponse]       = edriv1connect.ArchiveSetProcedure
+	archiveResume unary[edriv1.ResumeArchiveRequest, edriv1.ResumeArchiveResponse] = edriv1connect.ArchiveResumeProcedure
+)
+
+// Archive shows and controls the cluster's continuous backup. Only the nodes' settings name its place.
+type Archive struct{ c *Client }
+
+// ArchiveStatus is the leader's report on the archive. A time that is not known is zero.
+type ArchiveStatus struct {
+	// State is one of:
+	//
+	//	off       no archive is set
+	//	waiting   for the upgrade of all nodes, or for the first base
+	//	writing
+	//	restored  the cluster only reads the archive until Resume
+	//	stopped   another cluster writes to the archive
+	State string `json:"state"`
+	// Place is the folder or URL.
+	Place string `json:"place,omitempty"`
+	// Keep is how far back a restore can go.
+	Keep time.Duration `json:"keep"`
+	// Lag is the age of the oldest write that is not in the archive yet.
+	Lag time.Duration `json:"lag"`
+	// ArchivedUntil is the time up to which all writes have been uploaded.
+	ArchivedUntil time.Time `json:"archivedUntil,omitzero"`
+	// Ranges are the times that a restore can reach, oldest first. Between two ranges is a gap.
+	Ranges []RestorableRange `json:"ranges,omitempty"`
+	// Objects and Bytes count this cluster's objects.
+	Objects uint64 `json:"objects,omitempty"`
+	Bytes   uint64 `json:"bytes,omitempty"`
+	// Checked is when the leader last finished reading and checking all objects.
+	Checked time.Time `json:"checked,omitzero"`
+	// ErasedUntil is set while the archive still has erased events. They are gone at about this time.
+	ErasedUntil time.Time `json:"erasedUntil,omitzero"`
+	// Problems are the faults that need a person.
+	Problems []string `json:"problems,omitempty"`
+}
+
+// RestorableRange is a part of the history that the archive has without a gap. Both ends are included.
+type RestorableRange struct {
+	Epoch        string         `json:"epoch"`
+	From         time.Time      `json:"from"`
+	To           time.Time      `json:"to"`
+	FromPosition event.Position `json:"fromPosition,string"`
+	ToPosition   event.Position `json:"toPosition,string"`
+}
+
+// Archive returns the calls on the archive.
+func (c *Client) Archive() Archive { return Archive{c} }
+
+// Status asks the leader for its report. The leader lists the archive for it, unless brief is true.
+// A brief report lacks Ranges, Objects, Bytes and ErasedUntil.
+func (a Archive) Status(ctx context.Context, brief bool) (ArchiveStatus, error) {
+	m, err := askIfKnown(ctx, a.c, archiveStatus, &edriv1.ArchiveStatusRequest{Brief: brief})
+	if err != nil {
+		return ArchiveStatus{}, err
+	}
+	status := ArchiveStatus{
+		State: m.State, Place: m.Place, Keep: time.Duration(m.Keep), Lag: time.Duration(m.Lag),
+		ArchivedUntil: timeOf(m.ArchivedUntil), Objects: m.Objects, Bytes: m.Bytes,
+		Checked: timeOf(m.Checked), ErasedUntil: timeOf(m.ErasedUntil), Problems: m.Problems,
+	}
+	for _, r := range m.Ranges {
+		status.Ranges = append(status.Ranges, RestorableRange{
+			Epoch: r.Epoch, From: timeOf(r.FromTime), To: timeOf(r.ToTime),
+			FromPosition: event.Position(r.FromPosition), ToPosition: event.Position(r.ToPosition),
+		})
+	}
+	return status, nil
+}
+
+// SetKeep sets how far back a restore can go: from a second to 100 years. The leader deletes older
+// objects for good. It is safe to repeat.
+func (a Archive) SetKeep(ctx context.Context, keep time.Duration) error {
+	_, err := invoke(ctx, a.c.repeat, archiveSet, &edriv1.SetArchiveRequest{Keep: int64(keep)})
+	return err
+}
+
+// Resume lets a restored cluster take the archive over. If the original cluster still runs, it stops
+// writing to the archive. It is safe to repeat.
+func (a Archive) Resume(ctx context.Context) error {
+	_, err := invoke(ctx, a.c.repeat, archiveResume, &edriv1.ResumeArchiveRequest{})
+	return err
+}
