@@ -130,49 +130,28 @@ func (c *Chain) Size() int64 {
 // then read again and checked in all that it holds. wrote, if not nil, is told of
 // bytes as they are written. An error leaves the files written so far.
 func (c *Chain) Extract(ctx context.Context, seam fault.Seam, dir string, wrote func(n int)) error {
-	journal := filepath.Join(dir, "journal")
-	if err := seam.Do(fault.OpCreate, journal, func() error { return os.MkdirAll(journal, 0o700) }); err != nil {
-		return fmt.Errorf("create journal directory: %w", err)
-	}
 	x := extraction{ctx: ctx, seam: seam, wrote: wrote}
-	v := verifier{f: c.File, ctx: ctx, whole: sha256.New()} // only the file's digest covers the manifest
-	v.whole.Write([]byte(magic))
-	path := filepath.Join(dir, StatePart)
-	if err := x.file(path, c.File, StatePart, &c.State, io.TeeReader(c.state(), v.whole)); err != nil {
-		return err
-	}
-	if err := x.check(path, c.checkState); err != nil {
-		return err
-	}
-	for i := range c.Manifest.Segments {
+	return x.all(c.File, dir, func(i int, path string) error {
 		f, n, err := c.find(i)
 		if err != nil {
 			return err
 		}
-		s := &c.Manifest.Segments[i]
-		// The name is made from a number: nothing in the file leads elsewhere.
-		path := filepath.Join(journal, filepath.Base(SegmentName(s)))
-		var part io.Reader = f.segment(n)
-		if f == c.File {
-			part = io.TeeReader(part, v.whole)
-		}
-		if err := x.file(path, f, SegmentName(s), f.Manifest.Segments[n].Part, part); err != nil {
+		s := &f.Segments[n]
+		return x.file(path, f, SegmentName(s), s.Part, f.segment(n))
+	})
+}
+
+// ExtractWith is Chain.Extract for a backup whose other segments are not in earlier backups. open
+// returns the file of such a segment.
+func (f *File) ExtractWith(ctx context.Context, seam fault.Seam, dir string, wrote func(n int), open func(*Segment) (io.Reader, error)) error {
+	x := extraction{ctx: ctx, seam: seam, wrote: wrote}
+	return x.all(f, dir, func(i int, path string) error {
+		r, err := open(&f.Segments[i])
+		if err != nil {
 			return err
 		}
-		if err := x.check(path, s.Check); err != nil {
-			return err
-		}
-	}
-	if err := v.rest(); err != nil {
-		return fmt.Errorf("read %s: %w", c.path, err)
-	}
-	if len(v.damage) > 0 {
-		return fmt.Errorf("%s: %w", c.path, v.damage[0].Err)
-	}
-	if err := store.SyncDir(seam, journal); err != nil {
-		return err
-	}
-	return store.SyncDir(seam, dir)
+		return x.write(path, SegmentName(&f.Segments[i]), r)
+	})
 }
 
 type extraction struct {
@@ -181,8 +160,64 @@ type extraction struct {
 	wrote func(n int)
 }
 
+// all extracts a backup. other writes the segment with a number that the backup does not hold itself.
+func (x *extraction) all(f *File, dir string, other func(i int, path string) error) error {
+	journal := filepath.Join(dir, "journal")
+	if err := x.seam.Do(fault.OpCreate, journal, func() error { return os.MkdirAll(journal, 0o700) }); err != nil {
+		return fmt.Errorf("create journal directory: %w", err)
+	}
+	v := verifier{f: f, ctx: x.ctx, whole: sha256.New()} // only the file's digest covers the manifest
+	v.whole.Write([]byte(magic))
+	path := filepath.Join(dir, StatePart)
+	if err := x.file(path, f, StatePart, &f.State, io.TeeReader(f.state(), v.whole)); err != nil {
+		return err
+	}
+	if err := x.check(path, f.checkState); err != nil {
+		return err
+	}
+	for i := range f.Segments {
+		s := &f.Segments[i]
+		// The name is made from a number: nothing in the file leads elsewhere.
+		path := filepath.Join(journal, filepath.Base(SegmentName(s)))
+		var err error
+		if s.Part == nil {
+			err = other(i, path)
+		} else {
+			err = x.file(path, f, SegmentName(s), s.Part, io.TeeReader(f.segment(i), v.whole))
+		}
+		if err != nil {
+			return err
+		}
+		if err := x.check(path, s.Check); err != nil {
+			return err
+		}
+	}
+	if err := v.rest(); err != nil {
+		return fmt.Errorf("read %s: %w", f.path, err)
+	}
+	if len(v.damage) > 0 {
+		return fmt.Errorf("%s: %w", f.path, v.damage[0].Err)
+	}
+	if err := store.SyncDir(x.seam, journal); err != nil {
+		return err
+	}
+	return store.SyncDir(x.seam, dir)
+}
+
 // file writes one part to a path, where there must be nothing.
 func (x *extraction) file(path string, from *File, name string, part *Part, r io.Reader) error {
+	digest := sha256.New()
+	if err := x.write(path, name, io.TeeReader(r, digest)); err != nil {
+		return err
+	}
+	if got := hex.EncodeToString(digest.Sum(nil)); got != part.SHA256 {
+		return damaged("%s in %s: SHA-256 is %s, not %s", name, from.path, got, part.SHA256)
+	}
+	return nil
+}
+
+// write creates and syncs a file.
+func (x *extraction) write(path, name string, r io.Reader) error {
 	var file *os.File
 	err := x.seam.Do(fault.OpCreate, path, func() (err error) {
 		file, err = os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
@@ -194,16 +229,12 @@ func (x *extraction) file(path string, from *File, name string, part *Part, r io
 		}
 		return fmt.Errorf("extract %s: %w", name, err)
 	}
-	digest := sha256.New()
-	err = x.seam.Do(fault.OpWrite, path, func() error { return x.copy(io.MultiWriter(file, digest), r) })
+	err = x.seam.Do(fault.OpWrite, path, func() error { return x.copy(file, r) })
 	if err == nil {
 		err = x.seam.Do(fault.OpSync, path, file.Sync)
 	}
 	if err := errors.Join(err, file.Close()); err != nil {
 		return fmt.Errorf("extract %s: %w", name, err)
-	}
-	if got := hex.EncodeToString(digest.Sum(nil)); got != part.SHA256 {
-		return damaged("%s in %s: SHA-256 is %s, not %s", name, from.path, got, part.SHA256)
 	}
 	return nil
 }

@@ -45,6 +45,16 @@ func Open(path string) (*File, error) {
 	return f, nil
 }
 
+// OpenReader is Open for a backup that is not a local file. Errors call it by the name.
+func OpenReader(name string, r SizedReaderAt) (*File, error) {
+	f, err := parse(r, r.Size())
+	if err != nil {
+		return nil, fmt.Errorf("open backup %s: %w", name, err)
+	}
+	f.path = name
+	return f, nil
+}
+
 // Path is where the file was opened.
 func (f *File) Path() string { return f.path }
 
@@ -52,7 +62,12 @@ func (f *File) Path() string { return f.path }
 func (f *File) Name() string { return filepath.Base(f.path) }
 
 // Close closes the file.
-func (f *File) Close() error { return f.file.Close() }
+func (f *File) Close() error {
+	if f.file == nil {
+		return nil
+	}
+	return f.file.Close()
+}
 
 // parse reads the ends of a backup of size bytes.
 func parse(r io.ReaderAt, size int64) (*File, error) {

@@ -24,7 +24,6 @@ var ErrNotBackup = errors.New("not a whole backup file")
 
 const (
 	maxManifest = 256 << 20 // about 500,000 segments
-	maxLine     = 1 << 20
 	maxName     = 255
 )
 
@@ -171,7 +170,7 @@ func (m *Manifest) encode() ([]byte, error) {
 // takes not much more memory than r has bytes.
 func parseManifest(r io.Reader) (*Manifest, error) {
 	lines := bufio.NewScanner(r)
-	lines.Buffer(nil, maxLine)
+	lines.Buffer(nil, maxManifest) // the head of an archive's base names each segment
 	m := &Manifest{}
 	if err := line(lines, &m.Head); err != nil {
 		return nil, err

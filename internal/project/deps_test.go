@@ -150,7 +150,7 @@ var external = map[string][]string{
 	"github.com/parquet-go/parquet-go":       {"internal/ui/export"},
 	"github.com/robfig/cron/v3":              {"cron"},
 	"github.com/tidwall/btree":               {"store", "log"},
-	"github.com/klauspost/compress":          {"log", "router/connector", "gateway", "cmd/internal/importer"},
+	"github.com/klauspost/compress":          {"log", "internal/format/archive", "router/connector", "gateway", "cmd/internal/importer"},
 	"github.com/coder/websocket":             {"gateway/internal/ws", "internal/worker/host"},
 	"github.com/coreos/go-oidc/v3":           {"server/login"},
 	"golang.org/x/oauth2":                    {"server/login"},
