@@ -98,7 +98,7 @@ otel: ## Install a Python with OpenTelemetry and Pydantic, with which make test 
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.otel --override-channels --channel conda-forge $(OTEL_PYTHON)
 
 .PHONY: outside
-outside: ## Install PostgreSQL, DuckDB, jq and MinIO, with which make test checks read models and exports (needs micromamba)
+outside: ## Install PostgreSQL, DuckDB, jq and MinIO, with which make test checks read models, exports and the archive (needs micromamba)
 	rm -rf $(BIN)/.outside
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.outside --override-channels --channel conda-forge $(OUTSIDE)
 
@@ -164,11 +164,17 @@ spark: ## Install Spark, with which make soak reads an export (needs micromamba;
 	test -x $(BIN)/.spark/bin/spark-sql || \
 	  micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.spark --override-channels --channel conda-forge pyspark=4.1 openjdk=21
 
+.PHONY: buckets
+buckets: ## Install SeaweedFS and Garage, the S3 servers that make soak tries beside MinIO (needs micromamba)
+	test -x $(BIN)/.buckets/bin/garage || \
+	  micromamba create --yes --quiet --prefix $(BIN)/.buckets --override-channels --channel conda-forge seaweedfs=4.18 garage=2.2.0
+
 .PHONY: soak
 soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hours)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
-	if command -v micromamba; then $(MAKE) spark; fi
+	if command -v micromamba; then $(MAKE) spark buckets; fi
+	EDRI_SOAK=1 $(GO) test -count=1 -v -run Bucket ./internal/base/objects
 	EDRI_SOAK=1 $(GO) test -count=1 -v -run Spark ./internal/ui/export
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 1h -run 'RandomStatements|ExactUnderKills' ./internal/ui/sqldb ./cmd/edri
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -run CancelAtAnyPoint ./workflows

@@ -21,20 +21,23 @@ type TB interface {
 }
 
 // Find returns the path of a program that make outside installs: duckdb, jq, psql, or python with psycopg.
-func Find(name string) (string, error) {
+func Find(name string) (string, error) { return find("outside", name) }
+
+// find returns the path of a program that a target of the Makefile installs.
+func find(target, name string) (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", err
 	}
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if path, err := exec.LookPath(filepath.Join(dir, "bin", ".outside", "bin", name)); err == nil {
+		if path, err := exec.LookPath(filepath.Join(dir, "bin", "."+target, "bin", name)); err == nil {
 			return filepath.EvalSymlinks(path)
 		}
 		if _, err := os.Stat(filepath.Join(dir, "Makefile")); err == nil {
 			break // the checkout's root
 		}
 	}
-	return "", fmt.Errorf("%s %w: install it with make outside", name, errUnavailable)
+	return "", fmt.Errorf("%s %w: install it with make %s", name, errUnavailable, target)
 }
 
 // Program is Find for a test, which skips without the program.

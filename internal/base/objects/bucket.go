@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"net/http"
 	"net/url"
 	"path"
@@ -103,15 +104,26 @@ func (b *bucket) Get(ctx context.Context, name string, offset, length int64) ([]
 
 // List implements Store.
 func (b *bucket) List(ctx context.Context, folder string) ([]Object, error) {
+	return b.ListAfter(ctx, folder, "", math.MaxInt)
+}
+
+// ListAfter implements Store.
+func (b *bucket) ListAfter(ctx context.Context, folder, after string, limit int) ([]Object, error) {
 	var list []Object
 	err := b.call(ctx, "list", folder, listTimeout, func(ctx context.Context, api *minio.Core) error {
 		options := minio.ListObjectsOptions{Prefix: b.prefix + keyPrefix(folder), Recursive: true, WithRestoreStatus: true}
+		if after != "" {
+			options.StartAfter = b.prefix + after
+		}
 		for o := range api.ListObjectsIter(ctx, b.name, options) {
 			if o.Err != nil {
 				return o.Err
 			}
 			if !strings.HasSuffix(o.Key, "/") { // some tools mark folders so
 				list = append(list, Object{Name: strings.TrimPrefix(o.Key, b.prefix), Size: o.Size, Frozen: isFrozen(o)})
+			}
+			if len(list) == limit {
+				break
 			}
 		}
 		return ctx.Err() // the library cuts the list without an error

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -73,34 +75,73 @@ func (f folder) Get(ctx context.Context, name string, offset, length int64) ([]b
 }
 
 // List implements Store.
-func (f folder) List(ctx context.Context, below string) ([]Object, error) {
-	if err := checkCall(ctx, below); err != nil {
+func (f folder) List(ctx context.Context, folder string) ([]Object, error) {
+	return f.ListAfter(ctx, folder, "", math.MaxInt)
+}
+
+// ListAfter implements Store.
+func (f folder) ListAfter(ctx context.Context, folder, after string, limit int) ([]Object, error) {
+	if err := checkCall(ctx, folder); err != nil {
 		return nil, err
 	}
-	var list []Object
-	err := fs.WalkDir(os.DirFS(f.root), below, func(name string, entry fs.DirEntry, err error) error {
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-			return nil
-		case name == "lost+found": // of a mounted disk; only root may read it
-			return fs.SkipDir
-		case err != nil || entry.IsDir():
-			return err
+	var names []string
+	keepFirst := func() {
+		slices.Sort(names)
+		names = names[:min(limit, len(names))]
+	}
+	err := f.walk(folder, after, func(name string) {
+		names = append(names, name)
+		if len(names)/2 > limit {
+			keepFirst()
 		}
-		object := Object{Name: name, Unfinished: strings.HasPrefix(entry.Name(), unfinishedPrefix)}
-		// A file that was deleted just now stays in the list, which may lack the file that replaces it.
-		info, err := entry.Info()
-		if err == nil {
-			object.Size = info.Size()
-		}
-		list = append(list, object)
-		return ignoreMissing(err)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("list %s: %w", f.root, err)
 	}
-	slices.SortFunc(list, byName)
+	keepFirst()
+	list := make([]Object, len(names))
+	for i, name := range names {
+		list[i] = Object{Name: name, Unfinished: strings.HasPrefix(path.Base(name), unfinishedPrefix)}
+		// A file that was deleted just now stays in the list, which may lack the file that replaces it.
+		switch info, err := os.Lstat(f.path(name)); {
+		case err == nil:
+			list[i].Size = info.Size()
+		case !errors.Is(err, fs.ErrNotExist):
+			return nil, err
+		}
+	}
 	return list, nil
+}
+
+// walk visits the files below a folder whose names sort behind after, in any order. Unlike fs.WalkDir,
+// it never holds all names of a folder.
+func (f folder) walk(below, after string, visit func(name string)) error {
+	dir, err := os.Open(f.path(below))
+	if err != nil {
+		return ignoreMissing(err)
+	}
+	defer dir.Close()
+	prefix := keyPrefix(below)
+	for {
+		entries, err := dir.ReadDir(1024)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return ignoreMissing(err)
+		}
+		for _, entry := range entries {
+			switch name := prefix + entry.Name(); {
+			case name == "lost+found": // of a mounted disk; only root may read it
+			case entry.IsDir():
+				if err := f.walk(name, after, visit); err != nil {
+					return err
+				}
+			case name > after:
+				visit(name)
+			}
+		}
+	}
 }
 
 // Delete implements Store.

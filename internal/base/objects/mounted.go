@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"sync/atomic"
 	"syscall"
@@ -40,8 +41,13 @@ func (m *mounted) Get(ctx context.Context, name string, offset, length int64) ([
 }
 
 // List implements Store.
-func (m *mounted) List(ctx context.Context, below string) ([]Object, error) {
-	return callFolder(ctx, m, listTimeout, func() ([]Object, error) { return m.folder.List(ctx, below) })
+func (m *mounted) List(ctx context.Context, folder string) ([]Object, error) {
+	return m.ListAfter(ctx, folder, "", math.MaxInt)
+}
+
+// ListAfter implements Store.
+func (m *mounted) ListAfter(ctx context.Context, folder, after string, limit int) ([]Object, error) {
+	return callFolder(ctx, m, listTimeout, func() ([]Object, error) { return m.folder.ListAfter(ctx, folder, after, limit) })
 }
 
 // Delete implements Store.

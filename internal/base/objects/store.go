@@ -35,6 +35,10 @@ type Store interface {
 	Get(ctx context.Context, name string, offset, length int64) ([]byte, error)
 	// List returns the objects below a folder, at any depth, sorted by name. The top folder is ".".
 	List(ctx context.Context, folder string) ([]Object, error)
+	// ListAfter returns a page of List: the first limit objects whose names sort behind after. It needs
+	// memory only for the page. limit is at least 1, and a shorter page is the last.
+	// No name may extend the name of a folder beside it, as "a-b" does beside "a/": SeaweedFS sorts these differently.
+	ListAfter(ctx context.Context, folder, after string, limit int) ([]Object, error)
 	// Delete deletes an object, if it exists.
 	Delete(ctx context.Context, name string) error
 }

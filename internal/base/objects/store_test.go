@@ -1,11 +1,15 @@
 package objects_test
 
 import (
+	"bytes"
 	"context"
+	"crypto/rand"
 	"errors"
+	"fmt"
 	"io/fs"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,13 +31,28 @@ func open(t *testing.T, place string, cfg objects.S3Config) objects.Store {
 func TestFolder(t *testing.T) {
 	t.Parallel()
 	testStore(t, filepath.Join(t.TempDir(), "new", "events"), objects.S3Config{})
+	testManyAndLargeObjects(t, existing(t, t.TempDir()))
 }
 
 func TestBucket(t *testing.T) {
 	t.Parallel()
-	server := outside.S3(t)
+	testServer(t, outside.S3(t))
+}
+
+func TestBucketsOfOtherServers(t *testing.T) {
+	if os.Getenv("EDRI_SOAK") == "" {
+		t.Skip("make soak runs this")
+	}
+	t.Run("SeaweedFS", func(t *testing.T) { testServer(t, outside.SeaweedFS(t)) })
+	t.Run("Garage", func(t *testing.T) { testServer(t, outside.Garage(t)) })
+}
+
+func testServer(t *testing.T, server outside.S3Server) {
 	cfg := objects.S3Config{Endpoint: server.URL, AccessKey: server.AccessKey, SecretKey: server.SecretKey}
 	testStore(t, "s3://"+server.Bucket+"/new/events", cfg)
+	if os.Getenv("EDRI_SOAK") != "" {
+		testManyAndLargeObjects(t, open(t, "s3://"+server.Bucket+"/many", cfg))
+	}
 
 	wrong := cfg
 	wrong.SecretKey = "wrong"
@@ -41,6 +60,30 @@ func TestBucket(t *testing.T) {
 		if _, err := store.List(t.Context(), "."); err == nil || errors.Is(err, objects.ErrUnavailable) {
 			t.Errorf("with a wrong key or bucket: %v, want a lasting error", err)
 		}
+	}
+}
+
+// testManyAndLargeObjects needs two pages of a list, and an object as large as a piece of the archive.
+func testManyAndLargeObjects(t *testing.T, store objects.Store) {
+	large := make([]byte, 16<<20)
+	rand.Read(large)
+	want := []objects.Object{{Name: "0", Size: int64(len(large))}}
+	for i := range 1100 {
+		want = append(want, objects.Object{Name: fmt.Sprintf("%04d/%04d", i/400, i), Size: int64(i)})
+	}
+	for _, o := range want {
+		if err := store.Put(t.Context(), o.Name, bytes.NewReader(large), o.Size); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, err := store.List(t.Context(), "."); err != nil || !slices.Equal(got, want) {
+		t.Errorf("the list has %d objects, %v; want %d", len(got), err, len(want))
+	}
+	if got, err := store.ListAfter(t.Context(), ".", want[389].Name, 20); err != nil || !slices.Equal(got, want[390:410]) {
+		t.Errorf("a page: %v, %v", got, err)
+	}
+	if got, err := store.Get(t.Context(), "0", 7, want[0].Size-7); err != nil || !bytes.Equal(got, large[7:]) {
+		t.Errorf("the large object differs: %v", err)
 	}
 }
 
@@ -89,6 +132,15 @@ func testStore(t *testing.T, place string, cfg objects.S3Config) {
 		t.Errorf("get a deleted object: %v", err)
 	}
 	wantList(".", empty)
+
+	for _, name := range []string{"p/2/a", "p/1/c", "p/1/a", "q"} {
+		put(store, name, "")
+	}
+	for after, want := range map[string][]objects.Object{"": {{Name: "p/1/a"}}, "p/1/b": {{Name: "p/1/c"}}, "p/1/c": {{Name: "p/2/a"}}, "p/2/a": nil} {
+		if got, err := store.ListAfter(ctx, "p", after, 1); err != nil || !slices.Equal(got, want) {
+			t.Errorf("list one after %q: %v, %v; want %v", after, got, err, want)
+		}
+	}
 
 	canceled, cancel := context.WithCancel(ctx)
 	cancel()

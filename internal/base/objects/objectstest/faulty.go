@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"io/fs"
+	"math"
 	"sync"
 	"syscall"
 
@@ -82,9 +83,14 @@ func (f *Faulty) Get(ctx context.Context, name string, offset, length int64) (da
 }
 
 // List implements objects.Store.
-func (f *Faulty) List(ctx context.Context, folder string) (list []objects.Object, err error) {
+func (f *Faulty) List(ctx context.Context, folder string) ([]objects.Object, error) {
+	return f.ListAfter(ctx, folder, "", math.MaxInt)
+}
+
+// ListAfter implements objects.Store.
+func (f *Faulty) ListAfter(ctx context.Context, folder, after string, limit int) (list []objects.Object, err error) {
 	err = f.call(ctx, false, func() error {
-		list, err = f.store.List(ctx, folder)
+		list, err = f.store.ListAfter(ctx, folder, after, limit)
 		return err
 	})
 	for i := range list {

@@ -87,7 +87,7 @@ func serveList(store objects.Store, w http.ResponseWriter, r *http.Request) erro
 		if o.Frozen {
 			class = "GLACIER"
 		}
-		if !o.Unfinished {
+		if !o.Unfinished && o.Name > r.FormValue("start-after") {
 			result.Contents = append(result.Contents, entry{Key: o.Name, StorageClass: class, Size: o.Size})
 		}
 	}
