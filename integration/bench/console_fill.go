@@ -18,6 +18,8 @@ import (
 )
 
 const (
+	// stepsAtOnce is how many steps a long run begins at a time.
+	stepsAtOnce = 500
 	// A cluster for the console has ten events for each run, and fewRows of each thing so that its pages are full.
 	eventsPerRun = 10
 	fewRows      = 60

@@ -31,11 +31,8 @@ type settings struct {
 	duration      time.Duration
 	producers     string
 	kills         int
-	freezes       int
 	fullEvents    int
 	steady        time.Duration
-	sleepers      int
-	idleReaders   int
 	consoleRuns   int
 	orderEvents   int
 	tenfold       bool
@@ -51,7 +48,7 @@ type settings struct {
 
 func (s *settings) declare(flags *flag.FlagSet) {
 	flags.StringVar(&s.binaries, "bin", "bin", "folder of edri and edri-server")
-	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions, runs and deliveries")
+	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions and runs")
 	flags.StringVar(&s.oldSDK, "old-sdk", "", "folder sdk of the source of -old; with it, versions and runs compare Python and TypeScript too")
 	flags.Float64Var(&s.sample, "sample", 1, "share of the traces that are recorded, for traces")
 	flags.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos")
@@ -61,10 +58,7 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.DurationVar(&s.duration, "duration", 3*time.Second, "of each measurement of append")
 	flags.StringVar(&s.producers, "producers", "1,64,256,1024", "numbers of closed-loop producers")
 	flags.IntVar(&s.kills, "kills", 20, "leader kills to measure failover by")
-	flags.IntVar(&s.freezes, "freezes", 9, "times that lost stops the leader, and a follower")
 	flags.IntVar(&s.fullEvents, "full", 1_000_000, "least number of events in the history for restart and memory, and of delayed events for timers; the deduplication window's size fills it")
-	flags.IntVar(&s.sleepers, "sleepers", 100_000, "runs of a workflow that sleep, a multiple of 100")
-	flags.IntVar(&s.idleReaders, "readers", 10_000, "idle readers for tails; the limit of open files must allow as many")
 	flags.IntVar(&s.consoleRuns, "runs", 1_000_000, "runs for console, which adds ten times as many events; the default takes 5 GB of the disk for each node")
 	flags.IntVar(&s.orderEvents, "orders", 1_000_000, "events of orders for history, a multiple of 1,000")
 	flags.BoolVar(&s.tenfold, "tenfold", false, "history also exports ten times -orders, to compare the memory")
@@ -162,29 +156,19 @@ var all = []struct {
 	{"memory", (*bench).fullMemory, "memory with -full events stored, and then under 1,024 producers"},
 	{"failover", (*bench).failover, "time from SIGKILL of the leader to the first acknowledged write"},
 	{"elections", (*bench).elections, "elections during -steady of load by 256 producers"},
-	{"lost", (*bench).lost, "time from SIGSTOP of a node until each kind of client works again; beside etcd after 'make peers'"},
 	{"growth", (*bench).growth, "space, cold start, queries and appends at each of -sizes; the defaults need 20 GB"},
-	{"backup", (*bench).backup, "appends with and without a backup"},
-	{"scrub", (*bench).scrub, "appends with and without the scrub"},
-	{"replacement", (*bench).replacement, "a node with an empty disk fetches 2 million events under load"},
-	{"subscriptions", (*bench).subscriptions, "deliveries beside 9,999 idle subscriptions, and beside a stuck one"},
-	{"tails", (*bench).tails, "a commit's processor time and a node's memory beside -readers idle tails, watches and waits for runs"},
 	{"followers", (*bench).followers, "delay of a tail at a follower divided by that at the leader; beside etcd after 'make peers'"},
 	{"push", (*bench).push, "pushes divided by the deliveries of a Go handler that posts to the same receiver"},
-	{"schedules", (*bench).schedules, "lateness of 10,000 schedules"},
 	{"timers", (*bench).timers, "appends and an idle leader beside -full delayed events, and beside ten"},
 	{"queues", (*bench).queues, "runs in queues, grants with -full runs waiting, and a rate"},
-	{"sleeping", (*bench).sleeping, "memory and processor time of -sleepers runs"},
 	{"languages", (*bench).languages, "runs, appends and deliveries in TypeScript and Python divided by Go's; a host's replays and memory"},
 	{"peers", (*bench).peers, "appends and deliveries beside those of NATS and etcd, after 'make peers'"},
 	{"large", (*bench).largeEvents, "appends of 16 KiB beside NATS, after 'make peers'"},
 	{"scattered", (*bench).scattered, "time for -full puts of random keys, divided by the time for a tenth"},
-	{"deliveries", (*bench).deliveries, "256 deliveries under way beside NATS; with a handler that appends, beside -old"},
 	{"dbos", (*bench).dbos, "runs of three steps beside those of DBOS; needs -postgres"},
 	{"traces", (*bench).traces, "rates with traces divided by rates without, on one node"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old, on one node"},
 	{"runs", (*bench).versionRuns, "as versions, but only the runs of workflows"},
-	{"secured", (*bench).secured, "rates with TLS and rights, divided by those of an open cluster"},
 	{"tunnels", (*bench).tunnels, "rates, memory and pauses of tunnels; a gateway's memory during an upload of -upload MiB"},
 	{"types", (*bench).types, "appends of events with a registered type, divided by those without"},
 	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},
@@ -217,16 +201,12 @@ func (b *bench) edri(ctx context.Context, args ...string) error {
 }
 
 func edri(ctx context.Context, c *cluster.Cluster, out io.Writer, args ...string) error {
-	return edriAt(ctx, c, strings.Join(c.URLs(), ","), out, args...)
+	return edriAs(ctx, c, nil, out, args...)
 }
 
-func edriAt(ctx context.Context, c *cluster.Cluster, servers string, out io.Writer, args ...string) error {
-	return edriAs(ctx, c, nil, servers, out, args...)
-}
-
-// edriAs is edriAt with further environment, as NAME=value.
-func edriAs(ctx context.Context, c *cluster.Cluster, env []string, servers string, out io.Writer, args ...string) error {
-	args = append([]string{"--server", servers}, args...)
+// edriAs is edri with further environment, as NAME=value.
+func edriAs(ctx context.Context, c *cluster.Cluster, env []string, out io.Writer, args ...string) error {
+	args = append([]string{"--server", strings.Join(c.URLs(), ",")}, args...)
 	cmd := exec.CommandContext(ctx, c.Edri(), args...)
 	cmd.Stdout, cmd.Stderr, cmd.Env = out, os.Stderr, append(os.Environ(), env...)
 	if err := cmd.Run(); err != nil {

@@ -140,3 +140,16 @@ func TestHelpExplainsEveryPart(t *testing.T) {
 		t.Errorf("the help has %q, want each of %q once", listed, names())
 	}
 }
+
+func TestTheDocsQuoteEveryPart(t *testing.T) {
+	t.Parallel()
+	var quoted []string
+	for _, words := range shown(t, "make bench ARGS='-only ", 10) {
+		quoted = append(quoted, strings.Split(words[3], ",")...)
+	}
+	for _, name := range names() {
+		if !slices.Contains(quoted, name) {
+			t.Errorf("no page quotes the part %s: give its figure in docs/performance.md, or delete it", name)
+		}
+	}
+}

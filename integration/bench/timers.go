@@ -11,11 +11,6 @@ import (
 	"github.com/edri-io/edri/internal/base/timing"
 )
 
-// schedules measures how late schedules fire.
-func (b *bench) schedules(ctx context.Context) error {
-	return b.observe(ctx, "schedules", "bench", "schedule")
-}
-
 const (
 	// timersAtOnce are set in one commit.
 	timersAtOnce = 500

@@ -107,7 +107,7 @@ func (b *bench) ratesOf(ctx context.Context, c contender) (rates, error) {
 		}
 		var out bytes.Buffer
 		args := append([]string{"bench", "--output", "json", "--rounds", "1"}, strings.Fields(command)...)
-		if err := edriAs(ctx, c.cluster, c.env, strings.Join(c.cluster.URLs(), ","), &out, args...); err != nil {
+		if err := edriAs(ctx, c.cluster, c.env, &out, args...); err != nil {
 			return nil, err
 		}
 		if err := json.Unmarshal(out.Bytes(), into); err != nil {

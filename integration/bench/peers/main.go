@@ -36,7 +36,6 @@ var loads = map[string]load{
 	"nats copy":    natsCopy,
 	"nats catchup": natsCatchUp,
 	"etcd append":  etcdAppend,
-	"etcd lost":    etcdLost,
 
 	"etcd watch-leader":   etcdWatch(true),
 	"etcd watch-follower": etcdWatch(false),
@@ -56,7 +55,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) != 5 || loads[args[0]+" "+args[1]] == nil {
-		return errors.New("usage: peers nats|etcd append|large|deliver|copy|catchup|lost|watch-leader|watch-follower HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
+		return errors.New("usage: peers nats|etcd append|large|deliver|copy|catchup|watch-leader|watch-follower HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
 	}
 	clients, err := strconv.Atoi(args[3])
 	if err != nil || clients < 1 {
