@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/sample"
 )
 
 // Append measures durable appends at each number of producers, and beside them
@@ -141,7 +142,7 @@ func medianFigure(figures []Figure) Figure {
 type load struct {
 	client *client.Client
 	run    string // part of each id, so that no run repeats another's
-	data   []byte
+	bytes  int    // of each event's data
 	// eventType is that of the events.
 	eventType string
 }
@@ -149,22 +150,8 @@ type load struct {
 // benchSource is the source of all that is appended.
 const benchSource = "/edri/bench"
 
-// The data of events is an order as JSON, filled up to its size; of small events it is a part of the filling.
-const (
-	order    = `{"customer":"c-10443","total":1299,"currency":"EUR","items":[{"sku":"B-1001","count":2}],"note":"`
-	orderEnd = `"}`
-)
-
 func newLoad(eventBytes int) *load {
-	data := make([]byte, eventBytes)
-	for i := range data {
-		data[i] = "abcdefghijklmnopqrstuvwxyz0123456789"[(i*i+i/7)%36]
-	}
-	if eventBytes >= len(order)+len(orderEnd) {
-		copy(data, order)
-		copy(data[eventBytes-len(orderEnd):], orderEnd)
-	}
-	return &load{run: rand.Text()[:10], data: data, eventType: "bench.append"}
+	return &load{run: rand.Text()[:10], bytes: eventBytes, eventType: "bench.append"}
 }
 
 // operation appends the next event of each producer to its own stream.
@@ -184,7 +171,7 @@ func (l *load) operation(k int) operation {
 }
 
 func (l *load) event(id string) event.Event {
-	return event.Event{ID: id, Source: benchSource, Type: l.eventType, Data: l.data}
+	return event.Event{ID: id, Source: benchSource, Type: l.eventType, Data: sample.Order(l.bytes)}
 }
 
 // wireBytes is the size of an encoded event of this load.

@@ -70,7 +70,7 @@ func (s site) install(ctx context.Context) error {
 		return err
 	}
 	// The rate of a registered type means nothing unless the cluster checks the data of a load.
-	wrong := load{eventType: "bench.registered", data: []byte("{}")}
+	wrong := load{eventType: "bench.registered", bytes: 2} // too short for an order
 	if _, err := s.client.Append(ctx, "bench", event.ExpectAny, wrong.event("wrong")); event.CodeOf(err) != event.CodeInvalid {
 		return fmt.Errorf("the cluster did not refuse an event that does not fit its type: %v", err)
 	}

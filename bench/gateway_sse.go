@@ -6,11 +6,11 @@ import (
 	"io"
 	"net"
 	"runtime"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/sample"
 )
 
 const (
@@ -90,7 +90,7 @@ func plainFanOut(ctx context.Context, cfg GatewayConfig, messageBytes int) (arri
 		return arrival{}, err
 	}
 	defer clients.stop()
-	message := []byte("data: " + strings.Repeat("x", messageBytes-len("data: \n\n")) + "\n\n")
+	message := []byte("data: " + string(sample.Order(messageBytes-len("data: \n\n"))) + "\n\n")
 	return clients.measure(func() error {
 		for _, conn := range conns {
 			if _, err := conn.Write(message); err != nil {

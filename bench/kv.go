@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/sample"
 )
 
 // KeysConfig has the settings of Keys. The zero value of a field stands for its default.
@@ -115,7 +116,7 @@ func Keys(ctx context.Context, cfg KeysConfig) (KeysReport, error) {
 			cfg.Progress(fmt.Sprintf("bucket %s stays: %v", keysBucket, err))
 		}
 	}()
-	k := &keysRun{cfg: cfg, bucket: c.Bucket(keysBucket), value: make([]byte, cfg.ValueBytes)}
+	k := &keysRun{cfg: cfg, bucket: c.Bucket(keysBucket)}
 	if err := k.fill(ctx, c); err != nil {
 		return KeysReport{}, fmt.Errorf("put keys: %w", err)
 	}
@@ -133,7 +134,6 @@ func Keys(ctx context.Context, cfg KeysConfig) (KeysReport, error) {
 type keysRun struct {
 	cfg    KeysConfig
 	bucket *client.Bucket
-	value  []byte
 }
 
 func (k *keysRun) key(client, n int) string {
@@ -144,7 +144,7 @@ func (k *keysRun) key(client, n int) string {
 func (k *keysRun) fill(ctx context.Context, c *client.Client) error {
 	ops := make([]client.Op, k.cfg.Keys)
 	for i := range ops {
-		ops[i] = client.PutKeyOp(keysBucket, k.key(0, i), k.value, client.PutOptions{})
+		ops[i] = client.PutKeyOp(keysBucket, k.key(0, i), sample.Order(k.cfg.ValueBytes), client.PutOptions{})
 	}
 	for some := range slices.Chunk(ops, 500) {
 		if _, err := c.Commit(ctx, some...); err != nil {
@@ -187,6 +187,6 @@ func (k *keysRun) get(ctx context.Context, c, n int) error {
 }
 
 func (k *keysRun) put(ctx context.Context, c, n int) error {
-	_, err := k.bucket.Put(ctx, k.key(c, n), k.value, client.PutOptions{})
+	_, err := k.bucket.Put(ctx, k.key(c, n), sample.Order(k.cfg.ValueBytes), client.PutOptions{})
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/edri-io/edri/internal/base/sample"
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
@@ -102,7 +103,7 @@ func makeLimitFile(dir string, size int64) (syncFile, error) {
 // of all producers.
 func newDiskLimit(files []syncFile, size int64, recordBytes int) *diskLimit {
 	l := &diskLimit{
-		record:  make([]byte, recordBytes),
+		record:  sample.Order(recordBytes),
 		size:    size,
 		files:   files,
 		wake:    make(chan struct{}, 1),

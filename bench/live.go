@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/sample"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/managers"
 )
@@ -156,7 +157,7 @@ func (d *deliverRun) request(ctx context.Context) (RequestLevel, error) {
 			Member: "edri bench", Concurrency: 1,
 			Handle: func(context.Context, managers.Delivery) managers.Settlement {
 				return managers.Settlement{Effects: managers.Effects{Response: &event.Event{
-					Source: benchSource, Type: "bench.deliver.response", Data: d.load.data,
+					Source: benchSource, Type: "bench.deliver.response", Data: sample.Order(d.load.bytes),
 				}}}
 			},
 		})

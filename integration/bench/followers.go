@@ -8,15 +8,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/bench/internal/delay"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/sample"
 )
 
-const (
-	// tailPause lies between the appends whose delay is measured, so that no append carries the news of another.
-	tailPause = 5 * time.Millisecond
-	// tailsKnown is the time in which a leader learns that a follower has tails, or has none any more.
-	tailsKnown = 2100 * time.Millisecond
-)
+// tailsKnown is the time in which a leader learns that a follower has tails, or has none any more.
+const tailsKnown = 2100 * time.Millisecond
 
 // followers tells the time from an append to a tail at a follower and at the leader, and what tails at
 // followers cost producers.
@@ -49,11 +48,11 @@ func (b *bench) tailDelays(ctx context.Context, leader, follower *cluster.Node) 
 	var p50 [2][]float64
 	for round := range b.rounds {
 		for i, at := range []*cluster.Node{leader, follower} {
-			delay, err := tailDelay(ctx, producer, at, fmt.Sprint("delay/", round, "/", i), b.duration)
+			ms, err := tailDelay(ctx, producer, at, fmt.Sprint("delay/", round, "/", i), b.duration)
 			if err != nil {
 				return err
 			}
-			p50[i] = append(p50[i], delay)
+			p50[i] = append(p50[i], ms)
 		}
 	}
 	printDelays("an append to its tail", p50)
@@ -61,8 +60,8 @@ func (b *bench) tailDelays(ctx context.Context, leader, follower *cluster.Node) 
 }
 
 func printDelays(what string, p50 [2][]float64) {
-	fmt.Printf("from %s, p50: %.2f ms at the leader, %.2f ms at a follower, ratio %.2f; medians of %d rounds\n",
-		what, middle(p50[0]), middle(p50[1]), middle(p50[1])/middle(p50[0]), len(p50[0]))
+	fmt.Printf("from %s at %d/s, p50: %.2f ms at the leader, %.2f ms at a follower, ratio %.2f; medians of %d rounds\n",
+		what, delay.Rate, middle(p50[0]), middle(p50[1]), middle(p50[1])/middle(p50[0]), len(p50[0]))
 }
 
 // tailDelay returns the median of the milliseconds from the call of Append until a tail has the event.
@@ -72,28 +71,23 @@ func tailDelay(ctx context.Context, producer *client.Client, at *cluster.Node, s
 		return 0, err
 	}
 	defer reader.Close()
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	tail := reader.OpenTail(ctx, client.Query{Stream: stream})
-	var delays []float64
-	var appending sync.WaitGroup
-	for warm := time.Now().Add(tailsKnown); time.Since(warm) < d || len(delays) == 0; time.Sleep(tailPause) {
-		began := time.Now()
-		appending.Go(func() {
-			if err := appendOne(ctx, producer, stream); err != nil {
-				cancel(err)
+	p50, err := delay.Probe{
+		Write: func(ctx context.Context, stamp string) error {
+			e := event.Event{Source: "/bench", Type: "bench.appended", Subject: stamp, Data: sample.Order(orderBytes)}
+			_, err := producer.Append(ctx, stream, event.ExpectAny, e)
+			return err
+		},
+		Read: func(ctx context.Context, seen func(string)) error {
+			for e, err := range reader.Tail(ctx, client.Query{Stream: stream}) {
+				if err != nil {
+					return err
+				}
+				seen(e.Subject)
 			}
-		})
-		got := tail.Next()
-		if began.After(warm) {
-			delays = append(delays, time.Since(began).Seconds()*1000)
-		}
-		appending.Wait()
-		if !got {
-			return 0, errors.Join(tail.Err(), context.Cause(ctx))
-		}
-	}
-	return middle(delays), nil
+			return nil
+		},
+	}.Median(ctx, tailsKnown, d)
+	return p50.Seconds() * 1000, err
 }
 
 // watchDelays is tailDelays for etcd's watches.

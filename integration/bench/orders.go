@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/sample"
 )
 
 // An order has ordersSteps events in a stream of its own. Orders come in blocks: the next
@@ -33,13 +34,9 @@ func fillOrders(ctx context.Context, urls []string, first, last int) error {
 		return err
 	}
 	defer c.Close()
-	data := make([]byte, orderBytes)
-	for i := range data {
-		data[i] = "abcdefghijklmnopqrstuvwxyz0123456789"[(i*i+i/7)%36]
-	}
 	return eachBy(orderFillers, last-first, func(n int64) error {
 		for step := range orderSteps {
-			if _, err := c.Commit(ctx, orderOps(first+int(n)-1, step, data)...); err != nil {
+			if _, err := c.Commit(ctx, orderOps(first+int(n)-1, step)...); err != nil {
 				return fmt.Errorf("append orders: %w", err)
 			}
 		}
@@ -48,14 +45,14 @@ func fillOrders(ctx context.Context, urls []string, first, last int) error {
 }
 
 // orderOps appends a step of each order of a block.
-func orderOps(block, step int, data []byte) []client.Op {
+func orderOps(block, step int) []client.Op {
 	ops := make([]client.Op, blockOrders)
 	for order := range ops {
 		stream := orderStream(block, order)
 		e := event.Event{
 			ID: fmt.Sprintf("%s/%d", stream, step), Source: "/edri/bench/orders", Type: fmt.Sprintf("bench.order.%d", step),
 			Extensions: map[string]event.Value{event.AttrCorrelation: event.String(checkoutName(block, (order+step)%blockOrders))},
-			Data:       data,
+			Data:       sample.Order(orderBytes),
 		}
 		if order == blockOrders-1 {
 			e.Type = auditType(block)

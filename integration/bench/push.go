@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/sample"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -55,8 +55,8 @@ func (b *bench) push(ctx context.Context) (err error) {
 	go func() { _ = receiver.Serve(port) }() // ends with Close
 	defer receiver.Close()
 	url := "http://" + port.Addr().String()
-	pushed := event.Event{Source: "/bench", Type: pushedType, DataContentType: "application/json", Data: []byte(`{"note":"` + strings.Repeat("x", 200) + `"}`)}
 	if err := eachOf(pushedEvents, func(int64) error {
+		pushed := event.Event{Source: "/bench", Type: pushedType, DataContentType: "application/json", Data: sample.Order(orderBytes)}
 		_, err := c.Append(ctx, "pushed", event.ExpectAny, pushed)
 		return err
 	}); err != nil {

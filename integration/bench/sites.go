@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/sample"
 )
 
 const (
@@ -26,15 +27,6 @@ const (
 	// sitePatience bounds the wait for something that a link must bring.
 	sitePatience = 2 * time.Minute
 )
-
-// siteData has the 256 bytes of the other benchmarks.
-var siteData = func() []byte {
-	data := make([]byte, 256)
-	for i := range data {
-		data[i] = "abcdefghijklmnopqrstuvwxyz0123456789"[(i*i+i/7)%36]
-	}
-	return data
-}()
 
 // site is a cluster in a measurement of links. Each has at most one link of its own.
 type site struct {
@@ -95,7 +87,7 @@ func (s *site) edri(ctx context.Context, args ...string) error {
 }
 
 func (s *site) event(eventType string) event.Event {
-	return event.Event{ID: strconv.FormatInt(s.ids.Add(1), 10), Source: "/" + s.name, Type: eventType, Data: siteData}
+	return event.Event{ID: strconv.FormatInt(s.ids.Add(1), 10), Source: "/" + s.name, Type: eventType, Data: sample.Order(orderBytes)}
 }
 
 // appends returns the events that closed-loop producers append in a second.

@@ -27,11 +27,11 @@ func (b *bench) timers(ctx context.Context) error {
 	}
 	defer few.Close()
 	began := time.Now()
-	if err := delay(ctx, b.cluster, b.fullEvents); err != nil {
+	if err := setTimers(ctx, b.cluster, b.fullEvents); err != nil {
 		return err
 	}
 	fmt.Printf("%d delayed events were taken in %v\n", b.fullEvents, time.Since(began).Round(time.Millisecond))
-	if err := delay(ctx, few, 10); err != nil {
+	if err := setTimers(ctx, few, 10); err != nil {
 		return err
 	}
 	sides := [2]side{
@@ -52,8 +52,8 @@ func (b *bench) timers(ctx context.Context) error {
 	return nil
 }
 
-// delay has events wait, which come after all that is measured.
-func delay(ctx context.Context, on *cluster.Cluster, n int) error {
+// setTimers has events wait, which come after all that is measured.
+func setTimers(ctx context.Context, on *cluster.Cluster, n int) error {
 	c, err := client.New(client.Config{Servers: on.URLs()})
 	if err != nil {
 		return err

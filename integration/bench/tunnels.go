@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/sample"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
@@ -118,9 +119,8 @@ func echo(_ context.Context, t *managers.Tunnel[[]byte, []byte]) error {
 }
 
 func source(_ context.Context, t *managers.Tunnel[[]byte, []byte]) error {
-	message := make([]byte, messageBytes)
 	for range sourceMessages {
-		if err := t.Send(message); err != nil {
+		if err := t.Send(sample.Order(messageBytes)); err != nil {
 			return err
 		}
 	}
@@ -182,7 +182,7 @@ func (t *tunnelBench) appendLoop(ctx context.Context, i int, count *atomic.Int64
 }
 
 func appendOne(ctx context.Context, c *client.Client, stream string) error {
-	_, err := c.Append(ctx, stream, event.ExpectAny, event.Event{Source: "/bench", Type: "bench.appended", Data: make([]byte, messageBytes)})
+	_, err := c.Append(ctx, stream, event.ExpectAny, event.Event{Source: "/bench", Type: "bench.appended", Data: sample.Order(messageBytes)})
 	return err
 }
 
@@ -241,7 +241,7 @@ func idleTunnelMemory(ctx context.Context, t *tunnelBench, kept bool) error {
 }
 
 func roundTrip(t *client.Tunnel[[]byte, []byte]) error {
-	if err := t.Send(make([]byte, messageBytes)); err != nil {
+	if err := t.Send(sample.Order(messageBytes)); err != nil {
 		return err
 	}
 	_, err := t.Next()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/sample"
 )
 
 const (
@@ -135,7 +136,7 @@ func runProxy(to string) error {
 
 // pour writes copyBytes, and closes w.
 func pour(w io.WriteCloser) error {
-	piece := make([]byte, pieceBytes)
+	piece := sample.Order(pieceBytes)
 	for range copyBytes / pieceBytes {
 		if _, err := w.Write(piece); err != nil {
 			return err

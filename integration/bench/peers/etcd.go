@@ -12,6 +12,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/edri-io/edri/bench"
+	"github.com/edri-io/edri/integration/bench/internal/delay"
+	"github.com/edri-io/edri/internal/base/sample"
 )
 
 // etcdAppend puts each event under a key of its own.
@@ -27,9 +29,9 @@ func etcdAppend(ctx context.Context, servers []string, clients int, duration tim
 		}
 		defer connections[i].Close()
 	}
-	run, data := rand.Text()[:10], string(eventData(eventBytes))
+	run := rand.Text()[:10]
 	return bench.Loop(ctx, clients, warmup, duration, func(ctx context.Context, client, n int) error {
-		_, err := connections[client%len(connections)].Put(ctx, fmt.Sprintf("bench/%s/%d/%d", run, client, n), data)
+		_, err := connections[client%len(connections)].Put(ctx, fmt.Sprintf("bench/%s/%d/%d", run, client, n), string(sample.Order(eventBytes)))
 		return err
 	})
 }
@@ -60,9 +62,6 @@ func etcdLeader(ctx context.Context, servers []string) (leader string, err error
 	return leader, err
 }
 
-// watchPause lies between the puts whose delay is measured, as for edri's tails.
-const watchPause = 5 * time.Millisecond
-
 // etcdWatch measures the time from the call of Put at the leader until a watch has the change.
 func etcdWatch(atLeader bool) load {
 	return func(ctx context.Context, servers []string, _ int, duration time.Duration) (bench.Figure, error) {
@@ -78,29 +77,24 @@ func etcdWatch(atLeader bool) load {
 			}
 			defer connections[i].Close()
 		}
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		key, data := rand.Text(), string(eventData(eventBytes))
-		changes := connections[1].Watch(ctx, key, clientv3.WithCreatedNotify())
-		<-changes
-		var delays []time.Duration
-		put := make(chan error, 1)
-		for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(watchPause) {
-			began := time.Now()
-			go func() {
-				_, err := connections[0].Put(ctx, key, data)
-				put <- err
-				if err != nil {
-					cancel()
+		prefix := rand.Text()
+		p50, err := delay.Probe{
+			Write: func(ctx context.Context, stamp string) error {
+				_, err := connections[0].Put(ctx, prefix+stamp, string(sample.Order(eventBytes)))
+				return err
+			},
+			Read: func(ctx context.Context, seen func(string)) error {
+				for changes := range connections[1].Watch(ctx, prefix, clientv3.WithPrefix()) {
+					if err := changes.Err(); err != nil {
+						return err
+					}
+					for _, change := range changes.Events {
+						seen(string(change.Kv.Key[len(prefix):]))
+					}
 				}
-			}()
-			change := <-changes
-			delays = append(delays, time.Since(began))
-			if err := errors.Join(<-put, change.Err()); err != nil {
-				return bench.Figure{}, err
-			}
-		}
-		slices.Sort(delays)
-		return bench.Figure{P50: delays[len(delays)/2]}, nil
+				return nil
+			},
+		}.Median(ctx, warmup, duration)
+		return bench.Figure{P50: p50}, err
 	}
 }

@@ -72,15 +72,6 @@ func run(ctx context.Context, args []string) error {
 	return json.NewEncoder(os.Stdout).Encode(figure)
 }
 
-// eventData is the data of each event.
-func eventData(size int) []byte {
-	data := make([]byte, size)
-	for i := range data {
-		data[i] = "abcdefghijklmnopqrstuvwxyz0123456789"[(i*i+i/7)%36]
-	}
-	return data
-}
-
 // soon repeats a call while servers that have just started refuse it.
 func soon(ctx context.Context, do func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, setupTime)

@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/edri-io/edri/bench"
+	"github.com/edri-io/edri/internal/base/sample"
 )
 
 const (
@@ -102,9 +103,9 @@ func natsServer(servers []string, name string) (string, error) {
 }
 
 // publish appends an event to the subject of a client.
-func (s *natsStream) publish(data []byte) func(ctx context.Context, client, n int) error {
+func (s *natsStream) publish(size int) func(ctx context.Context, client, n int) error {
 	return func(ctx context.Context, client, _ int) error {
-		_, err := s.connections[client%len(s.connections)].Publish(ctx, fmt.Sprintf("%s.%d", s.name, client), data)
+		_, err := s.connections[client%len(s.connections)].Publish(ctx, fmt.Sprintf("%s.%d", s.name, client), sample.Order(size))
 		return err
 	}
 }
@@ -117,7 +118,7 @@ func natsAppend(size int) load {
 			return bench.Figure{}, err
 		}
 		defer s.close()
-		return bench.Loop(ctx, clients, warmup, duration, s.publish(eventData(size)))
+		return bench.Loop(ctx, clients, warmup, duration, s.publish(size))
 	}
 }
 
@@ -146,7 +147,7 @@ func natsDeliver(ctx context.Context, servers []string, clients int, duration ti
 }
 
 func (s *natsStream) fill(ctx context.Context, events int) error {
-	publish := s.publish(eventData(eventBytes))
+	publish := s.publish(eventBytes)
 	var next atomic.Int64
 	errs := make(chan error, fillers)
 	var running sync.WaitGroup

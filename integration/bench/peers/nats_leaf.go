@@ -81,7 +81,7 @@ func (s *sourced) await(ctx context.Context, least uint64) (uint64, error) {
 // natsCopy measures the messages that arrive at the hub while clients publish at the leaf nodes.
 func natsCopy(ctx context.Context, servers []string, clients int, duration time.Duration) (bench.Figure, error) {
 	return withLeaf(ctx, servers, func(s *sourced) (bench.Figure, error) {
-		publish := s.publish(eventData(eventBytes))
+		publish := s.publish(eventBytes)
 		if err := publish(ctx, 0, 0); err != nil {
 			return bench.Figure{}, err
 		}
