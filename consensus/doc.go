@@ -9,7 +9,7 @@
 //
 // # Parts
 //
-// Node opens, connects and closes nine parts. Each is a type with its own fields and locks,
+// Node opens, connects and closes ten parts. Each is a type with its own fields and locks,
 // and its files begin with its name. A part uses only those above it:
 //
 //	succession  who leads next: handovers, elections when the leader's process has ended; lost members
@@ -20,6 +20,7 @@
 //	health      pulses, and their conclusions: time, disk space, feature level, agreement, alarms
 //	repair      reading everything for damage, a new state for a damaged one, backups
 //	packing     compression of sealed segments, erasure of purged events
+//	archiving   uploads to the archive, and keeping the entries that it lacks
 //	leader      the work of a node while it leads
 //
 // newNode makes them in this order. A part's constructor names the parts that it uses; the

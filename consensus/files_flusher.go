@@ -116,7 +116,10 @@ func (f *files) compactLoop() {
 
 func (f *files) compact() error {
 	r := f.raft.Load()
-	if r == nil || f.logHeld() || f.log.BytesSince(f.compacted.Load()) < f.cfg.snapshotLogBytes {
+	if r == nil || f.logHeld() {
+		return nil
+	}
+	if f.log.BytesSince(f.compacted.Load()) < f.cfg.snapshotLogBytes && !f.entries.takePostponed() {
 		return nil
 	}
 	return f.truncate(r, max(f.log.TrailingCount(f.cfg.trailingLogBytes), minTrailingLogs))

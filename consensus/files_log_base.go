@@ -3,6 +3,7 @@ package consensus
 import (
 	"errors"
 	"fmt"
+	"math"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
@@ -32,6 +33,12 @@ type baseLog struct {
 	raft.LogStore
 	base atomic.Pointer[snapshotOrigin] // nil: the state was never installed
 	gone atomic.Uint64                  // end of the removed log, until it is written again; 0: not beyond base
+
+	// released returns the last entry that a truncation may delete; nil without an archive. Raft's own
+	// bound is a count from the log's end, which moves while it truncates.
+	released func() uint64
+	// postponed is where the last truncation would have ended, had released allowed it; 0: it did.
+	postponed atomic.Uint64
 }
 
 var (
@@ -76,6 +83,12 @@ func (l *baseLog) DeleteRange(first, last uint64) error {
 	if err = errors.Join(err, endErr); err != nil {
 		return err
 	}
+	if first <= begin && last < end { // a truncation, not the removal of entries that are in conflict
+		last = l.limitTruncation(last)
+		if last < first {
+			return nil
+		}
+	}
 	if err := l.LogStore.DeleteRange(first, last); err != nil {
 		return err
 	}
@@ -84,6 +97,30 @@ func (l *baseLog) DeleteRange(first, last uint64) error {
 		l.gone.Store(end)
 	}
 	return err
+}
+
+// limitTruncation returns where a truncation may end.
+func (l *baseLog) limitTruncation(wanted uint64) uint64 {
+	if limit := l.deletable(); limit < wanted {
+		l.postponed.Store(wanted)
+		return limit
+	}
+	l.postponed.Store(0)
+	return wanted
+}
+
+// deletable returns the last entry that a truncation may delete.
+func (l *baseLog) deletable() uint64 {
+	if l.released == nil {
+		return math.MaxUint64
+	}
+	return l.released()
+}
+
+// takePostponed reports, once, that a postponed truncation can be done now.
+func (l *baseLog) takePostponed() bool {
+	wanted := l.postponed.Load()
+	return wanted > 0 && wanted <= l.deletable() && l.postponed.CompareAndSwap(wanted, 0)
 }
 
 // StoreLog implements raft.LogStore.

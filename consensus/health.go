@@ -27,6 +27,7 @@ type health struct {
 	setEager func(followers []raft.ServerID) // that hear of each commit at once
 	writes   healthWrites
 	handover handover
+	archive  healthArchive // set by newArchiving
 
 	pulseNow  chan struct{}
 	diverged  atomic.Bool
@@ -52,6 +53,12 @@ type healthNetwork interface {
 type healthWrites interface {
 	submitInternal(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
 	refuseStoring(why *event.Error)
+}
+
+// healthArchive exchanges the archive's progress by pulses; see archiving.
+type healthArchive interface {
+	tellArchive(own *pulse)
+	followArchive(leader pulse)
 }
 
 // handover lets a leader with a full disk offer the leadership to others; see succession.
@@ -129,6 +136,17 @@ func (h *health) check() {
 	h.checkHashes(servers, reports)
 	h.checkReplication(r, servers)
 	h.checkTails(r, reports)
+	h.checkArchive(r, reports)
+}
+
+// checkArchive passes the leader's pulse on, if it is fresh.
+func (h *health) checkArchive(r *raft.Raft, reports map[raft.ServerID]report) {
+	_, leader := r.LeaderWithID()
+	if leader == h.serverID {
+		h.archive.followArchive(h.pulse())
+	} else if time.Since(reports[leader].at) < pulseFresh {
+		h.archive.followArchive(reports[leader].pulse)
+	}
 }
 
 // checkTails has a leader tell each commit at once to the members at which readers wait. The other
@@ -188,7 +206,7 @@ func (h *health) servePulse(payload []byte, reply func([]byte)) {
 // pulse returns this node's own pulse.
 func (h *health) pulse() pulse {
 	state := h.core.Load()
-	return pulse{
+	p := pulse{
 		serverID: string(h.serverID),
 		clock:    h.clocks.own().UnixNano(),
 		stalled:  h.stalled() > stalledAfter,
@@ -199,6 +217,8 @@ func (h *health) pulse() pulse {
 		erased:     state.Erased(),
 		tailed:     h.tailed(),
 	}
+	h.archive.tellArchive(&p)
+	return p
 }
 
 // stalledAfter is how long a write of the raft log takes before the node says

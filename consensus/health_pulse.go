@@ -3,6 +3,7 @@ package consensus
 import (
 	"fmt"
 
+	"github.com/edri-io/edri/consensus/internal/archiver"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -18,6 +19,7 @@ import (
 //	8 feature level of the binary   9 index, 10 hash of the newest checkpoint
 //	11 the disk's reserve was gone and is not well back
 //	12 the last erasure that the node has carried out   13 readers wait for new events
+//	14 the archive's progress, if the node has an archive
 type pulse struct {
 	serverID string
 	clock    int64 // its own clock when it answered, nanoseconds since 1970
@@ -28,6 +30,9 @@ type pulse struct {
 	checkpoint core.Checkpoint // the newest
 	erased     event.Position  // see Pulse
 	tailed     bool            // readers wait for new events, so the leader tells the node of each commit at once
+
+	archives bool // the node has an archive
+	archive  archiver.Progress
 }
 
 // pulseVersion goes up when the meaning of a field changes, which it never
@@ -48,7 +53,11 @@ func (p *pulse) append(dst []byte) []byte {
 	dst = wire.AppendUint(dst, 10, p.checkpoint.Hash)
 	dst = wire.AppendBool(dst, 11, p.disk.tight)
 	dst = wire.AppendUint(dst, 12, uint64(p.erased))
-	return wire.AppendBool(dst, 13, p.tailed)
+	dst = wire.AppendBool(dst, 13, p.tailed)
+	if p.archives {
+		dst = wire.AppendMessage(dst, 14, p.archive.Append(nil))
+	}
+	return dst
 }
 
 func decodePulse(b []byte) (pulse, error) {
@@ -83,6 +92,12 @@ func decodePulse(b []byte) (pulse, error) {
 			p.erased = event.Position(f.Value)
 		case f.Number == 13 && f.Varint:
 			p.tailed = f.Value != 0
+		case f.Number == 14 && !f.Varint:
+			progress, err := archiver.DecodeProgress(f.Bytes)
+			if err != nil {
+				return pulse{}, fmt.Errorf("decode pulse: %w", err)
+			}
+			p.archives, p.archive = true, progress
 		}
 	}
 	if err := f.Err(); err != nil {

@@ -32,6 +32,7 @@ type Node struct {
 	*health
 	*repair
 	*packing
+	*archiving
 	*leader
 
 	started chan struct{} // closed when Raft runs, or never will
@@ -51,13 +52,14 @@ func Open(cfg Config) (*Node, error) {
 		n.end()
 		return nil, errors.Join(err, n.release())
 	}
-	n.tasks.Add(7)
+	n.tasks.Add(8)
 	go n.health.run()
 	go n.files.flushLoop()
 	go n.files.compactLoop()
 	go n.maintain()
 	go n.repair.scrubLoop()
 	go n.packing.run()
+	go n.archiving.run()
 	go n.start()
 	return n, nil
 }
@@ -76,12 +78,13 @@ func newNode(cfg Config) *Node {
 	health := newHealth(s, cfg, peers, files, reads, writes, succession)
 	writes.comingLevel = health.comingLevel
 	repair := newRepair(s, cfg, files, reads, members, health.disk)
-	packing := &packing{s, health.disk.measure, files, writes}
+	packing := &packing{s, health.disk.measure, files, writes, cfg.Archive.Store != nil}
+	archiving := newArchiving(s, cfg, peers, files, writes, health, repair)
 	leader := newLeader(s, cfg, writes, health)
 	n := &Node{
 		shared: s, cfg: cfg, peers: peers, started: make(chan struct{}),
 		succession: succession, writes: writes, files: files, reads: reads,
-		members: members, health: health, repair: repair, packing: packing, leader: leader,
+		members: members, health: health, repair: repair, packing: packing, archiving: archiving, leader: leader,
 	}
 	s.markDamaged = repair.markDamaged
 	for _, run := range cfg.Leading {
@@ -146,6 +149,13 @@ func (n *Node) close(ctx context.Context) error {
 		err = n.files.flush()
 	}
 	return errors.Join(err, n.release())
+}
+
+// HandOver passes the leadership on, if the node has it. First it uploads the last writes to the
+// archive, since the other nodes may be stopping too.
+func (n *Node) HandOver(ctx context.Context) {
+	n.archiving.drain(ctx)
+	n.succession.HandOver(ctx)
 }
 
 // shutdownPatience is how long a stopping node waits for answers before it closes its connections.

@@ -57,6 +57,8 @@ type Config struct {
 	ScrubRate     int64         // bytes a second that are read in the background; default 4 MiB
 	ScrubInterval time.Duration // from one reading of everything to the next; default 24 h
 
+	Archive ArchiveConfig
+
 	// Raft's timeouts. By default the first two are 350 ms, with which a lost leader is
 	// replaced in about one second, and the lease is as long as HeartbeatTimeout.
 	HeartbeatTimeout, ElectionTimeout, LeaseTimeout time.Duration
@@ -127,6 +129,8 @@ func (c Config) normalise() (Config, error) {
 	c.CatchupRate = cmp.Or(c.CatchupRate, transport.DefaultSegmentRate)
 	c.ScrubRate = cmp.Or(c.ScrubRate, scrubRate)
 	c.ScrubInterval = cmp.Or(c.ScrubInterval, scrubInterval)
+	c.Archive.Lag = cmp.Or(c.Archive.Lag, archiveLag)
+	c.Archive.HoldBytes = cmp.Or(c.Archive.HoldBytes, archiveHoldBytes)
 	c.HeartbeatTimeout = cmp.Or(c.HeartbeatTimeout, 350*time.Millisecond)
 	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, 350*time.Millisecond)
 	c.LeaseTimeout = cmp.Or(c.LeaseTimeout, c.HeartbeatTimeout)

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"bytes"
 	"encoding/binary"
 
 	"github.com/hashicorp/raft"
@@ -24,6 +25,13 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 		go func() {
 			defer n.tasks.Done()
 			n.reads.serveReadIndex(reply)
+		}()
+		return
+	case kindEntries:
+		request := bytes.Clone(payload)
+		go func() {
+			defer n.tasks.Done()
+			reply(n.archiving.source.serve(request))
 		}()
 		return
 	case kindMembers:

@@ -31,6 +31,8 @@ type packing struct {
 	room   func(self raft.ServerID) diskSpace
 	files  *files
 	writes *writes
+
+	archived bool // the node has an archive
 }
 
 func (p *packing) run() {
@@ -81,7 +83,11 @@ func (p *packing) packOne(ctx context.Context) (more bool, err error) {
 		return false, nil
 	}
 	pace := p.pace(state, packRateOf(state))
-	more, err = state.Journal().Pack(ctx, durable.Mark, pace)
+	if after, ok := p.awaitedByArchive(state); ok {
+		more, err = state.Journal().PackAfter(ctx, durable.Mark, after, p.pace(state, p.keepUpRate(state)))
+	} else {
+		more, err = state.Journal().Pack(ctx, durable.Mark, pace)
+	}
 	if !more && err == nil {
 		more, err = state.Journal().Reclaim(ctx, durable.Mark, pace)
 	}

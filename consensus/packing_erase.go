@@ -99,6 +99,8 @@ const (
 	eraseLogAfter = 30 * time.Minute
 	// padBytes are written in a second where a quiet cluster would keep old entries for ever.
 	padBytes = 512 << 10
+	// maxUnarchivedPadding is more than a working archive lacks.
+	maxUnarchivedPadding = 16 << 20
 )
 
 // eraseLog takes the entries from before the last erasure out of Raft's log, and returns the erasure's
@@ -118,6 +120,9 @@ func (p *packing) eraseLog(state *core.State) (event.Position, error) {
 	}
 	if err := p.files.truncate(r, minTrailingLogs); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
 		p.logger.Warn("raft log was not truncated", "error", err)
+	}
+	if free := p.files.entries.deletable(); free < erasure.Index || p.files.log.BytesSince(free) > maxUnarchivedPadding {
+		return erasure.Position, nil // the log waits for the archive, and padding would only fill it
 	}
 	size := padBytes
 	if file := p.files.cfg.logSegmentBytes; file > 0 {

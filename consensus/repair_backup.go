@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/pace"
 	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/store"
 )
 
 // BackupRequest configures a backup.
@@ -64,26 +65,16 @@ func (rp *repair) Backup(ctx context.Context, r BackupRequest, w io.Writer) erro
 
 func (rp *repair) takeBackup(ctx context.Context, r BackupRequest, w io.Writer) error {
 	began := time.Now()
-	var s *stagedBackup
 	if !r.Stale {
 		if err := rp.await(ctx, true, 0); err != nil {
 			return err
 		}
 	}
-	for try := 1; ; try++ {
-		if err := rp.flush(); err != nil {
-			rp.fail(err)
-			return err
-		}
-		var err error
-		if s, err = rp.stageBackup(ctx, r); err == nil {
-			break
-		}
-		if !errors.Is(err, errMoved) || try == maxBackupTries {
-			return fmt.Errorf("stage backup: %w", err)
-		}
+	s, err := rp.flushAndStage(ctx, r)
+	if err != nil {
+		return err
 	}
-	defer func() { _ = os.RemoveAll(s.dir) }() // the next start empties it too
+	defer s.remove()
 	counted := &countingWriter{w: w}
 	if err := s.write(ctx, r, counted); err != nil {
 		return err
@@ -93,6 +84,23 @@ func (rp *repair) takeBackup(ctx context.Context, r BackupRequest, w io.Writer) 
 	return nil
 }
 
+// flushAndStage stages a backup of all that the node has applied.
+func (rp *repair) flushAndStage(ctx context.Context, r BackupRequest) (*stagedBackup, error) {
+	for try := 1; ; try++ {
+		if err := rp.flush(); err != nil {
+			rp.fail(err)
+			return nil, err
+		}
+		s, err := rp.stageBackup(ctx, r)
+		if err == nil {
+			return s, nil
+		}
+		if !errors.Is(err, errMoved) || try == maxBackupTries {
+			return nil, fmt.Errorf("stage backup: %w", err)
+		}
+	}
+}
+
 // errMoved says that files are not where they were a moment ago.
 var errMoved = event.Errorf(event.CodeUnavailable, "the journal's files were replaced during the backup; try again")
 
@@ -100,6 +108,7 @@ var errMoved = event.Errorf(event.CodeUnavailable, "the journal's files were rep
 type stagedBackup struct {
 	dir      string
 	head     backup.Head
+	stamp    int64 // of the last entry
 	segments []backup.Segment
 }
 
@@ -131,6 +140,7 @@ func (rp *repair) stageBackup(ctx context.Context, r BackupRequest) (_ *stagedBa
 		ID: backup.NewID(), Created: time.Now().UTC(), Node: string(rp.serverID), Epoch: pin.Meta.Epoch.String(),
 		Index: pin.Meta.Index, Term: pin.Meta.Term, First: pin.Meta.Mark.First, Last: pin.Meta.Mark.Last,
 	}
+	s.stamp = pin.Meta.Stamp
 	// A copy in progress holds a transaction, and that the installation of a snapshot.
 	p := pace.New(ctx, r.Rate, func() error {
 		if rp.core.Load() != state {
@@ -249,6 +259,22 @@ func (rp *repair) moved(state *core.State, err error) error {
 	}
 	return err
 }
+
+// check reads the staged files for damage, which copying does not notice.
+func (s *stagedBackup) check(ctx context.Context) error {
+	for _, entry := range s.segments {
+		if entry.In != "" {
+			continue
+		}
+		if _, err := log.CheckSegmentFile(ctx, s.path(segmentFile(entry.First))); err != nil {
+			return err
+		}
+	}
+	return store.CheckFile(ctx, s.path(stateFile))
+}
+
+// remove deletes the staged files. If it fails, the next start deletes them.
+func (s *stagedBackup) remove() { _ = os.RemoveAll(s.dir) }
 
 // write writes the backup. Its reader may be slow.
 func (s *stagedBackup) write(ctx context.Context, r BackupRequest, w io.Writer) error {

@@ -38,6 +38,15 @@ func (a *alarms) raisePrivate(subject string, alarm core.PrivateAlarm) {
 	}
 }
 
+// set raises an alarm, or clears it if the text is empty.
+func (a *alarms) set(subject, text string) {
+	if text == "" {
+		a.clear(subject)
+		return
+	}
+	a.raise(subject, text)
+}
+
 // clear ends an alarm, if it holds.
 func (a *alarms) clear(subject string) {
 	a.mu.Lock()

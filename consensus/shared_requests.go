@@ -19,6 +19,8 @@ const (
 	kindBoundCommits byte = 6
 	// payload: uvarint last index of the asker's log, id of the leader that has ended; reply: none, or an error
 	kindPreVote byte = 7
+	// payload: uvarint first and last index; reply: applied entries for the archive, see entrySource.serve
+	kindEntries byte = 8
 )
 
 // Replies begin with one of these.

@@ -43,6 +43,11 @@ func (w *writes) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 		done(event.TooLarge("proposed operation in bytes", int64(len(body)), maxProposedBytes))
 		return
 	}
+	w.enqueueIn(w.leadsIn(), func(waiter uint64) []byte { return core.InternalCommit(op, body, waiter) }, done)
+}
+
+// enqueueIn is Enqueue for any commit of the cluster's own. The node proposes it in this term, or never.
+func (w *writes) enqueueIn(term uint64, build func(waiter uint64) []byte, done func(*event.Error)) {
 	sub := w.waiters.add(1, time.Now().Add(answerPatience), func(_ int, result []byte, err *event.Error) {
 		if err == nil {
 			err = failureOf(result)
@@ -53,12 +58,11 @@ func (w *writes) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 		done(event.Errorf(event.CodeUnavailable, "the node is stopping"))
 		return
 	}
-	term := w.leadsIn()
-	if term == 0 {
+	if term == 0 || term != w.leadsIn() {
 		sub.refused(0, event.Errorf(event.CodeNotLeader, "this node does not lead"))
 		return
 	}
-	items := []queued{{commit: core.InternalCommit(op, body, sub.first), from: sub, own: true}}
+	items := []queued{{commit: build(sub.first), from: sub, own: true}}
 	if items = w.withinLevel(items); len(items) == 0 {
 		return
 	}

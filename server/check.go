@@ -26,7 +26,7 @@ func (c *Config) check() []*problem {
 	if missing := c.missing(); len(missing) > 0 {
 		return missing
 	}
-	for _, find := range []func() *problem{c.checkIdentity, c.checkAddresses, c.checkPeers, c.checkCertificates, c.Login.check, c.checkExposure, c.Gateway.check, c.PushProxy.check, c.checkSizes} {
+	for _, find := range []func() *problem{c.checkIdentity, c.checkAddresses, c.checkPeers, c.checkCertificates, c.Login.check, c.checkExposure, c.Gateway.check, c.PushProxy.check, c.checkArchive, c.checkSizes} {
 		if p := find(); p != nil {
 			return []*problem{p}
 		}

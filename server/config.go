@@ -57,6 +57,10 @@ type Config struct {
 	SnapshotLogBytes int64
 	TrailingLogBytes int64
 
+	Archive       string // folder or s3:// URL; empty: there is none
+	ArchiveSecret string // name of a secret, or "aws"
+	ArchiveLag    time.Duration
+
 	CatchupRate int64 // bytes a second
 
 	ScrubRate     int64 // bytes a second

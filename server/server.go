@@ -126,6 +126,9 @@ func New(cfg Config, opts Options) (*Server, error) {
 		return nil, errors.Join(err, port.Close())
 	}
 	nodeConfig := s.nodeConfig(opts)
+	if nodeConfig.Archive, err = cfg.openArchive(); err != nil {
+		return nil, errors.Join(err, port.Close())
+	}
 	if err := s.addMachines(&nodeConfig); err != nil {
 		return nil, errors.Join(err, port.Close())
 	}

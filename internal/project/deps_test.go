@@ -62,6 +62,8 @@ var layers = map[string]string{
 	"consensus/backup":    "FORMATS store log",
 	"consensus":           "STATE consensus/...",
 
+	"consensus/internal/archiver": "STATE consensus/backup",
+
 	// The state machines.
 	"access":           "FORMATS store core",
 	"timers":           "FORMATS store core",

@@ -1,0 +1,185 @@
+package consensus
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/consensus/backup"
+	"github.com/edri-io/edri/consensus/internal/archiver"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/objects"
+)
+
+const (
+	archiveLag       = 5 * time.Second
+	archiveHoldBytes = 1 << 30
+	// drainPatience is how long a leader that stops waits for its last upload.
+	drainPatience = time.Second
+	// baseRate is how many bytes of a base are copied in a second, beside the writes of clients.
+	baseRate = 128 << 20
+
+	archiveSettingAlarm = "archive: setting"
+)
+
+// ArchiveConfig names the archive, to which the leader uploads every write.
+type ArchiveConfig struct {
+	Store objects.Store // nil: there is no archive
+	Place string        // the folder or URL, for people
+	Lag   time.Duration // how long a write waits for its upload; default 5 s
+	// HoldBytes of Raft's log are kept while the archive lacks them; default 1 GiB.
+	HoldBytes int64
+}
+
+// ArchiveProgress says how far the uploads to the archive are. A follower learns it from the leader's pulse.
+type ArchiveProgress struct {
+	Phase   string // off, waiting, writing, restored or stopped
+	Place   string
+	Index   uint64        // of the last uploaded entry; 0: not known
+	Until   int64         // all writes up to this time can be restored; nanoseconds since 1970, 0: not known
+	Lag     time.Duration // age of the oldest write that cannot be restored yet
+	Problem string        // on the leader: why uploads fail
+
+	HeldBytes                     int64  // of this node's log that the archive lacks
+	UploadedBytes, Failures, Gaps uint64 // by this node, since it started
+}
+
+// archiving is the part of a node that works for the archive. It connects package archiver with the
+// other parts.
+type archiving struct {
+	shared
+	archiveConfig ArchiveConfig
+	uploads       *archiver.Archiver // nil without an archive
+	source        *entrySource
+	files         *files
+	writes        *writes
+	repair        *repair
+	room          func(self raft.ServerID) diskSpace
+
+	agreed time.Time // when the leader last had an archive if this node has one; for health's goroutine
+}
+
+func newArchiving(s shared, cfg Config, peers requester, files *files, writes *writes, health *health, repair *repair) *archiving {
+	a := &archiving{
+		shared: s, archiveConfig: cfg.Archive, files: files, writes: writes, repair: repair, room: health.disk.measure,
+		source: &entrySource{role: s.role, files: files, peers: peers}, agreed: time.Now(),
+	}
+	health.archive = a
+	if cfg.Archive.Store == nil {
+		return a
+	}
+	files.entries.released = a.released
+	a.uploads = archiver.New(archiver.Config{
+		Store: cfg.Archive.Store, Lag: cfg.Archive.Lag, Logger: s.logger,
+		Node: archiver.Node{
+			ID: cfg.Name, State: s.core.Load, View: s.core.View, Now: s.clocks.now, LeadsIn: s.leadsIn,
+			Propose: a.commitIn, Entries: a.source.read, Stage: a.stageBase, Spool: a.spool, Alarm: s.alarms.set,
+			BytesAfter: func(index uint64) int64 { return files.log.BytesSince(index) }, // the log opens later
+		},
+	})
+	return a
+}
+
+// ArchiveProgress returns how far the uploads are. It does not call the archive.
+func (a *archiving) ArchiveProgress() ArchiveProgress {
+	if a.uploads == nil {
+		return ArchiveProgress{Phase: string(archiver.Off)}
+	}
+	s := a.uploads.Status()
+	return ArchiveProgress{
+		Phase: string(s.Phase), Place: a.archiveConfig.Place, Index: s.Index, Until: s.Until, Lag: s.Lag, Problem: s.Problem,
+		HeldBytes: a.files.log.BytesSince(a.uploads.Released()), UploadedBytes: s.UploadedBytes, Failures: s.Failures, Gaps: s.Gaps,
+	}
+}
+
+func (a *archiving) run() {
+	defer a.tasks.Done()
+	if a.uploads != nil {
+		a.uploads.Run(a.lifetime)
+	}
+}
+
+// drain uploads the last writes of a leader that stops.
+func (a *archiving) drain(ctx context.Context) {
+	if a.uploads == nil || a.hasFailed() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, drainPatience)
+	defer cancel()
+	a.uploads.Drain(ctx)
+}
+
+// tellArchive adds the archive to this node's pulse.
+func (a *archiving) tellArchive(p *pulse) {
+	if a.uploads != nil {
+		p.archives, p.archive = true, a.uploads.Progress()
+	}
+}
+
+// followArchive takes in the leader's pulse. Settings may differ for a minute, as in a rolling restart.
+func (a *archiving) followArchive(leader pulse) {
+	archives := a.uploads != nil
+	switch {
+	case archives == leader.archives:
+		a.agreed = time.Now()
+		a.alarms.clear(archiveSettingAlarm)
+	case time.Since(a.agreed) < time.Minute:
+	case archives:
+		a.alarms.raise(archiveSettingAlarm, fmt.Sprintf("the archive gets no new writes, since the leader %s lacks the setting 'archive'", leader.serverID))
+	default:
+		a.alarms.raise(archiveSettingAlarm, fmt.Sprintf("the archive gets no writes if %s becomes the leader, since it lacks the setting 'archive'", a.serverID))
+	}
+	if archives && leader.serverID != string(a.serverID) {
+		a.uploads.Follow(leader.archive)
+	}
+}
+
+// commitIn executes a commit in a term of this node's, or never. A row of a deposed leader could name
+// an object that the next leader has deleted.
+func (a *archiving) commitIn(ctx context.Context, term uint64, build func(waiter uint64) []byte) error {
+	answer := make(chan *event.Error, 1)
+	a.writes.enqueueIn(term, build, func(err *event.Error) { answer <- err })
+	select {
+	case err := <-answer:
+		if err != nil {
+			return err
+		}
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// stageBase stages a backup. A person's backup may run beside it.
+func (a *archiving) stageBase(ctx context.Context, have map[[32]byte]backup.Ancestor) (archiver.Staged, error) {
+	request := BackupRequest{Have: have, Rate: baseRate}
+	s, err := a.repair.flushAndStage(ctx, request)
+	if err != nil {
+		return archiver.Staged{}, err
+	}
+	if err := s.check(ctx); err != nil {
+		s.remove()
+		return archiver.Staged{}, err
+	}
+	return archiver.Staged{
+		Index: s.head.Index, Position: s.head.Last, Stamp: s.stamp, Remove: s.remove,
+		Write: func(w io.Writer) error { return s.write(ctx, request, w) },
+	}, nil
+}
+
+// spool returns a file without a name.
+func (a *archiving) spool() (*os.File, error) {
+	file, err := os.CreateTemp(a.gens.staging(), "upload-")
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Remove(file.Name()); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}

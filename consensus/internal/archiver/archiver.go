@@ -1,0 +1,139 @@
+package archiver
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/format/feature"
+)
+
+const (
+	// pollInterval is how often the node's role and its applied index are looked at.
+	pollInterval = 100 * time.Millisecond
+	// patience is how long a fault lasts before it is an alarm.
+	patience = time.Minute
+
+	lateAlarm     = "archive: lag"
+	restoredAlarm = "archive: restored"
+)
+
+// Config configures an Archiver. All fields are required.
+type Config struct {
+	Node
+	Store  objects.Store
+	Lag    time.Duration // how long entries wait for more
+	Logger *slog.Logger
+}
+
+// Archiver is one node's work for the archive.
+type Archiver struct {
+	cfg  Config
+	term atomic.Pointer[Term] // nil unless the node leads and may write
+
+	uploadedBytes, failures, gaps atomic.Uint64
+
+	mu       sync.Mutex
+	progress Progress
+	idle     Phase     // why the cluster may not write; empty: it may
+	began    time.Time // since when it may
+}
+
+// New returns an Archiver that does nothing before Run.
+func New(cfg Config) *Archiver { return &Archiver{cfg: cfg, began: time.Now()} }
+
+// Run works until ctx ends.
+func (a *Archiver) Run(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { a.probeLoop(ctx) })
+	for {
+		number := a.cfg.LeadsIn()
+		if !a.mayWrite() {
+			number = 0
+		}
+		switch t := a.term.Load(); {
+		case t == nil && number != 0:
+			t, termCtx := newTerm(ctx, a, number)
+			a.term.Store(t)
+			running.Go(func() {
+				t.run(termCtx)
+				a.term.Store(nil)
+			})
+		case t != nil && t.Number != number:
+			t.end()
+		}
+		a.cfg.Alarm(lateAlarm, a.lateness())
+		if !pause(ctx, pollInterval) {
+			return
+		}
+	}
+}
+
+// Drain uploads the applied entries at once, if the node leads. It gives up if the archive fails or ctx ends.
+func (a *Archiver) Drain(ctx context.Context) {
+	if t := a.term.Load(); t != nil {
+		_ = t.awaitEntries(ctx, t.State().Meta().Index) // the next leader uploads the rest
+	}
+}
+
+// mayWrite reads in the state whether this cluster may write to the archive.
+func (a *Archiver) mayWrite() bool {
+	v := a.cfg.View()
+	defer v.Close()
+	settings, err := v.Archive()
+	if err != nil {
+		return true // a Term meets the same error before it writes, and reports it
+	}
+	var idle Phase
+	var alarm string
+	switch {
+	case v.Feature < feature.Archive:
+		idle = Waiting
+	case !settings.Owner.IsZero() && settings.Owner != v.Epoch:
+		idle = Restored
+		alarm = "the archive gets no new writes, since this cluster was restored; unless it is a copy for a test, run 'edri archive resume'"
+	}
+	a.cfg.Alarm(restoredAlarm, alarm)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.idle = idle
+	if idle != "" {
+		a.began = time.Now()
+	}
+	return idle == ""
+}
+
+// lateness returns the text of the leader's alarm about late writes, or "".
+func (a *Archiver) lateness() string {
+	s := a.Status()
+	a.mu.Lock()
+	late := min(s.Lag, time.Since(a.began)) - a.cfg.Lag // a cluster that was down has time to catch up
+	a.mu.Unlock()
+	if a.term.Load() == nil || s.Phase == Stopped || late < patience {
+		return ""
+	}
+	why := s.Problem
+	if why == "" {
+		why = "the uploads have not finished"
+	}
+	if s.Until == 0 {
+		return "the archive is not known to have a base, which a restore needs: " + why
+	}
+	return fmt.Sprintf("the archive lacks the writes of the last %s: %s", event.FormatDuration(s.Lag.Round(time.Second)), why)
+}
+
+// pause sleeps, and reports false if ctx ends first.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return ctx.Err() == nil
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,0 +1,118 @@
+package archiver
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/consensus/backup"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+const (
+	baseInterval = 24 * time.Hour
+	// entriesPerBase bounds a replay: a base is due when the entries after the last have this many times its size.
+	entriesPerBase = 4
+)
+
+var errErasure = errors.New("an erasure has begun")
+
+// uploadBaseIfDue takes a base daily unless nothing was written, after a gap or an erasure, and after many entries.
+func (t *Term) uploadBaseIfDue(ctx context.Context) error {
+	erasure, err := t.lastErasure()
+	if err != nil || t.State().Erased() < erasure { // the node's files still have erased events
+		return err
+	}
+	last, outgrown := t.chain.newestBase()
+	old := t.Now()-last.Stamp >= int64(baseInterval) && t.State().Meta().Index > last.Index
+	if !outgrown && !old && last.Erasure >= erasure && !t.baseWanted.Load() {
+		return nil
+	}
+	t.try(ctx, &t.segments, t.uploadSegments) // each segment without a row makes the base larger
+
+	// An erasure waits for the staged files, and must not wait for a slow archive.
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel(nil)
+	watching.Go(func() {
+		for pause(ctx, filesInterval) {
+			if err := t.checkErasure(erasure); err != nil {
+				cancel(err)
+			}
+		}
+	})
+	err = t.uploadBase(ctx, erasure)
+	if errors.Is(errors.Join(err, context.Cause(ctx)), errErasure) {
+		return nil
+	}
+	return err
+}
+
+func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
+	staged, err := t.stageBase(ctx)
+	if err != nil {
+		return err
+	}
+	defer staged.Remove()
+	if err := t.checkErasure(erasure); err != nil {
+		return err
+	}
+	if err := t.awaitEntries(ctx, staged.Index); err != nil { // invariant 2
+		return err
+	}
+	spool, err := t.Spool()
+	if err != nil {
+		return err
+	}
+	defer spool.Close()
+	name := archive.NewName(archive.Base, t.Epoch, staged.Index, t.Number)
+	name.Position, name.Stamp, name.Erasure = staged.Position, staged.Stamp, erasure
+	w := archive.NewWriter(ctx, t.Store, name, spool)
+	if err := staged.Write(w); err != nil {
+		return err
+	}
+	file, err := w.Finish()
+	if err != nil {
+		return err
+	}
+	t.archiver.uploadedBytes.Add(uint64(file.Size))
+	t.baseWanted.Store(false)
+	t.chain.setBase(file)
+	t.publish()
+	t.Logger.Info("uploaded a base to the archive", "index", file.Index, "position", file.Position, "bytes", file.Size)
+	return nil
+}
+
+// stageBase stages a backup that names each archived segment as an earlier backup.
+func (t *Term) stageBase(ctx context.Context) (Staged, error) {
+	rows, err := t.validRows()
+	if err != nil {
+		return Staged{}, err
+	}
+	have := make(map[[32]byte]backup.Ancestor, len(rows))
+	for digest, row := range rows {
+		if name, ok := archive.ParseName(row.Object); ok {
+			have[digest] = backup.Ancestor{ID: name.ID.String(), Name: row.Object}
+		}
+	}
+	return t.Stage(ctx, have)
+}
+
+func (t *Term) lastErasure() (event.Position, error) {
+	v := t.View()
+	defer v.Close()
+	erasure, err := v.Erasure()
+	return erasure.Position, err
+}
+
+// checkErasure returns errErasure if there is a later erasure than the known one.
+func (t *Term) checkErasure(known event.Position) error {
+	last, err := t.lastErasure()
+	if err == nil && last != known {
+		return errErasure
+	}
+	return err
+}

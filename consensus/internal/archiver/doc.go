@@ -1,0 +1,19 @@
+// Package archiver is a node's work for the archive. Package archive has the format.
+//
+// Every node runs an Archiver. On the leader it runs a Term, which lists the archive and then works on
+// two goroutines. One uploads entries (entries.go). The other uploads segments and bases in turn
+// (segments.go, bases.go), so no upload spans a base.
+//
+// The leader's Progress travels in its pulse. From it the other nodes learn which entries they may
+// delete, and which object they must see if they have the same archive (probe.go).
+//
+// # Invariants
+//
+//  1. Only applied entries are uploaded. So a leader that was deposed still writes true objects.
+//  2. A base gets its last piece after the entries before it are uploaded or lost. So a new leader needs
+//     to look only at the entries after the newest base.
+//  3. A write counts as archived when a base and an unbroken chain of entries lead to it.
+//  4. No write waits for this package, and no error leaves it. A failed step is repeated. If it fails
+//     for a minute, there is an alarm.
+//  5. No object is held in memory. It is read from the journal's file, or from a temporary file.
+package archiver

@@ -1,0 +1,127 @@
+package archiver
+
+import (
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+const (
+	// entriesBytes of entries are uploaded without waiting for the lag. An object takes up to twice as
+	// many, so that it can end at the applied index, where the state hash is known.
+	entriesBytes = 8 << 20
+	// An upload of entries gets putTimeout, and a second more for each slowestBytes. So one dead
+	// connection makes no write a minute late.
+	putTimeout   = 20 * time.Second
+	slowestBytes = 128 << 10
+
+	commandType = 0 // raft.LogCommand
+)
+
+// entriesLoop uploads the applied entries when the oldest has waited for the lag, or when there are many.
+func (t *Term) entriesLoop(ctx context.Context) {
+	var writer archive.EntriesWriter
+	var complete time.Time // all entries that were applied by then are uploaded
+	for ctx.Err() == nil {
+		looked, now := time.Now(), t.Now()
+		meta := t.State().Meta()
+		t.chain.observe(meta.Index, now)
+		t.publish()
+		last := t.chain.last().Index
+		due := time.Since(complete) >= t.Lag-pollInterval || t.urgent.Load() > 0 || t.BytesAfter(last) >= entriesBytes
+		uploaded := last < meta.Index && due && t.try(ctx, &t.entries, func(ctx context.Context) error {
+			return t.uploadEntries(ctx, &writer, meta)
+		})
+		if t.chain.last().Index >= meta.Index {
+			complete = looked
+			t.chain.observe(meta.Index, now)
+			t.chain.observe(t.State().Meta().Index, now)
+			t.publish()
+		} else if uploaded {
+			continue // the upload is behind
+		}
+		pause(ctx, pollInterval-time.Since(looked))
+	}
+}
+
+// uploadEntries uploads one object, which ends at or before the state that meta describes.
+func (t *Term) uploadEntries(ctx context.Context, w *archive.EntriesWriter, meta core.Meta) error {
+	spool, err := t.Spool()
+	if err != nil {
+		return err
+	}
+	defer spool.Close()
+	file, err := t.encodeEntries(ctx, w, spool, meta)
+	if errors.Is(err, ErrEntryGone) {
+		t.Logger.Error("the archive has a gap, since the nodes could not keep all entries for it",
+			"after_index", t.chain.last().Index, "to_index", meta.Index)
+		t.archiver.gaps.Add(1)
+		t.chain.restart(meta.Index)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, putTimeout+time.Duration(file.Size/slowestBytes)*time.Second)
+	defer cancel()
+	if err := archive.Put(ctx, t.Store, file, spool); err != nil {
+		return err
+	}
+	t.archiver.uploadedBytes.Add(uint64(file.Size))
+	t.chain.add(file)
+	return nil
+}
+
+func (t *Term) encodeEntries(ctx context.Context, w *archive.EntriesWriter, to io.Writer, meta core.Meta) (archive.File, error) {
+	if err := w.Begin(to, t.Epoch, t.Number); err != nil {
+		return archive.File{}, err
+	}
+	last := t.chain.last()
+	end := archive.End{Position: last.Position}
+	for index, size := last.Index, 0; index < meta.Index; {
+		if size >= 2*entriesBytes {
+			return w.Finish(end)
+		}
+		entries, err := t.Entries(ctx, index+1, meta.Index)
+		if err != nil {
+			return archive.File{}, err
+		}
+		for _, e := range entries {
+			if err := w.Add(e); err != nil {
+				return archive.File{}, err
+			}
+			index = e.Index
+			size += len(e.Data)
+			end.Stamp = max(end.Stamp, stampOf(e))
+		}
+	}
+	return w.Finish(archive.End{Stamp: meta.Stamp, Position: meta.Mark.Last, State: archive.StateHash{Index: meta.Index, Hash: meta.Hash}})
+}
+
+// stampOf returns the time of a command, and 0 for other entries.
+func stampOf(e archive.Entry) int64 {
+	if e.Type != commandType {
+		return 0
+	}
+	command, _ := core.DecodeEntry(e.Data) // it was applied, so it decodes
+	return command.Stamp
+}
+
+// awaitEntries has the entries up to an index uploaded at once. It fails if their upload fails.
+func (t *Term) awaitEntries(ctx context.Context, index uint64) error {
+	t.urgent.Add(1)
+	defer t.urgent.Add(-1)
+	for t.chain.last().Index < index {
+		if problem := t.entries.problem(); problem != "" {
+			return errors.New(problem)
+		}
+		if !pause(ctx, pollInterval/10) {
+			return ctx.Err()
+		}
+	}
+	return nil
+}

@@ -1,0 +1,47 @@
+package archiver
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+
+	"github.com/edri-io/edri/consensus/backup"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+// ErrEntryGone says that no member's log has an entry any more.
+var ErrEntryGone = errors.New("no member has the entry")
+
+// Node is the node as an Archiver uses it. Any goroutine may call the functions.
+type Node struct {
+	ID      string
+	State   func() *core.State
+	View    func() *core.View
+	Now     func() int64  // the cluster's time, in nanoseconds since 1970
+	LeadsIn func() uint64 // the term in which the node leads, or 0
+	// Propose returns when the node has applied a commit. The node proposes it in the term, or never.
+	Propose func(ctx context.Context, term uint64, build func(waiter uint64) []byte) error
+
+	// Entries returns one or more entries from first on, and none after last, which must be applied.
+	Entries func(ctx context.Context, first, last uint64) ([]archive.Entry, error)
+	// BytesAfter estimates the size of the entries after an index in the node's own log.
+	BytesAfter func(index uint64) int64
+	// Stage copies and checks the files of a backup without the segments in have.
+	Stage func(ctx context.Context, have map[[32]byte]backup.Ancestor) (Staged, error)
+	// Spool returns a temporary file that vanishes when it is closed.
+	Spool func() (*os.File, error)
+	// Alarm raises an alarm, or clears it if the text is empty.
+	Alarm func(subject, text string)
+}
+
+// Staged is a backup that waits in the staging directory.
+type Staged struct {
+	Index    uint64
+	Position event.Position
+	Stamp    int64
+	Write    func(w io.Writer) error
+	Remove   func()
+}

@@ -1,0 +1,48 @@
+package archiver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"time"
+)
+
+const (
+	probeInterval = 30 * time.Second
+	probeAlarm    = "archive: access"
+)
+
+// probeLoop reads a byte of the leader's newest base now and then. Equal settings prove nothing: a
+// folder may not be shared, and a secret may be wrong. An idle leader would not notice a fault either.
+func (a *Archiver) probeLoop(ctx context.Context) {
+	lastGood := time.Now()
+	for pause(ctx, probeInterval) {
+		err := a.probe(ctx)
+		missing := errors.Is(err, fs.ErrNotExist)
+		switch t := a.term.Load(); {
+		case err == nil:
+			lastGood = time.Now()
+			a.cfg.Alarm(probeAlarm, "")
+		case missing && t != nil:
+			a.cfg.Logger.Error("the archive has lost its newest base", "error", err)
+			t.end() // the next Term lists the archive, and fills it again
+		case time.Since(lastGood) < patience || ctx.Err() != nil: // a shared folder may show a file late
+		case missing:
+			a.cfg.Alarm(probeAlarm, fmt.Sprintf("the archive of %s lacks the leader's objects; give all nodes the same bucket, or a folder that they share", a.cfg.ID))
+		default:
+			a.cfg.Alarm(probeAlarm, fmt.Sprintf("the archive cannot be read by %s: %v", a.cfg.ID, err))
+		}
+	}
+}
+
+func (a *Archiver) probe(ctx context.Context) error {
+	p := a.Progress()
+	if p.Base == "" || p.Stopped {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeInterval)
+	defer cancel()
+	_, err := a.cfg.Store.Get(ctx, p.Base, 0, 1)
+	return err
+}

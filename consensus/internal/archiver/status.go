@@ -1,0 +1,134 @@
+package archiver
+
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"github.com/edri-io/edri/internal/format/wire"
+)
+
+// Phase says whether a cluster writes to its archive.
+type Phase string
+
+// The phases.
+const (
+	Off      Phase = "off"      // the node has no archive
+	Waiting  Phase = "waiting"  // for the feature level, or for the first base
+	Writing  Phase = "writing"  // or trying to
+	Restored Phase = "restored" // the cluster only reads until a person resumes the archive
+	Stopped  Phase = "stopped"  // another cluster has taken over
+)
+
+// Progress says how far the leader's uploads are. On the wire it is a protobuf message, with the
+// fields in this order.
+type Progress struct {
+	Index uint64 // the entries up to here are uploaded or lost; 0: not known
+	// Until is the cluster's time up to which all writes can be restored; 0: not known.
+	Until   int64
+	Current bool   // nothing was written since Until
+	Base    string // the last object of the newest base
+	Stopped bool   // see Term.Stop
+}
+
+// Append appends the message.
+func (p Progress) Append(dst []byte) []byte {
+	dst = wire.AppendUint(dst, 1, p.Index)
+	dst = wire.AppendUint(dst, 2, uint64(p.Until))
+	dst = wire.AppendBool(dst, 3, p.Current)
+	dst = wire.AppendBytes(dst, 4, p.Base)
+	return wire.AppendBool(dst, 5, p.Stopped)
+}
+
+// DecodeProgress reads the result of Append.
+func DecodeProgress(b []byte) (Progress, error) {
+	var p Progress
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case f.Number == 1 && f.Varint:
+			p.Index = f.Value
+		case f.Number == 2 && f.Varint:
+			p.Until = int64(f.Value)
+		case f.Number == 3 && f.Varint:
+			p.Current = f.Value != 0
+		case f.Number == 4 && !f.Varint:
+			p.Base = string(f.Bytes)
+		case f.Number == 5 && f.Varint:
+			p.Stopped = f.Value != 0
+		}
+	}
+	return p, f.Err()
+}
+
+// Status is a node's knowledge of the archive. A follower's is about a second old.
+type Status struct {
+	Progress
+	Phase   Phase
+	Lag     time.Duration // age of the oldest write that cannot be restored yet
+	Problem string        // on the leader: why uploads fail
+
+	UploadedBytes, Failures, Gaps uint64 // by this node, since it started
+}
+
+// Status returns the status without a call to the archive.
+func (a *Archiver) Status() Status {
+	s := Status{Phase: Writing, UploadedBytes: a.uploadedBytes.Load(), Failures: a.failures.Load(), Gaps: a.gaps.Load()}
+	if t := a.term.Load(); t != nil {
+		s.Problem = t.problem()
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	s.Progress = a.progress
+	switch {
+	case a.idle != "":
+		s.Phase = a.idle
+		return s
+	case s.Stopped:
+		s.Phase = Stopped
+	case s.Until == 0:
+		s.Phase = Waiting
+	}
+	switch {
+	case s.Until == 0:
+		s.Lag = time.Since(a.began)
+	case !s.Current:
+		s.Lag = max(0, time.Duration(a.cfg.Now()-s.Until))
+	}
+	return s
+}
+
+// Progress returns the node's own progress if it leads, and else the leader's.
+func (a *Archiver) Progress() Progress {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.progress
+}
+
+// Follow takes the progress of another node that leads. That node may know nothing yet.
+func (a *Archiver) Follow(told Progress) {
+	a.update(func(p *Progress) {
+		if a.term.Load() != nil {
+			return
+		}
+		told.Index = cmp.Or(told.Index, p.Index)
+		told.Until = cmp.Or(told.Until, p.Until)
+		*p = told
+	})
+}
+
+// Released returns the index up to which the archive needs no entry of the node's log.
+func (a *Archiver) Released() uint64 {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.idle != "" || a.progress.Stopped {
+		return math.MaxUint64
+	}
+	return a.progress.Index
+}
+
+func (a *Archiver) update(change func(*Progress)) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	change(&a.progress)
+}

@@ -1,0 +1,166 @@
+package archiver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+const (
+	filesInterval = time.Second
+
+	filesAlarm   = "archive: files"
+	stoppedAlarm = "archive: stopped"
+)
+
+// Term is the work of one leadership.
+type Term struct {
+	Config
+	Epoch  event.Epoch
+	Number uint64 // Raft's term
+
+	archiver *Archiver
+	end      context.CancelFunc // ends the Term
+	stop     context.CancelFunc // ends its goroutines; the Term and its alarms stay
+	alarms   sync.Map           // its keys are the subjects that were raised
+
+	entries, tending, segments, bases step
+
+	chain      chain
+	baseWanted atomic.Bool
+	urgent     atomic.Int32 // callers of awaitEntries
+}
+
+func newTerm(ctx context.Context, a *Archiver, number uint64) (*Term, context.Context) {
+	t := &Term{
+		Config: a.cfg, Epoch: a.cfg.State().Epoch(), Number: number, archiver: a,
+		entries:  step{name: "upload entries", maxPause: 5 * time.Second},
+		tending:  step{name: "check and delete objects", maxPause: time.Minute},
+		segments: step{name: "upload a segment", maxPause: 10 * time.Minute},
+		bases:    step{name: "upload a base", maxPause: 10 * time.Minute},
+	}
+	ctx, t.end = context.WithCancel(ctx)
+	return t, ctx
+}
+
+// Commit returns when the node has applied a commit. It fails if the leadership has ended.
+func (t *Term) Commit(ctx context.Context, build func(waiter uint64) []byte) error {
+	return t.Propose(ctx, t.Number, build)
+}
+
+// Raise raises an alarm until Clear or the end of the Term. The text begins with "the archive".
+func (t *Term) Raise(subject, text string) {
+	t.alarms.Store(subject, true)
+	t.Alarm(subject, text)
+}
+
+// Clear ends an alarm.
+func (t *Term) Clear(subject string) { t.Alarm(subject, "") }
+
+// WantBase asks for a base, after the segments that have no row.
+func (t *Term) WantBase() { t.baseWanted.Store(true) }
+
+// Stop ends all writing and deleting in this Term, with an alarm.
+func (t *Term) Stop(why string) {
+	t.stop()
+	t.Raise(stoppedAlarm, "the archive gets no new writes: "+why)
+	t.archiver.update(func(p *Progress) { p.Stopped = true })
+}
+
+func (t *Term) run(ctx context.Context) {
+	working, stop := context.WithCancel(ctx)
+	defer stop()
+	t.stop = stop
+	t.archiver.update(func(p *Progress) { p.Current, p.Stopped = false, false })
+	t.work(working)
+	t.archiver.update(func(p *Progress) { p.Current = false })
+	<-ctx.Done()
+	for subject := range t.alarms.Range {
+		t.Clear(subject.(string))
+	}
+}
+
+func (t *Term) work(ctx context.Context) {
+	for !t.try(ctx, &t.entries, t.begin) {
+		if !pause(ctx, pollInterval) {
+			return
+		}
+	}
+	var running sync.WaitGroup
+	running.Go(func() { t.entriesLoop(ctx) })
+	t.filesLoop(ctx)
+	running.Wait()
+}
+
+// begin finds where earlier leaders have left off.
+func (t *Term) begin(ctx context.Context) error {
+	if err := t.own(ctx); err != nil {
+		return err
+	}
+	catalog, err := archive.ListEpoch(ctx, t.Store, t.Epoch)
+	if err != nil {
+		return err
+	}
+	applied := t.State().Meta().Index
+	if end := catalog.End().Index; end > applied {
+		t.Stop(fmt.Sprintf("it has entry %d, and this cluster is at entry %d; a copy of its data directories has written there", end, applied))
+		return nil
+	}
+	t.chain.begin(catalog, applied)
+	t.publish()
+	return nil
+}
+
+// own notes in the state that this epoch writes the archive. A restored cluster finds the note.
+func (t *Term) own(ctx context.Context) error {
+	v := t.View()
+	settings, err := v.Archive()
+	v.Close()
+	switch {
+	case err != nil || settings.Owner == t.Epoch:
+		return err
+	case !settings.Owner.IsZero():
+		return errors.New("the cluster was restored")
+	}
+	return t.Commit(ctx, func(waiter uint64) []byte { return core.OwnArchiveCommit(nil, waiter) })
+}
+
+// filesLoop uploads segments and bases in turn. While small objects fail, it tries no large ones.
+func (t *Term) filesLoop(ctx context.Context) {
+	for {
+		if t.entries.problem() == "" {
+			t.try(ctx, &t.segments, t.uploadSegments)
+			t.try(ctx, &t.bases, t.uploadBaseIfDue)
+		}
+		t.checkFiles()
+		if !pause(ctx, min(filesInterval, t.Lag)) {
+			return
+		}
+	}
+}
+
+// checkFiles raises an alarm if a step of filesLoop keeps failing.
+func (t *Term) checkFiles() {
+	for _, s := range []*step{&t.tending, &t.segments, &t.bases} {
+		if s.problem() != "" && time.Since(s.since) >= patience {
+			t.Raise(filesAlarm, "the archive fails: "+s.problem())
+			return
+		}
+	}
+	t.Clear(filesAlarm)
+}
+
+func (t *Term) problem() string {
+	return cmp.Or(t.entries.problem(), t.tending.problem(), t.bases.problem(), t.segments.problem())
+}
+
+// publish shows the chain in the status and in the node's pulse.
+func (t *Term) publish() { t.archiver.update(t.chain.describe) }

@@ -1,0 +1,55 @@
+package server
+
+import (
+	"errors"
+	"path/filepath"
+	"strings"
+
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/base/secrets"
+)
+
+// openArchive calls nothing, so a node starts while its archive is away.
+func (c *Config) openArchive() (consensus.ArchiveConfig, error) {
+	if c.Archive == "" {
+		return consensus.ArchiveConfig{}, nil
+	}
+	store, err := objects.OpenExisting(c.Archive, objects.WithSecret(c.secretsDir(), c.ArchiveSecret))
+	return consensus.ArchiveConfig{Store: store, Place: c.Archive, Lag: c.ArchiveLag}, err
+}
+
+func (c *Config) checkArchive() *problem {
+	bucket := strings.HasPrefix(c.Archive, "s3://")
+	if err := secrets.CheckName(c.ArchiveSecret); c.ArchiveSecret != "" && err != nil {
+		return &problem{"archive-secret", err}
+	}
+	_, err := c.openArchive()
+	switch {
+	case errors.Is(err, objects.ErrNoCredentials):
+		return wrong("archive-secret", "is needed for a bucket: a file in the secrets folder with the keys, or aws for the machine's role")
+	case err != nil:
+		return &problem{"archive", err}
+	case c.ArchiveSecret != "" && !bucket:
+		return wrong("archive-secret", "is only for a bucket; set archive to s3://BUCKET/PREFIX")
+	case c.Archive != "" && !bucket && isInside(c.Archive, c.DataDir):
+		return wrong("archive", "is inside data-dir, and would be lost with it; name a folder on another disk")
+	}
+	return nil
+}
+
+// isInside reports whether a path is a folder or lies below it.
+func isInside(path, folder string) bool {
+	path, pathErr := filepath.Abs(path)
+	folder, folderErr := filepath.Abs(folder)
+	relative, err := filepath.Rel(folder, path)
+	return errors.Join(pathErr, folderErr, err) == nil && filepath.IsLocal(relative)
+}
+
+// parsePlace reads a folder as any other path, and leaves a URL to checkArchive.
+func parsePlace(s string) (string, error) {
+	if strings.Contains(s, ":") {
+		return s, nil
+	}
+	return parsePath(s)
+}

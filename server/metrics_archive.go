@@ -1,0 +1,47 @@
+package server
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/edri-io/edri/consensus"
+)
+
+var (
+	descArchiveWriting  = gaugeDesc("archive_writing", "1 if the archive has a base, and this cluster may write to it.")
+	descArchiveLag      = gaugeDesc("archive_lag_seconds", "Age of the oldest write that cannot be restored from the archive yet.")
+	descArchiveIndex    = gaugeDesc("archive_index", "Raft index of the last entry in the archive, or 0.")
+	descArchiveHeld     = gaugeDesc("archive_held_bytes", "Bytes of the Raft log that the archive lacks. Above 1 GiB it gets a gap.")
+	descArchiveUploaded = gaugeDesc("archive_uploaded_bytes_total", "Bytes that this node has uploaded to the archive.")
+	descArchiveFailures = gaugeDesc("archive_failures_total", "Uploads and checks of the archive that failed on this node.")
+	descArchiveGaps     = gaugeDesc("archive_gaps_total", "Times that this node could not upload entries, because no member had them any more.")
+)
+
+// archiveCollector has series only on a node with an archive.
+type archiveCollector struct{ node *consensus.Node }
+
+// Describe implements prometheus.Collector.
+func (archiveCollector) Describe(ch chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{descArchiveWriting, descArchiveLag, descArchiveIndex, descArchiveHeld,
+		descArchiveUploaded, descArchiveFailures, descArchiveGaps} {
+		ch <- d
+	}
+}
+
+// Collect implements prometheus.Collector.
+func (c archiveCollector) Collect(ch chan<- prometheus.Metric) {
+	p := c.node.ArchiveProgress()
+	writing := 0.0
+	switch p.Phase {
+	case "off":
+		return
+	case "writing":
+		writing = 1
+	}
+	ch <- prometheus.MustNewConstMetric(descArchiveWriting, prometheus.GaugeValue, writing)
+	ch <- prometheus.MustNewConstMetric(descArchiveLag, prometheus.GaugeValue, p.Lag.Seconds())
+	ch <- prometheus.MustNewConstMetric(descArchiveIndex, prometheus.GaugeValue, float64(p.Index))
+	ch <- prometheus.MustNewConstMetric(descArchiveHeld, prometheus.GaugeValue, float64(p.HeldBytes))
+	ch <- prometheus.MustNewConstMetric(descArchiveUploaded, prometheus.CounterValue, float64(p.UploadedBytes))
+	ch <- prometheus.MustNewConstMetric(descArchiveFailures, prometheus.CounterValue, float64(p.Failures))
+	ch <- prometheus.MustNewConstMetric(descArchiveGaps, prometheus.CounterValue, float64(p.Gaps))
+}
