@@ -92,7 +92,7 @@ func (v *View) ArchiveNote(name string) ([]byte, error) {
 }
 
 // OwnArchiveCommit returns the commit that makes the cluster's epoch the archive's owner, and deletes
-// the notes of the previous owner. If the epoch is the owner already, the commit does nothing.
+// the notes of any other owner.
 func OwnArchiveCommit(earlier []event.Epoch, waiter uint64) []byte {
 	var list []byte
 	for _, epoch := range earlier {
@@ -139,20 +139,29 @@ func (c *State) ownArchive(in internalOp) error {
 		return fmt.Errorf("%w: own_archive with epochs of %d bytes", ErrUndecodable, len(in.text))
 	}
 	owner, err := c.tx.Get(c.tables.meta, []byte(archiveOwnerKey))
-	if err != nil || bytes.HasPrefix(owner, epoch) {
-		return err
-	}
-	keys, err := c.keys(c.tables.meta)
 	if err != nil {
-		return fmt.Errorf("read the archive's notes: %w", err)
+		return fmt.Errorf("read the archive's owner: %w", err)
 	}
-	for _, key := range keys {
-		if bytes.HasPrefix(key, []byte(archiveNoteKeys)) {
-			c.delete(c.tables.meta, key)
+	if !bytes.HasPrefix(owner, epoch) {
+		if err := c.deleteArchiveRows(archiveNoteKeys); err != nil {
+			return err
 		}
 	}
 	c.put(c.tables.meta, []byte(archiveOwnerKey), slices.Concat(epoch, in.text))
 	return c.auditOwn(typeArchiveResumed, new(jsonwrite.Object))
+}
+
+func (c *State) deleteArchiveRows(prefix string) error {
+	keys, err := c.keys(c.tables.meta)
+	if err != nil {
+		return fmt.Errorf("read the archive's rows: %w", err)
+	}
+	for _, key := range keys {
+		if bytes.HasPrefix(key, []byte(prefix)) {
+			c.delete(c.tables.meta, key)
+		}
+	}
+	return nil
 }
 
 // appendRow appends: version | first, last, bytes, size, erased as uvarints | digest, object with their lengths.

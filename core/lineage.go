@@ -55,6 +55,10 @@ func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
 	}
 	if !l.Site.IsZero() {
 		c.put(c.tables.meta, lineageKey, origin.Lineage{{Epoch: l.Site}, {Epoch: l.Epoch, After: c.meta.Mark.Last}}.Append(nil))
+		// A new site has its own archive, and must never take over the archive of its source.
+		if err := c.deleteArchiveRows(archiveKeys); err != nil {
+			return 0, 0, err
+		}
 	}
 	c.meta.Epoch, c.meta.Leader = l.Epoch, ""
 	c.meta.Incarnation += incarnationGap
