@@ -1,0 +1,138 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+)
+
+func (a *app) archiveCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "archive", Short: "Show and control the continuous backup"}
+	a.group(cmd)
+	cmd.AddCommand(a.archiveStatusCommand(), a.archiveSetCommand(), a.archiveResumeCommand())
+	return cmd
+}
+
+func (a *app) archiveStatusCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "status",
+		Short: "Show the archive's lag, and the times that a restore can reach",
+		Long: `Show the archive's lag, the times that a restore can reach, and the gaps between them.
+The leader lists the archive for this command, so a missing object shows at once. Changed
+bytes show after the leader's daily check, or in 'edri archive verify'.`,
+		Example: `  edri archive status
+  edri archive status --output json`,
+		Args: cobra.NoArgs,
+		RunE: a.withArchive(func(ctx context.Context, archive client.Archive) error {
+			status, err := archive.Status(ctx, false)
+			if err != nil {
+				return err
+			}
+			return a.writeArchiveStatus(&status)
+		}),
+	}
+}
+
+func (a *app) archiveSetCommand() *cobra.Command {
+	var keep time.Duration
+	cmd := &cobra.Command{
+		Use:   "set",
+		Short: "Set how far back a restore can go",
+		Long: `Set how far back a restore can go. A new cluster keeps 7 days. The leader deletes the
+objects that only an earlier time needs. It does so now, and then once a day. A longer
+--keep does not bring deleted objects back.
+
+Events that retention has deleted, and erased events, stay in the archive for this time too.`,
+		Example: `  edri archive set --keep 30d`,
+		Args:    cobra.NoArgs,
+		RunE: a.withArchive(func(ctx context.Context, archive client.Archive) error {
+			if keep < time.Second {
+				return usagef("--keep must be a duration of at least 1s, such as 30d or 36h")
+			}
+			if err := archive.SetKeep(ctx, keep); err != nil {
+				return err
+			}
+			return a.writeDone(map[string]string{"keep": shortDuration(keep)}, "The archive keeps %s.", shortDuration(keep))
+		}),
+	}
+	durationVar(cmd.Flags(), &keep, "keep", 0, "how far back a restore can go, such as 30d")
+	return cmd
+}
+
+func (a *app) archiveResumeCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "resume",
+		Short: "Let a restored cluster take the archive over",
+		Long: `Let a restored cluster take the archive over. Until then it only reads the archive, since it
+may be a copy for a test. Do not run this command on such a copy: the original cluster
+would stop writing to the archive, and raise an alarm.
+
+The history from before the restore stays restorable for the time of 'edri archive set --keep'.
+It is safe to repeat this command.`,
+		Example: `  edri archive resume`,
+		Args:    cobra.NoArgs,
+		RunE: a.withArchive(func(ctx context.Context, archive client.Archive) error {
+			if err := archive.Resume(ctx); err != nil {
+				return err
+			}
+			return a.writeDone(map[string]bool{"resumed": true}, "This cluster writes to the archive.")
+		}),
+	}
+}
+
+func (a *app) withArchive(do func(context.Context, client.Archive) error) func(*cobra.Command, []string) error {
+	return a.does(func(ctx context.Context, _ []string) error {
+		c, err := a.connect(a.timeout)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		return do(ctx, c.Archive())
+	})
+}
+
+func (a *app) writeArchiveStatus(s *client.ArchiveStatus) error {
+	keep, lag := shortDuration(s.Keep), s.Lag.Round(time.Millisecond).String()
+	if a.output != outputText {
+		return a.writeJSON(struct {
+			*client.ArchiveStatus
+			Keep string `json:"keep"`
+			Lag  string `json:"lag"`
+		}{s, keep, lag})
+	}
+	table := newTable(a.stdout)
+	row := rowWriter(table)
+	row("state", s.State)
+	row("place", s.Place)
+	row("keep", keep)
+	if s.State == "writing" {
+		row("lag", lag)
+	}
+	for i, r := range s.Ranges {
+		if i == 0 || s.Ranges[i-1].Epoch != r.Epoch {
+			row("epoch", r.Epoch)
+		} else {
+			row("gap", formatTime(s.Ranges[i-1].To)+" to "+formatTime(r.From))
+		}
+		// The time is printed in milliseconds. Rounded down, it would be out of reach.
+		from := r.From.Add(time.Millisecond - 1)
+		row("restorable", fmt.Sprintf("%s to %s, positions %d to %d", formatTime(from), formatTime(r.To), r.FromPosition, r.ToPosition))
+	}
+	if s.Objects > 0 {
+		row("size", fmt.Sprintf("%s in %d objects", mebibytes(int64(s.Bytes)), s.Objects))
+	}
+	if !s.Checked.IsZero() {
+		row("checked", formatTime(s.Checked))
+	}
+	if !s.ErasedUntil.IsZero() {
+		row("erased events", "stay until about "+formatTime(s.ErasedUntil))
+	}
+	for _, problem := range s.Problems {
+		row("problem", problem)
+	}
+	return wrapWrite(table.Flush())
+}
