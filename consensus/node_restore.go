@@ -67,7 +67,7 @@ type RestoreConfig struct {
 	Inspect func(*core.View) error
 	// Machines are told of the restore, see core.StateMachine.Restored.
 	Machines *core.Mux
-	// Fill writes state.db and journal/ of the backup into a directory.
+	// Fill writes state.db and journal/ of the backup into a directory. It may refuse as Inspect does.
 	Fill func(ctx context.Context, seam fault.Seam, dir string) error
 
 	Seam   fault.Seam
@@ -142,7 +142,11 @@ func (cfg *RestoreConfig) restore(ctx context.Context) (Restored, error) {
 	if err := cfg.Seam.Do(fault.OpCreate, generation, func() error { return os.Mkdir(generation, 0o700) }); err != nil {
 		return Restored{}, fmt.Errorf("create generation: %w", err)
 	}
-	if err := cfg.Fill(ctx, cfg.Seam, generation); err != nil {
+	err := cfg.Fill(ctx, cfg.Seam, generation)
+	if event.CodeOf(err) == event.CodeCheckFailed {
+		return Restored{}, errors.Join(err, cfg.undo(generation, marker))
+	}
+	if err != nil {
 		return Restored{}, fmt.Errorf("fill data directory: %w", err)
 	}
 	id, err := loadIdentity(cfg.Seam, cfg.Dir, cfg.Name)

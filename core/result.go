@@ -111,6 +111,16 @@ func appendNestedHeader(dst []byte, n protowire.Number, size int) []byte {
 	return protowire.AppendVarint(dst, uint64(size))
 }
 
+// Position returns the journal's last position after the commit was first executed or refused.
+func (o Outcome) Position() event.Position {
+	for f := wire.Walk(o.Result); f.Next(); {
+		if f.Number == fieldResultPosition && f.WantVarint() {
+			return event.Position(f.Value)
+		}
+	}
+	return 0
+}
+
 // DecodeResultError returns the error of a CommitResult, nil if the commit took
 // effect, without decoding the rest.
 func DecodeResultError(result []byte) (*event.Error, error) {

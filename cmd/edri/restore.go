@@ -12,17 +12,23 @@ import (
 
 type restoreFlags struct {
 	options server.RestoreOptions
+	at      string
 	quiet   bool
 }
 
 func (a *app) restoreCommand() *cobra.Command {
 	var f restoreFlags
 	cmd := &cobra.Command{
-		Use:   "restore FILE [EARLIER...]",
-		Short: "Create a node's data directory from a backup, offline",
+		Use:   "restore [FILE [EARLIER...]]",
+		Short: "Create a node's data directory from a backup or an archive, offline",
 		Long: `Create the data directory of one node from the backup FILE. For an incremental backup,
 also name the earlier backups. The directory must be empty. The node forms a new cluster
 with the whole history and a new epoch. Start it, then let empty nodes join.
+
+With --archive in place of FILE, the restore goes to the archive's end, or to the last
+whole commit at or before --at. If a gap or a damaged object is in the way, the error
+names the last position within reach. The restore only reads the archive. The new cluster
+writes to it after 'edri archive resume'.
 
 The history, the deduplication window, settings and named producers are restored, so an
 import can continue. Sessions end. The new cluster refuses cursors and commits of the
@@ -40,17 +46,22 @@ program, so the nodes must not be older.
 If a restore is interrupted, no node can start on the directory. Empty it and restore
 again.`,
 		Example: `  edri restore monday.edri sunday.edri --data-dir /var/lib/edri --node-id n1 --raft-advertise 10.0.0.1:7421
+  edri restore --archive /mnt/backup --at 2026-12-18T14:31:00Z --data-dir /var/lib/edri --node-id n1 --raft-advertise 10.0.0.1:7421
   edri-server run --node-id n1 --data-dir /var/lib/edri --peers n1=10.0.0.1:7421 --raft-listen 10.0.0.1:7421 --insecure`,
-		Args: cobra.MinimumNArgs(1),
-		RunE: a.does(func(ctx context.Context, args []string) error {
-			f.options.Path, f.options.Earlier = args[0], args[1:]
-			return a.restore(ctx, f)
-		}),
+		Args: cobra.ArbitraryArgs,
 	}
+	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
+		if err := f.complete(args, cmd.Flags().Changed("at")); err != nil {
+			return err
+		}
+		return a.restore(ctx, f)
+	})
+	archiveFlags(cmd, &f.options.Archive)
 	flags := cmd.Flags()
+	flags.StringVar(&f.at, "at", "", "restore an archive up to a time with its zone, how long ago such as 10m, or a position")
 	flags.StringVar(&f.options.DataDir, "data-dir", "", "the data directory; must be empty or not exist (required)")
-	flags.StringVar(&f.options.NodeID, "node-id", "", "the node's name (required)")
-	flags.StringVar(&f.options.RaftAdvertise, "raft-advertise", "", "HOST:PORT at which other nodes reach this one (required)")
+	flags.StringVar(&f.options.NodeID, "node-id", "", "the node's name (required with FILE, else n1)")
+	flags.StringVar(&f.options.RaftAdvertise, "raft-advertise", "", "HOST:PORT at which other nodes reach this one (required with FILE, else 127.0.0.1:7421)")
 	flags.BoolVar(&f.options.Paused, "paused", false, "pause schedules, delayed events, subscriptions and workflows until 'edri cluster resume'")
 	flags.BoolVar(&f.options.NewSite, "new-site", false, "give the cluster an id of its own, to run as another site beside the original")
 	flags.BoolVar(&f.quiet, "quiet", false, "do not show progress")
@@ -78,6 +89,9 @@ func (a *app) restore(ctx context.Context, f restoreFlags) error {
 	fmt.Fprintf(table, "server\t%s\n", printable(info.ServerID))
 	fmt.Fprintf(table, "epoch\t%s, before %s\n", info.Epoch, info.Before)
 	fmt.Fprintf(table, "positions\t%d to %d, applied index %d\n", info.First, info.Last, info.Index)
+	if info.Archive != nil {
+		writeReplayed(table, info.Archive)
+	}
 	fmt.Fprintf(table, "sessions\t%d ended, %d producers go on\n", info.Sessions, info.Producers)
 	if err := table.Flush(); err != nil {
 		return wrapWrite(err)

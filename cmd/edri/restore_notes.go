@@ -28,6 +28,9 @@ May repeat, if they were done after the backup:
 `
 	restoreChangesIDs = `  This is a new site, so its work gets other effect ids than the original's.
 `
+	restoreReadsArchive = `
+The new cluster has no continuous backup yet. If it replaces the original, run 'edri archive resume'.
+`
 	restoreClients = `
 Programs may hold positions and revisions that now mean other events:
   Restart the programs that use an older client library. They would not notice the restore.
@@ -59,5 +62,12 @@ func restoreNotes(info server.RestoreInfo) string {
 	if info.NewSite {
 		ids = restoreChangesIDs
 	}
-	return b.String() + restoreValidAgain + restoreMayRepeat + ids + restoreClients
+	b.WriteString(restoreValidAgain + restoreMayRepeat + ids + restoreClients)
+	if info.Archive != nil {
+		b.WriteString(restoreReadsArchive)
+		for _, warning := range info.Archive.Warnings {
+			fmt.Fprintf(&b, "\nWarning: %s.\n", warning)
+		}
+	}
+	return b.String()
 }

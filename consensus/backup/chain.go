@@ -141,16 +141,22 @@ func (c *Chain) Extract(ctx context.Context, seam fault.Seam, dir string, wrote 
 	})
 }
 
-// ExtractWith is Chain.Extract for a backup whose other segments are not in earlier backups. open
-// returns the file of such a segment.
-func (f *File) ExtractWith(ctx context.Context, seam fault.Seam, dir string, wrote func(n int), open func(*Segment) (io.Reader, error)) error {
+// ExtractWith is Chain.Extract for a backup whose other segments are not in earlier backups. copies
+// returns the files of such a segment, at least one. The first that reads without an error is taken.
+func (f *File) ExtractWith(ctx context.Context, seam fault.Seam, dir string, wrote func(n int), copies func(*Segment) []io.Reader) error {
 	x := extraction{ctx: ctx, seam: seam, wrote: wrote}
 	return x.all(f, dir, func(i int, path string) error {
-		r, err := open(&f.Segments[i])
-		if err != nil {
-			return err
+		var err error
+		for _, r := range copies(&f.Segments[i]) {
+			err = x.write(path, SegmentName(&f.Segments[i]), r)
+			if err == nil {
+				return nil
+			}
+			if err := store.Remove(seam, path); err != nil {
+				return err
+			}
 		}
-		return x.write(path, SegmentName(&f.Segments[i]), r)
+		return err
 	})
 }
 

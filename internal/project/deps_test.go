@@ -90,7 +90,9 @@ var layers = map[string]string{
 	"api":              "MACHINES PROTO consensus consensus/backup schema/... workflows workflows/wire api/internal/... internal/node/wake internal/worker/...",
 	"gateway/...":      "FORMATS schema/... managers client gateway/...",
 	"server/login":     "event store",
-	"server":           "MACHINES PROTO SDK internal/... consensus/... router/connector managers/push workflows/wire api bench server/login",
+	"server":           "MACHINES PROTO SDK internal/... consensus/... router/connector managers/push workflows/wire api bench server/login server/internal/...",
+
+	"server/internal/restorer": "STATE consensus/backup",
 
 	// Programs.
 	"cmd/...":               "FORMATS SDK internal/ui/... internal/worker/host schema/check gateway server bench traces cmd/internal/...",

@@ -5,10 +5,10 @@
 //
 // There is no manifest. The names say enough, so one list gives a Catalog.
 //
-//	EPOCH/entries/INDEX-TERM-ID-FIRST-POSITION-STAMP         Raft entries FIRST to INDEX
-//	EPOCH/segments/INDEX-TERM-ID-POSITION-DIGEST.PIECE       a packed segment of the journal
-//	EPOCH/bases/INDEX-TERM-ID-POSITION-STAMP-ERASURE.PIECE   a backup without the archived segments
-//	EPOCH/marks/INDEX-TERM-ID-NEXT                           the epoch NEXT has taken over
+//	EPOCH/entries/INDEX-TERM-ID-FIRST-POSITION-STAMP               Raft entries FIRST to INDEX
+//	EPOCH/segments/INDEX-TERM-ID-POSITION-DIGEST-ERASED-SUM.PIECE  a packed segment of the journal
+//	EPOCH/bases/INDEX-TERM-ID-POSITION-STAMP-ERASURE.PIECE         a backup without the archived segments
+//	EPOCH/marks/INDEX-TERM-ID-NEXT                                 the epoch NEXT has taken over
 //
 // ID is random, so no name is used twice. A name of another form belongs to somebody else.
 //
@@ -19,7 +19,7 @@
 // the size of the whole file: .000000, .000001, .000002-40000000.
 //
 // A base names each archived segment as an earlier backup, with the ID and the text of its Name.
-// A digest would not do: a segment keeps its digest when events in it are erased.
+// If that file is lost, a twin takes its place; see Name.IsTwin.
 //
 // # Entries
 //

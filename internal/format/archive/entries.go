@@ -34,6 +34,12 @@ var (
 	ErrVersion = errors.New("of a later release")
 )
 
+// The types of entries that change the state. They have Raft's numbers.
+const (
+	CommandEntry       = 0
+	ConfigurationEntry = 5
+)
+
 // Entry is a committed Raft entry.
 type Entry struct {
 	Index, Term uint64

@@ -46,7 +46,9 @@ type Name struct {
 	// Entries without a command may have 0.
 	Stamp   int64
 	Erasure event.Position // base: the position of the last erasure; 0: none
-	Digest  [32]byte       // segment
+	Digest  [32]byte       // segment: of its records
+	Erased  int64          // segment: how many bytes of records were erased
+	Sum     [16]byte       // segment: see SumOf
 	Next    event.Epoch    // mark: the epoch that has taken over
 }
 
@@ -64,7 +66,7 @@ func (n *Name) fields() []any {
 	case Entries:
 		return []any{&n.Term, n.ID[:], &n.First, position, &n.Stamp}
 	case Segment:
-		return []any{&n.Term, n.ID[:], position, n.Digest[:]}
+		return []any{&n.Term, n.ID[:], position, n.Digest[:], &n.Erased, n.Sum[:]}
 	case Base:
 		return []any{&n.Term, n.ID[:], position, &n.Stamp, (*uint64)(&n.Erasure)}
 	case Mark:

@@ -14,7 +14,7 @@ import (
 const (
 	// PieceBytes is the size of each piece of a file but the last.
 	PieceBytes = 16 << 20
-	// RangeBytes is how much a Reader asks for at once, and keeps in memory.
+	// RangeBytes is how much NewReader asks for at once, and keeps in memory.
 	RangeBytes = 1 << 20
 
 	markContent = "edrimrk\x01"
@@ -101,13 +101,20 @@ func (w *Writer) Finish() (File, error) {
 // NewReader returns the content of a file, unchecked. It keeps the last range that it has
 // fetched, so it is quick only for reads in order.
 func NewReader(ctx context.Context, store objects.Store, f File) *io.SectionReader {
-	return io.NewSectionReader(&reader{ctx: ctx, store: store, file: f}, 0, f.Size)
+	return NewReaderSize(ctx, store, f, RangeBytes)
+}
+
+// NewReaderSize is NewReader with ranges of another size, which must divide PieceBytes.
+func NewReaderSize(ctx context.Context, store objects.Store, f File, rangeBytes int64) *io.SectionReader {
+	return io.NewSectionReader(&reader{ctx: ctx, store: store, file: f, rangeBytes: rangeBytes}, 0, f.Size)
 }
 
 type reader struct {
-	ctx   context.Context
-	store objects.Store
-	file  File
+	ctx        context.Context
+	store      objects.Store
+	file       File
+	rangeBytes int64
+
 	start int64 // of data in the file
 	data  []byte
 }
@@ -118,7 +125,7 @@ func (r *reader) ReadAt(p []byte, offset int64) (int, error) {
 	for read < len(p) {
 		at := offset + int64(read)
 		if at < r.start || at >= r.start+int64(len(r.data)) {
-			if err := r.fetch(at - at%RangeBytes); err != nil {
+			if err := r.fetch(at - at%r.rangeBytes); err != nil {
 				return read, err
 			}
 		}
@@ -132,7 +139,7 @@ func (r *reader) fetch(start int64) error {
 	if r.file.Kind.hasPieces() {
 		object, offset = r.file.piece(start/PieceBytes), start%PieceBytes
 	}
-	data, err := r.store.Get(r.ctx, object, offset, min(RangeBytes, r.file.Size-start))
+	data, err := r.store.Get(r.ctx, object, offset, min(r.rangeBytes, r.file.Size-start))
 	if errors.Is(err, io.EOF) { // a caller would take it for the file's end
 		return fmt.Errorf("%s is %w: it is cut off", object, ErrDamaged)
 	}

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/server"
+)
+
+func (a *app) archiveVerifyCommand() *cobra.Command {
+	var options server.VerifyArchiveOptions
+	var quiet bool
+	cmd := &cobra.Command{
+		Use:   "verify",
+		Short: "Check all objects of an archive, and rehearse a restore",
+		Long: `Read and check each object that a restore to any time needs. Then restore the archive's
+end into a temporary folder, compare the state hashes, and delete the folder. A gap or a
+damaged object fails the command.
+
+This machine reads the archive itself, so it needs the folder or the bucket's keys. With
+--archive, no node needs to run. Without it, the cluster names the place and the epoch.`,
+		Example: `  edri archive verify
+  edri archive verify --archive /mnt/backup --temp-dir /mnt/scratch`,
+		Args: cobra.NoArgs,
+		RunE: a.does(func(ctx context.Context, _ []string) error { return a.verifyArchive(ctx, options, quiet) }),
+	}
+	archiveFlags(cmd, &options.Archive)
+	cmd.Flags().StringVar(&options.TempDir, "temp-dir", "", "a folder with room for the data of one node (default: the system's)")
+	cmd.Flags().BoolVar(&quiet, "quiet", false, "do not show progress")
+	return cmd
+}
+
+func (a *app) verifyArchive(ctx context.Context, options server.VerifyArchiveOptions, quiet bool) error {
+	if options.Archive.Place == "" {
+		if err := a.askForArchive(ctx, &options.Archive); err != nil {
+			return err
+		}
+	}
+	p := newByteProgress(a.stderr, quiet)
+	options.Progress = func(bytes int) { p.received.Add(int64(bytes)) }
+	verified, err := server.VerifyArchive(ctx, options)
+	p.stop()
+	if errors.Is(err, server.ErrConfig) {
+		return usagef("%w", err)
+	}
+	if err != nil && len(verified.Problems) == 0 {
+		return err
+	}
+	return errors.Join(a.writeVerifiedArchive(verified), err)
+}
+
+// askForArchive asks the cluster for the place of its archive, and for its newest epoch there.
+func (a *app) askForArchive(ctx context.Context, o *server.ArchiveOptions) error {
+	c, err := a.connect(a.timeout)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	status, err := c.Archive().Status(ctx, false)
+	if err != nil {
+		return fmt.Errorf("ask the cluster for its archive, since --archive is not given: %w", err)
+	}
+	if status.Place == "" {
+		return usagef("the cluster has no archive; name one with --archive")
+	}
+	if o.Epoch == "" {
+		if len(status.Ranges) == 0 { // another cluster's objects must not pass for this cluster's
+			return errors.New("the cluster finds nothing to restore in its archive; see 'edri archive status'")
+		}
+		o.Epoch = status.Ranges[len(status.Ranges)-1].Epoch
+	}
+	o.Place = status.Place
+	return nil
+}
+
+func (a *app) writeVerifiedArchive(v server.VerifiedArchive) error {
+	if a.output != outputText {
+		return a.writeJSON(v)
+	}
+	table := newTable(a.stdout)
+	fmt.Fprintf(table, "epoch\t%s\n", v.Epoch)
+	fmt.Fprintf(table, "checked\t%d files\n", v.Files)
+	if v.Restored != nil {
+		writeReplayed(table, v.Restored)
+	}
+	for _, problem := range v.Problems {
+		fmt.Fprintf(table, "problem\t%s\n", problem)
+	}
+	if len(v.Problems) == 0 {
+		fmt.Fprintf(table, "sound\tfrom %s on\n", v.From.Format(time.RFC3339Nano))
+	}
+	return wrapWrite(table.Flush())
+}
