@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
 )
 
 // Abandon ends a node as a crash of its process would: leadership is not handed
@@ -122,6 +123,9 @@ func (n *Node) Explain() string {
 	}
 	return text
 }
+
+// PackedSegments returns the packed segments of the journal.
+func (n *Node) PackedSegments() []log.SegmentInfo { return n.core.Load().Journal().Packed() }
 
 // ScrubNow reads everything once.
 func (n *Node) ScrubNow() error { return n.scrubRound(n.lifetime) }

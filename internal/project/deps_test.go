@@ -117,7 +117,7 @@ var layers = map[string]string{
 // may also import FORMATS, PROTO, integration/outside and testSupport.
 var testLayers = map[string]string{
 	"core":                 "MACHINES internal/node/machines",
-	"consensus":            "MACHINES internal/node/...",
+	"consensus":            "MACHINES internal/node/... server", // to restore from an archive
 	"router/connector":     "timers",
 	"api":                  "client",
 	"client":               "api core server",

@@ -27,8 +27,22 @@ func (t *Term) uploadBaseIfDue(ctx context.Context) error {
 	}
 	last, outgrown := t.chain.newestBase()
 	old := t.Now()-last.Stamp >= int64(baseInterval) && t.State().Meta().Index > last.Index
-	if !outgrown && !old && last.Erasure >= erasure && !t.baseWanted.Load() {
+	wanted := t.baseWanted.Swap(false) // a wish that comes during the upload needs another base
+	if !outgrown && !old && last.Erasure >= erasure && !wanted {
 		return nil
+	}
+	err = t.takeBase(ctx, erasure)
+	if err != nil && wanted {
+		t.WantBase()
+	}
+	return err
+}
+
+// takeBase uploads a base and the segments that it needs. It gives up without an error if another
+// erasure begins, since a base follows that erasure.
+func (t *Term) takeBase(ctx context.Context, erasure event.Position) error {
+	if err := t.dropLostRows(ctx); err != nil {
+		return err
 	}
 	t.try(ctx, &t.segments, t.uploadSegments) // each segment without a row makes the base larger
 
@@ -44,7 +58,7 @@ func (t *Term) uploadBaseIfDue(ctx context.Context) error {
 			}
 		}
 	})
-	err = t.uploadBase(ctx, erasure)
+	err := t.uploadBase(ctx, erasure)
 	if errors.Is(errors.Join(err, context.Cause(ctx)), errErasure) {
 		return nil
 	}
@@ -52,6 +66,10 @@ func (t *Term) uploadBaseIfDue(ctx context.Context) error {
 }
 
 func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
+	// An object with erased events must end before the base, or it would be kept with the base.
+	if err := t.awaitEntries(ctx, t.State().Meta().Index); err != nil {
+		return err
+	}
 	staged, err := t.stageBase(ctx)
 	if err != nil {
 		return err
@@ -79,7 +97,6 @@ func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
 		return err
 	}
 	t.archiver.uploadedBytes.Add(uint64(file.Size))
-	t.baseWanted.Store(false)
 	t.chain.setBase(file)
 	t.publish()
 	t.Logger.Info("uploaded a base to the archive", "index", file.Index, "position", file.Position, "bytes", file.Size)

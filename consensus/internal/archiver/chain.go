@@ -19,19 +19,13 @@ type chain struct {
 	sinceBase int64        // bytes of the entries after base
 }
 
-// begin goes on from the newest base of a catalog, or starts at the applied index.
-func (c *chain) begin(catalog *archive.Catalog, applied uint64) {
-	if len(catalog.Bases) == 0 {
-		c.restart(applied)
-		return
-	}
+// begin makes a chain without entries.
+func (c *chain) begin(base archive.File) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.base = catalog.Bases[len(catalog.Bases)-1]
-	c.end = c.base.Point()
-	for _, f := range catalog.Chain(c.base.Index) {
-		c.addLocked(f)
-	}
+	c.base = base
+	c.end = base.Point()
+	c.sinceBase = 0
 }
 
 // restart begins a new chain after an index.
@@ -42,13 +36,13 @@ func (c *chain) restart(after uint64) {
 	c.end.Index = after
 }
 
+// add adds entries that follow or overlap the end, and ignores entries behind a gap.
 func (c *chain) add(entries archive.File) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.addLocked(entries)
-}
-
-func (c *chain) addLocked(entries archive.File) {
+	if entries.First > c.end.Index+1 {
+		return
+	}
 	c.end.Index = max(c.end.Index, entries.Index)
 	c.end.Position = max(c.end.Position, entries.Position)
 	c.end.Stamp = max(c.end.Stamp, entries.Stamp)

@@ -18,8 +18,6 @@ const (
 	// connection makes no write a minute late.
 	putTimeout   = 20 * time.Second
 	slowestBytes = 128 << 10
-
-	commandType = 0 // raft.LogCommand
 )
 
 // entriesLoop uploads the applied entries when the oldest has waited for the lag, or when there are many.
@@ -104,7 +102,7 @@ func (t *Term) encodeEntries(ctx context.Context, w *archive.EntriesWriter, to i
 
 // stampOf returns the time of a command, and 0 for other entries.
 func stampOf(e archive.Entry) int64 {
-	if e.Type != commandType {
+	if e.Type != archive.CommandEntry {
 		return 0
 	}
 	command, _ := core.DecodeEntry(e.Data) // it was applied, so it decodes

@@ -1,9 +1,7 @@
 package archiver
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"io"
 
@@ -49,7 +47,7 @@ func (t *Term) validRows() (map[[32]byte]core.ArchivedSegment, error) {
 // uploadSegment takes all pieces from one open file, under a new name. Packed files with one digest
 // differ between nodes, and an erasure may replace the file meanwhile.
 func (t *Term) uploadSegment(ctx context.Context, journal *log.Journal, info log.SegmentInfo) error {
-	erased := journal.ErasedBytes(info.First) // before the file is opened, so that the row never claims too much
+	erased := journal.ErasedBytes(info.First)
 	content, err := journal.OpenSealed(info.First, info.Digest)
 	if event.CodeOf(err) == event.CodeNotFound {
 		return nil // retention has deleted it
@@ -58,17 +56,23 @@ func (t *Term) uploadSegment(ctx context.Context, journal *log.Journal, info log
 		return err
 	}
 	defer content.Close()
+	if journal.ErasedBytes(info.First) != erased {
+		return nil // an erasure has replaced the file; the next round takes it
+	}
 	if _, err := log.CheckSegment(ctx, content, content.Size(), fmt.Sprintf("segment %d of %s", info.First, t.ID)); err != nil {
 		return err
 	}
 	file := archive.File{Name: archive.NewName(archive.Segment, t.Epoch, t.State().Meta().Index, t.Number), Size: content.Size()}
-	file.Position, file.Digest = info.First, info.Digest
+	file.Position, file.Digest, file.Erased = info.First, info.Digest, erased
+	if file.Sum, err = archive.SumOf(content); err != nil {
+		return err
+	}
 	if err := archive.Put(ctx, t.Store, file, content); err != nil {
 		return err
 	}
 	t.archiver.uploadedBytes.Add(uint64(file.Size))
-	if err := t.readBack(ctx, file, content); err != nil {
-		return err
+	if _, err := io.Copy(io.Discard, archive.Checked(file.Name, archive.NewReader(ctx, t.Store, file))); err != nil {
+		return fmt.Errorf("read back: %w", err)
 	}
 	row := core.ArchivedSegment{
 		First: info.First, Last: info.Last, Digest: info.Digest, Bytes: info.Bytes,
@@ -77,17 +81,34 @@ func (t *Term) uploadSegment(ctx context.Context, journal *log.Journal, info log
 	return t.Commit(ctx, func(waiter uint64) []byte { return core.ArchiveSegmentCommit(row, waiter) })
 }
 
-// readBack compares an uploaded file with its original.
-func (t *Term) readBack(ctx context.Context, file archive.File, original io.Reader) error {
-	got, want := sha256.New(), sha256.New()
-	if _, err := io.Copy(got, archive.NewReader(ctx, t.Store, file)); err != nil {
-		return fmt.Errorf("read back: %w", err)
-	}
-	if _, err := io.Copy(want, original); err != nil {
+// dropLostRows deletes the rows whose objects the archive lacks, so that no base names them. The
+// setting may name a new place, too.
+func (t *Term) dropLostRows(ctx context.Context) error {
+	rows, err := t.validRows()
+	if err != nil {
 		return err
 	}
-	if !bytes.Equal(got.Sum(nil), want.Sum(nil)) {
-		return fmt.Errorf("%s was read back with other bytes than were written", file)
+	listed, present := map[event.Epoch]bool{}, map[archive.ID]bool{}
+	for _, row := range rows {
+		name, _ := archive.ParseName(row.Object)
+		if !listed[name.Epoch] {
+			catalog, err := t.listKind(ctx, name.Epoch, archive.Segment)
+			if err != nil {
+				return err
+			}
+			listed[name.Epoch] = true
+			for _, f := range catalog.Segments {
+				present[f.ID] = true
+			}
+		}
+		if present[name.ID] {
+			continue
+		}
+		t.Logger.Warn("the archive lacks a segment, which is uploaded again", "object", row.Object)
+		row.Object = ""
+		if err := t.Commit(ctx, func(waiter uint64) []byte { return core.ArchiveSegmentCommit(row, waiter) }); err != nil {
+			return err
+		}
 	}
 	return nil
 }

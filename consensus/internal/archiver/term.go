@@ -11,7 +11,6 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/archive"
 )
 
 const (
@@ -105,16 +104,14 @@ func (t *Term) begin(ctx context.Context) error {
 	if err := t.own(ctx); err != nil {
 		return err
 	}
-	catalog, err := archive.ListEpoch(ctx, t.Store, t.Epoch)
-	if err != nil {
+	if err := t.findChain(ctx); err != nil {
 		return err
 	}
 	applied := t.State().Meta().Index
-	if end := catalog.End().Index; end > applied {
+	if end := t.chain.last().Index; end > applied {
 		t.Stop(fmt.Sprintf("it has entry %d, and this cluster is at entry %d; a copy of its data directories has written there", end, applied))
 		return nil
 	}
-	t.chain.begin(catalog, applied)
 	t.publish()
 	return nil
 }

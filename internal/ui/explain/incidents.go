@@ -15,6 +15,7 @@ var incidents = []struct {
 	pattern *regexp.Regexp
 }{
 	{"restore", regexp.MustCompile(`^(the cluster is paused|these nodes are|link \S+ is paused: this cluster was restored|subscription ".*?": its push is paused)`)},
+	{"archive", regexp.MustCompile(`^the archive\b`)},
 	{"dead-letters", regexp.MustCompile(`^subscription "[^"]*" (holds back|has \S+ dead letter)`)},
 	{"stuck-subscription", regexp.MustCompile(`^(\S+ more )?subscription`)},
 	{"failing-runs", regexp.MustCompile(`^((\S+ more )?workflow|queue |([\d,]+ )?schedule|an abandoned step)`)},

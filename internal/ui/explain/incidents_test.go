@@ -18,6 +18,12 @@ var alarmsByIncident = map[string][]string{
 		`link hq [is paused: this cluster was restored]`,
 		`subscription "a": [its push is paused] because`,
 	},
+	"archive": {
+		`the archive [lacks the writes of the last] 2m: upload entries: no space left on device`,
+		`the archive of n2 [lacks the leader's objects]`,
+		`the archive gets no new writes, since the leader n1.ab [lacks the setting] 'archive'`,
+		`[the archive fails]: upload a base: permission denied`,
+	},
 	"dead-letters": {
 		`subscription "a" [holds back] 3 events`,
 		`subscription "a" has 2 [dead letter]s`,
