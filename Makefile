@@ -142,12 +142,15 @@ fuzz: ## Run each fuzz target for FUZZTIME (default 20s)
 bench: build ## Measure appends and scans on three local nodes beside the disk's own limit
 	$(GO) run ./integration/bench -bin $(BIN) $(ARGS)
 
-# The servers and their clients' libraries are those that the module there says.
+# The servers and their clients' libraries are those that the module and the lock file there say.
+# npm runs no scripts, because a dependency of Restate would report the installation.
 .PHONY: peers
-peers: ## Install NATS, etcd and their clients into ./bin, for make bench with -only peers or dbos
+peers: ## Install NATS, etcd, DBOS and Restate into ./bin, for make bench (needs npm)
 	cd integration/bench/peers && $(GO) build -o $(BIN)/peers . && \
 	  $(GO) build -o $(BIN)/nats-server github.com/nats-io/nats-server/v2 && \
 	  $(GO) build -o $(BIN)/etcd go.etcd.io/etcd/server/v3
+	mkdir -p $(BIN)/.peers && cp integration/bench/peers/typescript/*.* $(BIN)/.peers
+	npm ci --prefix $(BIN)/.peers --ignore-scripts --no-audit --no-fund
 
 .PHONY: demo
 demo: build ## Import, run workflows, take orders, kill, restart and count on three local nodes; then link two sites

@@ -6,22 +6,35 @@ import (
 	"strconv"
 
 	measured "github.com/edri-io/edri/bench"
+	"github.com/edri-io/edri/integration/outside"
 )
 
-// dbos compares workflows of three steps with those of DBOS, which keeps them in the PostgreSQL
-// database that -postgres names.
+// dbos compares workflows of three steps with those of DBOS's Go SDK.
 func (b *bench) dbos(ctx context.Context) error {
-	if b.postgres == "" {
-		return errors.New("-postgres: name a database, such as postgres://postgres@127.0.0.1:5432/postgres, in which DBOS makes a schema")
-	}
 	if err := b.needs("peers"); err != nil {
 		return err
 	}
+	database, stop, err := b.dbosDatabase()
+	if err != nil {
+		return err
+	}
+	defer stop()
 	systems := []system{
 		{name: "edri", run: b.workflow},
-		{name: "DBOS", run: b.load(&peer{name: "dbos", dir: b.dir, clients: []string{b.postgres}}, "workflow")},
+		{name: "DBOS", run: b.load(&peer{name: "dbos", dir: b.dir, clients: []string{database}}, "workflow")},
 	}
 	return b.inTurn(ctx, "runs of three steps", systems, []int{1, 16, 64}, func(s system) measurement { return s.run })
+}
+
+// dbosDatabase returns the database of -postgres, or starts a PostgreSQL that syncs each commit.
+func (b *bench) dbosDatabase() (url string, stop func(), err error) {
+	switch {
+	case b.postgres != "":
+		return b.postgres, func() {}, nil
+	case b.settings.dir != "":
+		return "", nil, errors.New("-dir does not move PostgreSQL's data: set TMPDIR instead, or name a database on the same disk with -postgres")
+	}
+	return outside.StartPostgres("fsync=on")
 }
 
 func (b *bench) workflow(ctx context.Context, inFlight int) (measured.Figure, error) {

@@ -15,12 +15,11 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 )
 
-// A language's program has four roles, by its arguments:
+// A language's program has three roles, by its arguments:
 //
-//	work                              is a worker of the workflows bench-steps and bench-held
+//	work                              is a worker of the workflows bench-held and $BENCH_WORKFLOW, by default bench-steps
 //	append SECONDS                    appends with 64 calls under way, and prints the rate
 //	handle SECONDS SUBSCRIPTION MOST  handles 64 events at a time, up to MOST in all, and prints the rate
-//	lost NAME                         see openLanguage
 //
 // Go's side runs in this process.
 type language struct {
@@ -41,7 +40,7 @@ func (b *bench) languages(ctx context.Context) error {
 	}
 	defer c.Close()
 	l := &languageBench{b, c, append([]language{{name: "Go"}}, others...)}
-	for _, measure := range []func(context.Context) error{l.heldRuns, l.threeSteps, l.replays, l.appends, l.deliveries} {
+	for _, measure := range []func(context.Context) error{l.heldRuns, l.replays, l.appends, l.deliveries} {
 		if err := measure(ctx); err != nil {
 			return err
 		}

@@ -29,8 +29,12 @@ var stepsInGo = workflows.Define("bench-steps", 1, func(ctx workflows.Context, c
 
 // runSteps starts a run of some steps, and waits for its result.
 func (l *languageBench) runSteps(ctx context.Context, waiter *client.RunWaiter, count int) (client.RunID, error) {
+	return l.runStepsOf(ctx, waiter, stepsInGo.Name(), count)
+}
+
+func (l *languageBench) runStepsOf(ctx context.Context, waiter *client.RunWaiter, workflow string, count int) (client.RunID, error) {
 	input := strconv.Itoa(count)
-	run, _, err := l.client.StartRun(ctx, workflows.Start{Type: stepsInGo.Name(), Input: []byte(input)})
+	run, _, err := l.client.StartRun(ctx, workflows.Start{Type: workflow, Input: []byte(input)})
 	if err != nil {
 		return run, err
 	}
@@ -39,22 +43,6 @@ func (l *languageBench) runSteps(ctx context.Context, waiter *client.RunWaiter, 
 		err = fmt.Errorf("run of %d steps is %s: %s, %v", count, o.Status, o.Result, o.Err)
 	}
 	return run, err
-}
-
-func (l *languageBench) threeSteps(ctx context.Context) error {
-	for _, inFlight := range []int{1, underWay} {
-		err := l.rates(fmt.Sprintf("runs of three steps, %d in flight", inFlight), func(lang language) (rate float64, err error) {
-			err = l.withWorker(ctx, lang, l.cluster.URLs(), func() (err error) {
-				rate, err = l.runRate(ctx, inFlight)
-				return err
-			})
-			return rate, err
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // runRate waits for a worker, warms it up, and returns its runs of three steps a second.

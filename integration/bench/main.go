@@ -51,7 +51,7 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions and runs")
 	flags.StringVar(&s.oldSDK, "old-sdk", "", "folder sdk of the source of -old; with it, versions and runs compare Python and TypeScript too")
 	flags.Float64Var(&s.sample, "sample", 1, "share of the traces that are recorded, for traces")
-	flags.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos")
+	flags.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos and steps (default: a temporary server)")
 	flags.StringVar(&s.dir, "dir", "", "folder for the nodes' data, on the disk to measure (default: a temporary one)")
 	flags.StringVar(&s.only, "only", strings.Join(usual, ","), "parts to measure, separated by commas")
 	flags.IntVar(&s.rounds, "rounds", 3, "rounds of append and read")
@@ -161,11 +161,12 @@ var all = []struct {
 	{"push", (*bench).push, "pushes divided by the deliveries of a Go handler that posts to the same receiver"},
 	{"timers", (*bench).timers, "appends and an idle leader beside -full delayed events, and beside ten"},
 	{"queues", (*bench).queues, "runs in queues, grants with -full runs waiting, and a rate"},
-	{"languages", (*bench).languages, "runs, appends and deliveries in TypeScript and Python divided by Go's; a host's replays and memory"},
+	{"languages", (*bench).languages, "appends and deliveries in TypeScript and Python divided by Go's; a host's replays and memory"},
 	{"peers", (*bench).peers, "appends and deliveries beside those of NATS and etcd, after 'make peers'"},
 	{"large", (*bench).largeEvents, "appends of 16 KiB beside NATS, after 'make peers'"},
 	{"scattered", (*bench).scattered, "time for -full puts of random keys, divided by the time for a tenth"},
-	{"dbos", (*bench).dbos, "runs of three steps beside those of DBOS; needs -postgres"},
+	{"dbos", (*bench).dbos, "runs of three steps beside DBOS's Go SDK, after 'make peers outside'"},
+	{"steps", (*bench).steps, "runs of three steps in each SDK, beside the TypeScript SDKs of DBOS and Restate; after 'make peers outside'"},
 	{"traces", (*bench).traces, "rates with traces divided by rates without, on one node"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old, on one node"},
 	{"runs", (*bench).versionRuns, "as versions, but only the runs of workflows"},

@@ -1,9 +1,8 @@
-"""Python's side of `make bench ARGS='-only languages'`. integration/bench/languages.go explains the roles."""
+"""Python's side of `make bench ARGS='-only languages,steps'`. integration/bench/languages.go explains the roles."""
 
 import asyncio
 import os
 import sys
-import threading
 import time
 
 import edri
@@ -19,7 +18,7 @@ def work():
     async def add(n):
         return n + 1
 
-    @app.workflow("bench-steps")
+    @app.workflow(os.environ.get("BENCH_WORKFLOW", "bench-steps"))
     async def steps(count):
         n = 0
         flow.on_query("n", lambda _: n)
@@ -63,46 +62,8 @@ def handle(seconds, subscription, most):
     app.run()
 
 
-def lost(name):
-    app = edri.App()
-
-    def say(word):
-        os.write(1, word.encode() + b"\n")
-
-    def calls():
-        writer, reader = edri.Client(), edri.Client()
-        do = {"write": lambda: writer.append(name, edri.Event("lost", 1)), "read": lambda: reader.get(name)}
-        for word in map(str.strip, sys.stdin):
-            threading.Thread(target=lambda word=word: (do[word](), say(word))).start()
-
-    def tail():
-        for _ in edri.Client().follow(name + "-tail"):
-            say("tail")
-
-    def consume():
-        edri.Client().consume(name + "-consume", lambda _: say("consume"))
-
-    @app.handler(name + "-handler", types=[name + "-handler"])
-    async def take(_):
-        say("handler")
-
-    @app.step()
-    async def add(n):
-        return n + 1
-
-    @app.workflow(name)
-    async def one(n):
-        return await add(n)
-
-    for target in (calls, tail, consume):
-        threading.Thread(target=target, daemon=True).start()
-    app.run()
-
-
 if sys.argv[1] == "work":
     work()
-elif sys.argv[1] == "lost":
-    lost(sys.argv[2])
 elif sys.argv[1] == "append":
     asyncio.run(append(float(sys.argv[2])))
 else:

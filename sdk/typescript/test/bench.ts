@@ -1,6 +1,5 @@
-// TypeScript's side of `make bench ARGS='-only languages'`. integration/bench/languages.go explains the roles.
-import { argv, stdin } from "node:process";
-import { createInterface } from "node:readline";
+// TypeScript's side of `make bench ARGS='-only languages,steps'`. integration/bench/languages.go explains the roles.
+import { argv, env } from "node:process";
 import { Client, eventType, handler, step, work, workflow } from "edri";
 
 const underWay = 64;
@@ -9,7 +8,7 @@ const since = (began: number) => (performance.now() - began) / 1000;
 
 function workflows(): Promise<void> {
   const add = step("add", {}, (n: number) => n + 1);
-  const steps = workflow("bench-steps", 1, async (ctx, count: number) => {
+  const steps = workflow(env.BENCH_WORKFLOW ?? "bench-steps", 1, async (ctx, count: number) => {
     let n = 0;
     ctx.onQuery("n", () => n);
     for (let i = 0; i < count; i++) n = await ctx.run(add, n);
@@ -45,20 +44,4 @@ function handle(): Promise<void> {
   return work({ handlers: [take], signal: stop.signal });
 }
 
-async function lost(name: string): Promise<void> {
-  const writer = new Client();
-  const reader = new Client();
-  const calls: Record<string, () => Promise<unknown>> = {
-    write: () => writer.append(name, { type: "lost" }),
-    read: () => reader.get(name),
-  };
-  createInterface({ input: stdin }).on("line", (word) => void calls[word]().then(() => console.log(word)));
-  void new Client().consume(name + "-consume", () => console.log("consume"));
-  const add = step("add", {}, (n: number) => n + 1);
-  const take = handler(name + "-handler").on(eventType(name + "-handler"), () => console.log("handler"));
-  void work({ workflows: [workflow(name, 1, (ctx, n: number) => ctx.run(add, n))], steps: [add], handlers: [take] });
-  for await (const event of new Client().follow({ stream: name + "-tail" })) if (event) console.log("tail");
-}
-
-if (role === "lost") await lost(String(argv[3]));
-else await (role === "work" ? workflows() : role === "append" ? append() : handle());
+await (role === "work" ? workflows() : role === "append" ? append() : handle());
