@@ -22,6 +22,7 @@
 //	Deletions      the readers that a deletion would take events from
 //	Failover       tells clients that a node is lost
 //	Admin          backups
+//	Archive        the continuous backup: its status, how long it keeps, and who writes it
 //	Inspect        the caller's identity, rates, counts of runs, and stories of events
 //
 // The other routes are:

@@ -126,7 +126,9 @@ func twoWayStreamAtLeader[M, R any](name string, handle twoWayHandler[wire.Frame
 
 func (s *service) mountProcedures(mux *http.ServeMux) {
 	_, watchesLosses := s.cfg.Node.(lossWatcher)
+	_, archives := s.cfg.Node.(archivingNode)
 	absent := map[string]bool{
+		edriv1connect.ArchiveName:       !archives,
 		edriv1connect.FailoverName:      !watchesLosses,
 		edriv1connect.SubscriptionsName: s.cfg.Router == nil,
 		edriv1connect.RequestsName:      s.cfg.Router == nil,

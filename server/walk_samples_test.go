@@ -91,6 +91,7 @@ var samples = map[protoreflect.Name]string{
 	"RemoveMemberRequest":     `{"member":"n9"}`,
 	"ReplaceMemberRequest":    `{"member":"n9"}`,
 	"SetRetentionRequest":     `{"events":1000000}`,
+	"SetArchiveRequest":       `{"keep":3600000000000}`,
 	"SetRetentionRuleRequest": `{"streamPrefix":"x/","age":3600000000000}`,
 	"PreviewDeletionRequest":  `{"erase":{}}`,
 	"LinkBacklogRequest":      `{"name":"none"}`,

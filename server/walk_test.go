@@ -32,6 +32,7 @@ var allowed = []struct{ role, follows, may string }{
 	{role: "any", follows: "nobody", may: `
 		Events: Read Tail Get ListStreams ListProducers
 		Cluster: Status
+		Archive: Status
 		Failover: AwaitLoss
 		Inspect: Rates CountRuns Story
 		Repairs: ListFailures
@@ -90,6 +91,7 @@ var allowed = []struct{ role, follows, may string }{
 		Op: cancel_run terminate_run pause_run retry_run reset_run delete_run`},
 	{role: access.Operator, follows: "any", may: `
 		Cluster: RemoveMember ReplaceMember Resume GetRetention SetRetention SetRetentionRule PurgeStream Erase
+		Archive: Set Resume
 		Deletions: Preview
 		Paths: GET/metrics /debug/pprof/ /debug/pprof/cmdline /debug/pprof/profile /debug/pprof/symbol /debug/pprof/trace`},
 	{role: access.Backup, follows: "any", may: `

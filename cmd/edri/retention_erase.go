@@ -28,6 +28,7 @@ keys without work. The command names the places that it does not reach.
 
 The Raft log keeps recent commits for up to one more hour. Earlier backups still contain
 the events, and so do incremental backups that build on them. Make a full backup next.
+An archive keeps the events for its --keep and a day; 'edri archive status' says until when.
 Stream names and the times and hashes of the events are not erased.`,
 		Example: `  edri streams purge --stream-prefix customer-7/ && edri retention erase
   edri retention erase --no-wait`,

@@ -62,6 +62,15 @@ func (f *File) Verify(ctx context.Context, read func(n int)) ([]Damage, error) {
 	return v.damage, nil
 }
 
+// CheckSums reads the file once, in order, and compares it with its checksums. Damage is store.ErrCorrupt.
+func (f *File) CheckSums(ctx context.Context) error {
+	v := verifier{f: f, ctx: ctx, whole: sha256.New()}
+	if err := v.digests(); err != nil || len(v.damage) == 0 {
+		return err
+	}
+	return v.damage[0].Err
+}
+
 type verifier struct {
 	f      *File
 	ctx    context.Context

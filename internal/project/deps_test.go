@@ -62,7 +62,8 @@ var layers = map[string]string{
 	"consensus/backup":    "FORMATS store log",
 	"consensus":           "STATE consensus/...",
 
-	"consensus/internal/archiver": "STATE consensus/backup",
+	"consensus/internal/archiver": "STATE consensus/backup consensus/internal/keeper",
+	"consensus/internal/keeper":   "STATE consensus/backup",
 
 	// The state machines.
 	"access":           "FORMATS store core",

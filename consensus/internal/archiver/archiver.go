@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edri-io/edri/consensus/internal/keeper"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/format/feature"
@@ -34,6 +35,7 @@ type Config struct {
 // Archiver is one node's work for the archive.
 type Archiver struct {
 	cfg  Config
+	kept *keeper.Archive
 	term atomic.Pointer[Term] // nil unless the node leads and may write
 
 	uploadedBytes, failures, gaps atomic.Uint64
@@ -45,7 +47,10 @@ type Archiver struct {
 }
 
 // New returns an Archiver that does nothing before Run.
-func New(cfg Config) *Archiver { return &Archiver{cfg: cfg, began: time.Now()} }
+func New(cfg Config) *Archiver {
+	kept := &keeper.Archive{Store: cfg.Store, State: cfg.keeperState, Now: cfg.Now}
+	return &Archiver{cfg: cfg, kept: kept, began: time.Now()}
+}
 
 // Run works until ctx ends.
 func (a *Archiver) Run(ctx context.Context) {

@@ -1,8 +1,8 @@
 // Package archiver is a node's work for the archive. Package archive has the format.
 //
 // Every node runs an Archiver. On the leader it runs a Term, which lists the archive and then works on
-// two goroutines. One uploads entries (entries.go). The other uploads segments and bases in turn
-// (segments.go, bases.go), so no upload spans a base.
+// three goroutines. One uploads entries (entries.go). The second uploads segments and bases in turn
+// (segments.go, bases.go), so no upload spans a base. The third checks and deletes (keeping.go).
 //
 // The leader's Progress travels in its pulse. From it the other nodes learn which entries they may
 // delete, and which object they must see if they have the same archive (probe.go).

@@ -48,12 +48,8 @@ func (t *Term) entriesLoop(ctx context.Context) {
 
 // uploadEntries uploads one object, which ends at or before the state that meta describes.
 func (t *Term) uploadEntries(ctx context.Context, w *archive.EntriesWriter, meta core.Meta) error {
-	spool, err := t.Spool()
-	if err != nil {
-		return err
-	}
-	defer spool.Close()
-	file, err := t.encodeEntries(ctx, w, spool, meta)
+	end := archive.End{Stamp: meta.Stamp, Position: meta.Mark.Last, State: archive.StateHash{Index: meta.Index, Hash: meta.Hash}}
+	file, err := t.putEntries(ctx, w, t.chain.last(), meta.Index, &end)
 	if errors.Is(err, ErrEntryGone) {
 		t.Logger.Error("the archive has a gap, since the nodes could not keep all entries for it",
 			"after_index", t.chain.last().Index, "to_index", meta.Index)
@@ -64,27 +60,41 @@ func (t *Term) uploadEntries(ctx context.Context, w *archive.EntriesWriter, meta
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, putTimeout+time.Duration(file.Size/slowestBytes)*time.Second)
-	defer cancel()
-	if err := archive.Put(ctx, t.Store, file, spool); err != nil {
-		return err
-	}
-	t.archiver.uploadedBytes.Add(uint64(file.Size))
 	t.chain.add(file)
 	return nil
 }
 
-func (t *Term) encodeEntries(ctx context.Context, w *archive.EntriesWriter, to io.Writer, meta core.Meta) (archive.File, error) {
+// putEntries uploads one object with the entries after a point, and at most up to last. known
+// describes the state at last, or is nil.
+func (t *Term) putEntries(ctx context.Context, w *archive.EntriesWriter, after archive.Point, last uint64, known *archive.End) (archive.File, error) {
+	spool, err := t.Spool()
+	if err != nil {
+		return archive.File{}, err
+	}
+	defer spool.Close()
+	file, err := t.encodeEntries(ctx, w, spool, after, last, known)
+	if err != nil {
+		return archive.File{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, putTimeout+time.Duration(file.Size/slowestBytes)*time.Second)
+	defer cancel()
+	if err := archive.Put(ctx, t.Store, file, spool); err != nil {
+		return archive.File{}, err
+	}
+	t.archiver.uploadedBytes.Add(uint64(file.Size))
+	return file, nil
+}
+
+func (t *Term) encodeEntries(ctx context.Context, w *archive.EntriesWriter, to io.Writer, after archive.Point, last uint64, known *archive.End) (archive.File, error) {
 	if err := w.Begin(to, t.Epoch, t.Number); err != nil {
 		return archive.File{}, err
 	}
-	last := t.chain.last()
-	end := archive.End{Position: last.Position}
-	for index, size := last.Index, 0; index < meta.Index; {
+	end := archive.End{Position: after.Position}
+	for index, size := after.Index, 0; index < last; {
 		if size >= 2*entriesBytes {
 			return w.Finish(end)
 		}
-		entries, err := t.Entries(ctx, index+1, meta.Index)
+		entries, err := t.Entries(ctx, index+1, last)
 		if err != nil {
 			return archive.File{}, err
 		}
@@ -97,7 +107,10 @@ func (t *Term) encodeEntries(ctx context.Context, w *archive.EntriesWriter, to i
 			end.Stamp = max(end.Stamp, stampOf(e))
 		}
 	}
-	return w.Finish(archive.End{Stamp: meta.Stamp, Position: meta.Mark.Last, State: archive.StateHash{Index: meta.Index, Hash: meta.Hash}})
+	if known != nil {
+		end = *known
+	}
+	return w.Finish(end)
 }
 
 // stampOf returns the time of a command, and 0 for other entries.

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/edri-io/edri/consensus/internal/keeper"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
@@ -33,6 +33,7 @@ type Term struct {
 
 	entries, tending, segments, bases step
 
+	keeper     *keeper.Keeper
 	chain      chain
 	baseWanted atomic.Bool
 	urgent     atomic.Int32 // callers of awaitEntries
@@ -95,6 +96,7 @@ func (t *Term) work(ctx context.Context) {
 	}
 	var running sync.WaitGroup
 	running.Go(func() { t.entriesLoop(ctx) })
+	running.Go(func() { t.keepLoop(ctx) })
 	t.filesLoop(ctx)
 	running.Wait()
 }
@@ -104,13 +106,11 @@ func (t *Term) begin(ctx context.Context) error {
 	if err := t.own(ctx); err != nil {
 		return err
 	}
-	if err := t.findChain(ctx); err != nil {
+	if err := t.beginKeeping(ctx); err != nil {
 		return err
 	}
-	applied := t.State().Meta().Index
-	if end := t.chain.last().Index; end > applied {
-		t.Stop(fmt.Sprintf("it has entry %d, and this cluster is at entry %d; a copy of its data directories has written there", end, applied))
-		return nil
+	if err := t.findChain(ctx); err != nil {
+		return err
 	}
 	t.publish()
 	return nil
@@ -137,22 +137,22 @@ func (t *Term) filesLoop(ctx context.Context) {
 			t.try(ctx, &t.segments, t.uploadSegments)
 			t.try(ctx, &t.bases, t.uploadBaseIfDue)
 		}
-		t.checkFiles()
+		t.checkSteps(filesAlarm, &t.segments, &t.bases)
 		if !pause(ctx, min(filesInterval, t.Lag)) {
 			return
 		}
 	}
 }
 
-// checkFiles raises an alarm if a step of filesLoop keeps failing.
-func (t *Term) checkFiles() {
-	for _, s := range []*step{&t.tending, &t.segments, &t.bases} {
+// checkSteps raises an alarm if a step of the calling goroutine keeps failing.
+func (t *Term) checkSteps(subject string, steps ...*step) {
+	for _, s := range steps {
 		if s.problem() != "" && time.Since(s.since) >= patience {
-			t.Raise(filesAlarm, "the archive fails: "+s.problem())
+			t.Raise(subject, "the archive fails: "+s.problem())
 			return
 		}
 	}
-	t.Clear(filesAlarm)
+	t.Clear(subject)
 }
 
 func (t *Term) problem() string {

@@ -1,0 +1,23 @@
+package main
+
+import (
+	"os"
+
+	"github.com/rogpeppe/go-internal/testscript"
+)
+
+// archivingNode runs another node, with an archive in a new folder, until the script ends. It sets EDRI_URL.
+//
+//	archivingnode FOLDER
+func archivingNode(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: archivingnode FOLDER")
+	}
+	dir, folder := ts.MkAbs("archiving"), ts.MkAbs(args[0])
+	ts.Check(os.Mkdir(dir, 0o700))
+	ts.Check(os.Mkdir(folder, 0o700))
+	url, stop, err := startNode(dir, map[string]string{"archive": folder, "archive-lag": "100ms"})
+	ts.Check(err)
+	ts.Defer(stop)
+	ts.Setenv("EDRI_URL", url)
+}

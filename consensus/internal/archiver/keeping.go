@@ -1,0 +1,116 @@
+package archiver
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/edri-io/edri/consensus/internal/keeper"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+// This file connects package keeper with the node and with the uploads.
+
+const (
+	lossAlarm  = "archive: loss"
+	keepAlarm  = "archive: check"
+	keeperNote = "keeper"
+	// lagsPerGuard makes a leader with the default lag look for another cluster once a minute.
+	lagsPerGuard = 12
+)
+
+// Report describes the archive. It lists the archive, unless brief is true.
+func (a *Archiver) Report(ctx context.Context, brief bool) (keeper.Report, error) {
+	var uploaded archive.Point
+	if t := a.term.Load(); t != nil {
+		uploaded = t.chain.last()
+	}
+	return a.kept.Report(ctx, uploaded, brief)
+}
+
+// Resume takes the archive over; see keeper.Archive.TakeOver. A stopped leader begins anew.
+func (a *Archiver) Resume(ctx context.Context, own func(earlier []event.Epoch) error) error {
+	t := a.term.Load()
+	err := a.kept.TakeOver(ctx, own)
+	if err == nil && t != nil {
+		t.end()
+	}
+	return err
+}
+
+func (n Node) keeperState() (keeper.State, error) {
+	v := n.View()
+	defer v.Close()
+	s := keeper.State{Epoch: v.Epoch, Index: v.Index, Term: v.Term, First: v.Mark.First}
+	var errs [4]error
+	s.Archive, errs[0] = v.Archive()
+	s.Erasure, errs[1] = v.Erasure()
+	s.Rows, errs[2] = v.ArchivedSegments()
+	s.Note, errs[3] = v.ArchiveNote(keeperNote)
+	return s, errors.Join(errs[:]...)
+}
+
+// beginKeeping makes the Term's keeper. It stops the Term if another cluster writes to the archive.
+func (t *Term) beginKeeping(ctx context.Context) (err error) {
+	began := time.Now()
+	t.keeper, err = keeper.New(t.archiver.kept, keeper.Leader{
+		SaveNote: func(ctx context.Context, note []byte) error {
+			return t.Commit(ctx, func(waiter uint64) []byte { return core.ArchiveNoteCommit(keeperNote, note, waiter) })
+		},
+		DropRow: func(ctx context.Context, first event.Position) error {
+			return t.Commit(ctx, func(waiter uint64) []byte {
+				return core.ArchiveSegmentCommit(core.ArchivedSegment{First: first}, waiter)
+			})
+		},
+		Uploaded: func() (archive.Point, archive.ID) {
+			base, _ := t.chain.newestBase()
+			return t.chain.last(), base.ID
+		},
+		Refill:        t.refill,
+		WantBase:      t.WantBase,
+		Alarm:         func(text string) { t.Raise(lossAlarm, text) },
+		Elapsed:       func() time.Duration { return time.Since(began) },
+		GuardInterval: min(lagsPerGuard*t.Lag, time.Minute),
+	})
+	if err != nil {
+		return err
+	}
+	return t.stopForRival(t.keeper.Guard(ctx))
+}
+
+// keepLoop rests after each step as long as the step took, so that the daily check leaves room for clients.
+func (t *Term) keepLoop(ctx context.Context) {
+	for {
+		began := time.Now()
+		t.try(ctx, &t.tending, func(ctx context.Context) error { return t.stopForRival(t.keeper.Step(ctx)) })
+		t.checkSteps(keepAlarm, &t.tending)
+		if !pause(ctx, min(filesInterval, t.Lag)+min(time.Since(began), patience)) {
+			return
+		}
+	}
+}
+
+func (t *Term) stopForRival(err error) error {
+	if rival, ok := errors.AsType[*keeper.RivalError](err); ok {
+		t.Stop(rival.Error())
+	}
+	return err
+}
+
+// refill uploads entries again that the archive has lost. It reports false if no member has them.
+func (t *Term) refill(ctx context.Context, after archive.Point, last uint64) (bool, error) {
+	var w archive.EntriesWriter
+	for after.Index < last {
+		file, err := t.putEntries(ctx, &w, after, last, nil)
+		if errors.Is(err, ErrEntryGone) {
+			return false, nil
+		}
+		if err != nil {
+			return false, err
+		}
+		after = file.Point()
+	}
+	return true, nil
+}

@@ -1,0 +1,128 @@
+package keeper
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+const (
+	pageObjects = 4000 // are listed at once
+	pageTimeout = time.Minute
+	// reportPatience is how long a report waits for the archive's first answer.
+	reportPatience = 5 * time.Second
+)
+
+// Archive is a node's access to the archive. Any goroutine may call its methods.
+type Archive struct {
+	Store objects.Store
+	State func() (State, error)
+	Now   func() int64 // the cluster's time
+
+	manifests sync.Map    // from a base's archive.ID to its []segmentName
+	doubted   atomic.Bool // a report has found a fault that has had no alarm
+}
+
+// Report describes the archive. Times are nanoseconds since 1970.
+type Report struct {
+	Ranges         []Range
+	Objects, Bytes uint64
+	Checked        int64    // when the last round ended; 0: none has
+	ErasedUntil    int64    // about when the erased events are gone; 0: there are none
+	Faults         []string // the first of them
+}
+
+// Range is a span of an epoch that can be restored.
+type Range struct {
+	Epoch string
+	archive.Span
+}
+
+// maxReportedFaults keeps a report readable.
+const maxReportedFaults = 20
+
+// Report lists the archive, unless brief is true. uploaded is the last entry that it must have.
+func (a *Archive) Report(ctx context.Context, uploaded archive.Point, brief bool) (Report, error) {
+	state, err := a.State()
+	if err != nil {
+		return Report{}, err
+	}
+	n, err := decodeNote(state.Note)
+	r := Report{Checked: n.Checked}
+	if err != nil || brief {
+		return r, err
+	}
+	limited, cancel := context.WithTimeout(ctx, reportPatience)
+	defer cancel()
+	if _, err := a.marks(limited, state.Epoch); err != nil {
+		return r, fmt.Errorf("list the archive: %w", err)
+	}
+	s, err := a.survey(ctx, state, &n, uploaded)
+	if err != nil {
+		return r, err
+	}
+	r.Objects, r.Bytes = s.objects, s.bytes
+	r.Faults = s.faults[:min(len(s.faults), maxReportedFaults)]
+	r.ErasedUntil = s.erasedUntil(&n, a.Now())
+	for _, e := range s.epochs {
+		for _, span := range e.sound.Spans() {
+			r.Ranges = append(r.Ranges, Range{e.sound.Epoch.String(), span})
+		}
+	}
+	if n.untold(s.faults) != "" {
+		a.doubted.Store(true)
+	}
+	return r, nil
+}
+
+// erasedUntil estimates when the last object from before the last erasure is deleted.
+func (s *survey) erasedUntil(n *note, now int64) int64 {
+	erasure, own := s.state.Erasure, s.own()
+	remains := len(own.sound.Entries) > 0 && own.sound.Entries[0].First <= erasure.Index
+	for _, e := range s.epochs {
+		for _, base := range e.bases {
+			remains = remains || base.Erasure < erasure.Position
+		}
+	}
+	if !remains {
+		return 0
+	}
+	clean := now // the time of the first base without the events
+	for _, base := range own.sound.Bases {
+		if base.Erasure >= erasure.Position {
+			clean = base.Stamp
+			break
+		}
+	}
+	return max(now, now+clean-n.cutoff(now, s.state.Keep)+int64(s.state.roundInterval()))
+}
+
+// list yields the objects of a folder whose names sort behind after. An error is the last that it yields.
+func (a *Archive) list(ctx context.Context, folder, after string) iter.Seq2[objects.Object, error] {
+	return func(yield func(objects.Object, error) bool) {
+		for {
+			limited, cancel := context.WithTimeout(ctx, pageTimeout)
+			page, err := a.Store.ListAfter(limited, folder, after, pageObjects)
+			cancel()
+			if err != nil {
+				yield(objects.Object{}, err)
+				return
+			}
+			for _, object := range page {
+				if !yield(object, nil) {
+					return
+				}
+				after = object.Name
+			}
+			if len(page) < pageObjects {
+				return
+			}
+		}
+	}
+}

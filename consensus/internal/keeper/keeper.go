@@ -1,0 +1,135 @@
+package keeper
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+const (
+	day            = 24 * time.Hour
+	surveyInterval = time.Hour
+)
+
+// State is the part of the replicated state that concerns the archive.
+type State struct {
+	core.Archive
+	Epoch       event.Epoch
+	Index, Term uint64         // of the last applied entry
+	First       event.Position // retention has ended the events before it
+	Erasure     core.Erasure
+	Rows        []core.ArchivedSegment
+	Note        []byte
+}
+
+// epochs returns the epochs whose objects the cluster looks after, and its own epoch last.
+func (s *State) epochs() []event.Epoch {
+	epochs := append([]event.Epoch(nil), s.Earlier...)
+	if s.Owner != s.Epoch && !s.Owner.IsZero() {
+		epochs = append(epochs, s.Owner)
+	}
+	return append(epochs, s.Epoch)
+}
+
+// roundInterval is a day, unless objects are kept for less.
+func (s *State) roundInterval() time.Duration { return min(day, s.Keep) }
+
+// Leader is one leadership, as a Keeper uses it. All fields are required.
+type Leader struct {
+	// SaveNote and DropRow change the State. They fail if the node no longer leads.
+	SaveNote func(ctx context.Context, note []byte) error
+	DropRow  func(ctx context.Context, first event.Position) error
+	// Uploaded returns the last uploaded entry and the newest base.
+	Uploaded func() (archive.Point, archive.ID)
+	// Refill uploads the entries after a point again, up to an index. It reports false if they are gone.
+	Refill   func(ctx context.Context, after archive.Point, last uint64) (bool, error)
+	WantBase func()
+	// Alarm raises the alarm about lost objects, or clears it if the text is empty.
+	Alarm func(text string)
+	// Elapsed reads a monotonic clock.
+	Elapsed func() time.Duration
+	// GuardInterval is the time between two looks for another cluster.
+	GuardInterval time.Duration
+}
+
+// Keeper is the work of one leadership. One goroutine calls Guard and Step.
+type Keeper struct {
+	*Archive
+	leader Leader
+	note   note
+
+	latest   *survey    // nil: the next step lists the archive
+	seenBase archive.ID // the newest base before that survey
+	mending  bool       // by that survey, the archive needs a base
+
+	guarded, surveyed, saved time.Duration // when each was last done, by Leader.Elapsed
+	clockOffset              int64         // the cluster's time less Leader.Elapsed; 0: not read yet
+}
+
+// New returns a Keeper that goes on from the note of the last leader.
+func New(a *Archive, leader Leader) (*Keeper, error) {
+	state, err := a.State()
+	if err != nil {
+		return nil, err
+	}
+	n, err := decodeNote(state.Note)
+	return &Keeper{Archive: a, leader: leader, note: n}, err
+}
+
+// Step does the work that is due. Call it about once a second. After a *RivalError, the cluster
+// must not write to the archive. Other errors may pass.
+func (k *Keeper) Step(ctx context.Context) error {
+	now, err := k.readClock(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { k.leader.Alarm(k.alarm(now)) }()
+	if k.since(k.guarded) >= k.leader.GuardInterval {
+		if err := k.Guard(ctx); err != nil {
+			return err
+		}
+	}
+	state, err := k.State()
+	if err != nil {
+		return err
+	}
+	if k.note.roundIsDue(&state, now) {
+		k.note.Round = round{Began: now, Keep: state.Keep, Open: true}
+		k.latest = nil
+	}
+	if k.surveyIsDue() {
+		if err := k.mend(ctx); err != nil {
+			return err
+		}
+	}
+	if !k.note.Round.Open {
+		return nil
+	}
+	return k.continueRound(ctx)
+}
+
+func (k *Keeper) surveyIsDue() bool {
+	_, base := k.leader.Uploaded()
+	return k.doubted.Swap(false) || k.latest == nil || k.since(k.surveyed) >= surveyInterval || k.mending && base != k.seenBase
+}
+
+func (k *Keeper) continueRound(ctx context.Context) error {
+	done, err := k.checkSome(ctx)
+	if err != nil || !done {
+		return err
+	}
+	if err := k.mend(ctx); err != nil {
+		return err
+	}
+	if err := k.deleteOld(ctx); err != nil {
+		return err
+	}
+	k.note.Round.Open = false
+	k.note.Checked = k.Now()
+	return k.save(ctx)
+}
+
+func (k *Keeper) since(then time.Duration) time.Duration { return k.leader.Elapsed() - then }

@@ -1,0 +1,162 @@
+package keeper
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"slices"
+
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+// mend lists the archive, tells of new faults, and has the lost objects uploaded again.
+func (k *Keeper) mend(ctx context.Context) error {
+	k.latest = nil
+	uploaded, base := k.leader.Uploaded()
+	state, err := k.State()
+	if err != nil {
+		return err
+	}
+	s, err := k.survey(ctx, state, &k.note, uploaded)
+	if err != nil {
+		return err
+	}
+	if err := k.checkOrigin(ctx, s.own().newest); err != nil {
+		return err
+	}
+	if err := k.dropRows(ctx, s); err != nil {
+		return err
+	}
+	if k.note.takeIn(s, k.Now()) {
+		if err := k.save(ctx); err != nil {
+			return err
+		}
+	}
+	asked := k.mending && k.seenBase == base || base == archive.ID{} // the first base comes by itself
+	k.mending, k.seenBase = s.own().needsBase(), base
+	if k.mending && !asked {
+		k.leader.WantBase()
+	}
+	if err := k.refill(ctx, s.own()); err != nil {
+		return err
+	}
+	k.latest, k.surveyed = s, k.leader.Elapsed()
+	return nil
+}
+
+// dropRows deletes the rows of segments that retention has ended, and of lost objects. The leader
+// uploads each segment that has no row.
+func (k *Keeper) dropRows(ctx context.Context, s *survey) error {
+	for _, row := range s.state.Rows {
+		name, _ := archive.ParseName(row.Object)
+		ended := row.Last < s.state.First
+		if !ended && s.segments[name.ID] {
+			continue
+		}
+		// A restored cluster may have another archive than its rows.
+		if !ended && name.Epoch == s.state.Epoch {
+			s.fault(lostSegment, name)
+		}
+		if err := k.leader.DropRow(ctx, row.First); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// needsBase reports whether the newest base is unsound, or does not lead to the present.
+func (e *epochSurvey) needsBase() bool {
+	spans := e.sound.Spans()
+	if len(spans) == 0 || spans[len(spans)-1].To.Index < e.end.Index {
+		return true
+	}
+	sound := e.sound.Bases[len(e.sound.Bases)-1]
+	return slices.ContainsFunc(e.bases, func(base archive.File) bool { return base.Index > sound.Index })
+}
+
+// hole is a range of lost entries.
+type hole struct {
+	after archive.Point
+	last  uint64
+}
+
+// refill uploads the lost entries that the nodes still have. These are the newest.
+func (k *Keeper) refill(ctx context.Context, e *epochSurvey) error {
+	for _, h := range slices.Backward(e.holes()) {
+		if had, err := k.leader.Refill(ctx, h.after, h.last); !had || err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// holes returns the lost entries after the first sound base. No hole spans a base, so entries from before
+// an erasure never share an object with entries that are kept for longer.
+func (e *epochSurvey) holes() []hole {
+	if len(e.sound.Bases) == 0 {
+		return nil
+	}
+	var holes []hole
+	at := e.sound.Bases[0].Point()
+	lostUpTo := func(last uint64) {
+		for _, base := range e.sound.Bases {
+			if at.Index < base.Index && base.Index < last {
+				holes = append(holes, hole{at, base.Index})
+				at = base.Point()
+			}
+		}
+		if at.Index < last {
+			holes = append(holes, hole{at, last})
+		}
+	}
+	for _, run := range e.sound.Entries {
+		if run.Index > at.Index {
+			lostUpTo(run.First - 1)
+			at = run.Point()
+		}
+	}
+	lostUpTo(e.end.Index)
+	return holes
+}
+
+// takeIn notes a survey's findings. It reports whether the next leader must know them.
+func (n *note) takeIn(s *survey, now int64) (urgent bool) {
+	n.Damaged = s.damaged
+	for _, base := range s.own().bases {
+		n.Bases[base.ID.String()] = knownBase{base.Index, base.Stamp}
+	}
+	if n.Round.Began == 0 && len(n.Bases) > 0 {
+		n.Round = round{Began: now, Keep: s.state.Keep}
+		urgent = true
+	}
+	if fault := n.untold(s.faults); fault != "" {
+		n.Fault, n.FaultAt = fault, now
+		urgent = true
+	}
+	n.Told = nil
+	for _, fault := range s.faults {
+		n.Told = append(n.Told, crc32.ChecksumIEEE([]byte(fault)))
+	}
+	return urgent
+}
+
+// untold returns the first fault that has had no alarm, or "".
+func (n *note) untold(faults []string) string {
+	for _, fault := range faults {
+		if !slices.Contains(n.Told, crc32.ChecksumIEEE([]byte(fault))) {
+			return fault
+		}
+	}
+	return ""
+}
+
+// alarm returns the text of the alarm, or "". It lasts for a day even if the leader has mended the
+// loss, since the cause needs a person. It lasts longer while the archive still needs a base.
+func (k *Keeper) alarm(now int64) string {
+	recent := max(now-k.note.FaultAt, k.note.FaultAt-now) < int64(day)
+	if k.note.Fault == "" || !recent && !k.mending {
+		return ""
+	}
+	return fmt.Sprintf("the archive has lost data, as found at %s: %s; 'edri archive status' shows the times that can be restored",
+		formatStamp(k.note.FaultAt), k.note.Fault)
+}

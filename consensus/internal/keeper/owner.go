@@ -1,0 +1,137 @@
+package keeper
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+// RivalError says that another cluster writes to this cluster's part of the archive.
+type RivalError struct{ why string }
+
+func (e *RivalError) Error() string { return e.why }
+
+// Guard returns a *RivalError if the archive has a mark of another cluster, or an object that this
+// cluster's history cannot have made.
+func (k *Keeper) Guard(ctx context.Context) error {
+	state, err := k.State()
+	if err != nil {
+		return err
+	}
+	epochs := state.epochs()
+	for _, epoch := range epochs {
+		marks, err := k.marks(ctx, epoch)
+		if err != nil {
+			return err
+		}
+		for _, mark := range marks {
+			if epoch == state.Epoch || !slices.Contains(epochs, mark.Next) {
+				return &RivalError{fmt.Sprintf("a restored cluster with the epoch %s has taken it over; to take it back, run 'edri archive resume'", mark.Next)}
+			}
+		}
+	}
+	if err := k.checkForeign(ctx, state.Epoch); err != nil {
+		return err
+	}
+	for _, kind := range []archive.Kind{archive.Base, archive.Entries} {
+		ahead := archive.Name{Kind: kind, Epoch: state.Epoch, Index: state.Index}
+		for object, err := range k.list(ctx, folder(state.Epoch, kind), ahead.String()) {
+			if err != nil {
+				return err
+			}
+			name, _ := archive.ParseObject(object.Name)
+			if err := k.checkOrigin(ctx, name); err != nil {
+				return err
+			}
+		}
+	}
+	k.guarded = k.leader.Elapsed()
+	return nil
+}
+
+// checkOrigin refuses a listed file of the own epoch that is ahead of the cluster. The note remembers
+// the file, since the cluster will reach its index and term some day.
+func (k *Keeper) checkOrigin(ctx context.Context, name archive.Name) error {
+	state, err := k.State()
+	if err != nil || name.Index <= state.Index && name.Term <= state.Term {
+		return err
+	}
+	k.note.Foreign = name.String()
+	if err := k.save(ctx); err != nil { // it fails if the file is a later leader's
+		k.note.Foreign = ""
+		return err
+	}
+	return errForeign(k.note.Foreign)
+}
+
+// checkForeign refuses the archive as long as it has the foreign file of the note.
+func (k *Keeper) checkForeign(ctx context.Context, epoch event.Epoch) error {
+	name := k.note.Foreign
+	if name == "" {
+		return nil
+	}
+	next, err := k.Store.ListAfter(ctx, epoch.String(), name[:len(name)-1], 1)
+	if err == nil && len(next) > 0 && strings.HasPrefix(next[0].Name, name) {
+		return errForeign(name)
+	}
+	return err
+}
+
+func errForeign(name string) error {
+	return &RivalError{fmt.Sprintf("this cluster did not write %s, so a copy of its data directories has written there; give this cluster another archive", name)}
+}
+
+func (a *Archive) marks(ctx context.Context, epoch event.Epoch) ([]archive.File, error) {
+	ctx, cancel := context.WithTimeout(ctx, pageTimeout)
+	defer cancel()
+	list, err := a.Store.List(ctx, folder(epoch, archive.Mark))
+	return archive.CatalogOf(epoch, list).Marks, err
+}
+
+// TakeOver makes the cluster the only writer among all clusters that share its history. It marks their
+// epochs, calls own to commit them as core.Archive.Earlier, and deletes the marks in its own epoch.
+// After an error, it may be repeated.
+func (a *Archive) TakeOver(ctx context.Context, own func(earlier []event.Epoch) error) error {
+	state, err := a.State()
+	if err != nil {
+		return err
+	}
+	var earlier []event.Epoch
+	var against []archive.File
+	epochs := state.epochs()
+	for i := 0; i < len(epochs); i++ { // marks add epochs
+		marks, err := a.marks(ctx, epochs[i])
+		if err != nil {
+			return err
+		}
+		for _, mark := range marks {
+			if !slices.Contains(epochs, mark.Next) {
+				epochs = append(epochs, mark.Next)
+			}
+		}
+		if epochs[i] == state.Epoch {
+			against = marks
+			continue
+		}
+		earlier = append(earlier, epochs[i])
+		if slices.ContainsFunc(marks, func(mark archive.File) bool { return mark.Next == state.Epoch }) {
+			continue
+		}
+		if err := archive.PutMark(ctx, a.Store, epochs[i], state.Epoch, state.Index, state.Term); err != nil {
+			return err
+		}
+	}
+	if err := own(earlier); err != nil {
+		return err
+	}
+	for _, mark := range against {
+		if err := a.Store.Delete(ctx, mark.String()); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,241 @@
+package keeper
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+	"unique"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+// survey is the result of one list of the cluster's epochs.
+type survey struct {
+	state  State // from before the list
+	epochs []*epochSurvey
+
+	files    map[archive.ID]archive.File  // the bases and segments that have all their pieces
+	segments map[archive.ID]bool          // the sound segments
+	twins    map[content]archive.ID       // the newest sound segment with each content
+	named    map[archive.ID][]segmentName // by each base whose manifest can be read
+
+	damaged        map[string]bool // the part of note.Damaged that still exists
+	unfinished     []string
+	faults         []string // each keeps its text from survey to survey
+	objects, bytes uint64
+}
+
+type epochSurvey struct {
+	// sound has the bases that can be restored. Each of its entries stands for many objects without a gap.
+	sound  archive.Catalog
+	bases  []archive.File // all that were finished
+	end    archive.Point  // the latest moment that the epoch is known to have had
+	newest archive.Name   // the name with the highest term
+}
+
+// segmentName is shared by the many bases that name one segment.
+type segmentName = unique.Handle[archive.Name]
+
+// content is equal for segments that a restore can take in place of each other.
+type content struct {
+	digest [32]byte
+	erased int64
+}
+
+func contentOf(n archive.Name) content { return content{n.Digest, n.Erased} }
+
+func (s *survey) own() *epochSurvey { return s.epochs[len(s.epochs)-1] }
+
+func (s *survey) fault(format string, args ...any) {
+	s.faults = append(s.faults, fmt.Sprintf(format, args...))
+}
+
+func (a *Archive) survey(ctx context.Context, state State, n *note, uploaded archive.Point) (*survey, error) {
+	s := &survey{
+		state: state, files: map[archive.ID]archive.File{}, segments: map[archive.ID]bool{},
+		twins: map[content]archive.ID{}, named: map[archive.ID][]segmentName{}, damaged: map[string]bool{},
+	}
+	for _, epoch := range state.epochs() {
+		if err := a.listEpoch(ctx, s, n, epoch); err != nil {
+			return nil, fmt.Errorf("list the archive: %w", err)
+		}
+	}
+	s.own().reach(uploaded)
+	for _, e := range s.epochs {
+		if err := a.judgeBases(ctx, s, e); err != nil {
+			return nil, err
+		}
+		s.findGaps(e)
+	}
+	s.findLostBases(n)
+	for id := range a.manifests.Range {
+		if _, ok := s.named[id.(archive.ID)]; !ok {
+			a.manifests.Delete(id)
+		}
+	}
+	return s, nil
+}
+
+func (a *Archive) listEpoch(ctx context.Context, s *survey, n *note, epoch event.Epoch) error {
+	e := &epochSurvey{sound: archive.Catalog{Epoch: epoch}}
+	var pieces []objects.Object
+	var frozen string
+	for object, err := range a.list(ctx, epoch.String(), "") {
+		if err != nil {
+			return err
+		}
+		if object.Unfinished {
+			s.unfinished = append(s.unfinished, object.Name)
+		}
+		name, ok := archive.ParseObject(object.Name)
+		if !ok || name.Kind == archive.Mark {
+			continue
+		}
+		s.objects++
+		s.bytes += uint64(object.Size)
+		if name.Term > e.newest.Term {
+			e.newest = name
+		}
+		id := name.ID.String()
+		if n.Damaged[id] && !s.damaged[id] {
+			s.damaged[id] = true
+			s.fault("%s is damaged", name)
+		}
+		if object.Frozen {
+			frozen = object.Name
+			object.Size = 0 // as useless as an empty object
+		}
+		if name.Kind == archive.Entries {
+			e.addEntries(name, object.Size > 0 && !s.damaged[id])
+		} else {
+			pieces = append(pieces, object)
+		}
+	}
+	if frozen != "" {
+		s.fault("objects are in cold storage, such as %s", frozen)
+	}
+	s.addFiles(e, archive.CatalogOf(epoch, pieces))
+	s.epochs = append(s.epochs, e)
+	return nil
+}
+
+// addEntries takes objects in the order of their last index, and joins neighbours.
+func (e *epochSurvey) addEntries(name archive.Name, sound bool) {
+	e.reach(name.Point())
+	if !sound {
+		return
+	}
+	runs := e.sound.Entries
+	for len(runs) > 0 && name.First <= runs[len(runs)-1].Index+1 {
+		before := runs[len(runs)-1]
+		name.First = min(name.First, before.First)
+		name.Position = max(name.Position, before.Position)
+		name.Stamp = max(name.Stamp, before.Stamp)
+		runs = runs[:len(runs)-1]
+	}
+	e.sound.Entries = append(runs, archive.File{Name: name})
+}
+
+func (e *epochSurvey) reach(p archive.Point) {
+	e.end.Index = max(e.end.Index, p.Index)
+	e.end.Stamp = max(e.end.Stamp, p.Stamp)
+}
+
+func (s *survey) addFiles(e *epochSurvey, catalog *archive.Catalog) {
+	e.reach(catalog.End())
+	e.bases = catalog.Bases
+	for _, f := range slices.Concat(catalog.Bases, catalog.Segments) {
+		s.files[f.ID] = f
+		if f.Kind == archive.Segment && !s.damaged[f.ID.String()] {
+			s.segments[f.ID] = true
+			s.twins[contentOf(f.Name)] = f.ID
+		}
+	}
+	for _, f := range catalog.Broken {
+		if f.Kind == archive.Base {
+			e.bases = append(e.bases, f)
+			s.fault("%s has a piece that is missing, cut or frozen", f)
+		}
+	}
+}
+
+// judgeBases finds the bases that can be restored.
+func (a *Archive) judgeBases(ctx context.Context, s *survey, e *epochSurvey) error {
+	lost := map[segmentName]bool{}
+	for _, base := range e.bases {
+		if _, whole := s.files[base.ID]; !whole || s.damaged[base.ID.String()] {
+			continue
+		}
+		named, err := a.segmentsOf(ctx, base)
+		if isDamage(err) {
+			s.fault("%s is damaged", base)
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		s.named[base.ID] = named
+		sound := true
+		for _, segment := range named {
+			if _, ok := s.twins[contentOf(segment.Value())]; !ok {
+				sound = false
+			}
+			if !s.segments[segment.Value().ID] && !lost[segment] {
+				lost[segment] = true
+				s.fault(lostSegment, segment.Value())
+			}
+		}
+		if sound {
+			e.sound.Bases = append(e.sound.Bases, base)
+		}
+	}
+	return nil
+}
+
+const lostSegment = "%s is missing or cannot be read"
+
+// segmentsOf returns the archived segments that a base names.
+func (a *Archive) segmentsOf(ctx context.Context, base archive.File) ([]segmentName, error) {
+	if known, ok := a.manifests.Load(base.ID); ok {
+		return known.([]segmentName), nil
+	}
+	file, err := a.openBase(ctx, base)
+	if err != nil {
+		return nil, err
+	}
+	var named []segmentName
+	for _, ancestor := range file.Since {
+		name, ok := archive.ParseName(ancestor.Name)
+		if !ok {
+			return nil, archive.ErrDamaged
+		}
+		named = append(named, unique.Make(name))
+	}
+	a.manifests.Store(base.ID, named)
+	return named, nil
+}
+
+func (s *survey) findGaps(e *epochSurvey) {
+	for _, span := range e.sound.Spans() {
+		if span.To.Index < e.end.Index {
+			s.fault("entries are missing after position %d at %s", span.To.Position, formatStamp(span.To.Stamp))
+		}
+	}
+}
+
+// findLostBases needs the note, since the oldest objects leave no gap when they vanish.
+func (s *survey) findLostBases(n *note) {
+	lost := maps.Clone(n.Bases)
+	for _, base := range s.own().bases {
+		delete(lost, base.ID.String())
+	}
+	for _, id := range slices.Sorted(maps.Keys(lost)) {
+		s.fault("the base of %s is missing", formatStamp(lost[id].Stamp))
+	}
+}
+
+func formatStamp(stamp int64) string { return time.Unix(0, stamp).UTC().Format(time.RFC3339) }

@@ -1,0 +1,376 @@
+package keeper
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/consensus/backup"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+var errDeposed = errors.New("the node no longer leads")
+
+// world is a store in memory, and the time.
+type world struct {
+	*testing.T
+	objects map[string][]byte
+	frozen  map[string]bool
+	elapsed time.Duration
+	skew    time.Duration // of the clusters' clock
+
+	onGet    func()
+	onDelete func() error
+	writer   archive.EntriesWriter
+}
+
+func newWorld(t *testing.T) *world {
+	t.Parallel()
+	return &world{T: t, objects: map[string][]byte{}, frozen: map[string]bool{}, onGet: func() {}, onDelete: func() error { return nil }}
+}
+
+func (w *world) now() int64 {
+	return time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC).Add(w.elapsed + w.skew).UnixNano()
+}
+
+func (w *world) must(err error) {
+	w.Helper()
+	if err != nil {
+		w.Fatal(err)
+	}
+}
+
+func (w *world) Put(_ context.Context, name string, content io.ReaderAt, size int64) (err error) {
+	w.objects[name], err = io.ReadAll(io.NewSectionReader(content, 0, size))
+	return err
+}
+
+func (w *world) Get(_ context.Context, name string, offset, length int64) ([]byte, error) {
+	w.onGet()
+	switch data, ok := w.objects[name]; {
+	case !ok:
+		return nil, fs.ErrNotExist
+	case w.frozen[name]:
+		return nil, objects.ErrFrozen
+	case offset+length > int64(len(data)):
+		return nil, io.EOF
+	default:
+		return data[offset : offset+length], nil
+	}
+}
+
+func (w *world) List(ctx context.Context, folder string) ([]objects.Object, error) {
+	return w.ListAfter(ctx, folder, "", len(w.objects))
+}
+
+func (w *world) ListAfter(_ context.Context, folder, after string, limit int) (list []objects.Object, _ error) {
+	for _, name := range w.names(strings.TrimPrefix(folder, ".")) {
+		if name > after && len(list) < limit {
+			list = append(list, objects.Object{
+				Name: name, Size: int64(len(w.objects[name])), Frozen: w.frozen[name], Unfinished: strings.Contains(name, "/."),
+			})
+		}
+	}
+	return list, nil
+}
+
+func (w *world) Delete(_ context.Context, name string) error {
+	err := w.onDelete()
+	if err == nil {
+		delete(w.objects, name)
+	}
+	return err
+}
+
+func (w *world) names(prefix string) []string {
+	names := slices.DeleteFunc(slices.Collect(maps.Keys(w.objects)), func(name string) bool { return !strings.HasPrefix(name, prefix) })
+	slices.Sort(names)
+	return names
+}
+
+func (w *world) put(name archive.Name, content []byte) {
+	w.must(archive.Put(w.Context(), w, archive.File{Name: name, Size: int64(len(content))}, bytes.NewReader(content)))
+}
+
+// cluster writes real objects as a leader's uploads do. Each of its segments has one position.
+type cluster struct {
+	*world
+	state    State
+	segments map[event.Position]int64 // the journal, with the erased bytes of each segment
+	last     event.Position
+	moments  []moment
+	base     archive.ID
+	logFrom  uint64 // the first entry that the nodes still have
+
+	keeper     *Keeper
+	baseWanted bool
+	alarm      string
+}
+
+// moment is a write, by the true time.
+type moment struct {
+	epoch event.Epoch
+	index uint64
+	at    time.Duration
+}
+
+func newEpoch() (epoch event.Epoch) {
+	_, _ = rand.Read(epoch[:])
+	return epoch
+}
+
+func (w *world) newCluster(keep time.Duration) *cluster {
+	c := &cluster{world: w, segments: map[event.Position]int64{}, state: State{Epoch: newEpoch(), Index: 1, First: 1}}
+	c.state.Archive = core.Archive{Keep: keep, Owner: c.state.Epoch}
+	c.seal()
+	c.elect()
+	c.settle()
+	return c
+}
+
+// restore returns a copy in a new epoch.
+func (c *cluster) restore() *cluster {
+	r := &cluster{world: c.world, state: c.state, segments: maps.Clone(c.segments), last: c.last, moments: slices.Clone(c.moments)}
+	r.state.Epoch = newEpoch()
+	r.state.Rows = slices.Clone(c.state.Rows)
+	return r
+}
+
+func (c *cluster) archive() *Archive {
+	return &Archive{Store: c.world, Now: c.now, State: func() (State, error) {
+		s := c.state
+		s.Rows = slices.Clone(s.Rows)
+		return s, nil
+	}}
+}
+
+func (c *cluster) resume() {
+	c.must(c.archive().TakeOver(c.Context(), func(earlier []event.Epoch) error {
+		if c.state.Owner != c.state.Epoch {
+			c.state.Note = nil
+		}
+		c.state.Owner, c.state.Earlier = c.state.Epoch, earlier
+		return nil
+	}))
+	c.write() // that commit
+	c.elect()
+	c.settle()
+}
+
+// elect begins a term on a node that knows only the state.
+func (c *cluster) elect() {
+	c.state.Term++
+	term := c.state.Term
+	commit := func(change func()) error {
+		if c.state.Term != term {
+			return errDeposed
+		}
+		change()
+		return nil
+	}
+	k, err := New(c.archive(), Leader{
+		SaveNote: func(_ context.Context, note []byte) error { return commit(func() { c.state.Note = note }) },
+		DropRow:  func(_ context.Context, first event.Position) error { return commit(func() { c.dropRow(first) }) },
+		Uploaded: func() (archive.Point, archive.ID) { return archive.Point{Index: c.state.Index}, c.base },
+		Refill: func(_ context.Context, after archive.Point, last uint64) (bool, error) {
+			if after.Index+1 < c.logFrom {
+				return false, nil
+			}
+			c.putEntries(after.Index+1, last)
+			return true, nil
+		},
+		WantBase: func() { c.baseWanted = true },
+		Alarm:    func(text string) { c.alarm = text },
+		Elapsed:  func() time.Duration { return c.elapsed },
+	})
+	c.must(err)
+	c.keeper, c.alarm = k, ""
+}
+
+func (c *cluster) dropRow(first event.Position) {
+	c.state.Rows = slices.DeleteFunc(c.state.Rows, func(row core.ArchivedSegment) bool { return row.First == first })
+}
+
+func (c *cluster) row(first event.Position) (core.ArchivedSegment, bool) {
+	for _, row := range c.state.Rows {
+		if row.First == first {
+			return row, row.Erased == c.segments[first]
+		}
+	}
+	return core.ArchivedSegment{}, false
+}
+
+func (c *cluster) name(kind archive.Kind) archive.Name {
+	return archive.NewName(kind, c.state.Epoch, c.state.Index, c.state.Term)
+}
+
+func (c *cluster) write() {
+	c.state.Index++
+	c.putEntries(c.state.Index, c.state.Index)
+	c.moments = append(c.moments, moment{c.state.Epoch, c.state.Index, c.elapsed})
+}
+
+func (c *cluster) putEntries(first, last uint64) {
+	var content bytes.Buffer
+	c.must(c.writer.Begin(&content, c.state.Epoch, c.state.Term))
+	for index := first; index <= last; index++ {
+		c.must(c.writer.Add(archive.Entry{Index: index, Term: 1, Data: []byte("a commit")}))
+	}
+	file, err := c.writer.Finish(archive.End{Stamp: c.now(), Position: c.last})
+	c.must(err)
+	c.put(file.Name, content.Bytes())
+}
+
+func (c *cluster) seal() {
+	c.last++
+	c.segments[c.last] = 0
+}
+
+func (c *cluster) erase(first event.Position) {
+	c.write()
+	c.segments[first]++
+	c.state.Erasure = core.Erasure{Position: c.state.Erasure.Position + 1, Index: c.state.Index}
+	c.baseWanted = true
+}
+
+func (c *cluster) putSegment(first event.Position) core.ArchivedSegment {
+	content := fmt.Appendf(nil, "segment %d, %d erased.", first, c.segments[first])
+	name, sum := c.name(archive.Segment), sha256.Sum256(content)
+	name.Position, name.Erased, name.Digest = first, c.segments[first], sha256.Sum256([]byte(first.String()))
+	copy(name.Sum[:], sum[:])
+	c.put(name, content)
+	return core.ArchivedSegment{First: first, Last: first, Digest: name.Digest, Object: name.String(), Erased: name.Erased}
+}
+
+// upload uploads the segments without a valid row, and a base if one is wanted.
+func (c *cluster) upload() {
+	head := backup.Head{ID: backup.NewID(), Epoch: c.state.Epoch.String(), First: c.state.First, Last: c.last}
+	var segments []backup.Segment
+	for first := c.state.First; first <= c.last; first++ {
+		row, valid := c.row(first)
+		if !valid {
+			row = c.putSegment(first)
+			c.dropRow(first)
+			c.state.Rows = append(c.state.Rows, row)
+			c.write()
+		}
+		name, _ := archive.ParseName(row.Object)
+		head.Since = append(head.Since, backup.Ancestor{ID: name.ID.String(), Name: row.Object})
+		segments = append(segments, backup.Segment{
+			First: first, Last: first, Bytes: 1, Sealed: true, Digest: hex.EncodeToString(row.Digest[:]), In: name.ID.String(),
+		})
+	}
+	if !c.baseWanted && c.base != (archive.ID{}) {
+		return
+	}
+	head.Index = c.state.Index
+	var content bytes.Buffer
+	w, err := backup.NewWriter(&content, head)
+	c.must(err)
+	c.must(w.State(strings.NewReader("the rows of the state")))
+	for _, segment := range segments {
+		c.must(w.Segment(segment, nil))
+	}
+	c.must(w.Close())
+	name := c.name(archive.Base)
+	name.Position, name.Stamp, name.Erasure = c.last, c.now(), c.state.Erasure.Position
+	c.put(name, content.Bytes())
+	c.base, c.baseWanted = name.ID, false
+}
+
+func (c *cluster) step() error { return c.keeper.Step(c.Context()) }
+
+// settle does all work that is due.
+func (c *cluster) settle() {
+	c.Helper()
+	c.must(c.step())
+	c.upload()
+	c.must(c.step())
+}
+
+// live passes days. On each day, each cluster has writes, a new segment and a base.
+func (w *world) live(days int, clusters ...*cluster) {
+	w.Helper()
+	for range days {
+		w.elapsed += day
+		for _, c := range clusters {
+			c.write()
+			c.seal()
+			c.baseWanted = true
+			c.settle()
+			c.write()
+		}
+	}
+}
+
+func (c *cluster) report() Report {
+	r, err := c.archive().Report(c.Context(), archive.Point{Index: c.state.Index}, false)
+	c.must(err)
+	return r
+}
+
+// restorable reads the archive as a restore does, and returns the indexes that it reaches in each epoch.
+func (w *world) restorable() map[moment]bool {
+	ctx := w.Context()
+	catalogs, err := archive.List(ctx, w)
+	w.must(err)
+	has := map[string]bool{}
+	for name, content := range w.objects {
+		has[string(content)] = has[string(content)] || !w.frozen[name]
+	}
+	lacks := func(segment backup.Ancestor) bool {
+		name, _ := archive.ParseName(segment.Name)
+		return !has[fmt.Sprintf("segment %d, %d erased.", name.Position, name.Erased)]
+	}
+	reached := map[moment]bool{}
+	for _, catalog := range catalogs {
+		for _, base := range catalog.Bases {
+			file, err := backup.OpenReader("base", archive.NewReader(ctx, w, base))
+			if err == nil && file.CheckSums(ctx) == nil && !slices.ContainsFunc(file.Since, lacks) {
+				reached[moment{epoch: catalog.Epoch, index: base.Index}] = true
+			}
+		}
+		for _, f := range catalog.Entries {
+			for index := f.First; index <= f.Index && archive.CheckEntries(ctx, w, f) == nil; index++ {
+				if reached[moment{epoch: catalog.Epoch, index: index - 1}] {
+					reached[moment{epoch: catalog.Epoch, index: index}] = true
+				}
+			}
+		}
+	}
+	return reached
+}
+
+// wantKept fails unless every time within Keep can be restored.
+func (c *cluster) wantKept() {
+	c.Helper()
+	reached := c.restorable()
+	for _, m := range slices.Backward(c.moments) {
+		if !reached[moment{epoch: m.epoch, index: m.index}] {
+			c.Fatalf("index %d of %v ago cannot be restored, with keep %v", m.index, c.elapsed-m.at, c.state.Keep)
+		}
+		if m.at <= c.elapsed-c.state.Keep {
+			return
+		}
+	}
+}
+
+func (w *world) hasText(text string) bool {
+	return slices.ContainsFunc(w.names(""), func(name string) bool { return bytes.Contains(w.objects[name], []byte(text)) })
+}
+
+func (c *cluster) own(kind archive.Kind) []string { return c.names(folder(c.state.Epoch, kind)) }

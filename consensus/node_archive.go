@@ -1,0 +1,87 @@
+package consensus
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/consensus/internal/keeper"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+)
+
+// ArchiveStatus is the leader's report on the archive.
+type ArchiveStatus struct {
+	ArchiveProgress
+	keeper.Report
+	Keep     time.Duration // how far back a restore can go
+	Problems []string      // alarms, failures and faults of objects
+}
+
+// ArchiveStatus lists the archive, unless brief is true. If the list fails, that is one of the problems.
+func (n *Node) ArchiveStatus(ctx context.Context, brief bool) (ArchiveStatus, error) {
+	v := n.View()
+	settings, err := v.Archive()
+	v.Close()
+	s := ArchiveStatus{ArchiveProgress: n.ArchiveProgress(), Keep: settings.Keep}
+	if err != nil || n.uploads == nil {
+		return s, err
+	}
+	alarms, _ := n.archiving.alarms.list()
+	for _, alarm := range alarms {
+		if strings.HasPrefix(alarm, "the archive ") {
+			s.Problems = append(s.Problems, alarm)
+		}
+	}
+	if s.Problem != "" {
+		s.Problems = append(s.Problems, s.Problem)
+	}
+	s.Report, err = n.uploads.Report(ctx, brief)
+	if err != nil {
+		s.Problems = append(s.Problems, err.Error())
+	}
+	s.Problems = append(s.Problems, s.Faults...)
+	return s, nil
+}
+
+// SetArchiveKeep sets how far back a restore from the archive can go. To repeat it is safe.
+func (n *Node) SetArchiveKeep(ctx context.Context, keep time.Duration) error {
+	if keep < time.Second || uint64(keep) > core.MostOf(core.SettingArchiveKeep) {
+		return event.Errorf(event.CodeInvalid, "keep %v: must be between a second and 100 years", keep)
+	}
+	if err := n.awaitArchiveLevel(ctx); err != nil {
+		return err
+	}
+	return n.writes.execute(ctx, func(waiter uint64) []byte { return core.SettingCommit(core.SettingArchiveKeep, uint64(keep), waiter) })
+}
+
+// ResumeArchive makes this cluster the archive's writer, in place of the cluster that it was restored
+// from, and of other restored clusters. Call it on the leader. To repeat it is safe.
+func (n *Node) ResumeArchive(ctx context.Context) error {
+	if n.uploads == nil {
+		return event.Errorf(event.CodeNotFound, "the leader has no archive; give all nodes the setting 'archive'")
+	}
+	if err := n.awaitArchiveLevel(ctx); err != nil {
+		return err
+	}
+	err := n.uploads.Resume(ctx, func(earlier []event.Epoch) error {
+		return n.writes.execute(ctx, func(waiter uint64) []byte { return core.OwnArchiveCommit(earlier, waiter) })
+	})
+	if _, typed := errors.AsType[*event.Error](err); err != nil && !typed {
+		return event.Errorf(event.CodeUnavailable, "take the archive over: %v", err)
+	}
+	return err
+}
+
+// awaitArchiveLevel waits until the node's state is current, and refuses a cluster with older nodes.
+func (n *Node) awaitArchiveLevel(ctx context.Context) error {
+	if err := n.reads.Await(ctx, true, 0); err != nil {
+		return err
+	}
+	if n.core.Load().FeatureLevel() < feature.Archive {
+		return event.Errorf(event.CodeUnavailable, "some nodes run a version without the archive; upgrade all nodes first")
+	}
+	return nil
+}

@@ -1,0 +1,167 @@
+package consensus_test
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/internal/base/objects/objectstest"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+func (c *archivedCluster) archiveStatus() consensus.ArchiveStatus {
+	s, err := c.leading().ArchiveStatus(c.Context(), false)
+	c.check(err)
+	return s
+}
+
+// beginWithSegments starts the nodes, and waits for a base that names archived segments.
+func (c *archivedCluster) beginWithSegments() {
+	c.segmentBytes = 8 << 10
+	c.begin()
+	c.write(20)
+	c.eventually("segments are archived", func() bool { return len(c.rows()) >= 2 })
+	c.eraseAndAwaitBase()
+}
+
+func (c *archivedCluster) eraseAndAwaitBase() {
+	erasure, err := c.leading().Erase(c.Context())
+	c.check(err)
+	c.eventually("a base follows the erasure", func() bool {
+		return slices.ContainsFunc(c.catalog().Bases, func(base archive.File) bool { return base.Erasure == erasure })
+	})
+	c.awaitArchived()
+}
+
+// kindsWith returns the kinds of files that have a text. Compression leaves a random text as it is.
+func (c *archivedCluster) kindsWith(text string) []archive.Kind {
+	var kinds []archive.Kind
+	for _, object := range c.objects() {
+		name, _ := archive.ParseObject(object.Name)
+		content, _ := os.ReadFile(filepath.Join(c.place, object.Name)) // it may be deleted just now
+		if name.Kind == archive.Entries {
+			entries, _, _ := archive.ReadEntries(c.Context(), c.folder, archive.File{Name: name, Size: object.Size})
+			for _, e := range entries {
+				content = append(content, e.Data...)
+			}
+		}
+		if bytes.Contains(content, []byte(text)) {
+			kinds = append(kinds, name.Kind)
+		}
+	}
+	return slices.Compact(kinds)
+}
+
+func TestAfterAnErasureAndKeepNoObjectHasTheErasedText(t *testing.T) {
+	const secret = "Zq7Kv2Xw9Jp4Ty6B"
+	withArchive(t, 3, func(c *archivedCluster) {
+		c.segmentBytes = 8 << 10
+		c.bucket.Set(objectstest.Away) // so that the first base has the text
+		c.startAll()
+		c.must(alone(addContent("ann", "ann-1", secret)))
+		c.bucket.heal()
+		c.awaitArchived()
+		c.write(20)
+		c.must(alone(addContent("ann", "ann-2", secret)))
+		c.eventually("all kinds of files have the text", func() bool { return len(c.kindsWith(secret)) == 3 })
+
+		c.bucket.hangsGet.Store(archive.Segment)
+		c.must(alone(addContent("ann", "ann-3", secret)))
+		c.check(c.leading().PurgeStream(c.Context(), "ann", 4))
+		_, err := c.leading().Erase(c.Context())
+		c.check(err)
+		c.eventually("a segment waits for its row", func() bool { return c.bucket.met.Load() > 0 })
+		if c.archiveStatus().ErasedUntil == 0 {
+			c.Error("the status does not tell of the erased events")
+		}
+		c.end(c.leader(), true)
+		c.bucket.heal()
+		c.write(1)
+
+		c.check(c.leading().SetArchiveKeep(c.Context(), 3*time.Second))
+		c.eventually("the status has no erased events", func() bool { return c.archiveStatus().ErasedUntil == 0 })
+		c.stopRounds()
+		if kinds, problems := c.kindsWith(secret), c.archiveStatus().Problems; len(kinds)+len(problems) > 0 {
+			c.Errorf("the text is in %v; problems: %q", kinds, problems)
+		}
+		c.expectArchived(0)
+	})
+}
+
+// stopRounds waits for the end of a round, and puts the next off for a day.
+func (c *archivedCluster) stopRounds() {
+	checked := c.archiveStatus().Checked
+	c.eventually("a round ends", func() bool { return c.archiveStatus().Checked > checked })
+	c.check(c.leading().SetArchiveKeep(c.Context(), 24*time.Hour))
+}
+
+func TestTheLeaderUploadsDamagedObjectsAgain(t *testing.T) {
+	withArchive(t, 1, func(c *archivedCluster) {
+		c.beginWithSegments()
+		c.write(2)
+		c.awaitArchived()
+		want, catalog := c.history("n1"), c.catalog()
+		c.changeAByte(catalog.Segments[0])
+		c.changeAByte(catalog.Entries[len(catalog.Entries)-1])
+		c.check(c.leading().SetArchiveKeep(c.Context(), time.Hour)) // a shorter time begins a round
+		c.eventually("there is an alarm", func() bool { return c.alarmed("n1", "is damaged") })
+		c.eventually("there is a new base", func() bool { return len(c.catalog().Bases) > len(catalog.Bases) })
+		if ranges := c.archiveStatus().Ranges; len(ranges) != 1 {
+			c.Errorf("the ranges are %+v, want one", ranges)
+		}
+		c.check(c.folder.Delete(c.Context(), catalog.Bases[0].Objects()[0])) // it names no segment
+		c.expectRestore(len(want)-1, want[:len(want)-1])
+	})
+}
+
+func (c *archivedCluster) changeAByte(f archive.File) {
+	path := filepath.Join(c.place, f.Objects()[0])
+	content, err := os.ReadFile(path)
+	c.check(err)
+	content[len(content)/2]++
+	c.check(os.WriteFile(path, content, 0o600))
+}
+
+func TestACopyDeletesNothingUntilItResumes(t *testing.T) {
+	withArchive(t, 1, func(c *archivedCluster) {
+		c.beginWithSegments()
+		r := &archivedCluster{simCluster: c.restoreTo(0), place: c.place, folder: c.folder, written: c.written}
+		r.tune = c.tune
+		r.start("n1")
+		defer r.endAll()
+		r.write(1)
+		before := c.objects()
+		r.check(r.leading().SetArchiveKeep(r.Context(), 2*time.Second))
+		time.Sleep(10 * time.Second) // of the simulated clock
+		if s := r.archiveStatus(); s.Phase != "restored" || len(s.Ranges) != 1 || len(c.objects()) < len(before) {
+			c.Fatalf("%d of %d objects are left; the copy's status is %+v", len(c.objects()), len(before), s)
+		}
+
+		r.check(r.leading().ResumeArchive(r.Context()))
+		c.eventually("the original stops", func() bool { return c.alarmed("n1", "has taken it over") })
+		c.eventually("the original's bases go", func() bool { return len(c.catalog().Bases) == 0 })
+		r.stopRounds()
+		r.expectArchived(0)
+
+		c.check(c.leading().ResumeArchive(c.Context()))
+		r.eventually("the copy stops", func() bool { return r.alarmed("n1", "has taken it over") })
+		c.write(2)
+		c.expectArchived(0)
+	})
+}
+
+func TestTheStatusAnswersWhileTheArchiveHangs(t *testing.T) {
+	withArchive(t, 1, func(c *archivedCluster) {
+		c.begin()
+		c.bucket.Set(objectstest.Hangs)
+		if problems := c.archiveStatus().Problems; !strings.Contains(fmt.Sprint(problems), "list the archive") {
+			c.Errorf("the problems are %q", problems)
+		}
+	})
+}
