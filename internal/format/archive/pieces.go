@@ -140,7 +140,7 @@ func (r *reader) fetch(start int64) error {
 		object, offset = r.file.piece(start/PieceBytes), start%PieceBytes
 	}
 	data, err := r.store.Get(r.ctx, object, offset, min(r.rangeBytes, r.file.Size-start))
-	if errors.Is(err, io.EOF) { // a caller would take it for the file's end
+	if errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, objects.ErrUnavailable) {
 		return fmt.Errorf("%s is %w: it is cut off", object, ErrDamaged)
 	}
 	if err != nil {
