@@ -10,3 +10,5 @@ func ActionNames() []string { return slices.Sorted(maps.Keys(actions)) }
 
 // ShortenRounds ends each round of a search after one batch of the node.
 func (h *Handler) ShortenRounds() { h.searches.roundTime = 1 }
+
+var NewArchiveCard = newArchiveCard

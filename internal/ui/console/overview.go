@@ -93,6 +93,7 @@ type overview struct {
 	Charts         []chart
 	Nodes          []nodeRow
 	Version        string
+	Archive        *archiveCard
 
 	ReadsSubscriptions bool
 	Subscriptions      []subscriptionRow
@@ -141,6 +142,7 @@ func loadOverview(v *visit) (any, error) {
 		o.Nodes = nodeRows(status, h.Nodes)
 		if status.LeaderID != "" {
 			o.Charts = v.charts()
+			o.Archive = v.archive()
 		}
 	}
 	if v.MaySome(core.Read, core.Streams) {
