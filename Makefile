@@ -153,7 +153,7 @@ peers: ## Install NATS, etcd, DBOS and Restate into ./bin, for make bench (needs
 	npm ci --prefix $(BIN)/.peers --ignore-scripts --no-audit --no-fund
 
 .PHONY: demo
-demo: build ## Import, run workflows, take orders, kill, restart and count on three local nodes; then link two sites
+demo: build ## Import, run workflows, take orders, kill, delete all disks, restore and count on three local nodes; then link two sites
 	$(GO) build -o $(BIN)/ ./examples/orders ./examples/shop
 	$(GO) run ./integration/demo -bin $(BIN) -events examples/events.ndjson $(ARGS)
 

@@ -1,7 +1,8 @@
 // Command demo shows that edri keeps its promises, with real processes: it starts three
 // nodes on the loopback interface in a temporary folder, imports the sample events through
 // the command line, kills the leader half way, goes on, restarts it, kills all three
-// nodes, restarts them, and then reads the whole history back from each. It asks one question in SQL. Then it has
+// nodes, restarts them, and then reads the whole history back from each. It deletes all three disks,
+// restores the cluster from its archive, and reads the history again. It asks one question in SQL. Then it has
 // examples/orders fulfil orders of several kinds, kills the leader between two steps, and
 // a worker, and checks the outcome of each order. Next, customers order at the web
 // application of examples/shop while the leader and a gateway are killed. At last two

@@ -45,7 +45,10 @@ func run(ctx context.Context, binaries, events, site string, keep bool) (err err
 	if err != nil {
 		return err
 	}
-	c, err := cluster.New(cluster.Config{Dir: dir, Binaries: binaries})
+	if err := os.Mkdir(archiveIn(dir), 0o700); err != nil {
+		return err
+	}
+	c, err := cluster.New(cluster.Config{Dir: dir, Binaries: binaries, Args: []string{"--archive", archiveIn(dir), "--archive-lag", "1s"}})
 	if err != nil {
 		return err
 	}
@@ -69,6 +72,9 @@ func (d *demo) show(ctx context.Context, binaries, site, dir string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, demoTime, fmt.Errorf("the demo took more than %v", demoTime))
 	defer cancel()
 	if err := d.run(ctx); err != nil {
+		return err
+	}
+	if err := d.loseAllDisks(ctx, dir); err != nil {
 		return err
 	}
 	if err := d.askInSQL(ctx); err != nil {
