@@ -78,6 +78,7 @@ func (d *dist) imageLayer(binaries []file) (v1.Layer, error) {
 		file{path: "etc/ssl/certs/ca-certificates.crt", mode: 0o644, data: rootCertificates()},
 		file{path: "usr/share/doc/edri/" + dependenciesFile, mode: 0o644, data: d.dependencies},
 		file{path: "tmp", mode: 0o1777, folder: true},
+		file{path: "var/backups/edri", mode: 0o750, folder: true, owner: imageUser}, // a new volume for the archive gets this owner
 		file{path: "var/lib/edri", mode: 0o750, folder: true, owner: imageUser},
 	)
 	var compressed bytes.Buffer

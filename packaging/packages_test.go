@@ -202,6 +202,16 @@ func TestTheUnitUnderSystemd(t *testing.T) {
 			systemctl start edri
 			await '[ "$(state StatusText)" = ready ]'
 			edri subscriptions show probe --server unix:/var/lib/edri/admin.sock`},
+		{"an archive in a folder needs the setting that its error names", `
+			export EDRI_URL=unix:/var/lib/edri/admin.sock
+			install -d -o edri /mnt/backup/edri
+			sed -i '1i archive: /mnt/backup/edri' /etc/edri/edri.yaml
+			systemctl restart edri
+			await 'journalctl -u edri | grep ReadWritePaths='
+			printf '%s\n' '[Service]' ReadWritePaths=-/mnt/backup >/etc/systemd/system/edri.service.d/archive.conf
+			systemctl daemon-reload
+			systemctl restart edri
+			await 'edri archive status | grep ^restorable'`},
 	} {
 		if !t.Run(step.name, func(t *testing.T) { m.run(t, state+step.script) }) {
 			return // each step builds on the one before

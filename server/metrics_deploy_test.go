@@ -18,7 +18,7 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// One node, with a certificate and two subscriptions that are behind, prints every series
+// One node, with a certificate, an archive and two subscriptions that are behind, prints every series
 // that the files of deploy/ use.
 func TestMonitoring(t *testing.T) {
 	t.Parallel()
@@ -30,6 +30,7 @@ func TestMonitoring(t *testing.T) {
 	}
 	cfg := single(t)
 	cfg.TLS, cfg.Insecure = newCertified(t).node("n1"), true
+	cfg.Archive = t.TempDir()
 	s := start(t, cfg)
 	s.awaitReady(t)
 	c, err := client.New(client.Config{Servers: []string{s.URL()}})

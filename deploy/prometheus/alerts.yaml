@@ -72,6 +72,29 @@ groups:
 
   - name: edri-storage
     rules:
+      - alert: EdriArchiveLate
+        expr: max by (job) (edri_archive_lag_seconds and edri_leader == 1) > 120 # raise this if archive-lag is above a minute
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/archive.html"
+          summary: "The latest writes of {{ $labels.job }} cannot be restored from its archive."
+
+      - alert: EdriArchiveNotWriting
+        expr: max by (job) (edri_archive_writing) == 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/archive.html"
+          summary: "{{ $labels.job }} does not write to its archive. Run edri archive status."
+
+      - alert: EdriArchiveGap
+        expr: sum by (job) (increase(edri_archive_gaps_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          runbook_url: "{{ $externalURL }}/user/docs/incidents/archive.html"
+          summary: "The archive of {{ $labels.job }} has a new gap."
+
       - alert: EdriDiskLow
         expr: min by (job, member) (edri_disk_free_bytes / edri_disk_reserve_bytes) < 4
         for: 5m

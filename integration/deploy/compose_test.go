@@ -43,6 +43,15 @@ func TestComposeChapterRuns(t *testing.T) {
 		edri subscriptions create at-$port --type order.placed --from first --server 127.0.0.1:$port &&
 		edri subscriptions consume at-$port --limit 1 --server 127.0.0.1:$port | grep order/1 || echo FAILED; done | (! grep FAILED)`)
 
+	for _, command := range s.chapter(t, "Archive with Compose") {
+		if strings.HasSuffix(command, " down") {
+			l.isArchived(t)
+		}
+		s.run(t, command)
+	}
+	l.isStoredAt(t, "n1", "n2", "n3")
+	l.isArchived(t)
+
 	// The health check is about one node.
 	s.run(t, "docker compose stop n1", "docker compose exec n3 edri cluster ready", "docker compose stop n2",
 		"until (docker compose exec n3 edri cluster ready || true) | grep 'is not ready'; do sleep 0.2; done")
@@ -83,8 +92,6 @@ type docker struct {
 func newDocker(t *testing.T) *docker {
 	t.Helper()
 	d := &docker{network: newNetwork(t), image: loadImage(t), volumes: scratch(t)}
-	config, err := output("docker-compose", "-f", repository+"/deploy/compose.yaml", "--profile", "*", "config", "--format", "json")
-	must(t, errors.Join(err, json.Unmarshal([]byte(config), d)))
 	t.Cleanup(func() {
 		for name, s := range d.Services {
 			if t.Failed() && s.container != nil {
@@ -93,6 +100,22 @@ func newDocker(t *testing.T) *docker {
 		}
 	})
 	return d
+}
+
+// configure reads the compose file with the reader's .env. A service that runs stays as it is.
+func (d *docker) configure() error {
+	var file struct{ Services map[string]*service }
+	config, err := output("docker-compose", "-f", d.workDir+"/compose.yaml", "--profile", "*", "config", "--format", "json")
+	if err := errors.Join(err, json.Unmarshal([]byte(config), &file)); err != nil {
+		return err
+	}
+	for name, s := range file.Services {
+		if old := d.Services[name]; old != nil {
+			s.container, s.process, s.published = old.container, old.process, old.published
+		}
+	}
+	d.Services = file.Services
+	return nil
 }
 
 // checkLoad plays docker load. The guide names the archive for amd64.
@@ -109,8 +132,14 @@ func (d *docker) play(_ context.Context, words []string) (string, error) {
 	}
 	verb, args := words[2], words[3:]
 	switch verb {
-	case "up":
+	case "up", "run":
 		return "", d.up(args)
+	case "rm": // of volumes
+		var err error
+		for _, name := range args {
+			err = errors.Join(err, script("rm -r %s/%s", d.volumes, strings.TrimPrefix(name, "edri_")))
+		}
+		return "", err
 	case "stop":
 		return "", d.stop(d.Services[args[0]])
 	case "down":
@@ -130,6 +159,9 @@ func (d *docker) play(_ context.Context, words []string) (string, error) {
 
 // up starts services. With --wait it waits until they are healthy, and otherwise until they have ended.
 func (d *docker) up(args []string) error {
+	if err := d.configure(); err != nil {
+		return err
+	}
 	names := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg[0] == '-' })
 	if len(names) == 0 {
 		names = slices.DeleteFunc(slices.Sorted(maps.Keys(d.Services)), func(name string) bool { return d.Services[name].Profiles != nil })

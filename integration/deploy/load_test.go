@@ -74,3 +74,14 @@ func (l *load) isStoredAt(t *testing.T, nodes ...string) {
 		}
 	}
 }
+
+// isArchived waits until the archive has all writes.
+func (l *load) isArchived(t *testing.T) {
+	t.Helper()
+	c, err := client.New(l.cfg)
+	must(t, err)
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	must(t, workload.AwaitArchive(ctx, c))
+}

@@ -15,3 +15,14 @@ peers: [n1=127.0.0.1:7421]
 # listen: 10.0.0.1:7420
 # raft-listen: 10.0.0.1:7421
 # peers: [n1=10.0.0.1:7421, n2=10.0.0.2:7421, n3=10.0.0.3:7421]
+
+# The archive is a continuous backup, from which you can restore to any second. Give all nodes the
+# same bucket, and put its keys into /var/lib/edri/secrets/bucket.key:
+#
+# archive: s3://backups/edri?endpoint=https://s3.example.org
+# archive-secret: bucket.key
+#
+# Or name an existing folder that all nodes share. Under systemd, add ReadWritePaths=-/mnt/backup
+# with 'systemctl edit edri'.
+#
+# archive: /mnt/backup/edri

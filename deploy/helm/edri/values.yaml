@@ -23,6 +23,18 @@ storage:
   size: 20Gi
   className: "" # default: the cluster's default class
 
+# The continuous backup. docs/archive.md explains it.
+archive:
+  # s3://BUCKET/PREFIX?endpoint=URL, or the folder of a ReadWriteMany claim in "volumes" and "volumeMounts".
+  url: ""
+  # The file of "secrets" with the bucket's keys, or aws for the role of "serviceAccountName".
+  secret: ""
+
+# With enabled, "helm install" starts no node. A job fills the first node's volume from the archive.
+restore:
+  enabled: false
+  flags: [] # of "edri restore", such as ["--at=2026-05-04T14:31:00Z", --paused]
+
 # Without cert-manager, the secret POD-tls holds each node's folder from "edri certs create".
 certManager:
   enabled: false
@@ -48,7 +60,7 @@ serviceMonitor:
 # The nodes' configuration file, such as {log-format: json, retention-age: 30d}.
 # The chart sets names, addresses, folders and certificates itself.
 settings: {}
-# The name of a secret with the files that links, pushes and logins name as secrets.
+# The name of a secret with the files that links, pushes, logins and the archive name as secrets.
 secrets: ""
 # Further variables of the nodes, such as [{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://collector:4318"}].
 env: []
@@ -79,6 +91,7 @@ nodeSelector: {}
 tolerations: []
 affinity: {}
 priorityClassName: ""
+serviceAccountName: ""
 
 clusterDomain: cluster.local
 # Replaces the release's name in the names of all objects.

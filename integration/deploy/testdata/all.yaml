@@ -12,6 +12,9 @@ certManager:
 serviceMonitor: {enabled: true, interval: 1m, labels: {release: monitoring}}
 settings: {dedup-window: 2000000, site: /site}
 secrets: hooks
+archive: {url: "s3://archive?endpoint=https://s3.example.org", secret: aws}
+restore: {flags: ["--at=2026-05-04T14:31:00Z", --paused]}
+serviceAccountName: archivist
 env: [{name: OTEL_SERVICE_NAME, value: edri}]
 volumes: [{name: site, configMap: {name: site}}]
 volumeMounts: [{name: site, mountPath: /site}]

@@ -2,6 +2,7 @@ package objects
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -32,6 +33,9 @@ func (m *mounted) Put(ctx context.Context, name string, content io.ReaderAt, siz
 	borrowed := &borrowedContent{content: content}
 	defer borrowed.release()
 	_, err := callFolder(ctx, m, timeFor(size), func() (any, error) { return nil, m.folder.Put(ctx, name, borrowed, size) })
+	if errors.Is(err, syscall.EROFS) {
+		return fmt.Errorf("%w; under systemd, add ReadWritePaths=-%s to the unit", err, m.folder.root)
+	}
 	return err
 }
 

@@ -65,6 +65,35 @@ labels:
   {{- include "edri.labels" $chart | nindent 2 }}
 {{- end -}}
 
+{{/* The fields that the pods of the nodes and of a restore share. */}}
+{{- define "edri.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+terminationGracePeriodSeconds: 30
+securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- range $field := list "nodeSelector" "tolerations" "affinity" "priorityClassName" "serviceAccountName" }}
+{{- with get $.Values $field }}
+{{ $field }}: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* The spec of the claim for a data directory. */}}
+{{- define "edri.claim" -}}
+accessModes: [ReadWriteOnce]
+{{- with .Values.storage.className }}
+storageClassName: {{ quote . }}
+{{- end }}
+resources:
+  requests: {storage: {{ quote .Values.storage.size }}}
+{{- end -}}
+
 {{/* The nodes' configuration file. */}}
 {{- define "edri.settings" -}}
 {{- $peers := list -}}
@@ -74,6 +103,11 @@ labels:
 {{- $own := dict "data-dir" "/var/lib/edri" "listen" ":7420" "raft-listen" ":7421" "peers" $peers -}}
 {{- if .Values.join }}{{ $_ := set $own "join" (list (printf "https://%s:7420" (include "edri.service" .))) }}{{ end -}}
 {{- if .Values.secrets }}{{ $_ := set $own "secrets" "/etc/edri/secrets" }}{{ end -}}
+{{- with (.Values.archive).url }}{{ $_ := set $own "archive" . }}{{ end -}}
+{{- with (.Values.archive).secret -}}
+{{- if not (or (eq . "aws") $.Values.secrets $.Values.settings.secrets) }}{{ fail "archive.secret names a file of a secret: set the value secrets too" }}{{ end -}}
+{{- $_ := set $own "archive-secret" . -}}
+{{- end -}}
 {{- range concat (keys $own) (list "node-id" "advertise" "raft-advertise" "tls" "join" "replace") -}}
 {{- if hasKey $.Values.settings . }}{{ fail (printf "the chart decides settings.%s: remove it" .) }}{{ end -}}
 {{- end -}}
