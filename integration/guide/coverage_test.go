@@ -15,6 +15,8 @@ type blocks struct{ page, kind string }
 var runBy = map[blocks]string{
 	{"README.md", "sh"}:                  "TestWorkflowOfTheReadmeRuns",
 	{"README.md", "python"}:              "TestWorkflowOfTheReadmeRuns",
+	{"archive.md", "sh"}:                 "TestRehearsalsOfTheArchivePageRun",
+	{"archive.md", "yaml"}:               "TestABucketWhoseKeyChangesUnderLoadIsRestoredWhole",
 	{"delivery.md", "sh"}:                "TestCommandsOfTheUsersPagesRun",
 	{"deploy.md", "sh"}:                  "TestKubernetesChaptersRun",
 	{"deploy.md", "yaml"}:                "TestKubernetesChaptersRun",

@@ -103,3 +103,10 @@ stop_link() {
     edri events append --source /shop --type sale.returned --data '{}' &&
     await 'edri links show hq | grep refused'
 }
+
+# archived waits until a restore can reach the last event.
+archived() {
+  local last
+  last=$(edri events query --reverse --limit 1 --consistency linearizable -o json | sed -n 's/.*position": *"\([0-9]*\)".*/\1/p') &&
+    await "edri archive status | awk '/^restorable/ { to = \$NF } END { exit to < ${last:?} }'"
+}

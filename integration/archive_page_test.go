@@ -1,0 +1,79 @@
+package integration
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/integration/outside"
+	"github.com/edri-io/edri/integration/workload"
+)
+
+const archivePage = "../docs/archive.md"
+
+// The chapters build on each other, so one cluster gets them all.
+func TestRehearsalsOfTheArchivePageRun(t *testing.T) {
+	t.Parallel()
+	chapters, err := guide.Read(archivePage)
+	must(t, err)
+	folder := t.TempDir()
+	page := guide.Chapter{Blocks: []guide.Block{{Language: "sh", Lines: []string{"export EDRI_ARCHIVE_LAG=200ms"}}}}
+	for _, chapter := range chapters {
+		for _, b := range chapter.Blocks {
+			for i, line := range b.Lines {
+				b.Lines[i] = strings.ReplaceAll(line, "/mnt/backup/edri", folder)
+			}
+			if b.Language != "yaml" {
+				page.Blocks = append(page.Blocks, b)
+			}
+		}
+	}
+	runChapter(t, page)
+}
+
+// The nodes have the page's settings for a bucket. The server refuses their key for a while, and no node restarts.
+func TestABucketWhoseKeyChangesUnderLoadIsRestoredWhole(t *testing.T) {
+	t.Parallel()
+	server, dir := outside.S3(t), t.TempDir()
+	settings := strings.NewReplacer("https://s3.example.org", server.URL, "s3://backups", "s3://"+server.Bucket).
+		Replace(chapterOf(t, archivePage, "Use a bucket").Files()["/etc/edri/edri.yaml"])
+	place := "s3://" + server.Bucket + "/edri?endpoint=" + server.URL
+	if !strings.Contains(settings, "archive: "+place+"\n") {
+		t.Fatalf("the settings do not name the test's server:\n%s", settings)
+	}
+	config, secret := filepath.Join(dir, "edri.yaml"), filepath.Join(dir, "bucket.key")
+	must(t, os.WriteFile(config, []byte(settings), 0o600))
+	must(t, os.WriteFile(secret, []byte(server.Secret()), 0o600))
+	c := start(t, 3, "--config", config, "--secrets", dir, "--archive-lag", "200ms", "--segment-bytes", "128KiB")
+	admin, err := client.New(client.Config{Servers: c.URLs()})
+	must(t, err)
+	defer admin.Close()
+	ctx := within(t, 5*time.Minute)
+
+	w, l := loadAtPace(t, c, 8, 20*time.Millisecond)
+	waitLast(t, c, 500)
+	must(t, workload.AwaitArchive(ctx, admin))
+	server.ChangeKey(t)
+	waitLast(t, c, lastPosition(t, c)+300)
+	if out := edri(t, strings.Join(c.URLs(), ","), nil, "archive", "status"); !strings.Contains(out.stdout, "signature") {
+		t.Errorf("the status does not tell of the refused key:\n%s%s", out.stdout, out.stderr)
+	}
+	must(t, os.WriteFile(secret, []byte(server.Secret()), 0o600))
+	must(t, workload.AwaitArchive(ctx, admin))
+	stop(t, w)
+	must(t, workload.AwaitArchive(ctx, admin))
+	if status, err := admin.Archive().Status(ctx, false); err != nil || len(status.Ranges) != 1 {
+		t.Errorf("got %+v, %v; want no gap", status, err)
+	}
+	must(t, c.KillAll())
+
+	restored := prepare(t, 1)
+	must(t, restored.Restore(ctx, restored.Nodes()[0], "--archive", place, "--archive-secret", secret))
+	must(t, restored.StartAll(ctx))
+	must(t, restored.WaitReady(ctx))
+	check(t, restored, l)
+}
