@@ -40,6 +40,7 @@ type files struct {
 
 	install atomic.Pointer[installed] // a received snapshot that Restore puts in force
 	staged  *staging
+	archive segmentArchive
 	resync  atomic.Pointer[resyncState] // nil: the state is whole
 }
 
@@ -56,6 +57,7 @@ func newFiles(s shared, cfg Config, peers filesNetwork, results results, success
 		},
 		results:     results,
 		replaceable: succession.replaceable,
+		archive:     segmentArchive{Store: cfg.Archive.Store},
 		flushNow:    make(chan struct{}, 1),
 	}
 }

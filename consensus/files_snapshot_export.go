@@ -126,7 +126,7 @@ func (e *snapshotExport) journal(m *manifest, state *core.State, mark log.Mark) 
 			m.Sealed = append(m.Sealed, sealedEntry(s))
 		}
 	}
-	return nil
+	return m.nameArchived(state)
 }
 
 func copySegment(state *core.State, first event.Position) func(io.Writer) (int64, error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"time"
 
@@ -55,7 +56,9 @@ func (f *files) fetchSegment(ctx context.Context, s transport.Segment, sources [
 func (f *files) fetchOnce(ctx context.Context, s transport.Segment, sources []raft.Server, path string) (int64, error) {
 	errs := []error{fmt.Errorf("segment %d comes from none of %d peers", s.First, len(sources))}
 	for _, source := range sources {
-		size, err := f.fetchFrom(ctx, s, source, path)
+		size, err := f.stageSegment(ctx, s, string(source.ID), path, func(w io.Writer) (int64, error) {
+			return f.peers.FetchSegment(ctx, source.ID, source.Address, s, w)
+		})
 		if err == nil {
 			return size, nil
 		}
@@ -70,14 +73,14 @@ func (f *files) fetchOnce(ctx context.Context, s transport.Segment, sources []ra
 	return 0, errors.Join(errs...)
 }
 
-// fetchFrom gets a segment from one source.
-func (f *files) fetchFrom(ctx context.Context, s transport.Segment, source raft.Server, path string) (int64, error) {
+// stageSegment checks the segment that write gets from a source, and puts it at path.
+func (f *files) stageSegment(ctx context.Context, s transport.Segment, source, path string, write func(io.Writer) (int64, error)) (int64, error) {
 	temp := store.TempPath(path)
 	file, err := createStaged(f.gens.seam, temp)
 	if err != nil {
 		return 0, err
 	}
-	size, err := f.peers.FetchSegment(ctx, source.ID, source.Address, s, file)
+	size, err := write(file)
 	if err != nil {
 		return 0, errors.Join(err, file.discard())
 	}
@@ -85,7 +88,7 @@ func (f *files) fetchFrom(ctx context.Context, s transport.Segment, source raft.
 		return 0, err
 	}
 	if _, err := log.CheckSealed(ctx, temp, event.Position(s.First), s.Digest); err != nil {
-		return 0, errors.Join(fmt.Errorf("check segment %d of %s: %w", s.First, source.ID, err), store.Remove(f.gens.seam, temp))
+		return 0, errors.Join(fmt.Errorf("check segment %d of %s: %w", s.First, source, err), store.Remove(f.gens.seam, temp))
 	}
 	return size, store.Rename(f.gens.seam, temp, path)
 }

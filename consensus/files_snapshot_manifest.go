@@ -53,6 +53,9 @@ type manifestSegment struct {
 	Last   uint64 `json:"last"`
 	Digest string `json:"digest"`
 	Bytes  int64  `json:"bytes"` // of its records
+	// Object and ObjectSize are the segment's file in the archive, if it has one.
+	Object     string `json:"object,omitempty"`
+	ObjectSize int64  `json:"object_size,omitempty"`
 }
 
 func sealedEntry(s log.SegmentInfo) manifestSegment {

@@ -43,8 +43,8 @@ type reception struct {
 	ownDir   string
 	sources  []raft.Server
 
-	streamed, fetched, reused int64 // bytes
-	fetches                   int   // segments
+	streamed, fetched, archived, reused int64 // bytes
+	fetches                             int   // segments from members
 }
 
 // ReceiveSnapshot implements transport.Receiver. Nothing that it does counts before
@@ -105,7 +105,7 @@ func (f *files) receive(ctx context.Context, stream io.Reader, req *raft.Install
 		return nil, err
 	}
 	f.logger.Info("received a snapshot", "index", got.index, "from", string(req.ID), "segments", len(r.manifest.Sealed), "fetched", r.fetches,
-		"streamed_bytes", r.streamed, "fetched_bytes", r.fetched, "reused_bytes", r.reused, "took", time.Since(began))
+		"streamed_bytes", r.streamed, "fetched_bytes", r.fetched, "reused_bytes", r.reused, "archive_bytes", r.archived, "took", time.Since(began))
 	return got, nil
 }
 
@@ -197,7 +197,7 @@ func (r *reception) provideAll(ctx context.Context, own map[uint64]log.SegmentIn
 }
 
 // provide puts one segment into the generation: this node's own, or one that is
-// staged, else from a peer.
+// staged, else from the archive or a peer.
 func (r *reception) provide(ctx context.Context, s manifestSegment, sources []raft.Server) error {
 	f, name := r.files, s.name()
 	target := filepath.Join(r.dir, filepath.FromSlash(segmentFile(event.Position(s.First))))
@@ -213,19 +213,35 @@ func (r *reception) provide(ctx context.Context, s manifestSegment, sources []ra
 	if err != nil {
 		return err
 	}
-	if !sound {
-		size, err := f.fetchSegment(ctx, name, sources, staged)
-		if err != nil {
+	if sound {
+		r.reused += fileSize(staged)
+	} else {
+		if err := r.fetch(ctx, s, sources, staged); err != nil {
 			return err
 		}
 		f.staged.setSound(name)
-		r.fetched += size
-		r.fetches++
-		f.logger.Debug("fetched a segment", "first", s.First, "last", s.Last, "bytes", size)
-	} else {
-		r.reused += fileSize(staged)
 	}
 	return linkFile(f.gens.seam, staged, target)
+}
+
+// fetch asks the archive for a segment, and then the members.
+func (r *reception) fetch(ctx context.Context, s manifestSegment, sources []raft.Server, path string) error {
+	archived, err := r.files.fetchArchived(ctx, s, path)
+	if err != nil {
+		return err
+	}
+	if archived {
+		r.archived += s.ObjectSize
+		return nil
+	}
+	size, err := r.files.fetchSegment(ctx, s.name(), sources, path)
+	if err != nil {
+		return err
+	}
+	r.fetched += size
+	r.fetches++
+	r.files.logger.Debug("fetched a segment", "first", s.First, "last", s.Last, "bytes", size)
+	return nil
 }
 
 // reuseOwn links the journal's own segment, once it was checked to be sound.

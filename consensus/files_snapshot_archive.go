@@ -1,0 +1,84 @@
+package consensus
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"sync/atomic"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+// The receiver of a snapshot takes segments from the archive, which spares the members. If the archive
+// fails, or needs longer than archivePatience for archiveRangeBytes, only the members are asked
+// during archivePause.
+const (
+	archiveRangeBytes = 4 << 20
+	archivePatience   = 5 * time.Second
+	archivePause      = time.Minute
+)
+
+// segmentArchive is the archive as a source of segments.
+type segmentArchive struct {
+	objects.Store              // nil: the node has no archive
+	pausedUntil   atomic.Int64 // ns since 1970
+}
+
+// Get implements objects.Store. Its errors wrap nothing, so the archive's broken disk is never taken for
+// this node's.
+func (a *segmentArchive) Get(ctx context.Context, name string, offset, length int64) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, archivePatience)
+	defer cancel()
+	data, err := a.Store.Get(ctx, name, offset, length)
+	if err == nil {
+		return data, nil
+	}
+	onlyThisObject := errors.Is(err, fs.ErrNotExist) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, objects.ErrFrozen)
+	if !onlyThisObject {
+		a.pausedUntil.Store(time.Now().Add(archivePause).UnixNano())
+	}
+	return nil, fmt.Errorf("read the archive: %v", err)
+}
+
+// nameArchived adds to each sealed segment its file in the archive, unless that file has events which
+// this node has erased.
+func (m *manifest) nameArchived(state *core.State) error {
+	v := state.View()
+	defer v.Close()
+	rows, err := v.ArchivedSegments()
+	byDigest := make(map[[32]byte]core.ArchivedSegment, len(rows))
+	for _, row := range rows {
+		if row.Erased >= state.Journal().ErasedBytes(row.First) {
+			byDigest[row.Digest] = row
+		}
+	}
+	for i := range m.Sealed {
+		row := byDigest[m.Sealed[i].name().Digest]
+		m.Sealed[i].Object = row.Object
+		m.Sealed[i].ObjectSize = row.Size
+	}
+	return err
+}
+
+// fetchArchived gets a segment from the archive, as fetchSegment gets it from a member. It reports
+// whether that worked. An error is one of this node's disk, or of ctx.
+func (f *files) fetchArchived(ctx context.Context, s manifestSegment, path string) (bool, error) {
+	name, named := archive.ParseName(s.Object)
+	if !named || f.archive.Store == nil || time.Now().UnixNano() < f.archive.pausedUntil.Load() {
+		return false, nil
+	}
+	content := archive.NewReaderSize(ctx, &f.archive, archive.File{Name: name, Size: s.ObjectSize}, archiveRangeBytes)
+	_, err := f.stageSegment(ctx, s.name(), "the archive", path, func(w io.Writer) (int64, error) {
+		return io.Copy(w, archive.Checked(name, content))
+	})
+	if err == nil || isOwnFailure(err) {
+		return err == nil, err
+	}
+	f.logger.Warn("the archive did not give a segment, so the members are asked", "first", s.First, "error", err)
+	return false, context.Cause(ctx)
+}
