@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -22,6 +23,7 @@ type restorable struct {
 	*testing.T
 	address, raft string
 	stop          func()
+	settings      map[string]string // of the node, besides its name and addresses
 }
 
 // transcript collects the output of several goroutines.
@@ -61,9 +63,11 @@ func newRestorable(t *testing.T) *restorable {
 }
 
 func (r *restorable) start(dir string) {
-	loaded := sure(server.Load(server.Sources{Preset: map[string]string{
+	preset := map[string]string{
 		"node-id": "n1", "peers": "n1=" + r.raft, "data-dir": dir, "listen": r.address, "raft-listen": r.raft, "push-allow": "127.0.0.1",
-	}}))
+	}
+	maps.Copy(preset, r.settings)
+	loaded := sure(server.Load(server.Sources{Preset: preset}))
 	exit := func(code int) { r.Errorf("the node asks for exit code %d", code) }
 	s := sure(server.New(loaded.Config, server.Options{Logger: slog.New(slog.DiscardHandler), Exit: exit}))
 	ctx, cancel := context.WithCancel(context.Background())
