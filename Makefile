@@ -183,6 +183,7 @@ soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hou
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -run CancelAtAnyPoint ./workflows
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h -run OutcomesWithout ./consensus -sim.seeds 5000
+	$(GO) test -count=1 -timeout 3h -run TheArchiveRestores ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h ./store ./log ./core ./router ./cron ./managers/kv ./workflows ./workflows/engine -rapid.checks 3000
 
 .PHONY: deploy-check

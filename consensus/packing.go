@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/store"
 )
@@ -83,8 +84,9 @@ func (p *packing) packOne(ctx context.Context) (more bool, err error) {
 		return false, nil
 	}
 	pace := p.pace(state, packRateOf(state))
-	if after, ok := p.awaitedByArchive(state); ok {
-		more, err = state.Journal().PackAfter(ctx, durable.Mark, after, p.pace(state, p.keepUpRate(state)))
+	if segment, ok := p.awaitedByArchive(state); ok {
+		last := func() event.Position { return state.Meta().Mark.Last }
+		more, err = state.Journal().PackAfter(ctx, durable.Mark, segment.First-1, keepUp(segment, last, pace))
 	} else {
 		more, err = state.Journal().Pack(ctx, durable.Mark, pace)
 	}

@@ -1,27 +1,28 @@
 package consensus
 
 import (
-	"time"
+	"context"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/store"
 )
 
-// keepUpFactor is how much faster than the log grows a leader packs for the archive. Each byte passes
-// the pace twice, as it is written and checked, and the work itself takes time too.
-const keepUpFactor = 3
+// keepUpFactor allows for each byte passing the pace twice, as it is written and as it is checked.
+const keepUpFactor = 2
 
-// awaitedByArchive returns the position before the oldest segment that the archive lacks because it
-// is not packed. Only the leader uploads, so only the leader hurries.
-func (p *packing) awaitedByArchive(state *core.State) (after event.Position, ok bool) {
+// awaitedByArchive returns the oldest segment that the archive lacks because it is not packed. Only
+// the leader uploads, so only the leader hurries.
+func (p *packing) awaitedByArchive(state *core.State) (log.SegmentInfo, bool) {
 	if !p.archived || !p.leads() {
-		return 0, false
+		return log.SegmentInfo{}, false
 	}
 	v := p.core.View()
 	rows, err := v.ArchivedSegments()
 	v.Close()
 	if err != nil {
-		return 0, false // the uploads report it
+		return log.SegmentInfo{}, false // the uploads report it
 	}
 	done := map[event.Position]bool{}
 	for _, row := range rows {
@@ -32,22 +33,23 @@ func (p *packing) awaitedByArchive(state *core.State) (after event.Position, ok 
 	}
 	for _, info := range state.Journal().Segments() {
 		if info.Sealed && !done[info.First] {
-			return info.First - 1, true
+			return info, true
 		}
 	}
-	return 0, false
+	return log.SegmentInfo{}, false
 }
 
-// keepUpRate is packRateOf, but at least as fast as events came in the last second.
-func (p *packing) keepUpRate(state *core.State) func() int64 {
-	usual := packRateOf(state)
-	measured, index := time.Now(), state.Meta().Index
-	growth := int64(packRate / keepUpFactor) // of the log, in bytes a second
-	return func() int64 {
-		if elapsed := time.Since(measured); elapsed >= time.Second {
-			growth = int64(float64(p.files.log.BytesSince(index)) / elapsed.Seconds())
-			measured, index = time.Now(), state.Meta().Index
+// keepUp returns a pace at which a segment is packed before as many new events have come as it has.
+// Each new event lets some bytes pass at once, and only the other bytes wait for the usual pace.
+func keepUp(segment log.SegmentInfo, last func() event.Position, usual store.Pace) store.Pace {
+	perEvent := keepUpFactor * segment.Bytes / int64(segment.Last-segment.First+1)
+	start := last()
+	var passed int64
+	return func(ctx context.Context, bytes int) error {
+		if passed >= int64(last()-start)*perEvent {
+			return usual(ctx, bytes)
 		}
-		return max(usual(), keepUpFactor*growth)
+		passed += int64(bytes)
+		return ctx.Err()
 	}
 }
