@@ -1,6 +1,9 @@
 package server
 
 import (
+	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -26,5 +29,27 @@ func TestMistakesInTheArchivesSettingsAreNamed(t *testing.T) {
 		if !strings.HasPrefix(got, test.want) || test.want == "" && got != "" {
 			t.Errorf("archive %q, secret %q: got %q, want %q", test.archive, test.secret, got, test.want)
 		}
+	}
+}
+
+func TestANodeStartsWithoutItsArchivesFolderAndMetricsTell(t *testing.T) {
+	t.Parallel()
+	cfg := single(t)
+	cfg.Archive = filepath.Join(t.TempDir(), "mount")
+	s := start(t, cfg)
+	s.get(t, "/readyz", isOK)
+	await := func(series string) {
+		t.Helper()
+		line := regexp.MustCompile(`(?m)^edri_archive_` + series)
+		s.get(t, "/metrics", func(_ int, metrics string) bool { return line.MatchString(metrics) })
+	}
+	for _, series := range []string{`failures_total [1-9]`, `writing 0`, `held_bytes [1-9]`, `lag_seconds .*[1-9]`} {
+		await(series)
+	}
+	if err := os.Mkdir(cfg.Archive, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for _, series := range []string{`writing 1`, `index [1-9]`, `uploaded_bytes_total [1-9]`, `gaps_total 0`} {
+		await(series)
 	}
 }
