@@ -168,6 +168,7 @@ func TestTheArchiveGetsABaseDailyAndAfterManyEntries(t *testing.T) {
 		c.write(1)
 		expectBases(2)
 		days.Add(2)
+		c.write(1)
 		expectBases(3)
 		if bases := c.catalog().Bases; bases[2].Size >= bases[1].Size {
 			c.Errorf("the last base has %d bytes, so it has the archived segments", bases[2].Size)

@@ -26,7 +26,7 @@ func (t *Term) uploadBaseIfDue(ctx context.Context) error {
 		return err
 	}
 	last, outgrown := t.chain.newestBase()
-	old := t.Now()-last.Stamp >= int64(baseInterval) && t.State().Meta().Index > last.Index
+	old := t.State().Meta().Stamp-last.Stamp >= int64(baseInterval)
 	wanted := t.baseWanted.Swap(false) // a wish that comes during the upload needs another base
 	if !outgrown && !old && last.Erasure >= erasure && !wanted {
 		return nil
