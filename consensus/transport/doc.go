@@ -59,7 +59,8 @@
 // raft 1.7.3 calls each follower some hundred times a second, with news or without. idle.go holds
 // back calls that have nothing to tell, and beats.go those heartbeats that nobody needs yet.
 // If somebody waits at a follower, notice.go tells it of a commit before raft would: for a forwarded
-// commit, for a read, and for tails while the log is not busy.
+// commit, for a read, and for tails while the log is not busy. In a busy log, a follower with tails
+// applies the commits that a call tells of while it syncs the call's entries.
 //
 // # Concurrency
 //

@@ -131,3 +131,16 @@ func (i *idling) noticed(id raft.ServerID, n notice, taken bool) {
 		i.news.ring()
 	}
 }
+
+// noticeIn returns the notice that a call with entries contains, if readers wait at this node. raft looks at a
+// call's commit index only after it has synced the call's entries. Given the notice first, it applies the
+// committed entries during that sync. Nobody waits for the notice's answer.
+func (t *Raft) noticeIn(rpc raft.RPC) (raft.RPC, bool) {
+	req, ok := rpc.Command.(*raft.AppendEntriesRequest)
+	if !ok || len(req.Entries) == 0 || req.PrevLogEntry == 0 || t.tailed == nil || !t.tailed() {
+		return raft.RPC{}, false
+	}
+	call := *req
+	call.Entries = nil
+	return onlyCompared(raft.RPC{Command: &call, RespChan: make(chan raft.RPCResponse, 1)}), true
+}

@@ -101,3 +101,22 @@ func TestAFollowerHearsOfAnUrgedCommitAtOnce(t *testing.T) {
 		})
 	}
 }
+
+func TestAFollowerWithReadersCommitsBeforeItSyncsNewEntries(t *testing.T) {
+	const call = "2 entries after 7, commit 8"
+	for tailed, want := range map[bool][]string{false: {call}, true: {"0 entries after 7, commit 7", call}} {
+		_, inner := raft.NewInmemTransport("n2")
+		trans := WrapRaft(inner, NewRounds(), Local{Tailed: func() bool { return tailed }})
+		defer trans.Close()
+		trans.pass(raft.RPC{Command: &raft.AppendEntriesRequest{Term: 2, PrevLogEntry: 7, PrevLogTerm: 1,
+			Entries: []*raft.Log{{Index: 8, Term: 2}, {Index: 9, Term: 2}}, LeaderCommitIndex: 8}})
+		var got []string
+		for len(trans.Consumer()) > 0 {
+			req := (<-trans.Consumer()).Command.(*raft.AppendEntriesRequest)
+			got = append(got, fmt.Sprintf("%d entries after %d, commit %d", len(req.Entries), req.PrevLogEntry, req.LeaderCommitIndex))
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("readers wait: %t; raft got %q, want %q", tailed, got, want)
+		}
+	}
+}

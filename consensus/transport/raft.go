@@ -34,7 +34,8 @@ type Local struct {
 	// Beat is the time between two heartbeats to a follower, at most half of the leader's lease;
 	// 0: as Raft sends them.
 	Beat    time.Duration
-	Receive Receiver // takes snapshots
+	Receive Receiver    // takes snapshots
+	Tailed  func() bool // readers wait for new events; nil: never
 }
 
 // Raft is Raft's transport with the corrections of this package.
@@ -45,6 +46,7 @@ type Raft struct {
 	base      Base
 	voter     Voter
 	disk      Disk
+	tailed    func() bool
 	idle      idling
 	beats     beats
 	snapshots receptions
@@ -75,6 +77,7 @@ func WrapRaft(inner Inner, rounds *Rounds, local Local) *Raft {
 		base:      local.Base,
 		voter:     local.Voter,
 		disk:      local.Disk,
+		tailed:    local.Tailed,
 		idle:      idling{news: local.News, stop: lifetime.Done(), told: map[raft.ServerID]told{}, noticing: map[raft.ServerID]bool{}},
 		beats:     beats{interval: local.Beat, rounds: rounds, stop: lifetime.Done()},
 		snapshots: receptions{receive: local.Receive, lifetime: lifetime},
@@ -121,7 +124,11 @@ func (t *Raft) pump() {
 
 // pass hands a call to Raft's main loop.
 func (t *Raft) pass(rpc raft.RPC) {
-	if !t.enqueue(t.voter.asVoter(t.base.aboveBase(onlyCompared(rpc)))) {
+	rpc = t.voter.asVoter(t.base.aboveBase(onlyCompared(rpc)))
+	if notice, ok := t.noticeIn(rpc); ok {
+		t.enqueue(notice)
+	}
+	if !t.enqueue(rpc) {
 		rpc.Respond(nil, raft.ErrTransportShutdown)
 	}
 }
