@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/server"
 )
 
 const (
@@ -15,6 +16,8 @@ const (
 	holdAge = 10 * day
 	// releasedLevel is the feature level of the last release.
 	releasedLevel = 4
+	// restoreToATime is the column that needs an archive.
+	restoreToATime = "restore to a time"
 )
 
 // column is an event in a cluster's life. It gets a site whose program runs and has finished its work,
@@ -39,6 +42,18 @@ var columns = []column{
 		restore := s.save()
 		s.goOn("lost")
 		s.stopProgram()
+		s.stopNode()
+		*s = *restore()
+		s.goOn("new")
+	}},
+	{restoreToATime, func(s *site) {
+		check(s.Archive().Resume(s.ctx)) // an earlier column may have restored the site
+		s.awaitArchive()
+		s.interrupt()
+		restore := s.saveAs(server.RestoreOptions{Archive: server.ArchiveOptions{Place: s.archive}, AtTime: s.now()})
+		s.goOn("lost")
+		s.stopProgram()
+		s.awaitArchive()
 		s.stopNode()
 		*s = *restore()
 		s.goOn("new")

@@ -2,6 +2,7 @@ package meetings
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"io"
 	"log/slog"
@@ -26,16 +27,22 @@ type node struct {
 	*world
 	dir, api, raft string
 	level          uint32 // the highest feature level that it supports
+	archive        string // its folder, or ""
 	stopNode       func()
 }
 
 func (w *world) newNode() *node {
-	return &node{world: w, level: feature.Newest, dir: w.TempDir(), api: must(freeport.Address()), raft: must(freeport.Address())}
+	n := &node{world: w, level: feature.Newest, dir: w.TempDir(), api: must(freeport.Address()), raft: must(freeport.Address())}
+	if w.archived {
+		n.archive = w.TempDir()
+	}
+	return n
 }
 
 func (n *node) startNode() {
 	loaded := must(server.Load(server.Sources{Preset: map[string]string{
 		"node-id": "n1", "peers": "n1=" + n.raft, "data-dir": n.dir, "listen": n.api, "raft-listen": n.raft, "push-allow": "127.0.0.0/8",
+		"archive": n.archive, "archive-lag": "100ms",
 	}}))
 	s := must(server.New(loaded.Config, server.Options{Logger: quiet, Exit: os.Exit, Tune: n.tune}))
 	stop := n.background(s.Run)
@@ -71,9 +78,17 @@ func (n *node) backUp() string {
 	return path
 }
 
-func (w *world) restoreNode(backup string) *node {
+// awaitArchive waits until the archive has all writes so far.
+func (n *node) awaitArchive() {
+	now := n.now()
+	n.await("the uploads", func() bool { return must(n.Archive().Status(n.ctx, true)).ArchivedUntil.After(now) })
+}
+
+func (w *world) restoreNode(from server.RestoreOptions) *node {
 	n := w.newNode()
-	must(server.Restore(w.ctx, server.RestoreOptions{Path: backup, DataDir: n.dir, NodeID: "n1", RaftAdvertise: n.raft, Logger: quiet}))
+	n.archive = cmp.Or(from.Archive.Place, n.archive)
+	from.DataDir, from.NodeID, from.RaftAdvertise, from.Logger = n.dir, "n1", n.raft, quiet
+	must(server.Restore(w.ctx, from))
 	return n
 }
 

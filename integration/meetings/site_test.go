@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/server"
 )
 
 // A piece is ordered in the stream orders. Whoever books it commits a receipt.
@@ -169,11 +170,16 @@ func (s *site) notice(p *piece) string {
 
 // save takes a backup, and returns a function that makes a site of it.
 func (s *site) save() (restore func() *site) {
-	backup, open := s.backUp(), slices.Clone(s.open)
+	return s.saveAs(server.RestoreOptions{Path: s.backUp()})
+}
+
+// saveAs notes the site's open work, and returns a function that restores the site.
+func (s *site) saveAs(from server.RestoreOptions) (restore func() *site) {
+	open := slices.Clone(s.open)
 	values := slices.Clone(s.values)
 	received := slices.Clone(s.received)
 	return func() *site {
-		restored := &site{node: s.restoreNode(backup), name: s.name, version: s.version, open: open, reader: s.reader.clone(), received: received}
+		restored := &site{node: s.restoreNode(from), name: s.name, version: s.version, open: open, reader: s.reader.clone(), received: received}
 		restored.values = values
 		restored.lake = s.lake.clone(s.T)
 		restored.startNode()

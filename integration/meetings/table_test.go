@@ -69,6 +69,7 @@ type world struct {
 	bank         *bank
 	pieces       []*piece
 	sites        int
+	archived     bool // each node has an archive
 	search       openSearch
 	headquarters *node        // to which the sites link, or nil
 	ahead        atomic.Int64 // of the real time
@@ -88,6 +89,7 @@ func meet(t *testing.T, r row, sequence ...column) {
 	ctx, cancel := context.WithTimeout(t.Context(), *patience)
 	defer cancel()
 	w := &world{T: t, ctx: ctx, row: r, bank: newBank(t)}
+	w.archived = slices.ContainsFunc(sequence, func(c column) bool { return c.name == restoreToATime })
 	level := uint32(feature.Newest)
 	if sequence[0].name == upgrade.name {
 		level = releasedLevel
