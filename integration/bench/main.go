@@ -175,6 +175,7 @@ var all = []struct {
 	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},
 	{"console", (*bench).console, "each page with -runs runs, divided by the same with a thousandth; a first visit; a long run; appends beside open consoles"},
 	{"links", (*bench).links, "a link's rate, delay and cost, and a switch's rate; beside NATS after 'make peers'"},
+	{"archive", (*bench).archive, "rate and memory during -full appends with an archive, divided by the same without; its lag; a replay"},
 	{"history", (*bench).history, "where, SQL and exports on -orders events, beside jq, PostgreSQL and DuckDB; after 'make outside'"},
 }
 
