@@ -7,6 +7,7 @@ import contextvars
 import inspect
 import threading
 import time
+from collections import deque
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import partial
@@ -175,7 +176,9 @@ class Attempts(Part):
     def __init__(self, steps: Mapping[str, Step[..., Any]]) -> None:
         self._steps = steps
         self._threads = _Threads()
-        self._tasks: set[asyncio.Task[None]] = set()  # the loop keeps only weak references
+        self._tasks: dict[Attempt, asyncio.Task[None]] = {}  # the loop keeps only weak references
+        self._unstarted: deque[tuple[Attempt, Callable[[], Any], contextvars.Context]] = deque()
+        self._waking = False
         # Only the link's thread changes these.
         self._kept: dict[str, Attempt] = {}
         self._asked: dict[int, tuple[str, Attempt]] = {}  # by the ids of this connection
@@ -253,24 +256,33 @@ class Attempts(Part):
         begun._succeed(value)
 
     def _spawn(self, begun: Attempt, function: Callable[[], Any]) -> None:
-        async def call() -> None:
-            _current.set(begun)
-            begun._task = asyncio.current_task()
-            try:
-                if begun.canceled.is_set():
-                    raise asyncio.CancelledError
-                with begun._span():
-                    value = await function()
-            except BaseException as error:  # noqa: BLE001
-                return begun._fail(error)
-            begun._succeed(value)
+        """Wakes the loop once for attempts that come together. Each wake-up is a system call, and yields the GIL."""
+        self._unstarted.append((begun, function, contextvars.copy_context()))
+        if not self._waking or self._wire.loop.is_closed():  # a closed loop raises, which ends the App
+            self._waking = True
+            self._wire.loop.call_soon_threadsafe(self._create_tasks)
 
-        def create_task() -> None:
-            task = self._wire.loop.create_task(call())
-            self._tasks.add(task)
-            task.add_done_callback(self._tasks.discard)
+    def _create_tasks(self) -> None:
+        self._waking = False
+        while self._unstarted:
+            begun, function, context = self._unstarted.popleft()
+            task = context.run(self._wire.loop.create_task, self._await(begun, function))
+            if not task.done():  # the loop may start its tasks eagerly
+                self._tasks[begun] = task
 
-        self._wire.loop.call_soon_threadsafe(create_task)
+    async def _await(self, begun: Attempt, function: Callable[[], Any]) -> None:
+        _current.set(begun)
+        begun._task = asyncio.current_task()
+        try:
+            if begun.canceled.is_set():
+                raise asyncio.CancelledError
+            with begun._span():
+                value = await function()
+        except BaseException as error:  # noqa: BLE001
+            return begun._fail(error)
+        finally:
+            self._tasks.pop(begun, None)
+        begun._succeed(value)
 
 
 class _Threads:

@@ -26,7 +26,7 @@ def encode_line(kind: str, message: Message) -> bytes:
 def decode_line(line: bytes) -> tuple[str, Message]:
     """A tunnel's message or a key may nest deeper than Python decodes. It stays bytes, and does not end the App."""
     try:
-        message: dict[str, Message] = from_json(line)
+        message: dict[str, Message] = from_json(line.decode("utf-8", "surrogatepass"))
     except RecursionError:
         field, depth = re.search(rb'[,{]"(data|value)":(?=[\[{])', line[1:]), 0
         if not field:

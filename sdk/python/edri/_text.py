@@ -16,6 +16,8 @@ _quote = json.encoder.encode_basestring
 
 # Python refuses to parse or print a longer int by default, since the time for that is quadratic.
 _MAX_INT_DIGITS = 4300
+# A program may lower that limit, but not below this length.
+_SAFE_INT_DIGITS = 640
 
 
 class ExactFloat(float):
@@ -39,7 +41,7 @@ class Written(str):
 def from_json(text: str | bytes) -> Any:
     if not isinstance(text, str):
         text = text.decode(json.detect_encoding(text), "surrogatepass")
-    return _decoder.decode(text)
+    return (_short_decoder if len(text) <= _SAFE_INT_DIGITS else _decoder).decode(text)
 
 
 def write(value: Any, other: Callable[[Any], str] | None = None) -> str:
@@ -51,6 +53,8 @@ def write(value: Any, other: Callable[[Any], str] | None = None) -> str:
 
 
 def _parse_int(text: str) -> int | Decimal:
+    if len(text) <= _SAFE_INT_DIGITS:
+        return int(text)
     if len(text.lstrip("-")) <= _MAX_INT_DIGITS:
         with suppress(ValueError):  # the program has lowered the limit
             return int(text)
@@ -71,6 +75,7 @@ def _parse_float(text: str) -> float:
 
 
 _decoder = json.JSONDecoder(parse_int=_parse_int, parse_float=_parse_float)
+_short_decoder = json.JSONDecoder(parse_float=_parse_float)
 
 
 def _encode(value: Any, other: Callable[[Any], str] | None) -> str:
