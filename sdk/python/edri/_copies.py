@@ -6,15 +6,15 @@ import sys
 import threading
 import traceback
 from asyncio.events import _get_running_loop, _set_running_loop
-from collections.abc import AsyncGenerator, Mapping
+from collections.abc import AsyncGenerator, Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
 from queue import SimpleQueue
-from typing import Any
+from typing import Any, TypeVar
 
 from ._copy import Copy
 from ._define import Step, Workflow
-from ._guard import guard_thread
+from ._guard import guard_thread, unguard_thread
 from ._interrupt import interrupt
 from ._link import start_thread
 from ._loop import Loop
@@ -22,6 +22,8 @@ from ._parts import Outbox, Part, Wire
 from ._places import is_in_debugger, place_of_frame, with_place
 from ._turns import Dropped
 from ._values import Message
+
+T = TypeVar("T")
 
 _UNWIND_SECONDS = 1
 
@@ -115,7 +117,6 @@ class Copies(Part):
         copy = job.copy
         if copy.dropped or (copy.unwanted and job.kind != "drop"):
             return True
-        guard_thread()
         _set_running_loop(copy)
         copy.thread = threading.get_ident()
         self._playing[job] = ended
@@ -123,16 +124,24 @@ class Copies(Part):
         if job.kind == "turn":
             answer = copy.play(job.message)
         elif job.kind == "look":
-            answer = copy.look(job.message, self._steps)
+            answer = _guarded(copy.look, job.message, self._steps)
         else:
-            copy.unwind()
+            _guarded(copy.unwind)
         replaced = self._playing.pop(job, None) is None
         if replaced:
-            copy.unwind()
+            _guarded(copy.unwind)
         elif answer:
             job.outbox.put(answer)
         _set_running_loop(None)
         return not replaced
+
+
+def _guarded(function: Callable[..., T], *args: Any) -> T:
+    """Outside a turn the guard refuses nothing, but it ends stuck code."""
+    guard_thread()
+    result = function(*args)
+    unguard_thread()
+    return result
 
 
 def _keep_generator(generator: AsyncGenerator[Any, Any]) -> None:

@@ -12,6 +12,7 @@ from collections import deque
 from collections.abc import Callable, Mapping
 from functools import cached_property, partial
 from itertools import accumulate
+from types import CoroutineType
 from typing import Any
 
 from ._branches import Branches
@@ -21,7 +22,7 @@ from ._define import Function, Step, Workflow, present
 from ._errors import Failure
 from ._failure import EXPECTED, MAX_VALUE_BYTES, InvalidSignal, describe, encode_code_failure, leaves
 from ._futures import Task
-from ._guard import guard_thread
+from ._guard import guard_thread, unguard_thread
 from ._handoff import call_on_thread
 from ._json import encode_input, encode_public, to_json
 from ._loop import Loop
@@ -79,6 +80,7 @@ class Copy(Loop):
             late = self._take_signals(turn["signals"]) if "signals" in turn else None
             if "start" in turn:
                 self._main = self.create_task(self._run())
+            guard_thread()  # so far, no code of the workflow has run
             if self.ready or self.watches.due or self.watches.idle:
                 self.run_until_waiting()
             for news in turn.get("news", ()):
@@ -94,6 +96,7 @@ class Copy(Loop):
         if "marks" in turn and MARK in turn["marks"]:  # new code may not have asked for it
             self.corrects_values = True
         commands, self.commands = self.commands or [], None
+        unguard_thread()
         return self._answer(commands)
 
     def look(self, look: Message, steps: Mapping[str, Step[..., Any]]) -> bytes:
@@ -111,7 +114,7 @@ class Copy(Loop):
             value = function(*args, **kwargs)
         else:
             value = await call_on_thread(self, self._prepare_thread, partial(function, *args, **kwargs))
-        return await value if inspect.isawaitable(value) else value
+        return await value if type(value) is CoroutineType or inspect.isawaitable(value) else value
 
     def _prepare_thread(self) -> None:
         _set_running_loop(self)

@@ -8,6 +8,7 @@ import inspect
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from types import FunctionType
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from ._corrections import with_rules
@@ -135,11 +136,20 @@ def step_options(
 
 def decode(value: Any, annotation: Any, what: str) -> Any:
     """Raises a final Failure if the value does not have the type."""
+    if annotation is Any or (type(value) is annotation and annotation in _SCALARS):
+        return value
     try:
-        return value if type(value) is annotation and annotation in _SCALARS else from_plain(value, annotation)
+        return from_plain(value, annotation)
     except ValueError as error:
         report_undecoded(f"{what}: {error}")
         raise Failure("edri.invalid", f"{what}: {error}", final=True) from None
+
+
+def _is_async(function: Callable[..., Any]) -> bool:
+    """Each run asks this about its handlers, and inspect makes 25 calls under the guard."""
+    if type(function) is FunctionType and not function.__dict__:  # an attribute may mark it as async
+        return bool(function.__code__.co_flags & inspect.CO_COROUTINE)
+    return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(type(function).__call__)
 
 
 class Function:
@@ -147,7 +157,7 @@ class Function:
 
     def __init__(self, function: Callable[..., Any]) -> None:
         self.call = function
-        self.is_async = inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(type(function).__call__)
+        self.is_async = _is_async(function)
 
     @functools.cached_property
     def signature(self) -> inspect.Signature:

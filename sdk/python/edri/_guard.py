@@ -15,6 +15,7 @@ import sys
 import threading
 import traceback
 from asyncio.events import _get_running_loop
+from functools import partial
 from types import FrameType
 from typing import Any
 
@@ -43,13 +44,20 @@ _SHARED_RANDOM = getattr(random.random, "__self__", None)
 unchecked = contextvars.ContextVar("edri.unchecked", default=False)
 _collector = threading.local()
 
+# From Python 3.12 on, removing the last profile function discards the optimized bytecode of the whole process.
+# So the guard makes way for a built-in that takes three arguments and has no effect.
+_NO_GUARD = slice if sys.version_info >= (3, 12) else None
+
 
 def guard_thread() -> None:
-    """Guards the calling thread. Call it again after each turn: Python removes a profile function that raises."""
-    if sys.getprofile() is not _profile:
-        if _note_collection not in gc.callbacks:
-            gc.callbacks.append(_note_collection)
-        sys.setprofile(_profile)
+    """Guards the calling thread. Call it before any code of a workflow may run."""
+    if _note_collection not in gc.callbacks:
+        gc.callbacks.append(_note_collection)
+    sys.setprofile(_profile)
+
+
+unguard_thread = partial(sys.setprofile, _NO_GUARD)
+"""Lets the SDK's own work between two turns run at full speed."""
 
 
 def _note_collection(phase: str, _: object) -> None:
