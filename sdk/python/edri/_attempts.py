@@ -32,6 +32,8 @@ from ._writes import worker_effects
 
 _MAX_HEARTBEAT_BYTES = 64 << 10
 _IDLE_THREAD_SECONDS = 60
+# With more attempts, their results are cheaper in common messages.
+_FEW_ATTEMPTS = 4
 
 _current: contextvars.ContextVar[Attempt] = contextvars.ContextVar("edri.attempt")
 
@@ -71,6 +73,7 @@ class Attempt:
         self._beat_waits = False
         self._result: bytes | None = None  # the fields of the result
         self._asker: tuple[Outbox, int] | None = None
+        self._is_among_few = False
 
     @property
     def effect_id(self) -> str:
@@ -125,7 +128,9 @@ class Attempt:
 
     def _report(self) -> None:
         if self._asker and self._result is not None:
-            self._asker[0].put(b'{"result":{"id":%d,%b}}\n' % (self._asker[1], self._result))
+            outbox, id = self._asker
+            put = outbox.put_now if self._is_among_few else outbox.put
+            put(b'{"result":{"id":%d,%b}}\n' % (id, self._result))
 
     def _cancel(self) -> None:
         if self._result is None and not self.canceled.is_set():
@@ -226,6 +231,7 @@ class Attempts(Part):
         self._forget(key)
         begun = self._kept[key] = held or Attempt(message)
         self._asked[id], self._ids[key] = (key, begun), id
+        begun._is_among_few = len(self._kept) <= _FEW_ATTEMPTS
         begun._attach(self._wire.outbox, id)
         if held:
             return

@@ -130,6 +130,8 @@ class Copies(Part):
         replaced = self._playing.pop(job, None) is None
         if replaced:
             _guarded(copy.unwind)
+        elif answer and self._jobs.empty():
+            job.outbox.put_now(answer)
         elif answer:
             job.outbox.put(answer)
         _set_running_loop(None)

@@ -9,6 +9,7 @@ import socket
 import threading
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import partial
 
 from ._errors import Error, NoToken
 from ._io import Blocking
@@ -131,7 +132,7 @@ class Link:
 
     def _exchange(self, connection: WebSocket) -> None:
         """Returns after the host's last goodbye. Raises OSError if the connection is lost."""
-        self._socket, outbox = connection, Outbox()
+        self._socket, outbox = connection, Outbox(partial(self._offer, connection))
         connection.set_timeout(_SILENCE_SECONDS)
         writer = start_thread("writer", lambda: self._write(connection, outbox), pausable=False)
         try:
@@ -152,6 +153,10 @@ class Link:
             connection.close()
             for part in self._parts:
                 part.disconnected()
+
+    def _offer(self, connection: WebSocket, lines: bytes) -> bytes | None:
+        """A debugger could stop the caller in its write, and with it the pings."""
+        return lines if self._wire.debugging else connection.offer(lines)
 
     def _write(self, connection: WebSocket, outbox: Outbox) -> None:
         debugging = False

@@ -46,14 +46,25 @@ class Outbox:
     It needs no bound of its own: each line answers a message, and the host limits its open messages.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, offer: Callable[[bytes], bytes | None] = lambda lines: lines) -> None:
+        """offer writes lines without waiting. It returns None if all is written, and else the lines for the writer."""
         self.closed = False
+        self._offer = offer
         self._lines: SimpleQueue[Line] = SimpleQueue()
+        self._unwritten: list[None] = []  # an item for each put, until it is written: a counter without a lock
+        self._taken = 0
 
     def put(self, line: Line) -> None:
         """Takes whole lines, or a function that returns them when they are sent."""
         if not self.closed:
+            self._unwritten.append(None)
             self._lines.put(line)
+
+    def put_now(self, lines: bytes) -> None:
+        """Is put for lines that no others follow soon. It saves the writer's wake-up, unless earlier lines wait."""
+        rest = lines if self.closed or self._unwritten else self._offer(lines)
+        if rest is not None:
+            self.put(rest)
 
     def send(self, kind: str, message: Message) -> None:
         self.put(encode_line(kind, message))
@@ -63,12 +74,15 @@ class Outbox:
         self._lines.put(b"")
 
     def take(self, timeout: float) -> bytes:
-        """Returns all waiting lines, or none after the timeout."""
+        """Returns all waiting lines, or none after the timeout. The caller writes them before it calls again."""
+        del self._unwritten[: self._taken]
+        self._taken = 0
         try:
             lines = [self._lines.get(timeout > 0, timeout)]  # Python 3.9 may wait for ever with a timeout of 0
         except Empty:
             return b""
         lines += [self._lines.get() for _ in range(self._lines.qsize())]
+        self._taken = len(lines)
         return b"".join([line if isinstance(line, bytes) else line() for line in lines])
 
 

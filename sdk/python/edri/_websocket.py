@@ -18,6 +18,7 @@ from ._servers import Server
 _ACCEPT_SUFFIX = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 _MAX_HEAD_BYTES = 64 << 10
 _READ_BYTES = 128 << 10
+_MAX_OFFER_BYTES = 16 << 10
 _FINAL, _BINARY, _CLOSE, _PING, _PONG = 0x80, 2, 8, 9, 10
 
 
@@ -40,6 +41,10 @@ class _Stream:
         self._writing = threading.Lock()  # taken before _ciphering
         self._ciphering = threading.Lock()
         self._tls = context and context.wrap_bio(self._received, self._to_send, server_hostname=server.address[0])
+        self._nonblocking = self.socket.dup()  # a socket with a timeout waits for room
+        self._nonblocking.setblocking(False)
+        self.unsent = b""
+        """The bytes that write_at_once has left to the next write."""
 
     def shake_hands(self) -> None:
         while self._tls:
@@ -65,19 +70,54 @@ class _Stream:
     def write(self, data: bytes) -> None:
         """Waits for as long as it takes. The reader notices a dead peer, and closes the connection."""
         with self._writing:
-            if self._tls:
-                with self._ciphering:
-                    self._tls.write(data)
-                    data = self._to_send.read()
-            rest = memoryview(data)
+            rest = memoryview(self.unsent + self._encrypt(data))
+            self.unsent = b""
             while rest:
                 with suppress(socket.timeout):
                     rest = rest[self.socket.send(rest) :]
+
+    def write_at_once(self, data: bytes) -> bool:
+        """Never waits. Reports whether it has taken the data, of which a part may stay in unsent."""
+        if not self._writing.acquire(blocking=False):
+            return False
+        try:
+            self.unsent += self._encrypt(data)
+            self.unsent = self.unsent[self._nonblocking.send(self.unsent) :]
+        except OSError:  # there is no room, or the connection has ended, which the reader notices
+            pass
+        finally:
+            self._writing.release()
+        return True
+
+    def close(self) -> None:
+        with self._writing:  # else a write could reach the next owner of the file descriptor
+            self._nonblocking.close()
+            self.socket.close()
+
+    def _encrypt(self, data: bytes) -> bytes:
+        if not self._tls:
+            return data
+        with self._ciphering:
+            self._tls.write(data)
+            return self._to_send.read()
 
     def _receive(self) -> bytes:
         if data := self.socket.recv(_READ_BYTES):
             return data
         raise ConnectionError("the other side closed the connection")
+
+
+def _frame(data: bytes, opcode: int) -> bytes:
+    size = len(data)
+    if size < 126:
+        head = struct.pack("!BB", _FINAL | opcode, 0x80 | size)
+    elif size < 1 << 16:
+        head = struct.pack("!BBH", _FINAL | opcode, 0x80 | 126, size)
+    else:
+        head = struct.pack("!BBQ", _FINAL | opcode, 0x80 | 127, size)
+    mask = os.urandom(4)
+    masked = int.from_bytes(data, "little") ^ int.from_bytes((mask * (size // 4 + 1))[:size], "little")
+    return head + mask + masked.to_bytes(size, "little")
 
 
 class WebSocket:
@@ -86,12 +126,13 @@ class WebSocket:
     def __init__(self, server: Server, path: str, headers: dict[str, str], timeout: float) -> None:
         self._stream = _Stream(server, timeout)
         self._buffer = bytearray()
+        self._process = os.getpid()
         self.server, self.url = server, server.url
         try:
             self._stream.shake_hands()
             self.headers = self._upgrade(server, path, headers)
         except BaseException:
-            self._stream.socket.close()
+            self._stream.close()
             raise
 
     def set_timeout(self, seconds: float) -> None:
@@ -99,16 +140,19 @@ class WebSocket:
         self._stream.socket.settimeout(seconds)
 
     def send(self, data: bytes, opcode: int = _BINARY) -> None:
-        size = len(data)
-        if size < 126:
-            head = struct.pack("!BB", _FINAL | opcode, 0x80 | size)
-        elif size < 1 << 16:
-            head = struct.pack("!BBH", _FINAL | opcode, 0x80 | 126, size)
-        else:
-            head = struct.pack("!BBQ", _FINAL | opcode, 0x80 | 127, size)
-        mask = os.urandom(4)
-        masked = int.from_bytes(data, "little") ^ int.from_bytes((mask * (size // 4 + 1))[:size], "little")
-        self._stream.write(head + mask + masked.to_bytes(size, "little"))
+        self._stream.write(_frame(data, opcode))
+
+    def offer(self, data: bytes) -> bytes | None:
+        """Sends without waiting. Returns None if all is sent, and else the data for a call of send, possibly empty."""
+        if len(data) > _MAX_OFFER_BYTES or os.getpid() != self._process:  # a forked child shares the socket
+            return data
+        try:
+            if not self._stream.write_at_once(_frame(data, _BINARY)):
+                return data
+        except BaseException:  # of a signal's handler: nobody knows how much was written
+            self.interrupt()
+            raise
+        return b"" if self._stream.unsent else None
 
     def receive(self) -> bytes:
         """Returns the data of the next frame. It need not be a whole message."""
@@ -133,7 +177,7 @@ class WebSocket:
 
     def close(self) -> None:
         self.interrupt()
-        self._stream.socket.close()
+        self._stream.close()
 
     def _take(self, size: int) -> bytes:
         while len(self._buffer) < size:
