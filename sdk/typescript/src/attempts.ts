@@ -108,7 +108,11 @@ export class Attempts {
     let mayHaveEffects = false;
     let hasReturned = false;
     const attempt: Attempt = {
-      ...{ number, runId, workflow, details, client: this.client },
+      number,
+      runId,
+      workflow,
+      details,
+      client: this.client,
       get effectId() {
         mayHaveEffects = true;
         return effectId;

@@ -73,7 +73,7 @@ export class Calls implements Record<keyof Context, unknown> {
   run({ name, options: own }: Step, value?: unknown, options: StepOptions & Cancelable = {}) {
     this.#copy.mustArrive(value, `input of step ${name}`);
     const all = { ...own, ...("queueTimeout" in options && { slotTimeout: undefined }), ...options };
-    const command = { op: "step", name, value, ...encodeOptions(all) };
+    const command = { op: "step", name, value, ...(Object.keys(all).length > 0 && encodeOptions(all)) };
     return this.#waits.operation(command, options, undefined, own.throws);
   }
 

@@ -95,7 +95,7 @@ export class Copy implements Guarded {
   /** Plays a turn. At each yield, the code runs until all of it waits. */
   *play(turn: Message): Generator<void, void> {
     this.turn = turn;
-    this.#said.clear();
+    if (this.#said.size > 0) this.#said.clear();
     const signals: Message[] = turn.signals ?? [];
     let delivered = this.#deliver(signals, 0, undefined);
     if (this.#ended || this.#last) return;
@@ -164,9 +164,9 @@ export class Copy implements Guarded {
       }
       part.push(command);
     }
-    const awaits = this.#ended ? [] : [...new Set([...this.waiters].flatMap((waiter) => waiter.signals ?? []))];
+    const awaits = this.#ended || this.waiters.size === 0 ? "" : `,"awaits":${JSON.stringify(this.#awaited())}`;
     const undecoded = this.#undecoded.length > 0 ? `,"undecoded":${JSON.stringify(this.#undecoded.splice(0))}` : "";
-    this.send(`{"did":{"copy":${this.id},"do":[${part.join(",")}],"awaits":${JSON.stringify(awaits)}${undecoded}}}`);
+    this.send(`{"did":{"copy":${this.id},"do":[${part.join(",")}]${awaits}${undecoded}}}`);
   }
 
   /** Tells the host of a value that does not fit its schema. It pauses the run if earlier code took the value. */
@@ -247,6 +247,10 @@ export class Copy implements Guarded {
     // If the host has no use for this message, the next turn pauses the run.
     this.send(toJSON({ crash: { copy: this.id, ...crash } }));
     this.warn(`edri: run ${this.start.id} cannot go on: ${message}`, error ?? new Error(message));
+  }
+
+  #awaited(): string[] {
+    return [...new Set([...this.waiters].flatMap((waiter) => waiter.signals ?? []))];
   }
 
   #cancel(reason: string): void {

@@ -15,8 +15,9 @@ export class ExactNumber extends Number {
   }
 }
 
-// Only a number with 16 digits, or with a long exponent, can be rounded.
-const mayRound = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
+// Only a number with 16 digits, or with a long exponent, can be rounded. Ids and seeds have such digits too,
+// but a number follows a colon, a comma, a bracket or a space.
+const mayRound = /(?:^|[:,[\s])-?(?:[\d.]{16}|[\d.]+[eE][+-]?\d{3})/;
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
 // It is made once, because a workflow's turn must not use randomness. It never leaves fromJSON.
@@ -52,7 +53,10 @@ function isPlain(value: unknown, depth: number): boolean {
     return true;
   }
   if (Object.getPrototypeOf(value) !== Object.prototype || Symbol.toStringTag in value) return false;
-  for (const item of Object.values(value)) if (item !== undefined && !isPlain(item, depth + 1)) return false;
+  for (const name in value) {
+    const item = (value as Record<string, unknown>)[name];
+    if (item !== undefined && !isPlain(item, depth + 1)) return false;
+  }
   return true;
 }
 

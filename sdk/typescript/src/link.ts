@@ -44,6 +44,7 @@ export class Link {
   #thread?: Worker;
   #open = false;
   #lines = "";
+  #flushIsDue = false;
   #onMessage: (message: FromThread) => void = () => {};
 
   constructor(private readonly settings: Settings) {}
@@ -51,8 +52,17 @@ export class Link {
   /** Drops the line if there is no connection. */
   send(line: string): void {
     if (!this.#open) return;
-    if (!this.#lines) setImmediate(() => this.flush());
+    if (!this.#flushIsDue) this.#flushSoon();
     this.#lines += line + "\n";
+  }
+
+  /** Flushes after the callbacks of setImmediate that are waiting now. */
+  #flushSoon(): void {
+    this.#flushIsDue = true;
+    setImmediate(() => {
+      this.#flushIsDue = false;
+      this.flush();
+    });
   }
 
   flush(): void {
@@ -209,7 +219,9 @@ export class Link {
   #receive(lines: string, worker: Served, ending: Partial<Ending>): void {
     for (const line of lines.split("\n")) {
       if (!line) continue;
-      const [kind, message] = Object.entries(fromJSON(line) as Message)[0] ?? [""];
+      const decoded = fromJSON(line) as Message;
+      const kind = Object.keys(decoded)[0] ?? "";
+      const message = decoded[kind];
       if (kind === "hello") ending.worked = true;
       if (kind !== "bye") worker.receive(kind, message, line);
       else {
@@ -217,6 +229,7 @@ export class Link {
         this.#post({});
       }
     }
+    this.#flushSoon(); // so the answers to turns need no further round of the event loop
   }
 
   #post(message: ToThread): void {

@@ -14,6 +14,7 @@ const final = 0x80;
 const newline = 10;
 
 let masks = randomBytes(0);
+let nextMask = 0;
 
 export function sendText(socket: Socket, message: string): void {
   socket.write(frame(text, Buffer.from(message, "utf8")));
@@ -22,19 +23,30 @@ export function sendText(socket: Socket, message: string): void {
 function frame(opcode: number, payload: Uint8Array): Uint8Array {
   const { length } = payload;
   const start = (length < 126 ? 2 : length < 1 << 16 ? 4 : 10) + 4;
-  const bytes = Buffer.allocUnsafe(start + length).fill(0, 0, start);
+  const bytes = Buffer.allocUnsafe(start + length);
   bytes[0] = final | opcode;
   bytes[1] = final | (length < 126 ? length : length < 1 << 16 ? 126 : 127);
-  if (length >= 1 << 16) bytes.writeUInt32BE(length, 6);
+  if (length >= 1 << 16) bytes.fill(0, 2, 6).writeUInt32BE(length, 6);
   else if (length >= 126) {
     bytes[2] = length >> 8;
     bytes[3] = length;
   }
-  if (masks.length === 0) masks = randomBytes(4096);
-  bytes.set(masks.subarray(0, 4), start - 4);
-  for (let i = 0; i < length; i++) bytes[start + i] = payload[i] ^ masks[i & 3];
-  masks = masks.subarray(4);
+  if (nextMask === masks.length) {
+    masks = randomBytes(4096);
+    nextMask = 0;
+  }
+  const mask = start - 4;
+  for (let i = mask; i < start; i++) bytes[i] = masks[nextMask++];
+  for (let i = 0; i < length; i++) bytes[start + i] = payload[i] ^ bytes[mask + (i & 3)];
   return bytes;
+}
+
+/** Returns the length of the head if the bytes are one short text frame of whole lines, as most are. Otherwise 0. */
+function startOfLines(bytes: Uint8Array): number {
+  if (bytes[0] !== (final | text) || bytes[1] > 126 || bytes[bytes.length - 1] !== newline) return 0;
+  const start = bytes[1] < 126 ? 2 : 4;
+  const length = bytes[1] < 126 ? bytes[1] : (bytes[2] << 8) | bytes[3];
+  return start + length === bytes.length ? start : 0;
 }
 
 /** Returns the function that takes the socket's bytes. It passes whole lines on. */
@@ -44,6 +56,8 @@ export function receiver(socket: Socket, onLines: (lines: string) => void): (byt
   let need = 2;
   let unfinished: Uint8Array[] = [];
   return (bytes) => {
+    const from = size === 0 && unfinished.length === 0 ? startOfLines(bytes) : 0;
+    if (from > 0) return onLines((bytes as Buffer).toString("utf8", from));
     parts.push(bytes);
     size += bytes.length;
     if (size < need) return;

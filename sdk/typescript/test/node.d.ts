@@ -18,11 +18,6 @@ declare module "node:fs" {
 
 declare module "node:process" {
   export const argv: string[];
-  export const stdin: object;
-}
-
-declare module "node:readline" {
-  export function createInterface(options: { input: object }): { on(event: "line", f: (line: string) => void): void };
 }
 
 declare module "node:crypto" {
