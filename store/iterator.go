@@ -158,7 +158,7 @@ func (it *Iterator) add(s source) {
 
 // addLayer adds a layer's tree; one that goes on changing is copied first.
 func (it *Iterator) addLayer(l layer, changing bool) {
-	if l == nil || l[it.table] == nil || l[it.table].Len() == 0 {
+	if !l.hasWithin(it.table, it.lo, it.hi) { // after a needless copy, the next writes would copy their nodes
 		return
 	}
 	tr := l[it.table]

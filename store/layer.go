@@ -38,6 +38,18 @@ func (l layer) get(t Table, key []byte) (value []byte, known bool) {
 	return l[t].Get(viewString(key))
 }
 
+// hasWithin reports whether the layer knows a key in [lo, hi). A nil bound is open.
+func (l layer) hasWithin(t Table, lo, hi []byte) (has bool) {
+	if l == nil || l[t] == nil {
+		return false
+	}
+	l[t].Ascend(viewString(lo), func(key string, _ []byte) bool {
+		has = hi == nil || key < viewString(hi)
+		return false
+	})
+	return has
+}
+
 // set returns the value that the layer had before, nil if none.
 func (l layer) set(t Table, key string, value []byte) (was []byte) {
 	if l[t] == nil {
