@@ -85,6 +85,7 @@ func (c *State) applyEntry(b []byte) ([]Outcome, error) {
 		if err := decodeSome(some, &e); err != nil {
 			return nil, fmt.Errorf("commits from %d on: %w", len(outcomes), err)
 		}
+		c.prefetchRows(some)
 		c.window.prefetch(some)
 		for i := range some {
 			o, err := c.applyCommit(&some[i])

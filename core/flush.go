@@ -57,6 +57,12 @@ func (c *State) Durable() Meta { return *c.durable.Load() }
 // DurableIndex returns the index of the last entry whose effects are on disk.
 func (c *State) DurableIndex() uint64 { return c.durable.Load().Index }
 
+// DirtyLeaves estimates how many pages with rows the next flush changes in the state's file. The
+// goroutine of Apply calls it.
+func (c *State) DirtyLeaves() int {
+	return c.db.DirtyLeaves() + len(c.heads.dirty) // only Publish writes the streams' rows
+}
+
 // DirtyBytes returns about how much a flush would write.
 func (c *State) DirtyBytes() int64 {
 	return int64(c.db.DirtyBytes()) + c.journal.DirtyBytes()

@@ -52,13 +52,14 @@ type Row interface {
 
 // row has the columns that do not depend on the message's type.
 type row struct {
-	number uint32
-	name   string
-	level  uint32
-	weight func(body []byte) int // nil: 1
-	spares bool
-	guards bool
-	leads  bool // a guard that may stand alone
+	number   uint32
+	name     string
+	level    uint32
+	weight   func(body []byte) int         // nil: 1
+	prefetch func(p Prefetch, body []byte) // nil: none
+	spares   bool
+	guards   bool
+	leads    bool // a guard that may stand alone
 }
 
 func (r *row) columns() *row { return r }

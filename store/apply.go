@@ -19,6 +19,10 @@ type applyState struct {
 
 	dirty     uint64 // set of tables with changes since the last Publish
 	published int64  // arena.used at the last Publish
+
+	depths        [maxTables]int // pages from a table's root to a leaf in file; 0: not known yet
+	writes, reads uint           // counted to take samples
+	cold          int            // see coldProbes
 }
 
 // get looks a row up below all scratches.
@@ -36,11 +40,13 @@ func (a *applyState) get(t Table, key []byte) ([]byte, error) {
 }
 
 func (a *applyState) fileGet(t Table, key []byte) (value []byte, err error) {
+	a.probe(t, key)
 	value, a.stack, err = a.file.get(t, key, a.stack)
 	return value, err
 }
 
 func (a *applyState) set(t Table, key string, value []byte) {
+	a.countLeaf(t, key)
 	a.active.set(t, key, value)
 	a.dirty |= 1 << t
 }
@@ -49,6 +55,7 @@ func (a *applyState) set(t Table, key string, value []byte) {
 // flush nothing. Any other row is almost always in a layer below, and to look would cost as much
 // as the flush's own search.
 func (a *applyState) delete(t Table, key string) {
+	a.countLeaf(t, key)
 	was := a.active.set(t, key, nil)
 	a.dirty |= 1 << t
 	if (was != nil || a.file == nil) && !a.below(t, viewBytes(key)) {
@@ -93,5 +100,6 @@ func (a *applyState) repinLocked() (release *fileView) {
 	release = a.file
 	a.file = now.file
 	a.file.retain()
+	clear(a.depths[:])
 	return release
 }

@@ -47,6 +47,7 @@ type DB struct {
 
 	failed atomic.Pointer[error] // set once, by the first failed flush
 	dirty  atomic.Int64          // bytes in the active layer, as published, and the frozen one
+	leaves atomic.Int64          // see DirtyLeaves
 }
 
 // Open opens the database at path, or creates it where there is none. A second

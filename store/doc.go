@@ -38,6 +38,12 @@
 // file grow; and it cannot move its memory map while one is open, so the file
 // is mapped once, far larger than it is (Config.InitialMmap).
 //
+// # A file larger than memory
+//
+// A read waits for each page that the system has dropped. Tx.Cold tells apply of that, and with
+// Tx.Prefetch it has many pages read at a time. A flush keeps each leaf that it changes in memory:
+// the caller bounds them by DB.DirtyLeaves.
+//
 // # Deleted rows
 //
 // bbolt leaves deleted and replaced rows in free pages until it uses these again. A copy

@@ -66,6 +66,7 @@ func (db *DB) Freeze() *Frozen {
 	}
 	f := &Frozen{rows: db.current.active, bytes: a.published}
 	a.arena.used, a.published = 0, 0
+	db.leaves.Store(0)
 	if f.Rows() == 0 { // all that was put has been deleted again
 		release := a.repinLocked() // else an idle apply would keep an old state from Wipe
 		db.mu.Unlock()

@@ -12,9 +12,9 @@ func (m *Machine) StateMachine() core.StateMachine {
 		core.Op(ops.UpdateBucket, "update_bucket", decodeUpdateBucket, checkBucket, m.updateBucket).Needs(definesBucket),
 		core.Op(ops.DeleteBucket, "delete_bucket", decodeDeleteBucket, checkDeleteBucket, m.deleteBucket).
 			Needs(func(name []byte) []core.Right { return definesBucket(bucketOp{name: name}) }),
-		core.Op(ops.PutKey, "put_key", decodePut, m.checkPutKey, m.putKey).
+		core.Op(ops.PutKey, "put_key", decodePut, m.checkPutKey, m.putKey).Prefetches(prefetchPut).
 			Needs(func(o putOp) []core.Right { return []core.Right{on(core.Write, o.bucket, o.key)} }),
-		core.Op(ops.DeleteKey, "delete_key", decodeDelete, checkDeleteKey, m.deleteKey).
+		core.Op(ops.DeleteKey, "delete_key", decodeDelete, checkDeleteKey, m.deleteKey).Prefetches(prefetchDelete).
 			Needs(func(o deleteOp) []core.Right { return []core.Right{on(core.Write, o.bucket, o.key)} }),
 		core.Op(ops.CompareKey, "compare_key", decodeCompare, m.checkCompareKey, compare).
 			Needs(func(o compareOp) []core.Right { return []core.Right{on(core.Read, o.bucket, o.key)} }),

@@ -40,6 +40,12 @@ type origin struct {
 	accepted bool
 }
 
+// prefetchStart names the two rows of a run that lie by its id. The others lie by its number.
+func prefetchStart(p core.Prefetch, o startOp) {
+	p.Row(nameKey(kindID, o.id))
+	p.Stream([]byte(workflows.HistoryStream(string(o.id))))
+}
+
 // startOp executes start_run.
 func (w *work) startOp(o startOp) ([]byte, error) {
 	if err := w.startAfterFailure(&o); err != nil {
