@@ -34,9 +34,10 @@ type files struct {
 	news    transport.News // progress that followers do not know yet, if this node leads
 	truncation
 
-	flushing sync.Mutex // held during a flush, and while the state is replaced
-	applying sync.Mutex // held while Raft's entries change the state
-	flushNow chan struct{}
+	flushing   sync.Mutex // held during a flush, and while the state is replaced
+	applying   sync.Mutex // held while Raft's entries change the state
+	flushNow   chan struct{}
+	flushBegan chan struct{} // wakes awaitFlushRoom
 
 	install atomic.Pointer[installed] // a received snapshot that Restore puts in force
 	staged  *staging
@@ -51,6 +52,7 @@ func newFiles(s shared, cfg Config, peers filesNetwork, results results, success
 			core:             cfg.coreConfig(),
 			raft:             cfg.raftConfig,
 			flushInterval:    cfg.FlushInterval,
+			memoryBytes:      cfg.MemoryBytes,
 			logSegmentBytes:  cfg.LogSegmentBytes,
 			snapshotLogBytes: cfg.SnapshotLogBytes,
 			trailingLogBytes: cfg.TrailingLogBytes,
@@ -58,6 +60,7 @@ func newFiles(s shared, cfg Config, peers filesNetwork, results results, success
 		results:     results,
 		replaceable: succession.replaceable,
 		archive:     segmentArchive{Store: cfg.Archive.Store},
+		flushBegan:  make(chan struct{}, 1),
 		flushNow:    make(chan struct{}, 1),
 	}
 }
@@ -67,6 +70,7 @@ type filesConfig struct {
 	core             core.Config
 	raft             func(raft.ServerID) *raft.Config
 	flushInterval    time.Duration
+	memoryBytes      int64
 	logSegmentBytes  int
 	snapshotLogBytes int64
 	trailingLogBytes int64

@@ -12,6 +12,9 @@ const (
 	flushInterval = 100 * time.Millisecond
 	// A flush starts early when this much has changed.
 	flushBytes = 8 << 20
+	// A flush may change one leaf of the state for each memoryPerLeaf bytes of the node's memory. It takes
+	// about a quarter of that for a leaf (ADR 103).
+	memoryPerLeaf = 64 << 10
 	// While nothing is applied, only files that retention has ended may be left to delete, once
 	// nobody reads them any more.
 	flushIdle = time.Second
@@ -79,6 +82,7 @@ func (f *files) flushSome() (more bool, err error) {
 	core := f.core.Load()
 	flush := core.Freeze()
 	f.applying.Unlock()
+	wakeup.Send(f.flushBegan)
 	if flush != nil {
 		more, err = true, flush.Run()
 	} else {
@@ -93,6 +97,24 @@ func (f *files) flushSome() (more bool, err error) {
 // flushSoon wakes the flusher before its time; it never waits.
 func (f *files) flushSoon() {
 	wakeup.Send(f.flushNow)
+}
+
+// flushIsFull reports whether a larger flush would take too much of the node's memory.
+func (f *files) flushIsFull() bool {
+	return int64(f.core.Load().DirtyLeaves()) > f.cfg.memoryBytes/memoryPerLeaf
+}
+
+// awaitFlushRoom holds apply back until a full flush has begun. Admission cannot do that: a follower
+// gets entries however slow its disk is, and so does a node that replays its log.
+func (f *files) awaitFlushRoom() {
+	for f.flushIsFull() {
+		f.flushSoon()
+		select {
+		case <-f.flushBegan:
+		case <-f.closing:
+			return
+		}
+	}
 }
 
 // compactLoop takes a snapshot, which only truncates the raft log since the

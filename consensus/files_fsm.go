@@ -24,31 +24,45 @@ var _ raft.BatchingFSM = fsm{}
 func (m fsm) ApplyBatch(logs []*raft.Log) []any {
 	f := m.files
 	responses := make([]any, len(logs))
-	last, term := logs[len(logs)-1], lastCommandTerm(logs)
+	last := logs[len(logs)-1]
 	if err := f.log.AwaitDurable(last.Index); err != nil { // see dispatchLog
 		f.fail(err)
 		return responses
 	}
 	f.news.Committed(last.Index, last.Term)
-	outcomes, err := m.apply(logs)
-	if err != nil {
-		f.fail(err)
-		return responses
-	}
-	if err := m.notify(); err != nil {
-		f.fail(err)
-		return responses
-	}
-	f.progress.advance(last.Index, term) // after the observers: a read that waited needs their rights and types
-	f.results.resolve(outcomes, term)
-	if f.core.Load().DirtyBytes() > flushBytes {
-		f.flushSoon()
+	for len(logs) > 0 {
+		f.awaitFlushRoom()
+		n, err := m.applySome(logs)
+		if err != nil {
+			f.fail(err)
+			break
+		}
+		logs = logs[n:]
 	}
 	return responses
 }
 
-// apply changes the core by a batch and publishes it.
-func (m fsm) apply(logs []*raft.Log) (outcomes []core.Outcome, err error) {
+// applySome applies and answers the first n entries: all, unless the next flush becomes full.
+func (m fsm) applySome(logs []*raft.Log) (n int, err error) {
+	f := m.files
+	n, outcomes, err := m.apply(logs)
+	if err != nil {
+		return 0, err
+	}
+	if err := m.notify(); err != nil {
+		return 0, err
+	}
+	term := lastCommandTerm(logs[:n])
+	f.progress.advance(logs[n-1].Index, term) // after the observers: a read that waited needs their rights and types
+	f.results.resolve(outcomes, term)
+	if f.core.Load().DirtyBytes() > flushBytes {
+		f.flushSoon()
+	}
+	return n, nil
+}
+
+// apply changes the core by the first n entries, at least one, and publishes it.
+func (m fsm) apply(logs []*raft.Log) (n int, outcomes []core.Outcome, err error) {
 	m.files.applying.Lock()
 	defer m.files.applying.Unlock()
 	defer func() {
@@ -60,16 +74,20 @@ func (m fsm) apply(logs []*raft.Log) (outcomes []core.Outcome, err error) {
 	for _, l := range logs {
 		applied, err := applyLog(state, l)
 		if err != nil {
-			return nil, err
+			return 0, nil, err
 		}
 		if outcomes == nil {
 			outcomes = applied // most batches have one entry
 		} else {
 			outcomes = append(outcomes, applied...)
 		}
+		n++
+		if m.files.flushIsFull() {
+			break
+		}
 	}
 	state.Publish()
-	return outcomes, nil
+	return n, outcomes, nil
 }
 
 // notify gives the observers the notes of the batch.

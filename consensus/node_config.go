@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/oslimit"
 	"github.com/edri-io/edri/internal/fault"
 )
 
@@ -46,6 +47,7 @@ type Config struct {
 	Limits event.Limits // default event.DefaultLimits
 
 	FlushInterval    time.Duration // of state and journal; default 100 ms
+	MemoryBytes      int64         // of the node, which bounds a flush; default: of the machine or the cgroup
 	SegmentBytes     int64         // of a new cluster's journal; default 256 MiB
 	Window           uint64        // deduplication window of a new cluster, events; default 1,000,000
 	SessionTTL       time.Duration // after which an idle session ends; default 1 h
@@ -122,6 +124,7 @@ func (c Config) normalise() (Config, error) {
 	}
 	c.RaftAdvertise = cmp.Or(c.RaftAdvertise, c.RaftListen)
 	c.Limits = cmp.Or(c.Limits, event.DefaultLimits())
+	c.MemoryBytes = cmp.Or(c.MemoryBytes, oslimit.Memory())
 	c.FlushInterval = cmp.Or(c.FlushInterval, flushInterval)
 	c.SessionTTL = cmp.Or(c.SessionTTL, time.Hour)
 	c.SnapshotLogBytes = cmp.Or(c.SnapshotLogBytes, snapshotLogBytes)

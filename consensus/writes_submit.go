@@ -128,7 +128,7 @@ func (w *writes) enqueue(items []queued, term uint64) ([]queued, *event.Error) {
 }
 
 // maxUnflushedBytes is where a node whose disk does not follow stops to accept
-// commits. It holds back at admission and never in apply.
+// commits. Apply goes on, unless memory is short: see awaitFlushRoom.
 const maxUnflushedBytes = 128 << 20
 
 func (w *writes) admit() *event.Error {

@@ -1,4 +1,4 @@
-// Package oslimit shares out the system's limits on this process: open files and address space.
+// Package oslimit shares out the system's limits on this process: open files, address space and memory.
 //
 // A node stops if it cannot create a file for its data. So nothing that others can make it open may
 // take the last descriptors. The system always hands out the lowest free descriptor, so a descriptor

@@ -1,0 +1,72 @@
+package consensus_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/fault"
+)
+
+// appendToRandomStreams makes commits that each begin 50 streams with long, random names.
+func (c *simCluster) appendToRandomStreams(rng *rand.Rand, l *simLedger, commits int) {
+	c.Helper()
+	for range commits {
+		var commit edriv1.Commit
+		var names []string
+		for range 50 {
+			name := fmt.Sprintf("%0200d", rng.Uint64())
+			commit.Ops, names = append(commit.Ops, add(name, name)), append(names, name)
+		}
+		r, err := submit(c.node(c.leader()), &commit)
+		if err != nil {
+			c.Fatal(err)
+		}
+		for i, name := range names {
+			l.add(name, event.Position(r.Results[i].GetAppended().GetPosition()))
+		}
+	}
+}
+
+func TestAFollowerWithLittleMemoryAppliesNoFasterThanItFlushes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newSimCluster(t)
+		defer c.endAll()
+		var slow atomic.Value // the name of the node whose flushes wait
+		resume := make(chan struct{})
+		c.segmentBytes = 16 << 20
+		c.tune = func(name string, cfg *consensus.Config) {
+			cfg.MemoryBytes = 2 << 20 // 32 leaves
+			cfg.Seam = func(s fault.Step) error {
+				if slow.Load() == name && s.Op == fault.OpCommit && !s.After && filepath.Base(s.Path) == "state.db" {
+					<-resume
+				}
+				return nil
+			}
+		}
+		c.startAll()
+		c.settle()
+		rng, l := rand.New(rand.NewPCG(1, 1)), &simLedger{acked: map[string]event.Position{}}
+		c.appendToRandomStreams(rng, l, 60)
+		c.settle()
+		follower := c.others(c.leader())[0]
+		c.end(follower, false) // so that it gets the next entries in one batch
+		c.appendToRandomStreams(rng, l, 40)
+		slow.Store(follower)
+		c.start(follower)
+		time.Sleep(15 * time.Second)
+		if got := len(c.history(follower)) - 60*50; got <= 0 || got > 15*50 {
+			t.Errorf("the follower has applied %d of 2000 events while its flush waited, want those of two small flushes", got)
+		}
+		close(resume)
+		c.verify(l)
+	})
+}
