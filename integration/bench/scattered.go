@@ -7,70 +7,95 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
-	"sync/atomic"
+	"slices"
 	"time"
 
+	measured "github.com/edri-io/edri/bench"
 	"github.com/edri-io/edri/client"
 )
 
 const (
 	scatteredClients    = 256
 	scatteredValueBytes = 100
+	// Keys are put in scatteredSteps steps of scatteredKeys. The command peers has the same step.
+	scatteredSteps, scatteredKeys = 7, 100_000
 )
 
-// scattered compares the time for -full puts of random keys with the time for a tenth of them.
-// Each round has a new cluster, and the tenth is the start of its puts.
+// scattered compares the rate of the last puts of random keys with the rate of the first. Each round has
+// a new cluster. etcd is measured once.
 func (b *bench) scattered(ctx context.Context) error {
-	var few, all, ratios []float64
-	for round := range b.rounds {
-		first, rest, err := b.putScattered(ctx, fmt.Sprint("scattered", round))
+	var ratios []float64
+	for range b.rounds {
+		ratio, err := b.putScattered(ctx)
 		if err != nil {
 			return err
 		}
-		few, all, ratios = append(few, first), append(all, first+rest), append(ratios, (first+rest)/first)
+		ratios = append(ratios, ratio)
 	}
-	fmt.Printf("puts of scattered keys: %d in %.1f s, %d in %.1f s, ratio %.1f; medians of %d rounds\n",
-		b.fullEvents/10, middle(few), b.fullEvents, middle(all), middle(ratios), b.rounds)
-	return nil
+	fmt.Printf("puts of random keys at %d keys: %.2f of the first rate; median of %d rounds\n", scatteredSteps*scatteredKeys, middle(ratios), b.rounds)
+	if err := b.needs("etcd", "peers"); err != nil {
+		fmt.Println("etcd is skipped:", err)
+		return nil
+	}
+	etcd, err := b.startEtcd()
+	if err != nil {
+		return err
+	}
+	_, _, err = inSteps("etcd", func() (measured.Figure, error) { return b.load(etcd, "scattered")(ctx, scatteredClients) })
+	return errors.Join(err, etcd.end(), os.RemoveAll(etcd.dir))
 }
 
-// putScattered returns the seconds for the first tenth of the puts, and for the others.
-func (b *bench) putScattered(ctx context.Context, name string) (first, rest float64, err error) {
-	nodes, err := b.another(ctx, name)
-	if err != nil {
-		return 0, 0, err
+// inSteps prints the rate of each step. It returns the last figure, and its rate divided by the first.
+func inSteps(system string, step func() (measured.Figure, error)) (last measured.Figure, ratio float64, err error) {
+	var rates []float64
+	for range scatteredSteps {
+		last, err = step()
+		if err != nil {
+			return last, 0, err
+		}
+		rates = append(rates, last.PerSecond)
 	}
-	defer func() { err = errors.Join(err, nodes.Close(), os.RemoveAll(filepath.Join(b.dir, name))) }()
+	ratio = last.PerSecond / rates[0]
+	fmt.Printf("%s, puts/s for each %d random keys: %.0f; the last is %.2f of the first\n", system, scatteredKeys, rates, ratio)
+	return last, ratio, nil
+}
+
+func (b *bench) putScattered(ctx context.Context) (ratio float64, err error) {
+	nodes, err := b.another(ctx, "scattered")
+	if err != nil {
+		return 0, err
+	}
+	own := &bench{settings: b.settings, dir: filepath.Join(b.dir, "scattered"), cluster: nodes}
+	defer func() { err = errors.Join(err, nodes.Close(), os.RemoveAll(own.dir)) }()
 	c, err := client.New(client.Config{Servers: nodes.URLs()})
 	if err != nil {
-		return 0, 0, err
+		return 0, err
 	}
 	defer c.Close()
-	bucket := c.Bucket("default")
-	if first, err = putRandomKeys(ctx, bucket, b.fullEvents/10); err != nil {
-		return 0, 0, err
-	}
-	rest, err = putRandomKeys(ctx, bucket, b.fullEvents-b.fullEvents/10)
-	return first, rest, err
+	_, err = own.watched(ctx, "the last puts", func() (last measured.Figure, err error) {
+		last, ratio, err = inSteps("edri", func() (measured.Figure, error) { return putRandomKeys(ctx, c.Bucket("default")) })
+		return last, err
+	})
+	return ratio, err
 }
 
-// putRandomKeys returns the seconds that n puts took.
-func putRandomKeys(ctx context.Context, bucket *client.Bucket, n int) (float64, error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	value, begin := make([]byte, scatteredValueBytes), time.Now()
-	var next atomic.Int64
-	var running sync.WaitGroup
-	for range scatteredClients {
-		running.Go(func() {
-			for next.Add(1) <= int64(n) && ctx.Err() == nil {
-				if _, err := bucket.Put(ctx, rand.Text(), value, client.PutOptions{}); err != nil {
-					cancel(err)
-				}
-			}
-		})
-	}
-	running.Wait()
-	return time.Since(begin).Seconds(), context.Cause(ctx)
+// putRandomKeys measures one step.
+func putRandomKeys(ctx context.Context, bucket *client.Bucket) (measured.Figure, error) {
+	latencies := make([]time.Duration, scatteredKeys)
+	began := time.Now()
+	err := eachBy(scatteredClients, scatteredKeys, func(n int64) error {
+		sent := time.Now()
+		_, err := bucket.Put(ctx, rand.Text(), randomValue(), client.PutOptions{})
+		latencies[n-1] = time.Since(sent)
+		return err
+	})
+	rate := scatteredKeys / time.Since(began).Seconds()
+	slices.Sort(latencies)
+	return measured.Figure{PerSecond: rate, P99: latencies[scatteredKeys*99/100]}, err
+}
+
+func randomValue() []byte {
+	value := make([]byte, scatteredValueBytes)
+	_, _ = rand.Read(value) // it never fails
+	return value
 }

@@ -37,6 +37,7 @@ var loads = map[string]load{
 	"nats catchup": natsCatchUp,
 	"etcd append":  etcdAppend,
 
+	"etcd scattered":      etcdScattered,
 	"etcd watch-leader":   etcdWatch(true),
 	"etcd watch-follower": etcdWatch(false),
 
@@ -55,7 +56,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) != 5 || loads[args[0]+" "+args[1]] == nil {
-		return errors.New("usage: peers nats|etcd append|large|deliver|copy|catchup|watch-leader|watch-follower HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
+		return errors.New("usage: peers nats|etcd append|large|deliver|copy|catchup|scattered|watch-leader|watch-follower HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
 	}
 	clients, err := strconv.Atoi(args[3])
 	if err != nil || clients < 1 {
