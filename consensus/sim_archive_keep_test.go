@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
 	"github.com/edri-io/edri/internal/format/archive"
+	"github.com/edri-io/edri/server"
 )
 
 func (c *archivedCluster) archiveStatus() consensus.ArchiveStatus {
@@ -162,6 +163,26 @@ func TestTheStatusAnswersWhileTheArchiveHangs(t *testing.T) {
 		c.bucket.Set(objectstest.Hangs)
 		if problems := c.archiveStatus().Problems; !strings.Contains(fmt.Sprint(problems), "list the archive") {
 			c.Errorf("the problems are %q", problems)
+		}
+	})
+}
+
+func TestANewSiteNeverTakesTheArchiveOfItsSource(t *testing.T) {
+	withArchive(t, 1, func(c *archivedCluster) {
+		c.beginWithSegments()
+		site := &archivedCluster{simCluster: newSimCluster(c.T), folder: c.folder}
+		site.names, site.tune = c.names, c.tune
+		_, err := server.Restore(c.Context(), server.RestoreOptions{
+			Archive: server.ArchiveOptions{Place: c.place}, NewSite: true,
+			DataDir: filepath.Join(site.dir, "n1"), NodeID: "n1", RaftAdvertise: "127.0.0.1:1",
+		})
+		c.check(err)
+		site.start("n1")
+		defer site.endAll()
+		site.awaitArchived()
+		c.check(site.leading().ResumeArchive(c.Context()))
+		if marks, own := c.catalog().Marks, site.catalog().Segments; len(marks) > 0 || len(own) < 2 {
+			c.Errorf("the source has the marks %v, and the site the segments %v", marks, own)
 		}
 	})
 }

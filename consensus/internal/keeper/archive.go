@@ -25,7 +25,8 @@ type Archive struct {
 	State func() (State, error)
 	Now   func() int64 // the cluster's time
 
-	manifests sync.Map    // from a base's archive.ID to its []segmentName
+	manifests sync.Map // from a base's archive.ID to its []segmentName
+	deletions atomic.Uint64
 	doubted   atomic.Bool // a report has found a fault that has had no alarm
 }
 
@@ -49,6 +50,15 @@ const maxReportedFaults = 20
 
 // Report lists the archive, unless brief is true. uploaded is the last entry that it must have.
 func (a *Archive) Report(ctx context.Context, uploaded archive.Point, brief bool) (Report, error) {
+	deletions := a.deletions.Load()
+	r, err := a.report(ctx, uploaded, brief)
+	if len(r.Faults) > 0 && a.deletions.Load() != deletions { // a base that was deleted meanwhile looks lost
+		return a.report(ctx, uploaded, brief)
+	}
+	return r, err
+}
+
+func (a *Archive) report(ctx context.Context, uploaded archive.Point, brief bool) (Report, error) {
 	state, err := a.State()
 	if err != nil {
 		return Report{}, err

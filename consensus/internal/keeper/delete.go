@@ -112,7 +112,8 @@ func (k *Keeper) deleteOld(ctx context.Context) error {
 func (k *Keeper) firstToDelete(s *survey, p *plan) (names []string) {
 	for _, e := range s.epochs {
 		for _, base := range e.bases {
-			if pieces := base.Objects(); p.isBefore(base.Name) {
+			if p.isBefore(base.Name) {
+				pieces := base.Objects()
 				names = append(names, pieces[len(pieces)-1])
 			}
 		}
@@ -150,6 +151,7 @@ func (k *Keeper) delete(ctx context.Context, p *plan, object string) error {
 			return err
 		}
 	}
+	k.deletions.Add(1)
 	return k.Store.Delete(ctx, object)
 }
 

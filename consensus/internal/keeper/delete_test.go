@@ -208,3 +208,19 @@ func TestAPausedLeaderStopsDeleting(t *testing.T) {
 		})
 	}
 }
+
+func TestAReportDuringADeletionHasNoFault(t *testing.T) {
+	w := newWorld(t)
+	c := w.newCluster(7 * day)
+	w.live(3, c)
+	c.state.Keep = day
+	c.elect()
+	w.onGet = func() {
+		w.onGet = func() {}
+		c.settle()
+	}
+	r, err := c.keeper.Report(t.Context(), archive.Point{}, false)
+	if bases := c.own(archive.Base); err != nil || len(r.Faults) > 0 || len(bases) != 2 {
+		t.Errorf("error %v, faults %q, bases %q", err, r.Faults, bases)
+	}
+}

@@ -29,6 +29,7 @@ var errDeposed = errors.New("the node no longer leads")
 type world struct {
 	*testing.T
 	objects map[string][]byte
+	written map[string]written
 	frozen  map[string]bool
 	elapsed time.Duration
 	skew    time.Duration // of the clusters' clock
@@ -40,7 +41,10 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	t.Parallel()
-	return &world{T: t, objects: map[string][]byte{}, frozen: map[string]bool{}, onGet: func() {}, onDelete: func() error { return nil }}
+	return &world{
+		T: t, objects: map[string][]byte{}, written: map[string]written{}, frozen: map[string]bool{},
+		onGet: func() {}, onDelete: func() error { return nil },
+	}
 }
 
 func (w *world) now() int64 {
@@ -102,8 +106,16 @@ func (w *world) names(prefix string) []string {
 	return names
 }
 
-func (w *world) put(name archive.Name, content []byte) {
-	w.must(archive.Put(w.Context(), w, archive.File{Name: name, Size: int64(len(content))}, bytes.NewReader(content)))
+// written is a file as it was put. A base needs segments.
+type written struct {
+	archive.Name
+	content string
+	needs   []content
+}
+
+func (w *world) put(name archive.Name, data []byte, needs ...content) {
+	object := archive.File{Name: name, Size: int64(len(data))}.Objects()[0]
+	w.objects[object], w.written[object] = data, written{name, string(data), needs}
 }
 
 // cluster writes real objects as a leader's uploads do. Each of its segments has one position.
@@ -260,6 +272,7 @@ func (c *cluster) putSegment(first event.Position) core.ArchivedSegment {
 func (c *cluster) upload() {
 	head := backup.Head{ID: backup.NewID(), Epoch: c.state.Epoch.String(), First: c.state.First, Last: c.last}
 	var segments []backup.Segment
+	var needs []content
 	for first := c.state.First; first <= c.last; first++ {
 		row, valid := c.row(first)
 		if !valid {
@@ -269,6 +282,7 @@ func (c *cluster) upload() {
 			c.write()
 		}
 		name, _ := archive.ParseName(row.Object)
+		needs = append(needs, contentOf(name))
 		head.Since = append(head.Since, backup.Ancestor{ID: name.ID.String(), Name: row.Object})
 		segments = append(segments, backup.Segment{
 			First: first, Last: first, Bytes: 1, Sealed: true, Digest: hex.EncodeToString(row.Digest[:]), In: name.ID.String(),
@@ -288,7 +302,7 @@ func (c *cluster) upload() {
 	c.must(w.Close())
 	name := c.name(archive.Base)
 	name.Position, name.Stamp, name.Erasure = c.last, c.now(), c.state.Erasure.Position
-	c.put(name, content.Bytes())
+	c.put(name, content.Bytes(), needs...)
 	c.base, c.baseWanted = name.ID, false
 }
 
@@ -323,32 +337,24 @@ func (c *cluster) report() Report {
 	return r
 }
 
-// restorable reads the archive as a restore does, and returns the indexes that it reaches in each epoch.
+// restorable returns the indexes that a restore reaches in each epoch, from the objects that are as written.
 func (w *world) restorable() map[moment]bool {
-	ctx := w.Context()
-	catalogs, err := archive.List(ctx, w)
-	w.must(err)
-	has := map[string]bool{}
-	for name, content := range w.objects {
-		has[string(content)] = has[string(content)] || !w.frozen[name]
-	}
-	lacks := func(segment backup.Ancestor) bool {
-		name, _ := archive.ParseName(segment.Name)
-		return !has[fmt.Sprintf("segment %d, %d erased.", name.Position, name.Erased)]
+	var files []written
+	segments := map[content]bool{}
+	for _, object := range w.names("") {
+		if f := w.written[object]; string(w.objects[object]) == f.content && !w.frozen[object] {
+			files = append(files, f)
+			segments[contentOf(f.Name)] = true
+		}
 	}
 	reached := map[moment]bool{}
-	for _, catalog := range catalogs {
-		for _, base := range catalog.Bases {
-			file, err := backup.OpenReader("base", archive.NewReader(ctx, w, base))
-			if err == nil && file.CheckSums(ctx) == nil && !slices.ContainsFunc(file.Since, lacks) {
-				reached[moment{epoch: catalog.Epoch, index: base.Index}] = true
-			}
+	for _, f := range files { // bases sort before entries
+		if f.Kind == archive.Base && !slices.ContainsFunc(f.needs, func(c content) bool { return !segments[c] }) {
+			reached[moment{epoch: f.Epoch, index: f.Index}] = true
 		}
-		for _, f := range catalog.Entries {
-			for index := f.First; index <= f.Index && archive.CheckEntries(ctx, w, f) == nil; index++ {
-				if reached[moment{epoch: catalog.Epoch, index: index - 1}] {
-					reached[moment{epoch: catalog.Epoch, index: index}] = true
-				}
+		for index := f.First; f.Kind == archive.Entries && index <= f.Index; index++ {
+			if reached[moment{epoch: f.Epoch, index: index - 1}] {
+				reached[moment{epoch: f.Epoch, index: index}] = true
 			}
 		}
 	}
