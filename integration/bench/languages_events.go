@@ -5,19 +5,21 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/sample"
 	"github.com/edri-io/edri/managers"
 )
 
 const (
 	languageType = "bench.language"
 	underWay     = 64
+	// languageBytes is the size of an order with one item. The other languages make orders of the same form.
+	languageBytes = 128
 )
 
 // closedLoop has some goroutines repeat a call for a time, and returns the calls a second.
@@ -38,12 +40,12 @@ func closedLoop(goroutines int, d time.Duration, call func(goroutine int) error)
 }
 
 func (l *languageBench) appends(ctx context.Context) error {
-	e := event.Event{Source: "/bench", Type: languageType, DataContentType: "application/json", Data: []byte(`{"text":"` + strings.Repeat("x", 100) + `"}`)}
 	return l.rates("appends, 64 under way", func(lang language) (float64, error) {
 		if lang.command != nil {
 			return l.rateOf(ctx, lang, "append")
 		}
 		return closedLoop(underWay, l.duration, func(i int) error {
+			e := event.Event{Source: "/bench", Type: languageType, DataContentType: "application/json", Data: sample.Order(languageBytes)}
 			_, err := l.client.Append(ctx, "bench/"+strconv.Itoa(i), event.ExpectAny, e)
 			return err
 		})

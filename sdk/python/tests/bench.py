@@ -4,6 +4,7 @@ import asyncio
 import os
 import sys
 import time
+from random import getrandbits
 
 import edri
 from edri import flow
@@ -33,13 +34,23 @@ def work():
     app.run()
 
 
+def order():
+    return {
+        "customer": f"c-{getrandbits(17)}",
+        "total": getrandbits(17),
+        "currency": "EUR",
+        "items": [{"sku": f"{getrandbits(48):012x}", "count": 1 + getrandbits(3), "price": getrandbits(13)}],
+        "note": f"{getrandbits(32):08x}",
+    }
+
+
 async def append(seconds):
     count, began = 0, time.monotonic()
 
     async def produce(client, stream):
         nonlocal count
         while time.monotonic() - began < seconds:
-            await client.append(stream, edri.Event("bench.language", {"text": "x" * 100}))
+            await client.append(stream, edri.Event("bench.language", order()))
             count += 1
 
     async with edri.AsyncClient() as client:

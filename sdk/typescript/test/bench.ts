@@ -18,13 +18,24 @@ function workflows(): Promise<void> {
   return work({ workflows: [steps, held], steps: [add], runs: 20_000 });
 }
 
+function order() {
+  const bits = (count: number) => Math.floor(Math.random() * 2 ** count);
+  return {
+    customer: `c-${bits(17)}`,
+    total: bits(17),
+    currency: "EUR",
+    items: [{ sku: bits(48).toString(16), count: 1 + bits(3), price: bits(13) }],
+    note: bits(32).toString(16),
+  };
+}
+
 async function append(): Promise<void> {
   const client = new Client();
   const began = performance.now();
   let count = 0;
   const produce = async (_: unknown, i: number) => {
     for (; since(began) < Number(seconds); count++)
-      await client.append(`bench/${i}`, { type: "bench.language", data: { text: "x".repeat(100) } });
+      await client.append(`bench/${i}`, { type: "bench.language", data: order() });
   };
   await Promise.all(Array.from({ length: underWay }, produce));
   console.log(count / since(began));
