@@ -48,7 +48,7 @@ var namedWrites = []namedWrite{
 	}},
 	{"starts of runs", 900, func(name string) client.Op {
 		// A run that waits for a worker would take memory of the leader.
-		return client.StartRunOp(workflows.Start{ID: name, Type: postponed.Name(), Delay: 24*time.Hour})
+		return client.StartRunOp(workflows.Start{ID: name, Type: postponed.Name(), Delay: 24 * time.Hour})
 	}},
 }
 
@@ -207,7 +207,8 @@ func (b *bench) restartIn(ctx context.Context, groups []memoryGroup) error {
 	for i, n := range b.cluster.Nodes() {
 		err := n.Start()
 		if err == nil && groups != nil {
-			err = groups[i].add(n.Pid())
+			// A node reads its limit once, at its start, and the move takes a while.
+			err = errors.Join(n.Pause(), groups[i].add(n.Pid()), n.Resume())
 		}
 		if err != nil {
 			return err
