@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/oslimit"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/internal/format/archive"
 	"github.com/edri-io/edri/store"
@@ -23,7 +24,8 @@ type replay struct {
 }
 
 func newReplay(s *Source, seam fault.Seam, dir string) *replay {
-	return &replay{source: s, rewindable: rewindable{dir: dir, cfg: core.Config{Machines: s.cfg.Machines, Seam: seam}}}
+	cfg := core.Config{Machines: s.cfg.Machines, Seam: seam}
+	return &replay{source: s, rewindable: rewindable{dir: dir, cfg: cfg, memoryBytes: oslimit.Memory()}}
 }
 
 // begin opens an extracted base.

@@ -15,6 +15,9 @@ const (
 	dirtyBytes = 32 << 20
 )
 
+// A flush also begins when it has a leaf for each memoryPerLeaf bytes of memory, as in a node (ADR 103).
+const memoryPerLeaf = 64 << 10
+
 // rewindable is a state that can go back to any entry since its last flush. A flush runs beside apply.
 type rewindable struct {
 	dir   string
@@ -23,6 +26,7 @@ type rewindable struct {
 
 	unflushed      []archive.Entry
 	unflushedBytes int
+	memoryBytes    int64 // of this process
 
 	flushing sync.WaitGroup
 	flushErr error // read after flushing.Wait
@@ -89,7 +93,8 @@ func (r *rewindable) rewind(entries []archive.Entry) error {
 }
 
 func (r *rewindable) flushIfDue() error {
-	if r.unflushedBytes < flushBytes && r.state.DirtyBytes() < dirtyBytes {
+	fitsMemory := int64(r.state.DirtyLeaves()) <= r.memoryBytes/memoryPerLeaf
+	if fitsMemory && r.unflushedBytes < flushBytes && r.state.DirtyBytes() < dirtyBytes {
 		return nil
 	}
 	return r.startFlush()
