@@ -39,20 +39,44 @@ func (b *bench) followers(ctx context.Context) error {
 	return b.ratesBesideTails(ctx, followers)
 }
 
+// tailDelays measures the time from the call of Append until a tail has the event.
 func (b *bench) tailDelays(ctx context.Context, leader, follower *cluster.Node) error {
-	producer, err := client.New(client.Config{Servers: []string{leader.URL()}})
-	if err != nil {
-		return err
+	const producer = 2
+	var clients []*client.Client
+	for _, n := range []*cluster.Node{delay.Leader: leader, delay.Follower: follower, producer: leader} {
+		c, err := client.New(client.Config{Servers: []string{n.URL()}})
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		clients = append(clients, c)
 	}
-	defer producer.Close()
+	var stream string
+	probe := delay.Probe{
+		Write: func(ctx context.Context, stamp string) error {
+			e := event.Event{Source: "/bench", Type: "bench.appended", Subject: stamp, Data: sample.Order(orderBytes)}
+			_, err := clients[producer].Append(ctx, stream, event.ExpectAny, e)
+			return err
+		},
+		Read: func(ctx context.Context, at int, seen func(string)) error {
+			for e, err := range clients[at].Tail(ctx, client.Query{Stream: stream}) {
+				if err != nil {
+					return err
+				}
+				seen(e.Subject)
+			}
+			return nil
+		},
+	}
 	var p50 [2][]float64
 	for round := range b.rounds {
-		for i, at := range []*cluster.Node{leader, follower} {
-			ms, err := tailDelay(ctx, producer, at, fmt.Sprint("delay/", round, "/", i), b.duration)
-			if err != nil {
-				return err
-			}
-			p50[i] = append(p50[i], ms)
+		stream = fmt.Sprint("delay/", round)
+		medians, err := probe.Medians(ctx, tailsKnown, b.duration)
+		if err != nil {
+			return err
+		}
+		for at, median := range medians {
+			p50[at] = append(p50[at], median.Seconds()*1000)
 		}
 	}
 	printDelays("an append to its tail", p50)
@@ -62,32 +86,6 @@ func (b *bench) tailDelays(ctx context.Context, leader, follower *cluster.Node) 
 func printDelays(what string, p50 [2][]float64) {
 	fmt.Printf("from %s at %d/s, p50: %.2f ms at the leader, %.2f ms at a follower, ratio %.2f; medians of %d rounds\n",
 		what, delay.Rate, middle(p50[0]), middle(p50[1]), middle(p50[1])/middle(p50[0]), len(p50[0]))
-}
-
-// tailDelay returns the median of the milliseconds from the call of Append until a tail has the event.
-func tailDelay(ctx context.Context, producer *client.Client, at *cluster.Node, stream string, d time.Duration) (float64, error) {
-	reader, err := client.New(client.Config{Servers: []string{at.URL()}})
-	if err != nil {
-		return 0, err
-	}
-	defer reader.Close()
-	p50, err := delay.Probe{
-		Write: func(ctx context.Context, stamp string) error {
-			e := event.Event{Source: "/bench", Type: "bench.appended", Subject: stamp, Data: sample.Order(orderBytes)}
-			_, err := producer.Append(ctx, stream, event.ExpectAny, e)
-			return err
-		},
-		Read: func(ctx context.Context, seen func(string)) error {
-			for e, err := range reader.Tail(ctx, client.Query{Stream: stream}) {
-				if err != nil {
-					return err
-				}
-				seen(e.Subject)
-			}
-			return nil
-		},
-	}.Median(ctx, tailsKnown, d)
-	return p50.Seconds() * 1000, err
 }
 
 // watchDelays is tailDelays for etcd's watches.

@@ -63,15 +63,16 @@ func etcdLeader(ctx context.Context, servers []string) (leader string, err error
 }
 
 // etcdWatch measures the time from the call of Put at the leader until a watch has the change.
-func etcdWatch(atLeader bool) load {
+func etcdWatch(at int) load {
 	return func(ctx context.Context, servers []string, _ int, duration time.Duration) (bench.Figure, error) {
 		leader, err := etcdLeader(ctx, servers)
 		if err != nil {
 			return bench.Figure{}, fmt.Errorf("find etcd's leader: %w", err)
 		}
-		var connections [2]*clientv3.Client
-		watched := servers[slices.IndexFunc(servers, func(s string) bool { return (s == leader) == atLeader })]
-		for i, server := range []string{leader, watched} {
+		var connections [3]*clientv3.Client
+		const writer = 2
+		follower := servers[slices.IndexFunc(servers, func(s string) bool { return s != leader })]
+		for i, server := range []string{delay.Leader: leader, delay.Follower: follower, writer: leader} {
 			if connections[i], err = openEtcd(server); err != nil {
 				return bench.Figure{}, err
 			}
@@ -80,11 +81,11 @@ func etcdWatch(atLeader bool) load {
 		prefix := rand.Text()
 		p50, err := delay.Probe{
 			Write: func(ctx context.Context, stamp string) error {
-				_, err := connections[0].Put(ctx, prefix+stamp, string(sample.Order(eventBytes)))
+				_, err := connections[writer].Put(ctx, prefix+stamp, string(sample.Order(eventBytes)))
 				return err
 			},
-			Read: func(ctx context.Context, seen func(string)) error {
-				for changes := range connections[1].Watch(ctx, prefix, clientv3.WithPrefix()) {
+			Read: func(ctx context.Context, at int, seen func(string)) error {
+				for changes := range connections[at].Watch(ctx, prefix, clientv3.WithPrefix()) {
 					if err := changes.Err(); err != nil {
 						return err
 					}
@@ -94,7 +95,7 @@ func etcdWatch(atLeader bool) load {
 				}
 				return nil
 			},
-		}.Median(ctx, warmup, duration)
-		return bench.Figure{P50: p50}, err
+		}.Medians(ctx, warmup, duration)
+		return bench.Figure{P50: p50[at]}, err
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/bench"
+	"github.com/edri-io/edri/integration/bench/internal/delay"
 )
 
 const (
@@ -38,8 +39,8 @@ var loads = map[string]load{
 	"etcd append":  etcdAppend,
 
 	"etcd scattered":      etcdScattered,
-	"etcd watch-leader":   etcdWatch(true),
-	"etcd watch-follower": etcdWatch(false),
+	"etcd watch-leader":   etcdWatch(delay.Leader),
+	"etcd watch-follower": etcdWatch(delay.Follower),
 
 	"dbos workflow": dbosWorkflow,
 }
