@@ -15,6 +15,10 @@ const (
 	// A flush may change one leaf of the state for each memoryPerLeaf bytes of the node's memory. It takes
 	// about a quarter of that for a leaf (ADR 103).
 	memoryPerLeaf = 64 << 10
+	// Rows that lie in scatteredLeaves leaves or more wait until there are gatheredLeaves, at most for
+	// gatherTime. A flush of such rows writes most branch pages anew, however few the rows are.
+	scatteredLeaves, gatheredLeaves = 128, 2560
+	gatherTime                      = time.Second
 	// While nothing is applied, only files that retention has ended may be left to delete, once
 	// nobody reads them any more.
 	flushIdle = time.Second
@@ -31,13 +35,18 @@ func (f *files) flushLoop() {
 	defer f.tasks.Done()
 	ticker := time.NewTicker(f.cfg.flushInterval)
 	defer ticker.Stop()
+	var last time.Time
 	for {
 		select {
 		case <-ticker.C:
+			if time.Since(last) < gatherTime && f.gathers() {
+				continue
+			}
 		case <-f.flushNow:
 		case <-f.closing:
 			return
 		}
+		last = time.Now()
 		applied := f.progress.watch()
 		more, err := f.flushSome()
 		if err != nil {
@@ -48,6 +57,14 @@ func (f *files) flushLoop() {
 			ticker.Reset(f.cfg.flushInterval)
 		}
 	}
+}
+
+// gathers reports whether the next flush should wait for more rows.
+func (f *files) gathers() bool {
+	f.applying.Lock()
+	defer f.applying.Unlock()
+	leaves := f.core.Load().DirtyLeaves()
+	return scatteredLeaves <= leaves && leaves < gatheredLeaves
 }
 
 // awaitApplied waits until something is applied, at most for flushIdle, and reports whether it had to wait.

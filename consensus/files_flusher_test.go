@@ -70,3 +70,35 @@ func TestAFollowerWithLittleMemoryAppliesNoFasterThanItFlushes(t *testing.T) {
 		c.verify(l)
 	})
 }
+
+func TestScatteredRowsWaitForMoreBeforeTheirFlush(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newSimCluster(t)
+		defer c.endAll()
+		var flushes atomic.Int64
+		c.segmentBytes = 16 << 20
+		c.tune = func(_ string, cfg *consensus.Config) {
+			cfg.MemoryBytes, cfg.FlushInterval = 1<<30, 400*time.Millisecond
+			cfg.Seam = func(s fault.Step) error {
+				if s.Op == fault.OpCommit && s.After && filepath.Base(s.Path) == "state.db" {
+					flushes.Add(1)
+				}
+				return nil
+			}
+		}
+		c.startAll()
+		c.settle()
+		rng, l := rand.New(rand.NewPCG(1, 1)), &simLedger{acked: map[string]event.Position{}}
+		c.appendToRandomStreams(rng, l, 100)
+		time.Sleep(2 * time.Second)
+		flushes.Store(0)
+		for end := time.Now().Add(3600 * time.Millisecond); time.Now().Before(end); time.Sleep(60 * time.Millisecond) {
+			c.appendToRandomStreams(rng, l, 2)
+		}
+		if got := flushes.Load() / 3; got < 2 || got > 5 {
+			t.Errorf("a node flushed %d times in nine intervals, want about 3", got)
+		}
+		c.verify(l)
+	})
+}

@@ -46,7 +46,7 @@ type Config struct {
 
 	Limits event.Limits // default event.DefaultLimits
 
-	FlushInterval    time.Duration // of state and journal; default 100 ms
+	FlushInterval    time.Duration // of state and journal; default 100 ms. Scattered rows wait up to a second
 	MemoryBytes      int64         // of the node, which bounds a flush; default: of the machine or the cgroup
 	SegmentBytes     int64         // of a new cluster's journal; default 256 MiB
 	Window           uint64        // deduplication window of a new cluster, events; default 1,000,000
