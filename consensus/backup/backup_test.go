@@ -267,3 +267,33 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// failingRead fails one read, as a network does.
+type failingRead struct {
+	*bytes.Reader
+	after int // reads
+}
+
+func (f *failingRead) ReadAt(p []byte, offset int64) (int, error) {
+	f.after--
+	if f.after == -1 {
+		return 0, os.ErrDeadlineExceeded
+	}
+	return f.Reader.ReadAt(p, offset)
+}
+
+func TestAFailedReadIsNoDamage(t *testing.T) {
+	content := makeData(t).write(t, NewID(), nil)
+	for reads := 0; ; reads++ {
+		f, err := OpenReader("base", &failingRead{bytes.NewReader(content), reads})
+		if err == nil {
+			err = f.CheckSums(t.Context())
+		}
+		if err == nil {
+			return
+		}
+		if !errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, store.ErrCorrupt) {
+			t.Fatalf("after %d reads: %v", reads, err)
+		}
+	}
+}

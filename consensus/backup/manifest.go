@@ -199,7 +199,11 @@ func parseManifest(r io.Reader) (*Manifest, error) {
 }
 
 func line(lines *bufio.Scanner, into any) error {
-	if !lines.Scan() {
+	found := lines.Scan()
+	if err := lines.Err(); err != nil && !errors.Is(err, bufio.ErrTooLong) {
+		return fmt.Errorf("read the manifest: %w", err) // a failed read is no damage
+	}
+	if !found {
 		return damaged("manifest: ends early (%v)", lines.Err())
 	}
 	decoder := json.NewDecoder(strings.NewReader(lines.Text()))
