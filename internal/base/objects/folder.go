@@ -85,13 +85,20 @@ func (f folder) ListAfter(ctx context.Context, folder, after string, limit int) 
 		return nil, err
 	}
 	var names []string
+	var beyond string // this name and all later names are not in the page; empty: not known
 	keepFirst := func() {
 		slices.Sort(names)
-		names = names[:min(limit, len(names))]
+		if len(names) > limit {
+			beyond = names[limit]
+			names = names[:limit]
+		}
 	}
 	err := f.walk(folder, after, func(name string) {
+		if beyond != "" && name > beyond {
+			return
+		}
 		names = append(names, name)
-		if len(names)/2 > limit {
+		if len(names)-limit > limit/2 {
 			keepFirst()
 		}
 	})
