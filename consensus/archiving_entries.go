@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -42,7 +43,7 @@ type entrySource struct {
 	*role
 	files  *files
 	peers  requester
-	helped raft.ServerID // the member that last had entries; for the caller of read
+	helped atomic.Value // the raft.ServerID of the member that last had entries
 }
 
 // read is archiver.Node.Entries.
@@ -53,7 +54,7 @@ func (s *entrySource) read(ctx context.Context, first, last uint64) ([]archive.E
 	}
 	var members []raft.ServerID
 	for _, server := range s.raft.Load().GetConfiguration().Configuration().Servers {
-		if server.ID == s.helped {
+		if server.ID == s.helped.Load() {
 			members = slices.Insert(members, 0, server.ID)
 		} else if server.ID != s.serverID {
 			members = append(members, server.ID)
@@ -61,7 +62,7 @@ func (s *entrySource) read(ctx context.Context, first, last uint64) ([]archive.E
 	}
 	for _, member := range members {
 		if entries := s.ask(ctx, member, first, last); len(entries) > 0 {
-			s.helped = member
+			s.helped.Store(member)
 			return entries, nil
 		}
 	}
