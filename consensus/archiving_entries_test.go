@@ -99,6 +99,7 @@ func TestTheArchiveGetsAGapAndABaseIfEntriesCannotBeKept(t *testing.T) {
 				}
 				c.bucket.heal()
 				c.expectArchived(1)
+				c.eventually("an alarm tells of the gap", func() bool { return c.alarmed("n1", "entries are missing") })
 				c.expectRestore(4, c.history("n1")[:4])
 				if got := c.leading().ArchiveProgress().Gaps; got != 1 {
 					c.Errorf("%d gaps were counted, want 1", got)

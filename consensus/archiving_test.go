@@ -141,6 +141,9 @@ func TestAnArchivedSegmentThatReadsBackWrongGetsNoRow(t *testing.T) {
 		if rows := c.rows(); len(rows) > 0 || !c.alarmed("n1", "read back") {
 			c.Errorf("the rows are %v, want none and an alarm", rows)
 		}
+		if left := c.catalog().Segments; len(left) > 1 {
+			c.Errorf("the failed tries have left %d segments", len(left))
+		}
 		c.expectArchived(0)
 	})
 }

@@ -69,6 +69,9 @@ func (n *Node) ResumeArchive(ctx context.Context) error {
 	err := n.uploads.Resume(ctx, func(earlier []event.Epoch) error {
 		return n.writes.execute(ctx, func(waiter uint64) []byte { return core.OwnArchiveCommit(earlier, waiter) })
 	})
+	if _, ok := errors.AsType[*keeper.RivalError](err); ok {
+		return event.Errorf(event.CodeCheckFailed, "take the archive over: %v", err)
+	}
 	if _, typed := errors.AsType[*event.Error](err); err != nil && !typed {
 		return event.Errorf(event.CodeUnavailable, "take the archive over: %v", err)
 	}

@@ -86,18 +86,23 @@ func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
 		return err
 	}
 	defer spool.Close()
-	name := archive.NewName(archive.Base, t.Epoch, staged.Index, t.Number)
+	name := archive.NewName(archive.Base, t.Epoch, staged.Index, t.nameTerm())
 	name.Position, name.Stamp, name.Erasure = staged.Position, staged.Stamp, erasure
 	w := archive.NewWriter(ctx, t.Store, name, spool)
 	if err := staged.Write(w); err != nil {
+		t.discard(ctx, name)
 		return err
 	}
 	file, err := w.Finish()
 	if err != nil {
+		t.discard(ctx, name)
 		return err
 	}
 	t.archiver.uploadedBytes.Add(uint64(file.Size))
-	t.chain.setBase(file)
+	afterGap := t.chain.setBase(file)
+	if afterGap {
+		t.archiver.kept.Doubt() // the alarm about late writes ends now, but the gap stays
+	}
 	t.publish()
 	t.Logger.Info("uploaded a base to the archive", "index", file.Index, "position", file.Position, "bytes", file.Size)
 	return nil

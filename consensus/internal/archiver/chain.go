@@ -65,11 +65,14 @@ func (c *chain) last() archive.Point {
 	return c.end
 }
 
-func (c *chain) setBase(base archive.File) {
+// setBase reports whether a gap follows the previous base.
+func (c *chain) setBase(base archive.File) (afterGap bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	afterGap = c.base.Size > 0 && c.base.Index < c.start
 	c.base = base
 	c.sinceBase = 0
+	return afterGap
 }
 
 // newestBase also reports whether the chain needs another base: it cannot be restored, or its replay is long.

@@ -2,8 +2,10 @@ package archiver
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -56,9 +58,54 @@ func (t *Term) findChain(ctx context.Context) error {
 	}
 	base := catalog.Bases[len(catalog.Bases)-1]
 	t.chain.begin(base)
-	return t.listPages(ctx, t.Epoch, archive.Entries, base.Index+1, func(page []objects.Object) {
+	newest := base
+	err = t.listPages(ctx, t.Epoch, archive.Entries, base.Index+1, func(page []objects.Object) {
 		for _, f := range archive.CatalogOf(t.Epoch, page).Entries {
 			t.chain.add(f)
+			newest = f
 		}
 	})
+	if err != nil {
+		return err
+	}
+	return t.checkHistory(ctx, newest.Name)
+}
+
+// checkHistory stops the Term if the cluster made its entry with a file's index after that file. Then the
+// disks were set back to an earlier state, and the chain would join two histories.
+func (t *Term) checkHistory(ctx context.Context, name archive.Name) error {
+	if name.Index > t.State().Meta().Index {
+		return t.stopForRival(t.keeper.Disown(ctx, name))
+	}
+	entries, err := t.Entries(ctx, name.Index, name.Index)
+	switch {
+	case errors.Is(err, ErrEntryGone):
+		return nil // a node deletes an entry only after its upload, or for a gap
+	case err != nil:
+		return err
+	case entries[0].Term > name.Term || stampOf(entries[0]) > name.Stamp:
+		return t.stopForRival(t.keeper.Disown(ctx, name))
+	}
+	return nil
+}
+
+// discard deletes the pieces of a failed upload. Each try has a new name, so the tries would fill the
+// archive, and leave no room for entries. After an error here, the daily deletion takes the rest.
+func (t *Term) discard(ctx context.Context, name archive.Name) {
+	var pieces []objects.Object
+	err := t.listPages(ctx, name.Epoch, name.Kind, name.Index, func(page []objects.Object) {
+		for _, object := range page {
+			if strings.HasPrefix(object.Name, name.String()) {
+				pieces = append(pieces, object)
+			}
+		}
+	})
+	if err != nil || len(archive.CatalogOf(name.Epoch, pieces).Bases) > 0 {
+		return // a whole base counts, even if the last answer was lost
+	}
+	for _, piece := range slices.Backward(pieces) {
+		if t.Store.Delete(ctx, piece.Name) != nil {
+			return
+		}
+	}
 }

@@ -68,10 +68,12 @@ func (t *Term) uploadSegment(ctx context.Context, journal *log.Journal, info log
 		return err
 	}
 	if err := archive.Put(ctx, t.Store, file, content); err != nil {
+		t.discard(ctx, file.Name)
 		return err
 	}
 	t.archiver.uploadedBytes.Add(uint64(file.Size))
 	if _, err := io.Copy(io.Discard, archive.Checked(file.Name, archive.NewReader(ctx, t.Store, file))); err != nil {
+		t.discard(ctx, file.Name)
 		return fmt.Errorf("read back: %w", err)
 	}
 	row := core.ArchivedSegment{

@@ -161,3 +161,7 @@ func (t *Term) problem() string {
 
 // publish shows the chain in the status and in the node's pulse.
 func (t *Term) publish() { t.archiver.update(t.chain.describe) }
+
+// nameTerm returns the term for the name of a base or of entries. A deposed leader may have applied
+// entries of a later term, and checkHistory needs a name that is not older than its entries.
+func (t *Term) nameTerm() uint64 { return max(t.Number, t.State().Meta().Term) }

@@ -13,8 +13,11 @@ import (
 )
 
 const (
-	pageObjects = 4000 // are listed at once
-	pageTimeout = time.Minute
+	// A list begins with a page of pageObjects, which may take pageTimeout. Later pages are up to
+	// maxPageGrowth times as large, since each page of a folder reads all its names.
+	pageObjects   = 4000
+	pageTimeout   = time.Minute
+	maxPageGrowth = 12
 	// reportPatience is how long a report waits for the archive's first answer.
 	reportPatience = 5 * time.Second
 )
@@ -86,10 +89,13 @@ func (a *Archive) report(ctx context.Context, uploaded archive.Point, brief bool
 		}
 	}
 	if n.untold(s.faults) != "" {
-		a.doubted.Store(true)
+		a.Doubt()
 	}
 	return r, nil
 }
+
+// Doubt makes the Keeper list the archive in its next step.
+func (a *Archive) Doubt() { a.doubted.Store(true) }
 
 // erasedUntil estimates when the last object from before the last erasure is deleted.
 func (s *survey) erasedUntil(n *note, now int64) int64 {
@@ -116,9 +122,9 @@ func (s *survey) erasedUntil(n *note, now int64) int64 {
 // list yields the objects of a folder whose names sort behind after. An error is the last that it yields.
 func (a *Archive) list(ctx context.Context, folder, after string) iter.Seq2[objects.Object, error] {
 	return func(yield func(objects.Object, error) bool) {
-		for {
-			limited, cancel := context.WithTimeout(ctx, pageTimeout)
-			page, err := a.Store.ListAfter(limited, folder, after, pageObjects)
+		for growth := 1; ; growth = min(4*growth, maxPageGrowth) {
+			limited, cancel := context.WithTimeout(ctx, time.Duration(growth)*pageTimeout)
+			page, err := a.Store.ListAfter(limited, folder, after, growth*pageObjects)
 			cancel()
 			if err != nil {
 				yield(objects.Object{}, err)
@@ -130,7 +136,7 @@ func (a *Archive) list(ctx context.Context, folder, after string) iter.Seq2[obje
 				}
 				after = object.Name
 			}
-			if len(page) < pageObjects {
+			if len(page) < growth*pageObjects {
 				return
 			}
 		}

@@ -66,7 +66,7 @@ func (k *Keeper) checkObject(ctx context.Context, object objects.Object) error {
 		return fmt.Errorf("check %s: %w", name, err)
 	case !k.note.Damaged[id] && (name.Kind != archive.Entries || len(k.note.Damaged) < maxDamaged):
 		k.note.Damaged[id] = true
-		k.doubted.Store(true)
+		k.Doubt()
 	}
 	return nil
 }

@@ -9,6 +9,9 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
+// maxKnownBases bounds the note, which is one commit. It has the oldest bases, whose loss leaves no gap.
+const maxKnownBases = 500
+
 // mend lists the archive, tells of new faults, and has the lost objects uploaded again.
 func (k *Keeper) mend(ctx context.Context) error {
 	k.latest = nil
@@ -123,7 +126,9 @@ func (e *epochSurvey) holes() []hole {
 func (n *note) takeIn(s *survey, now int64) (urgent bool) {
 	n.Damaged = s.damaged
 	for _, base := range s.own().bases {
-		n.Bases[base.ID.String()] = knownBase{base.Index, base.Stamp}
+		if len(n.Bases) < maxKnownBases {
+			n.Bases[base.ID.String()] = knownBase{base.Index, base.Stamp}
+		}
 	}
 	if n.Round.Began == 0 && len(n.Bases) > 0 {
 		n.Round = round{Began: now, Keep: s.state.Keep}

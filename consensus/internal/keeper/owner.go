@@ -34,7 +34,7 @@ func (k *Keeper) Guard(ctx context.Context) error {
 			}
 		}
 	}
-	if err := k.checkForeign(ctx, state.Epoch); err != nil {
+	if err := k.checkForeign(ctx, state.Epoch, k.note.Foreign); err != nil {
 		return err
 	}
 	for _, kind := range []archive.Kind{archive.Base, archive.Entries} {
@@ -53,13 +53,18 @@ func (k *Keeper) Guard(ctx context.Context) error {
 	return nil
 }
 
-// checkOrigin refuses a listed file of the own epoch that is ahead of the cluster. The note remembers
-// the file, since the cluster will reach its index and term some day.
+// checkOrigin refuses a listed file of the own epoch that is ahead of the cluster.
 func (k *Keeper) checkOrigin(ctx context.Context, name archive.Name) error {
 	state, err := k.State()
 	if err != nil || name.Index <= state.Index && name.Term <= state.Term {
 		return err
 	}
+	return k.Disown(ctx, name)
+}
+
+// Disown returns a *RivalError for a file that this cluster's history has not made. The note remembers
+// the file, since a later leader may be unable to tell.
+func (k *Keeper) Disown(ctx context.Context, name archive.Name) error {
 	k.note.Foreign = name.String()
 	if err := k.save(ctx); err != nil { // it fails if the file is a later leader's
 		k.note.Foreign = ""
@@ -69,12 +74,11 @@ func (k *Keeper) checkOrigin(ctx context.Context, name archive.Name) error {
 }
 
 // checkForeign refuses the archive as long as it has the foreign file of the note.
-func (k *Keeper) checkForeign(ctx context.Context, epoch event.Epoch) error {
-	name := k.note.Foreign
-	if name == "" {
+func (a *Archive) checkForeign(ctx context.Context, epoch event.Epoch, name string) error {
+	if !strings.HasPrefix(name, epoch.String()) { // a restored cluster has the note of another epoch
 		return nil
 	}
-	next, err := k.Store.ListAfter(ctx, epoch.String(), name[:len(name)-1], 1)
+	next, err := a.Store.ListAfter(ctx, epoch.String(), name[:len(name)-1], 1)
 	if err == nil && len(next) > 0 && strings.HasPrefix(next[0].Name, name) {
 		return errForeign(name)
 	}
@@ -82,7 +86,7 @@ func (k *Keeper) checkForeign(ctx context.Context, epoch event.Epoch) error {
 }
 
 func errForeign(name string) error {
-	return &RivalError{fmt.Sprintf("this cluster did not write %s, so a copy of its data directories has written there; give this cluster another archive", name)}
+	return &RivalError{fmt.Sprintf("this cluster did not write %s, so its data directories were copied or set back; give this cluster another archive", name)}
 }
 
 func (a *Archive) marks(ctx context.Context, epoch event.Epoch) ([]archive.File, error) {
@@ -98,6 +102,13 @@ func (a *Archive) marks(ctx context.Context, epoch event.Epoch) ([]archive.File,
 func (a *Archive) TakeOver(ctx context.Context, own func(earlier []event.Epoch) error) error {
 	state, err := a.State()
 	if err != nil {
+		return err
+	}
+	n, err := decodeNote(state.Note)
+	if err != nil {
+		return err
+	}
+	if err := a.checkForeign(ctx, state.Epoch, n.Foreign); err != nil {
 		return err
 	}
 	var earlier []event.Epoch

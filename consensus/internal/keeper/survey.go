@@ -15,8 +15,9 @@ import (
 
 // survey is the result of one list of the cluster's epochs.
 type survey struct {
-	state  State // from before the list
-	epochs []*epochSurvey
+	state    State  // from before the list
+	uploaded uint64 // the index of the last uploaded entry before the list; 0: not known
+	epochs   []*epochSurvey
 
 	files    map[archive.ID]archive.File  // the bases and segments that have all their pieces
 	segments map[archive.ID]bool          // the sound segments
@@ -56,7 +57,7 @@ func (s *survey) fault(format string, args ...any) {
 
 func (a *Archive) survey(ctx context.Context, state State, n *note, uploaded archive.Point) (*survey, error) {
 	s := &survey{
-		state: state, files: map[archive.ID]archive.File{}, segments: map[archive.ID]bool{},
+		state: state, uploaded: uploaded.Index, files: map[archive.ID]archive.File{}, segments: map[archive.ID]bool{},
 		twins: map[content]archive.ID{}, named: map[archive.ID][]segmentName{}, damaged: map[string]bool{},
 	}
 	for _, epoch := range state.epochs() {
@@ -100,6 +101,9 @@ func (a *Archive) listEpoch(ctx context.Context, s *survey, n *note, epoch event
 		if name.Term > e.newest.Term {
 			e.newest = name
 		}
+		if s.isNewerThanList(name) {
+			continue
+		}
 		id := name.ID.String()
 		if n.Damaged[id] && !s.damaged[id] {
 			s.damaged[id] = true
@@ -121,6 +125,13 @@ func (a *Archive) listEpoch(ctx context.Context, s *survey, n *note, epoch event
 	s.addFiles(e, archive.CatalogOf(epoch, pieces))
 	s.epochs = append(s.epochs, e)
 	return nil
+}
+
+// isNewerThanList reports whether the leader has uploaded a base or entries since the list began. A
+// folder's list may show such a file and lack the file before it, which would look like a loss.
+func (s *survey) isNewerThanList(name archive.Name) bool {
+	own := name.Epoch == s.state.Epoch && name.Term == s.state.Term
+	return own && name.Kind != archive.Segment && s.uploaded > 0 && name.Index > s.uploaded
 }
 
 // addEntries takes objects in the order of their last index, and joins neighbours.
