@@ -128,6 +128,9 @@ func (b *bucket) ListAfter(ctx context.Context, folder, after string, limit int)
 		}
 		return ctx.Err() // the library cuts the list without an error
 	})
+	if len(list) == limit && !slices.IsSortedFunc(list, byName) { // the next page would skip objects
+		return nil, fmt.Errorf("list s3://%s: the server does not sort its lists by name; use another kind of bucket", b.name)
+	}
 	slices.SortFunc(list, byName)
 	return list, err
 }

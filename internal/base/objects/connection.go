@@ -15,8 +15,6 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
-
-	"github.com/edri-io/edri/internal/base/secrets"
 )
 
 const (
@@ -47,8 +45,8 @@ func newConnection(cfg S3Config) (*connection, error) {
 	case cfg.secretName == RoleSecret:
 		signer = credentials.New(newRole())
 	case cfg.secretName != "":
-		if err := secrets.CheckName(cfg.secretName); err != nil {
-			return nil, err
+		if cfg.secretErr != nil {
+			return nil, cfg.secretErr
 		}
 	case cfg.AccessKey == "" || cfg.SecretKey == "":
 		return nil, ErrNoCredentials // the library would go on as anonymous
@@ -65,7 +63,7 @@ func (c *connection) client() (*minio.Core, error) {
 	if name == "" || name == RoleSecret {
 		return c.api, nil
 	}
-	text, err := c.cfg.secretDir.Read(name)
+	text, err := c.cfg.readSecret()
 	if err != nil {
 		return nil, errors.New(err.Error()) // a missing secret must not look like a missing object
 	}

@@ -7,12 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/edri-io/edri/internal/base/secrets"
+	"github.com/edri-io/edri/internal/base/textfile"
 )
 
 // RoleSecret is the name that stands for the role of the machine, container or pod at AWS. It names no file.
@@ -29,8 +30,9 @@ type S3Config struct {
 	AccessKey, SecretKey string
 	SessionToken         string // of temporary keys
 
-	secretDir  secrets.Dir
 	secretName string // if set, it replaces the keys
+	readSecret func() (string, error)
+	secretErr  error // why the name is not valid
 }
 
 // FromEnvironment takes the server and the keys from the variables that Amazon's tools use.
@@ -47,15 +49,23 @@ func FromEnvironment() S3Config {
 // WithSecret takes the keys from a node's secret, which each call reads anew. The name may be RoleSecret.
 // It may be empty for a folder.
 func WithSecret(dir secrets.Dir, name string) S3Config {
-	return S3Config{secretDir: dir, secretName: name}
+	read := func() (string, error) { return dir.Read(name) }
+	return S3Config{secretName: name, readSecret: read, secretErr: secrets.CheckName(name)}
 }
 
 // WithSecretFile is WithSecret for a command, whose user gives a path. Without a path it is FromEnvironment.
 func WithSecretFile(path string) S3Config {
 	cfg := FromEnvironment()
-	if path != "" {
-		cfg.secretDir = secrets.Dir(filepath.Dir(path))
-		cfg.secretName = filepath.Base(path)
+	cfg.secretName = path
+	cfg.readSecret = func() (string, error) {
+		text, err := os.ReadFile(path)
+		if err == nil {
+			text, err = textfile.Decode(text)
+		}
+		return strings.TrimSpace(string(text)), err
+	}
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		cfg.readSecret = sync.OnceValues(cfg.readSecret) // a pipe gives its text only once
 	}
 	return cfg
 }

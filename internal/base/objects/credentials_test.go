@@ -132,3 +132,30 @@ func TestARoleIsAskedForAndRenewed(t *testing.T) {
 		wantFailure(t, store, "signed by role2 t.")
 	}
 }
+
+func TestACommandTakesItsKeysFromAnyPath(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(tellSigner))
+	defer server.Close()
+	pipe, writer, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer pipe.Close()
+	fmt.Fprint(writer, objectstest.Secret)
+	writer.Close()
+	paths := []string{fmt.Sprint("/dev/fd/", pipe.Fd())}
+	for _, name := range []string{".env", "my keys", objects.RoleSecret} {
+		path := filepath.Join(t.TempDir(), name)
+		write(t, path, objectstest.Secret)
+		paths = append(paths, path)
+	}
+	for _, path := range paths {
+		store := open(t, objectstest.Place(server.URL), objects.WithSecretFile(path))
+		// Even a request for a role could reach only the mock.
+		objects.SetDial(store, func(string) (net.Conn, error) { return net.Dial("tcp", server.Listener.Addr().String()) })
+		for range 2 {
+			wantFailure(t, store, "signed by test")
+		}
+	}
+}

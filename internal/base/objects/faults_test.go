@@ -140,3 +140,20 @@ func TestTheDoubleIsABucketUntilItGetsAFault(t *testing.T) {
 	faulty.Set(objectstest.Away)
 	wantUnavailable(t, faulty)
 }
+
+func TestAnUnsortedListIsNotCutIntoPages(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, `<ListBucketResult>
+<Contents><Key>c</Key></Contents><Contents><Key>a</Key></Contents><Contents><Key>b</Key></Contents>
+</ListBucketResult>`)
+	}))
+	defer server.Close()
+	store := open(t, objectstest.Place(server.URL), anyKeys)
+	if page, err := store.ListAfter(t.Context(), ".", "", 2); err == nil {
+		t.Errorf("got the page %v, which skips b", page)
+	}
+	if list, err := store.List(t.Context(), "."); err != nil || len(list) != 3 || list[0].Name != "a" {
+		t.Errorf("got %v, %v", list, err)
+	}
+}

@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"math"
 	"os"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -52,6 +54,36 @@ func (m *mounted) List(ctx context.Context, folder string) ([]Object, error) {
 // ListAfter implements Store.
 func (m *mounted) ListAfter(ctx context.Context, folder, after string, limit int) ([]Object, error) {
 	return callFolder(ctx, m, listTimeout, func() ([]Object, error) { return m.folder.ListAfter(ctx, folder, after, limit) })
+}
+
+// ListFolders lists the objects below the top folders that wanted accepts, sorted by name. On a disk
+// from OpenExisting it enters no other folder, which may be huge or closed to this user.
+func ListFolders(ctx context.Context, store Store, wanted func(folder string) bool) ([]Object, error) {
+	m, ok := store.(*mounted)
+	if !ok {
+		list, err := store.List(ctx, ".")
+		return slices.DeleteFunc(list, func(o Object) bool {
+			top, _, _ := strings.Cut(o.Name, "/")
+			return !wanted(top)
+		}), err
+	}
+	entries, err := callFolder(ctx, m, callTimeout, func() ([]fs.DirEntry, error) { return os.ReadDir(m.folder.root) })
+	if err != nil {
+		return nil, err
+	}
+	var list []Object
+	for _, entry := range entries {
+		if entry.Type().IsRegular() || !wanted(entry.Name()) {
+			continue
+		}
+		below, err := m.List(ctx, entry.Name())
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, below...)
+	}
+	slices.SortFunc(list, byName)
+	return list, nil
 }
 
 // Delete implements Store.

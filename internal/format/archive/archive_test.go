@@ -134,3 +134,16 @@ func FuzzEntries(f *testing.F) {
 		}
 	})
 }
+
+// A leader looks only at its epoch's folder, so it would raise no alarm about the other folders.
+func TestAListSeesAFolderAsTheLeaderDoes(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	check(os.Mkdir(filepath.Join(dir, "postgres"), 0))
+	check(os.Symlink(t.TempDir(), filepath.Join(dir, epoch.String())))
+	store := must(objects.OpenExisting(dir, objects.S3Config{}))
+	check(PutMark(t.Context(), store, epoch, event.Epoch{2}, 1, 1))
+	if catalogs, err := List(t.Context(), store); err != nil || len(catalogs) != 1 {
+		t.Errorf("got %v, %v", catalogs, err)
+	}
+}

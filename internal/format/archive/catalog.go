@@ -20,7 +20,10 @@ type Catalog struct {
 
 // List returns the catalogs of all epochs, sorted by epoch.
 func List(ctx context.Context, store objects.Store) ([]*Catalog, error) {
-	list, err := store.List(ctx, ".")
+	list, err := objects.ListFolders(ctx, store, func(folder string) bool {
+		_, err := event.ParseEpoch(folder)
+		return err == nil
+	})
 	return Catalogs(list), err
 }
 
