@@ -68,7 +68,7 @@ type RestoreInfo struct {
 // start on the directory until Restore has succeeded.
 func Restore(ctx context.Context, o RestoreOptions) (_ RestoreInfo, err error) {
 	if err := checkRestore(&o); err != nil {
-		return RestoreInfo{}, errors.Join(ErrConfig, err)
+		return RestoreInfo{}, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
 	if o.Archive.Place != "" {
 		return o.fromArchive(ctx)

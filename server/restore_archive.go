@@ -13,6 +13,9 @@ import (
 	"github.com/edri-io/edri/server/internal/restorer"
 )
 
+// archivePatience is the longest outage of an archive that a restore outlasts.
+const archivePatience = 2 * time.Minute
+
 // ArchiveOptions name an archive for Restore and VerifyArchive. Both only read it.
 type ArchiveOptions struct {
 	// Place is a folder, or s3://BUCKET/PREFIX?endpoint=URL.
@@ -45,18 +48,21 @@ func replayed(r restorer.Result) *Replayed {
 
 func (o ArchiveOptions) open(ctx context.Context, target restorer.Target, progress func(bytes int)) (*restorer.Source, error) {
 	store, err := objects.OpenExisting(o.Place, objects.WithSecretFile(o.SecretFile))
+	if errors.Is(err, objects.ErrNoCredentials) {
+		return nil, fmt.Errorf("%w: %w; give --archive-secret FILE, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY", ErrConfig, err)
+	}
 	if err != nil {
-		return nil, errors.Join(ErrConfig, fmt.Errorf("archive: %w", err))
+		return nil, fmt.Errorf("%w: archive: %w", ErrConfig, err)
 	}
 	mux, err := offlineMachines()
 	if err != nil {
 		return nil, err
 	}
-	cfg := restorer.Config{Store: store, Target: target, Machines: mux, Progress: progress}
+	cfg := restorer.Config{Store: store, Target: target, Machines: mux, Progress: progress, Patience: archivePatience}
 	if o.Epoch != "" {
 		cfg.Epoch, err = event.ParseEpoch(o.Epoch)
 		if err != nil {
-			return nil, errors.Join(ErrConfig, err)
+			return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 		}
 	}
 	return restorer.Open(ctx, cfg)

@@ -230,3 +230,15 @@ func TestTheEpochIsNeverGuessed(t *testing.T) {
 		}
 	}
 }
+
+func TestASegmentShowsThatTheNewestEntriesAreLost(t *testing.T) {
+	t.Parallel()
+	h := newHistory(t, 1)
+	h.putBase()
+	for _, f := range append(h.entries[1:], h.bases[1:]...) {
+		h.take(f)
+	}
+	if got := h.restores(Target{}, 12).Warnings; !strings.Contains(fmt.Sprint(got), "had events after position 12") {
+		t.Errorf("the restore warns %q", got)
+	}
+}

@@ -22,6 +22,8 @@ type Config struct {
 	Target   Target
 	Machines *core.Mux
 	Progress func(bytes int) // is told of the bytes taken from the archive; default: nobody
+	// Patience is how long an outage of the store may last, once the list has succeeded.
+	Patience time.Duration
 }
 
 // Source is one epoch of an archive, with a target in it. It is for one goroutine.
@@ -46,6 +48,7 @@ func Open(ctx context.Context, cfg Config) (*Source, error) {
 	if cfg.Progress == nil {
 		cfg.Progress = func(int) {}
 	}
+	cfg.Store = patient{cfg.Store, cfg.Patience}
 	s := &Source{cfg: cfg, catalog: catalog, end: catalog.End(), segments: map[[32]byte][]archive.File{}}
 	for _, c := range catalogs {
 		for _, f := range c.Segments {
