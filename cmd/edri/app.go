@@ -73,7 +73,7 @@ func run(ctx context.Context, args []string, lookupEnv func(string) (string, boo
 	case code == exitInterrupted:
 		fmt.Fprintln(stderr, "edri: interrupted")
 	default:
-		fmt.Fprintln(stderr, "edri:", printable(err.Error()))
+		fmt.Fprintln(stderr, "edri:", errorText(err))
 		if code == exitUsage {
 			if !a.began && !cmd.HasSubCommands() {
 				fmt.Fprintln(stderr, "Usage:", cmd.UseLine())

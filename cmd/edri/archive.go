@@ -118,9 +118,7 @@ func (a *app) writeArchiveStatus(s *client.ArchiveStatus) error {
 		} else {
 			row("gap", formatTime(s.Ranges[i-1].To)+" to "+formatTime(r.From))
 		}
-		// The time is printed in milliseconds. Rounded down, it would be out of reach.
-		from := r.From.Add(time.Millisecond - 1)
-		row("restorable", fmt.Sprintf("%s to %s, positions %d to %d", formatTime(from), formatTime(r.To), r.FromPosition, r.ToPosition))
+		row("restorable", fmt.Sprintf("%s, positions %d to %d", restorableTimes(r), r.FromPosition, r.ToPosition))
 	}
 	if s.Objects > 0 {
 		row("size", fmt.Sprintf("%s in %d objects", mebibytes(int64(s.Bytes)), s.Objects))
@@ -135,4 +133,13 @@ func (a *app) writeArchiveStatus(s *client.ArchiveStatus) error {
 		row("problem", problem)
 	}
 	return wrapWrite(table.Flush())
+}
+
+// restorableTimes rounds a range inwards to milliseconds, so that a restore reaches both printed times.
+func restorableTimes(r client.RestorableRange) string {
+	from := r.From.Add(time.Millisecond - 1).Truncate(time.Millisecond)
+	if from.After(r.To) {
+		return r.From.UTC().Format(time.RFC3339Nano) + " to " + r.To.UTC().Format(time.RFC3339Nano)
+	}
+	return formatTime(from) + " to " + formatTime(r.To)
 }

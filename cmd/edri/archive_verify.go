@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/server"
 )
 
@@ -22,7 +23,9 @@ end into a temporary folder, compare the state hashes, and delete the folder. A 
 damaged object fails the command.
 
 This machine reads the archive itself, so it needs the folder or the bucket's keys. With
---archive, no node needs to run. Without it, the cluster names the place and the epoch.`,
+--archive, no node needs to run. Without it, the cluster names the place and the epoch.
+Then the command also fails if the newest objects are missing, or if the cluster's writes
+no longer reach the archive.`,
 		Example: `  edri archive verify
   edri archive verify --archive /mnt/backup --temp-dir /mnt/scratch`,
 		Args: cobra.NoArgs,
@@ -35,8 +38,11 @@ This machine reads the archive itself, so it needs the folder or the bucket's ke
 }
 
 func (a *app) verifyArchive(ctx context.Context, options server.VerifyArchiveOptions, quiet bool) error {
+	var live *liveArchive
 	if options.Archive.Place == "" {
-		if err := a.askForArchive(ctx, &options.Archive); err != nil {
+		var err error
+		live, err = a.askForArchive(ctx, &options.Archive)
+		if err != nil {
 			return err
 		}
 	}
@@ -48,33 +54,64 @@ func (a *app) verifyArchive(ctx context.Context, options server.VerifyArchiveOpt
 		return usagef("%w", err)
 	}
 	if err != nil && len(verified.Problems) == 0 {
-		return err
+		return listError{err}
+	}
+	if err == nil && live != nil {
+		err = compareWithCluster(&verified, live)
 	}
 	return errors.Join(a.writeVerifiedArchive(verified), err)
 }
 
+// liveArchive is a running cluster's report on its archive, and an earlier status of one node.
+type liveArchive struct {
+	client.ArchiveStatus
+	node client.Status
+}
+
+// compareWithCluster adds the problems that sound objects cannot show. The status is from before the check.
+func compareWithCluster(v *server.VerifiedArchive, status *liveArchive) error {
+	reach := fmt.Sprintf("The last position within reach is %d", v.Restored.Position)
+	// A write in flight can look uploaded, and a problem can be mended already. So a loss needs both signs.
+	uploaded := !status.node.LastStamp.After(status.ArchivedUntil)
+	switch {
+	case status.State == "restored", status.State == "stopped", status.Lag > time.Minute && len(status.Problems) > 0:
+		v.Problems = append(status.Problems, "the objects are sound, but the cluster's writes do not reach the archive. "+reach)
+		return errUnhealthy
+	case len(status.Problems) > 0 && uploaded && v.Restored.Position < status.node.LastPosition:
+		v.Problems = []string{fmt.Sprintf("the newest objects are missing: the cluster has uploaded position %d. %s", status.node.LastPosition, reach)}
+		return fmt.Errorf("verify the archive: %w", server.ErrDamaged)
+	}
+	return nil
+}
+
 // askForArchive asks the cluster for the place of its archive, and for its newest epoch there.
-func (a *app) askForArchive(ctx context.Context, o *server.ArchiveOptions) error {
+// It returns the cluster's report, or nil if the user has chosen the epoch.
+func (a *app) askForArchive(ctx context.Context, o *server.ArchiveOptions) (*liveArchive, error) {
 	c, err := a.connect(a.timeout)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer c.Close()
+	node, err := c.Status(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("ask the cluster, since --archive is not given: %w", err)
+	}
 	status, err := c.Archive().Status(ctx, false)
 	if err != nil {
-		return fmt.Errorf("ask the cluster for its archive, since --archive is not given: %w", err)
+		return nil, fmt.Errorf("ask the cluster for its archive, since --archive is not given: %w", err)
 	}
 	if status.Place == "" {
-		return usagef("the cluster has no archive; name one with --archive")
-	}
-	if o.Epoch == "" {
-		if len(status.Ranges) == 0 { // another cluster's objects must not pass for this cluster's
-			return errors.New("the cluster finds nothing to restore in its archive; see 'edri archive status'")
-		}
-		o.Epoch = status.Ranges[len(status.Ranges)-1].Epoch
+		return nil, usagef("the cluster has no archive; name one with --archive")
 	}
 	o.Place = status.Place
-	return nil
+	if o.Epoch != "" {
+		return nil, nil
+	}
+	if len(status.Ranges) == 0 { // another cluster's objects must not pass for this cluster's
+		return nil, errors.New("the cluster finds nothing to restore in its archive; see 'edri archive status'")
+	}
+	o.Epoch = status.Ranges[len(status.Ranges)-1].Epoch
+	return &liveArchive{status, node}, nil
 }
 
 func (a *app) writeVerifiedArchive(v server.VerifiedArchive) error {

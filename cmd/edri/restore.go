@@ -78,7 +78,7 @@ func (a *app) restore(ctx context.Context, f restoreFlags) error {
 		return usagef("%w", err)
 	}
 	if err != nil {
-		return err
+		return listError{err}
 	}
 	if a.output != outputText {
 		fmt.Fprint(a.stderr, restoreNotes(info))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -47,6 +48,9 @@ func (f *restoreFlags) complete(args []string, hasTarget bool) error {
 
 // parseZonedTime is parseWhen, but refuses a time whose meaning depends on the zone.
 func parseZonedTime(flag, s string, now time.Time) (time.Time, error) {
+	if clock, ok := strings.CutSuffix(s, " UTC"); ok { // as the console shows it
+		s = clock + "Z"
+	}
 	inUTC, err := event.ParseAheadIn(s, now, time.UTC)
 	if err != nil {
 		return time.Time{}, usagef("--%s %q: give a time such as 2026-12-18T14:31:00Z, how long ago such as 10m, or a position", flag, s)

@@ -97,6 +97,7 @@ func TestARestoreToATimeUndoesMistakes(t *testing.T) {
 	}
 	r.restore("--archive "+place+" --at "+before, "edri archive resume")
 	r.expectWork()
+	r.awaits(exitAlarm, "archive verify --quiet", "writes do not reach the archive")
 	r.says(exitOK, "events append --type other --stream bad --expected 0")
 	_, err := old.Commit(t.Context(), client.AppendOp("bad", 1, event.Event{Source: "/s", Type: "note"}))
 	if event.CodeOf(err) != event.CodeEpochChanged {
@@ -152,7 +153,8 @@ func TestARefusedRestoreLeavesTheDirectoryForTheNext(t *testing.T) {
 	r.says(exitUsage, restore+" --at 2026-12-18", "no time zone")
 	r.says(exitUsage, restore+" --at=", "give a time")
 	r.says(exitUsage, restore+" --at 0", "positions begin at 1")
-	r.says(exitUsage, restore+" --epoch 7", "hexadecimal")
+	r.says(exitUsage, restore+" --epoch 7", "configuration: ", "hexadecimal")
+	r.says(exitNotFound, restore+" --epoch "+event.Epoch{7}.String(), "It has:\n  ")
 	r.says(exitConflict, restore+" --at 0001-01-01T00:00:00Z", "before the oldest base")
 	r.says(exitConflict, restore+" --at 2999-01-01T00:00:00Z", "in the future", "last position within reach")
 	r.says(exitConflict, restore+" --at 1000000", "after the archive's last write")

@@ -50,7 +50,7 @@ func newArchiveCard(s client.ArchiveStatus) *archiveCard {
 		c.Text = "A restore is not possible yet. The archive waits for its first base, or for the upgrade of all nodes."
 	default:
 		c.Tone = "good"
-		c.Text = "A restore is possible up to"
+		c.Text = "A restore is possible up to the last write before" // an idle archive ends earlier than this time
 		c.Until = s.ArchivedUntil
 	}
 	return c

@@ -19,7 +19,7 @@ func TestTheOverviewSaysUpToWhenARestoreIsPossible(t *testing.T) {
 	h.client = h.connect("")
 	h.handler = console.New(console.Config{Client: h.client})
 	text := h.await("", "A restore is possible").Text()
-	if !regexp.MustCompile(`possible up to 2\d{3}-\d\d-\d\d \d\d:\d\d:\d\d`).MatchString(text) || !strings.Contains(text, dir) {
+	if !regexp.MustCompile(`possible up to the last write before 2\d{3}-\d\d-\d\d \d\d:\d\d:\d\d`).MatchString(text) || !strings.Contains(text, dir) {
 		t.Errorf("the overview lacks the time or the place: %s", text)
 	}
 }
