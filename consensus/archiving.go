@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/consensus/backup"
 	"github.com/edri-io/edri/consensus/internal/archiver"
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
 )
@@ -76,6 +78,7 @@ func newArchiving(s shared, cfg Config, peers requester, files *files, writes *w
 	files.entries.released = a.released
 	a.uploads = archiver.New(archiver.Config{
 		Store: cfg.Archive.Store, Lag: cfg.Archive.Lag, Logger: s.logger,
+		SegmentBytes: cmp.Or(cfg.SegmentBytes, core.DefaultSegmentBytes),
 		Node: archiver.Node{
 			ID: cfg.Name, State: s.core.Load, View: s.core.View, Now: s.clocks.now, LeadsIn: s.leadsIn,
 			Propose: a.commitIn, Entries: a.source.read, Stage: a.stageBase, Spool: a.spool, Alarm: s.alarms.set,

@@ -27,9 +27,11 @@ const (
 // Config configures an Archiver. All fields are required.
 type Config struct {
 	Node
-	Store  objects.Store
-	Lag    time.Duration // how long entries wait for more
-	Logger *slog.Logger
+	Store objects.Store
+	Lag   time.Duration // how long entries wait for more
+	// SegmentBytes is the size of a full segment. A base has the active one, so it may be as large.
+	SegmentBytes int64
+	Logger       *slog.Logger
 }
 
 // Archiver is one node's work for the archive.

@@ -25,7 +25,7 @@ func (t *Term) uploadBaseIfDue(ctx context.Context) error {
 	if err != nil || t.State().Erased() < erasure { // the node's files still have erased events
 		return err
 	}
-	last, outgrown := t.chain.newestBase()
+	last, outgrown := t.chain.newestBase(t.SegmentBytes)
 	old := t.State().Meta().Stamp-last.Stamp >= int64(baseInterval)
 	wanted := t.baseWanted.Swap(false) // a wish that comes during the upload needs another base
 	if !outgrown && !old && last.Erasure >= erasure && !wanted {

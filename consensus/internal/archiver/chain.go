@@ -76,10 +76,10 @@ func (c *chain) setBase(base archive.File) (afterGap bool) {
 }
 
 // newestBase also reports whether the chain needs another base: it cannot be restored, or its replay is long.
-func (c *chain) newestBase() (base archive.File, outgrown bool) {
+func (c *chain) newestBase(leastSize int64) (base archive.File, outgrown bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.base, c.base.Index < c.start || c.sinceBase >= entriesPerBase*c.base.Size
+	return c.base, c.base.Index < c.start || c.sinceBase >= entriesPerBase*max(c.base.Size, leastSize)
 }
 
 func (c *chain) describe(p *Progress) {

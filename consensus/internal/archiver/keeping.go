@@ -65,7 +65,7 @@ func (t *Term) beginKeeping(ctx context.Context) (err error) {
 			})
 		},
 		Uploaded: func() (archive.Point, archive.ID) {
-			base, _ := t.chain.newestBase()
+			base, _ := t.chain.newestBase(t.SegmentBytes)
 			return t.chain.last(), base.ID
 		},
 		Refill:        t.refill,
