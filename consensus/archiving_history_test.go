@@ -26,6 +26,7 @@ func TestAClusterWhoseDisksWereSetBackDoesNotContinueTheArchive(t *testing.T) {
 		c.write(10)
 		c.bucket.heal()
 		c.eventually("there is an alarm", func() bool { return c.alarmed("n1", "set back") })
+		c.eventually("it is the only problem", func() bool { return len(c.archiveStatus().Problems) == 1 })
 		if err := c.leading().ResumeArchive(c.Context()); event.CodeOf(err) != event.CodeCheckFailed {
 			c.Errorf("resume: %v, want a refusal", err)
 		}

@@ -86,6 +86,7 @@ func (a *Archiver) Status() Status {
 		return s
 	case s.Stopped:
 		s.Phase = Stopped
+		s.Problem = "" // it is from before the stop
 	case s.Until == 0:
 		s.Phase = Waiting
 	}
