@@ -62,7 +62,7 @@ func fitsPattern(pattern string) func(string) bool {
 // has changed its leader.
 func printedMetrics(t *testing.T) map[string]string {
 	t.Helper()
-	c := start(t, 3, "--snapshot-log-bytes", "1MiB", "--trailing-log-bytes", "1MiB")
+	c := start(t, 3, "--snapshot-log-bytes", "1MiB", "--trailing-log-bytes", "1MiB", "--archive", t.TempDir())
 	_, err := connect(t, leader(t, c).URL()).CreateSubscription(within(t, 20*time.Second), event.Subscription{Name: "s"}, managers.Start{})
 	must(t, err)
 	w, _ := load(t, c, 8)
