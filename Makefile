@@ -98,7 +98,7 @@ otel: ## Install a Python with OpenTelemetry and Pydantic, with which make test 
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.otel --override-channels --channel conda-forge $(OTEL_PYTHON)
 
 .PHONY: outside
-outside: ## Install PostgreSQL, DuckDB, jq and MinIO, with which make test checks read models and exports (needs micromamba)
+outside: ## Install PostgreSQL, DuckDB, jq and MinIO, with which make test checks read models, exports and the archive (needs micromamba)
 	rm -rf $(BIN)/.outside
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.outside --override-channels --channel conda-forge $(OUTSIDE)
 
@@ -142,15 +142,18 @@ fuzz: ## Run each fuzz target for FUZZTIME (default 20s)
 bench: build ## Measure appends and scans on three local nodes beside the disk's own limit
 	$(GO) run ./integration/bench -bin $(BIN) $(ARGS)
 
-# The servers and their clients' libraries are those that the module there says.
+# The servers and their clients' libraries are those that the module and the lock file there say.
+# npm runs no scripts, because a dependency of Restate would report the installation.
 .PHONY: peers
-peers: ## Install NATS, etcd and their clients into ./bin, for make bench with -only peers or dbos
+peers: ## Install NATS, etcd, DBOS and Restate into ./bin, for make bench (needs npm)
 	cd integration/bench/peers && $(GO) build -o $(BIN)/peers . && \
 	  $(GO) build -o $(BIN)/nats-server github.com/nats-io/nats-server/v2 && \
 	  $(GO) build -o $(BIN)/etcd go.etcd.io/etcd/server/v3
+	mkdir -p $(BIN)/.peers && cp integration/bench/peers/typescript/*.* $(BIN)/.peers
+	npm ci --prefix $(BIN)/.peers --ignore-scripts --no-audit --no-fund
 
 .PHONY: demo
-demo: build ## Import, run workflows, take orders, kill, restart and count on three local nodes; then link two sites
+demo: build ## Import, run workflows, take orders, kill, delete all disks, restore and count on three local nodes; then link two sites
 	$(GO) build -o $(BIN)/ ./examples/orders ./examples/shop
 	$(GO) run ./integration/demo -bin $(BIN) -events examples/events.ndjson $(ARGS)
 
@@ -164,16 +167,23 @@ spark: ## Install Spark, with which make soak reads an export (needs micromamba;
 	test -x $(BIN)/.spark/bin/spark-sql || \
 	  micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.spark --override-channels --channel conda-forge pyspark=4.1 openjdk=21
 
+.PHONY: buckets
+buckets: ## Install SeaweedFS and Garage, the S3 servers that make soak tries beside MinIO (needs micromamba)
+	test -x $(BIN)/.buckets/bin/garage || \
+	  micromamba create --yes --quiet --prefix $(BIN)/.buckets --override-channels --channel conda-forge seaweedfs=4.18 garage=2.2.0
+
 .PHONY: soak
 soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hours)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
-	if command -v micromamba; then $(MAKE) spark; fi
+	if command -v micromamba; then $(MAKE) spark buckets; fi
+	EDRI_SOAK=1 $(GO) test -count=1 -v -run Bucket ./internal/base/objects
 	EDRI_SOAK=1 $(GO) test -count=1 -v -run Spark ./internal/ui/export
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 1h -run 'RandomStatements|ExactUnderKills' ./internal/ui/sqldb ./cmd/edri
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -run CancelAtAnyPoint ./workflows
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h -run OutcomesWithout ./consensus -sim.seeds 5000
+	$(GO) test -count=1 -timeout 3h -run TheArchiveRestores ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h ./store ./log ./core ./router ./cron ./managers/kv ./workflows ./workflows/engine -rapid.checks 3000
 
 .PHONY: deploy-check

@@ -12,6 +12,13 @@ const (
 	flushInterval = 100 * time.Millisecond
 	// A flush starts early when this much has changed.
 	flushBytes = 8 << 20
+	// A flush may change one leaf of the state for each memoryPerLeaf bytes of the node's memory. It takes
+	// about a quarter of that for a leaf (ADR 103).
+	memoryPerLeaf = 64 << 10
+	// Rows that lie in scatteredLeaves leaves or more wait until there are gatheredLeaves, at most for
+	// gatherTime. A flush of such rows writes most branch pages anew, however few the rows are.
+	scatteredLeaves, gatheredLeaves = 128, 2560
+	gatherTime                      = time.Second
 	// While nothing is applied, only files that retention has ended may be left to delete, once
 	// nobody reads them any more.
 	flushIdle = time.Second
@@ -28,13 +35,18 @@ func (f *files) flushLoop() {
 	defer f.tasks.Done()
 	ticker := time.NewTicker(f.cfg.flushInterval)
 	defer ticker.Stop()
+	var last time.Time
 	for {
 		select {
 		case <-ticker.C:
+			if time.Since(last) < gatherTime && f.gathers() {
+				continue
+			}
 		case <-f.flushNow:
 		case <-f.closing:
 			return
 		}
+		last = time.Now()
 		applied := f.progress.watch()
 		more, err := f.flushSome()
 		if err != nil {
@@ -45,6 +57,14 @@ func (f *files) flushLoop() {
 			ticker.Reset(f.cfg.flushInterval)
 		}
 	}
+}
+
+// gathers reports whether the next flush should wait for more rows.
+func (f *files) gathers() bool {
+	f.applying.Lock()
+	defer f.applying.Unlock()
+	leaves := f.core.Load().DirtyLeaves()
+	return scatteredLeaves <= leaves && leaves < gatheredLeaves
 }
 
 // awaitApplied waits until something is applied, at most for flushIdle, and reports whether it had to wait.
@@ -79,6 +99,7 @@ func (f *files) flushSome() (more bool, err error) {
 	core := f.core.Load()
 	flush := core.Freeze()
 	f.applying.Unlock()
+	wakeup.Send(f.flushBegan)
 	if flush != nil {
 		more, err = true, flush.Run()
 	} else {
@@ -93,6 +114,24 @@ func (f *files) flushSome() (more bool, err error) {
 // flushSoon wakes the flusher before its time; it never waits.
 func (f *files) flushSoon() {
 	wakeup.Send(f.flushNow)
+}
+
+// flushIsFull reports whether a larger flush would take too much of the node's memory.
+func (f *files) flushIsFull() bool {
+	return int64(f.core.Load().DirtyLeaves()) > f.cfg.memoryBytes/memoryPerLeaf
+}
+
+// awaitFlushRoom holds apply back until a full flush has begun. Admission cannot do that: a follower
+// gets entries however slow its disk is, and so does a node that replays its log.
+func (f *files) awaitFlushRoom() {
+	for f.flushIsFull() {
+		f.flushSoon()
+		select {
+		case <-f.flushBegan:
+		case <-f.closing:
+			return
+		}
+	}
 }
 
 // compactLoop takes a snapshot, which only truncates the raft log since the
@@ -116,7 +155,10 @@ func (f *files) compactLoop() {
 
 func (f *files) compact() error {
 	r := f.raft.Load()
-	if r == nil || f.logHeld() || f.log.BytesSince(f.compacted.Load()) < f.cfg.snapshotLogBytes {
+	if r == nil || f.logHeld() {
+		return nil
+	}
+	if f.log.BytesSince(f.compacted.Load()) < f.cfg.snapshotLogBytes && !f.entries.takePostponed() {
 		return nil
 	}
 	return f.truncate(r, max(f.log.TrailingCount(f.cfg.trailingLogBytes), minTrailingLogs))

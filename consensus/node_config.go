@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/consensus/transport"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/oslimit"
 	"github.com/edri-io/edri/internal/fault"
 )
 
@@ -45,7 +46,8 @@ type Config struct {
 
 	Limits event.Limits // default event.DefaultLimits
 
-	FlushInterval    time.Duration // of state and journal; default 100 ms
+	FlushInterval    time.Duration // of state and journal; default 100 ms. Scattered rows wait up to a second
+	MemoryBytes      int64         // of the node, which bounds a flush; default: of the machine or the cgroup
 	SegmentBytes     int64         // of a new cluster's journal; default 256 MiB
 	Window           uint64        // deduplication window of a new cluster, events; default 1,000,000
 	SessionTTL       time.Duration // after which an idle session ends; default 1 h
@@ -56,6 +58,8 @@ type Config struct {
 	CatchupRate   int64         // bytes of sealed segments sent a second to nodes that catch up; default 96 MiB
 	ScrubRate     int64         // bytes a second that are read in the background; default 4 MiB
 	ScrubInterval time.Duration // from one reading of everything to the next; default 24 h
+
+	Archive ArchiveConfig
 
 	// Raft's timeouts. By default the first two are 350 ms, with which a lost leader is
 	// replaced in about one second, and the lease is as long as HeartbeatTimeout.
@@ -120,6 +124,7 @@ func (c Config) normalise() (Config, error) {
 	}
 	c.RaftAdvertise = cmp.Or(c.RaftAdvertise, c.RaftListen)
 	c.Limits = cmp.Or(c.Limits, event.DefaultLimits())
+	c.MemoryBytes = cmp.Or(c.MemoryBytes, oslimit.Memory())
 	c.FlushInterval = cmp.Or(c.FlushInterval, flushInterval)
 	c.SessionTTL = cmp.Or(c.SessionTTL, time.Hour)
 	c.SnapshotLogBytes = cmp.Or(c.SnapshotLogBytes, snapshotLogBytes)
@@ -127,6 +132,8 @@ func (c Config) normalise() (Config, error) {
 	c.CatchupRate = cmp.Or(c.CatchupRate, transport.DefaultSegmentRate)
 	c.ScrubRate = cmp.Or(c.ScrubRate, scrubRate)
 	c.ScrubInterval = cmp.Or(c.ScrubInterval, scrubInterval)
+	c.Archive.Lag = cmp.Or(c.Archive.Lag, archiveLag)
+	c.Archive.HoldBytes = cmp.Or(c.Archive.HoldBytes, archiveHoldBytes)
 	c.HeartbeatTimeout = cmp.Or(c.HeartbeatTimeout, 350*time.Millisecond)
 	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, 350*time.Millisecond)
 	c.LeaseTimeout = cmp.Or(c.LeaseTimeout, c.HeartbeatTimeout)

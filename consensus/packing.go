@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/store"
 )
@@ -31,6 +32,8 @@ type packing struct {
 	room   func(self raft.ServerID) diskSpace
 	files  *files
 	writes *writes
+
+	archived bool // the node has an archive
 }
 
 func (p *packing) run() {
@@ -81,7 +84,12 @@ func (p *packing) packOne(ctx context.Context) (more bool, err error) {
 		return false, nil
 	}
 	pace := p.pace(state, packRateOf(state))
-	more, err = state.Journal().Pack(ctx, durable.Mark, pace)
+	if segment, ok := p.awaitedByArchive(state); ok {
+		last := func() event.Position { return state.Meta().Mark.Last }
+		more, err = state.Journal().PackAfter(ctx, durable.Mark, segment.First-1, keepUp(segment, last, pace))
+	} else {
+		more, err = state.Journal().Pack(ctx, durable.Mark, pace)
+	}
 	if !more && err == nil {
 		more, err = state.Journal().Reclaim(ctx, durable.Mark, pace)
 	}

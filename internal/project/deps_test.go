@@ -62,6 +62,9 @@ var layers = map[string]string{
 	"consensus/backup":    "FORMATS store log",
 	"consensus":           "STATE consensus/...",
 
+	"consensus/internal/archiver": "STATE consensus/backup consensus/internal/keeper",
+	"consensus/internal/keeper":   "STATE consensus/backup",
+
 	// The state machines.
 	"access":           "FORMATS store core",
 	"timers":           "FORMATS store core",
@@ -88,7 +91,9 @@ var layers = map[string]string{
 	"api":              "MACHINES PROTO consensus consensus/backup schema/... workflows workflows/wire api/internal/... internal/node/wake internal/worker/...",
 	"gateway/...":      "FORMATS schema/... managers client gateway/...",
 	"server/login":     "event store",
-	"server":           "MACHINES PROTO SDK internal/... consensus/... router/connector managers/push workflows/wire api bench server/login",
+	"server":           "MACHINES PROTO SDK internal/... consensus/... router/connector managers/push workflows/wire api bench server/login server/internal/...",
+
+	"server/internal/restorer": "STATE consensus/backup",
 
 	// Programs.
 	"cmd/...":               "FORMATS SDK internal/ui/... internal/worker/host schema/check gateway server bench traces cmd/internal/...",
@@ -113,7 +118,7 @@ var layers = map[string]string{
 // may also import FORMATS, PROTO, integration/outside and testSupport.
 var testLayers = map[string]string{
 	"core":                 "MACHINES internal/node/machines",
-	"consensus":            "MACHINES internal/node/...",
+	"consensus":            "MACHINES internal/node/... server", // to restore from an archive
 	"router/connector":     "timers",
 	"api":                  "client",
 	"client":               "api core server",
@@ -150,7 +155,7 @@ var external = map[string][]string{
 	"github.com/parquet-go/parquet-go":       {"internal/ui/export"},
 	"github.com/robfig/cron/v3":              {"cron"},
 	"github.com/tidwall/btree":               {"store", "log"},
-	"github.com/klauspost/compress":          {"log", "router/connector", "gateway", "cmd/internal/importer"},
+	"github.com/klauspost/compress":          {"log", "internal/format/archive", "router/connector", "gateway", "cmd/internal/importer"},
 	"github.com/coder/websocket":             {"gateway/internal/ws", "internal/worker/host"},
 	"github.com/coreos/go-oidc/v3":           {"server/login"},
 	"golang.org/x/oauth2":                    {"server/login"},

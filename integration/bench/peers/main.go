@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/bench"
+	"github.com/edri-io/edri/integration/bench/internal/delay"
 )
 
 const (
@@ -36,10 +37,10 @@ var loads = map[string]load{
 	"nats copy":    natsCopy,
 	"nats catchup": natsCatchUp,
 	"etcd append":  etcdAppend,
-	"etcd lost":    etcdLost,
 
-	"etcd watch-leader":   etcdWatch(true),
-	"etcd watch-follower": etcdWatch(false),
+	"etcd scattered":      etcdScattered,
+	"etcd watch-leader":   etcdWatch(delay.Leader),
+	"etcd watch-follower": etcdWatch(delay.Follower),
 
 	"dbos workflow": dbosWorkflow,
 }
@@ -56,7 +57,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) != 5 || loads[args[0]+" "+args[1]] == nil {
-		return errors.New("usage: peers nats|etcd append|large|deliver|copy|catchup|lost|watch-leader|watch-follower HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
+		return errors.New("usage: peers nats|etcd append|large|deliver|copy|catchup|scattered|watch-leader|watch-follower HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
 	}
 	clients, err := strconv.Atoi(args[3])
 	if err != nil || clients < 1 {
@@ -71,15 +72,6 @@ func run(ctx context.Context, args []string) error {
 		return err
 	}
 	return json.NewEncoder(os.Stdout).Encode(figure)
-}
-
-// eventData is the data of each event.
-func eventData(size int) []byte {
-	data := make([]byte, size)
-	for i := range data {
-		data[i] = "abcdefghijklmnopqrstuvwxyz0123456789"[(i*i+i/7)%36]
-	}
-	return data
 }
 
 // soon repeats a call while servers that have just started refuse it.

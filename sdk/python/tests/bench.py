@@ -1,10 +1,10 @@
-"""Python's side of `make bench ARGS='-only languages'`. integration/bench/languages.go explains the roles."""
+"""Python's side of `make bench ARGS='-only languages,steps'`. integration/bench/languages.go explains the roles."""
 
 import asyncio
 import os
 import sys
-import threading
 import time
+from random import getrandbits
 
 import edri
 from edri import flow
@@ -19,7 +19,7 @@ def work():
     async def add(n):
         return n + 1
 
-    @app.workflow("bench-steps")
+    @app.workflow(os.environ.get("BENCH_WORKFLOW", "bench-steps"))
     async def steps(count):
         n = 0
         flow.on_query("n", lambda _: n)
@@ -34,13 +34,23 @@ def work():
     app.run()
 
 
+def order():
+    return {
+        "customer": f"c-{getrandbits(17)}",
+        "total": getrandbits(17),
+        "currency": "EUR",
+        "items": [{"sku": f"{getrandbits(48):012x}", "count": 1 + getrandbits(3), "price": getrandbits(13)}],
+        "note": f"{getrandbits(32):08x}",
+    }
+
+
 async def append(seconds):
     count, began = 0, time.monotonic()
 
     async def produce(client, stream):
         nonlocal count
         while time.monotonic() - began < seconds:
-            await client.append(stream, edri.Event("bench.language", {"text": "x" * 100}))
+            await client.append(stream, edri.Event("bench.language", order()))
             count += 1
 
     async with edri.AsyncClient() as client:
@@ -63,46 +73,8 @@ def handle(seconds, subscription, most):
     app.run()
 
 
-def lost(name):
-    app = edri.App()
-
-    def say(word):
-        os.write(1, word.encode() + b"\n")
-
-    def calls():
-        writer, reader = edri.Client(), edri.Client()
-        do = {"write": lambda: writer.append(name, edri.Event("lost", 1)), "read": lambda: reader.get(name)}
-        for word in map(str.strip, sys.stdin):
-            threading.Thread(target=lambda word=word: (do[word](), say(word))).start()
-
-    def tail():
-        for _ in edri.Client().follow(name + "-tail"):
-            say("tail")
-
-    def consume():
-        edri.Client().consume(name + "-consume", lambda _: say("consume"))
-
-    @app.handler(name + "-handler", types=[name + "-handler"])
-    async def take(_):
-        say("handler")
-
-    @app.step()
-    async def add(n):
-        return n + 1
-
-    @app.workflow(name)
-    async def one(n):
-        return await add(n)
-
-    for target in (calls, tail, consume):
-        threading.Thread(target=target, daemon=True).start()
-    app.run()
-
-
 if sys.argv[1] == "work":
     work()
-elif sys.argv[1] == "lost":
-    lost(sys.argv[2])
 elif sys.argv[1] == "append":
     asyncio.run(append(float(sys.argv[2])))
 else:

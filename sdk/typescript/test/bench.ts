@@ -1,6 +1,5 @@
-// TypeScript's side of `make bench ARGS='-only languages'`. integration/bench/languages.go explains the roles.
-import { argv, stdin } from "node:process";
-import { createInterface } from "node:readline";
+// TypeScript's side of `make bench ARGS='-only languages,steps'`. integration/bench/languages.go explains the roles.
+import { argv, env } from "node:process";
 import { Client, eventType, handler, step, work, workflow } from "edri";
 
 const underWay = 64;
@@ -9,7 +8,7 @@ const since = (began: number) => (performance.now() - began) / 1000;
 
 function workflows(): Promise<void> {
   const add = step("add", {}, (n: number) => n + 1);
-  const steps = workflow("bench-steps", 1, async (ctx, count: number) => {
+  const steps = workflow(env.BENCH_WORKFLOW ?? "bench-steps", 1, async (ctx, count: number) => {
     let n = 0;
     ctx.onQuery("n", () => n);
     for (let i = 0; i < count; i++) n = await ctx.run(add, n);
@@ -19,13 +18,24 @@ function workflows(): Promise<void> {
   return work({ workflows: [steps, held], steps: [add], runs: 20_000 });
 }
 
+function order() {
+  const bits = (count: number) => Math.floor(Math.random() * 2 ** count);
+  return {
+    customer: `c-${bits(17)}`,
+    total: bits(17),
+    currency: "EUR",
+    items: [{ sku: bits(48).toString(16), count: 1 + bits(3), price: bits(13) }],
+    note: bits(32).toString(16),
+  };
+}
+
 async function append(): Promise<void> {
   const client = new Client();
   const began = performance.now();
   let count = 0;
   const produce = async (_: unknown, i: number) => {
     for (; since(began) < Number(seconds); count++)
-      await client.append(`bench/${i}`, { type: "bench.language", data: { text: "x".repeat(100) } });
+      await client.append(`bench/${i}`, { type: "bench.language", data: order() });
   };
   await Promise.all(Array.from({ length: underWay }, produce));
   console.log(count / since(began));
@@ -45,20 +55,4 @@ function handle(): Promise<void> {
   return work({ handlers: [take], signal: stop.signal });
 }
 
-async function lost(name: string): Promise<void> {
-  const writer = new Client();
-  const reader = new Client();
-  const calls: Record<string, () => Promise<unknown>> = {
-    write: () => writer.append(name, { type: "lost" }),
-    read: () => reader.get(name),
-  };
-  createInterface({ input: stdin }).on("line", (word) => void calls[word]().then(() => console.log(word)));
-  void new Client().consume(name + "-consume", () => console.log("consume"));
-  const add = step("add", {}, (n: number) => n + 1);
-  const take = handler(name + "-handler").on(eventType(name + "-handler"), () => console.log("handler"));
-  void work({ workflows: [workflow(name, 1, (ctx, n: number) => ctx.run(add, n))], steps: [add], handlers: [take] });
-  for await (const event of new Client().follow({ stream: name + "-tail" })) if (event) console.log("tail");
-}
-
-if (role === "lost") await lost(String(argv[3]));
-else await (role === "work" ? workflows() : role === "append" ? append() : handle());
+await (role === "work" ? workflows() : role === "append" ? append() : handle());

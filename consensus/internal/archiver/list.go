@@ -1,0 +1,111 @@
+package archiver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+const (
+	pageObjects = 5000
+	pageTimeout = time.Minute
+)
+
+// listPages hands over the readable objects of a kind from an index on, in order.
+func (t *Term) listPages(ctx context.Context, epoch event.Epoch, kind archive.Kind, from uint64, use func([]objects.Object)) error {
+	folder := fmt.Sprintf("%s/%s", epoch, kind)
+	after := fmt.Sprintf("%s/%020d", folder, from)
+	for {
+		limited, cancel := context.WithTimeout(ctx, pageTimeout)
+		page, err := t.Store.ListAfter(limited, folder, after, pageObjects)
+		cancel()
+		if err != nil || len(page) == 0 {
+			return err
+		}
+		after = page[len(page)-1].Name
+		use(slices.DeleteFunc(page, func(o objects.Object) bool { return o.Frozen }))
+		if len(page) < pageObjects {
+			return nil
+		}
+	}
+}
+
+// listKind returns a catalog with only the segments, or only the bases.
+func (t *Term) listKind(ctx context.Context, epoch event.Epoch, kind archive.Kind) (*archive.Catalog, error) {
+	var list []objects.Object
+	err := t.listPages(ctx, epoch, kind, 0, func(page []objects.Object) { list = append(list, page...) })
+	return archive.CatalogOf(epoch, list), err
+}
+
+// findChain makes the chain of the newest base and the entries after it. Without a base, the chain
+// starts at the applied index.
+func (t *Term) findChain(ctx context.Context) error {
+	catalog, err := t.listKind(ctx, t.Epoch, archive.Base)
+	if err != nil {
+		return err
+	}
+	if len(catalog.Bases) == 0 {
+		t.chain.begin(archive.File{})
+		t.chain.restart(t.State().Meta().Index)
+		return nil
+	}
+	base := catalog.Bases[len(catalog.Bases)-1]
+	t.chain.begin(base)
+	newest := base
+	err = t.listPages(ctx, t.Epoch, archive.Entries, base.Index+1, func(page []objects.Object) {
+		for _, f := range archive.CatalogOf(t.Epoch, page).Entries {
+			t.chain.add(f)
+			newest = f
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return t.checkHistory(ctx, newest.Name)
+}
+
+// checkHistory stops the Term if the cluster made its entry with a file's index after that file. Then the
+// disks were set back to an earlier state, and the chain would join two histories.
+func (t *Term) checkHistory(ctx context.Context, name archive.Name) error {
+	if name.Index > t.State().Meta().Index {
+		return t.stopForRival(t.keeper.Disown(ctx, name))
+	}
+	entries, err := t.Entries(ctx, name.Index, name.Index)
+	switch {
+	case errors.Is(err, ErrEntryGone):
+		return nil // a node deletes an entry only after its upload, or for a gap
+	case err != nil:
+		return err
+	case entries[0].Term > name.Term || stampOf(entries[0]) > name.Stamp:
+		return t.stopForRival(t.keeper.Disown(ctx, name))
+	}
+	return nil
+}
+
+// discard deletes the pieces of a failed upload. Each try has a new name, so the tries would fill the
+// archive, and leave no room for entries. After an error here, the daily deletion takes the rest.
+func (t *Term) discard(ctx context.Context, name archive.Name) {
+	var pieces []objects.Object
+	err := t.listPages(ctx, name.Epoch, name.Kind, name.Index, func(page []objects.Object) {
+		for _, object := range page {
+			if strings.HasPrefix(object.Name, name.String()) {
+				pieces = append(pieces, object)
+			}
+		}
+	})
+	if err != nil || len(archive.CatalogOf(name.Epoch, pieces).Bases) > 0 {
+		return // a whole base counts, even if the last answer was lost
+	}
+	for _, piece := range slices.Backward(pieces) {
+		if t.Store.Delete(ctx, piece.Name) != nil {
+			return
+		}
+	}
+}
