@@ -11,9 +11,10 @@ import (
 
 // A log is busy if each of the last busyEntries entries came within busyGap after the commit before it.
 // The next entry then brings the commit index soon, and notices would only slow the producers down.
+// A steady trickle of writes has short rows of close entries too, after each slow sync.
 const (
-	busyGap     = time.Millisecond
-	busyEntries = 4
+	busyGap     = 500 * time.Microsecond
+	busyEntries = 16
 )
 
 // Urge says that somebody at a follower waits for the entries that are stored by now. Followers then

@@ -51,6 +51,7 @@ func TestAFollowerHearsOfAnUrgedCommitAtOnce(t *testing.T) {
 		"readers and a busy log":        {[]string{"eager n2", "burst", "store 9", "replicate", "commit 9"}, nil},
 		"urged in a busy log":           {[]string{"eager n2", "burst", "store 9", "replicate", "urge", "commit 9"}, []string{eight, nine}},
 		"readers after a burst":         {[]string{"eager n2", "burst", "pause", "store 9", "replicate", "commit 9"}, []string{eight, nine}},
+		"readers in a short burst":      {[]string{"eager n2", "short burst", "store 9", "replicate", "commit 9"}, []string{eight, nine}},
 		"one at a time":                 {[]string{"hang", "replicate", "urge", "commit 8", "commit 9"}, []string{eight}},
 		"one after the other":           {[]string{"hang", "replicate", "urge", "commit 8", "commit 9", "answer"}, []string{eight, nine}},
 	} {
@@ -62,6 +63,12 @@ func TestAFollowerHearsOfAnUrgedCommitAtOnce(t *testing.T) {
 				defer trans.Close()
 				defer close(gate)
 				news.Stored(9)
+				inRow := func(entries int) {
+					for range entries { // only their times count
+						news.Stored(8)
+						news.Committed(8, 2)
+					}
+				}
 				steps := map[string]func(){
 					"replicate": func() {
 						req := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("n1")}, Term: 2, PrevLogEntry: 7, PrevLogTerm: 1,
@@ -80,15 +87,11 @@ func TestAFollowerHearsOfAnUrgedCommitAtOnce(t *testing.T) {
 					"eager nobody":       func() { news.SetEager(nil) },
 					"store 9":            func() { news.Stored(9) },
 					"pause":              func() { time.Sleep(busyGap) },
-					"burst": func() {
-						for i := range uint64(8) {
-							news.Stored(i + 1)
-							news.Committed(i+1, 2)
-						}
-					},
-					"refuse": func() { inner.refuses = true },
-					"hang":   func() { inner.gate = gate },
-					"answer": func() { gate <- struct{}{} },
+					"burst":              func() { inRow(40) },
+					"short burst":        func() { inRow(8) },
+					"refuse":             func() { inner.refuses = true },
+					"hang":               func() { inner.gate = gate },
+					"answer":             func() { gate <- struct{}{} },
 				}
 				for _, step := range c.steps {
 					steps[step]()
