@@ -65,11 +65,11 @@ func (s *Source) finish(ctx context.Context, r *replay, base archive.File, skipp
 	return Result{Base: base, Meta: meta, Hashes: r.hashes, Warnings: warnings}, nil
 }
 
-// laterChanges warns of events, an erasure and a takeover that the restored state does not know.
+// laterChanges warns of writes, an erasure and a takeover that the restored state does not know.
 func (s *Source) laterChanges(meta core.Meta) []string {
 	var warnings []string
-	if s.cfg.Target.isEnd() && slices.ContainsFunc(s.catalog.Segments, func(f archive.File) bool { return f.Position > meta.Mark.Last }) {
-		warnings = append(warnings, fmt.Sprintf("a segment shows that the cluster had events after position %d, but the archive lacks their entries", meta.Mark.Last))
+	if s.cfg.Target.isEnd() && slices.ContainsFunc(s.catalog.Segments, func(f archive.File) bool { return f.Index > meta.Index }) {
+		warnings = append(warnings, fmt.Sprintf("a segment shows that the cluster had writes after position %d, which the archive lacks", meta.Mark.Last))
 	}
 	if erasure := s.catalog.Bases[len(s.catalog.Bases)-1].Erasure; erasure > meta.Mark.Last {
 		warnings = append(warnings, fmt.Sprintf("events were erased later, at position %d. This restore can bring them back: erase them again", erasure))

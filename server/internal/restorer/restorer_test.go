@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -235,10 +236,10 @@ func TestASegmentShowsThatTheNewestEntriesAreLost(t *testing.T) {
 	t.Parallel()
 	h := newHistory(t, 1)
 	h.putBase()
-	for _, f := range append(h.entries[1:], h.bases[1:]...) {
+	for _, f := range slices.Concat(h.entries[1:], h.bases[1:], h.segments[1:]) { // the one segment begins at position 1
 		h.take(f)
 	}
-	if got := h.restores(Target{}, 12).Warnings; !strings.Contains(fmt.Sprint(got), "had events after position 12") {
+	if got := h.restores(Target{}, 12).Warnings; !strings.Contains(fmt.Sprint(got), "had writes after position 12") {
 		t.Errorf("the restore warns %q", got)
 	}
 }
