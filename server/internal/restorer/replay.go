@@ -79,9 +79,6 @@ func (r *replay) reachTarget(ctx context.Context) error {
 		if done, err := r.applyObject(object); done || err != nil {
 			return err
 		}
-		if err := r.flushIfDue(); err != nil {
-			return err
-		}
 	}
 	if !target.after(r.point(), s.end) {
 		return nil
@@ -98,6 +95,12 @@ func (r *replay) applyObject(object fetched) (done bool, err error) {
 	start, upToStart := r.point(), r.applied()
 	var upToTarget []archive.Entry
 	for _, e := range object.entries[r.index+1-object.file.First:] {
+		// A flush ends the way back. Only a target at the object's start needs the way to there.
+		if !done && target.after(start, r.source.end) {
+			if err := r.flushIfDue(); err != nil {
+				return true, err
+			}
+		}
 		before := r.applied()
 		outcomes, err := r.apply(e)
 		switch {

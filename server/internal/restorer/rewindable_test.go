@@ -50,3 +50,26 @@ func TestAReplayWithLittleMemoryFlushesScatteredRowsEarly(t *testing.T) {
 		t.Errorf("no flush began for %d leaves in 1 MiB of memory", r.state.DirtyLeaves())
 	}
 }
+
+func TestAReplayWithLittleMemoryFlushesWithinAnObject(t *testing.T) {
+	t.Parallel()
+	h, rng := newHistory(t, 1), rand.New(rand.NewPCG(1, 1))
+	h.beginStreams(rng, 2000)
+	h.putEntries()
+	h.putBase()
+	for range 6 {
+		h.beginStreams(rng, 400)
+	}
+	h.putEntries()
+	want := h.metas[len(h.metas)-2]
+	s, dir := must(Open(t.Context(), Config{Store: h.store, Target: Target{Position: want.Mark.Last}})), t.TempDir()
+	r := newReplay(s, nil, dir)
+	r.memoryBytes = 1 << 20
+	check(s.extract(t.Context(), nil, dir, s.bases()[0]))
+	check(r.begin(s.bases()[0]))
+	defer func() { check(r.close()) }()
+	check(r.reachTarget(t.Context()))
+	if got := r.state.Meta(); got.Hash != want.Hash || len(r.applied()) > 2 {
+		t.Errorf("the replay is at position %d with %d entries to flush, want %d and at most 2", got.Mark.Last, len(r.applied()), want.Mark.Last)
+	}
+}
