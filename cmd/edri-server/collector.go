@@ -5,6 +5,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/oslimit"
 )
 
 const (
@@ -28,13 +30,14 @@ type heap struct {
 //
 // A collection costs in proportion to the bytes with pointers, and a node's large tables have none.
 // With Go's default a small heap is collected many times a second, and a large one reserves
-// more memory than it gains from.
-func (h heap) percent() int {
+// more memory than it gains from. Garbage gets at most a quarter of the node's remaining memory.
+func (h heap) percent(memory uint64) int {
 	reserve := min(h.live, busyReserve)
 	if h.cycle < busyCycle {
 		reserve = busyReserve
 	}
 	reserve = min(max(reserve, h.pointers), max(h.live, busyReserve))
+	reserve = min(reserve, (max(memory, h.live)-h.live)/4)
 	percent := usualPercent * max(reserve, minHeap) / max(h.live, minHeap)
 	return int(max(percent/10*10, 10)) // in steps, since each change stops the world
 }
@@ -43,12 +46,13 @@ func (h heap) percent() int {
 func paceCollector() {
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/total:bytes"}}
 	last, percent := time.Time{}, usualPercent
+	memory := uint64(oslimit.Memory())
 	var collected func()
 	collected = func() {
 		metrics.Read(samples)
 		h := heap{live: samples[0].Value.Uint64(), pointers: samples[1].Value.Uint64(), cycle: time.Since(last)}
 		last = time.Now()
-		if next := h.percent(); next != percent {
+		if next := h.percent(memory); next != percent {
 			percent = next
 			debug.SetGCPercent(percent)
 		}

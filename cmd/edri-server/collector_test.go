@@ -21,8 +21,10 @@ func TestTheCollectorsReserveFollowsItsWork(t *testing.T) {
 		"huge tables":             {heap{4000 * mib, 4 * mib, busy}, 10},
 		"many pointers":           {heap{200 * mib, 160 * mib, busy}, 80},
 		"never more than default": {heap{200 * mib, 300 * mib, busy}, 100},
+		"half of the memory":      {heap{4000 * mib, 4000 * mib, busy}, 20},
+		"more than the memory":    {heap{9000 * mib, 9000 * mib, busy}, 10},
 	} {
-		if got := c.percent(); got != c.want {
+		if got := c.percent(8000 * mib); got != c.want {
 			t.Errorf("%s: %d%%, want %d%%", name, got, c.want)
 		}
 	}
