@@ -85,7 +85,9 @@ func (c *State) applyEntry(b []byte) ([]Outcome, error) {
 		if err := decodeSome(some, &e); err != nil {
 			return nil, fmt.Errorf("commits from %d on: %w", len(outcomes), err)
 		}
-		c.prefetchRows(some)
+		if c.tx.Cold() {
+			c.prefetchRows(some)
+		}
 		c.window.prefetch(some)
 		for i := range some {
 			o, err := c.applyCommit(&some[i])

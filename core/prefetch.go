@@ -44,9 +44,6 @@ func (o *Operation[T]) Prefetches(name func(Prefetch, T)) *Operation[T] {
 
 // prefetchRows starts to read the rows of commits that are executed next.
 func (c *State) prefetchRows(commits []commit) {
-	if !c.tx.Cold() {
-		return
-	}
 	for i := range commits {
 		for _, o := range commits[i].ops {
 			c.prefetchOp(o)
