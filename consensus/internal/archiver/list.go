@@ -90,7 +90,7 @@ func (t *Term) checkHistory(ctx context.Context, name archive.Name) error {
 }
 
 // discard deletes the pieces of a failed upload. Each try has a new name, so the tries would fill the
-// archive, and leave no room for entries. After an error here, the daily deletion takes the rest.
+// archive, and leave no room for entries. After an error here, the rest stays until it expires.
 func (t *Term) discard(ctx context.Context, name archive.Name) {
 	var pieces []objects.Object
 	err := t.listPages(ctx, name.Epoch, name.Kind, name.Index, func(page []objects.Object) {
