@@ -79,6 +79,9 @@ func (r *replay) reachTarget(ctx context.Context) error {
 		if done, err := r.applyObject(object); done || err != nil {
 			return err
 		}
+		if err := r.flushIfDue(); err != nil {
+			return err
+		}
 	}
 	if !target.after(r.point(), s.end) {
 		return nil
