@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"strings"
 
 	measured "github.com/edri-io/edri/bench"
 	"github.com/edri-io/edri/integration/outside"
@@ -34,7 +35,8 @@ func (b *bench) dbosDatabase() (url string, stop func(), err error) {
 	case b.settings.dir != "":
 		return "", nil, errors.New("-dir does not move PostgreSQL's data: set TMPDIR instead, or name a database on the same disk with -postgres")
 	}
-	return outside.StartPostgres("fsync=on")
+	url, stop, err = outside.StartPostgres("fsync=on")
+	return strings.TrimSuffix(url, "&gssencmode=disable"), stop, err // only libpq knows this option
 }
 
 func (b *bench) workflow(ctx context.Context, inFlight int) (measured.Figure, error) {
