@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	measured "github.com/edri-io/edri/bench"
 	"github.com/edri-io/edri/integration/cluster"
 )
 
@@ -77,8 +77,8 @@ func (b *bench) measure(ctx context.Context, s side, producers int) (cost, error
 	if err != nil {
 		return cost{}, err
 	}
-	if err := edri(ctx, s.cluster, io.Discard, "bench", "append", "--producers", strconv.Itoa(producers),
-		"--rounds", "1", "--duration", b.duration.String()); err != nil {
+	var report measured.AppendReport
+	if err := b.once(ctx, contender{cluster: s.cluster}, &report, fmt.Sprint("append --producers ", producers)); err != nil {
 		return cost{}, err
 	}
 	now, err := processorTime(s.cluster.Nodes()...)
@@ -91,8 +91,8 @@ func (b *bench) measure(ctx context.Context, s side, producers int) (cost, error
 		return cost{}, failed
 	}
 	after, err := lastPosition(ctx, s.cluster)
-	events := float64(after - before)
-	return cost{rate: events / b.duration.Seconds(), cpu: float64((now - used).Microseconds()) / events}, err
+	events := float64(after - before) // with the warm-up, as the processor time
+	return cost{rate: report.Levels[0].Append.PerSecond, cpu: float64((now - used).Microseconds()) / events}, err
 }
 
 func median(costs []cost, of func(cost) float64) float64 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -52,29 +53,29 @@ func (l *languageBench) appends(ctx context.Context) error {
 	})
 }
 
-// deliveries has each language handle the events of appends, by a new subscription.
 func (l *languageBench) deliveries(ctx context.Context) error {
+	return l.rates("deliveries, 64 under way", func(lang language) (float64, error) { return l.deliveryRate(ctx, lang) })
+}
+
+// deliveryRate has a language handle the events of appends, by a new subscription.
+func (l *languageBench) deliveryRate(ctx context.Context, lang language) (rate float64, err error) {
 	stored := 0
 	for _, err := range l.client.Read(ctx, client.Query{Type: languageType}) {
 		if err != nil {
-			return err
+			return 0, err
 		}
 		stored++
 	}
-	made := 0
-	return l.rates("deliveries, 64 under way", func(lang language) (rate float64, err error) {
-		made++
-		s := event.Subscription{Name: fmt.Sprint("language-", made), Filter: event.Filter{Exact: map[string]string{"type": languageType}}}
-		if _, err := l.client.CreateSubscription(ctx, s, managers.Start{First: true}); err != nil {
-			return 0, err
-		}
-		if lang.command != nil {
-			rate, err = l.rateOf(ctx, lang, "handle", s.Name, strconv.Itoa(stored))
-		} else {
-			rate, err = l.handleInGo(ctx, s.Name, stored)
-		}
-		return rate, errors.Join(err, l.client.DeleteSubscription(ctx, s.Name))
-	})
+	s := event.Subscription{Name: fmt.Sprint("language-", rand.Uint32()), Filter: event.Filter{Exact: map[string]string{"type": languageType}}}
+	if _, err := l.client.CreateSubscription(ctx, s, managers.Start{First: true}); err != nil {
+		return 0, err
+	}
+	if lang.command != nil {
+		rate, err = l.rateOf(ctx, lang, "handle", s.Name, strconv.Itoa(stored))
+	} else {
+		rate, err = l.handleInGo(ctx, s.Name, stored)
+	}
+	return rate, errors.Join(err, l.client.DeleteSubscription(ctx, s.Name))
 }
 
 func (l *languageBench) handleInGo(ctx context.Context, subscription string, most int) (rate float64, err error) {

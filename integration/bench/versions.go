@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -18,18 +19,22 @@ import (
 // rates are the results of one round, by names for people.
 type rates map[string]float64
 
-// versions compares the rates of appends, deliveries, requests and runs with those of the binaries in the
-// folder -old. Each version has a node and a command line of its own, and they are measured in turn.
-func (b *bench) versions(ctx context.Context) error { return b.compareVersions(ctx, false) }
+// versions compares the rates of appends, keys, deliveries, requests and runs with those of the binaries in the
+// folder -old. Each version has a cluster and a command line of its own, and they are measured in turn.
+func (b *bench) versions(ctx context.Context) error {
+	return b.compareVersions(ctx, b.appendRates, b.keyRates, b.deliveryRates, b.runRates, b.sdkEventRates, b.sdkRunRates)
+}
 
 // versionRuns is versions for the runs alone.
-func (b *bench) versionRuns(ctx context.Context) error { return b.compareVersions(ctx, true) }
+func (b *bench) versionRuns(ctx context.Context) error {
+	return b.compareVersions(ctx, b.runRates, b.sdkRunRates)
+}
 
-func (b *bench) compareVersions(ctx context.Context, onlyRuns bool) (err error) {
+func (b *bench) compareVersions(ctx context.Context, trials ...trial) (err error) {
 	if b.old == "" {
 		return errors.New("-old: name the folder of the other version's edri and edri-server")
 	}
-	both := [2]contender{{onlyRuns: onlyRuns}, {onlyRuns: onlyRuns}}
+	var both [2]contender
 	if b.oldSDK != "" {
 		if both[0].languages, err = languagesIn(ctx, b.oldSDK); err != nil {
 			return err
@@ -43,7 +48,7 @@ func (b *bench) compareVersions(ctx context.Context, onlyRuns bool) (err error) 
 		if err != nil {
 			return err
 		}
-		c, err := cluster.Start(ctx, cluster.Config{Dir: dir, Binaries: binaries, Nodes: 1})
+		c, err := cluster.Start(ctx, cluster.Config{Dir: dir, Binaries: binaries, Nodes: b.nodes})
 		if err != nil {
 			return err
 		}
@@ -53,107 +58,134 @@ func (b *bench) compareVersions(ctx context.Context, onlyRuns bool) (err error) 
 		}
 		both[i].cluster = c
 	}
-	return b.compareRates(ctx, both)
+	return b.compareRates(ctx, both, trials...)
 }
 
 // contender is a cluster that is measured in turn with another.
 type contender struct {
 	cluster   *cluster.Cluster
 	env       []string   // further environment of the command line, as NAME=value
-	languages []language // whose runs are measured too
-	onlyRuns  bool
+	languages []language // whose rates are measured too
 }
 
+// A trial measures some rates once. It is short, so that both contenders meet the machine at one speed.
+type trial func(ctx context.Context, c contender, found rates) error
+
 // compareRates prints the rates of the second contender as ratios to those of the first.
-func (b *bench) compareRates(ctx context.Context, both [2]contender) (err error) {
-	ratios, names := map[string][]float64{}, []string(nil)
-	for round := range b.rounds {
-		var found [2]rates
-		for i := range both {
-			i ^= round % 2 // who begins has an advantage, or not
-			if found[i], err = b.ratesOf(ctx, both[i]); err != nil {
-				return err
+func (b *bench) compareRates(ctx context.Context, both [2]contender, trials ...trial) error {
+	for _, measure := range trials {
+		ratios := map[string][]float64{}
+		for round := range b.rounds {
+			found := [2]rates{{}, {}}
+			for i := range both {
+				i ^= round % 2 // who begins has an advantage, or not
+				if err := measure(ctx, both[i], found[i]); err != nil {
+					return err
+				}
+			}
+			for name, rate := range found[1] {
+				ratios[name] = append(ratios[name], rate/found[0][name])
 			}
 		}
-		for name, rate := range found[1] {
-			if round == 0 {
-				names = append(names, name)
-			}
-			ratios[name] = append(ratios[name], rate/found[0][name])
+		for _, name := range slices.Sorted(maps.Keys(ratios)) {
+			sorted, n := slices.Sorted(slices.Values(ratios[name])), b.rounds
+			fmt.Printf("%-45s %.2f (of %d rounds half within %.2f and %.2f)\n", name, sorted[n/2], n, sorted[n/4], sorted[n-1-n/4])
 		}
-	}
-	slices.Sort(names)
-	for _, name := range names {
-		slices.Sort(ratios[name])
-		n := len(ratios[name])
-		fmt.Printf("%-45s %.2f (of %d rounds half within %.2f and %.2f)\n",
-			name, ratios[name][n/2], n, ratios[name][n/4], ratios[name][n-1-n/4])
 	}
 	return nil
 }
 
-// ratesOf measures a contender once.
-func (b *bench) ratesOf(ctx context.Context, c contender) (rates, error) {
-	var appends report.AppendReport
-	var deliveries report.DeliverReport
-	var runs report.WorkflowReport
-	for command, into := range map[string]any{
-		"append --producers 1,64,256 --duration " + b.duration.String():                                                                  &appends,
-		"deliver --credits 1,64,256 --max-backlog 50000 --append-duration 500ms --live-duration 500ms --duration " + b.duration.String(): &deliveries,
-		"workflow --in-flight 1,16 --duration " + b.duration.String():                                                                    &runs,
-	} {
-		if c.onlyRuns && into != &runs {
-			continue
-		}
-		var out bytes.Buffer
-		args := append([]string{"bench", "--output", "json", "--rounds", "1"}, strings.Fields(command)...)
-		if err := edriAs(ctx, c.cluster, c.env, &out, args...); err != nil {
-			return nil, err
-		}
-		if err := json.Unmarshal(out.Bytes(), into); err != nil {
-			return nil, fmt.Errorf("read the report of edri %s: %w", command, err)
-		}
+// once runs one round of a command of edri bench, and decodes its report.
+func (b *bench) once(ctx context.Context, c contender, into any, command string) error {
+	args := fmt.Sprintf("bench %s --output json --rounds 1 --duration %v --warmup %v", command, b.duration, b.duration/4)
+	var out bytes.Buffer
+	if err := edriAs(ctx, c.cluster, c.env, &out, strings.Fields(args)...); err != nil {
+		return err
 	}
-	found := rates{}
-	for _, l := range appends.Levels {
-		found[fmt.Sprintf("appends, %3d producers", l.Producers)] = l.Append.PerSecond
+	if err := json.Unmarshal(out.Bytes(), into); err != nil {
+		return fmt.Errorf("read the report of edri bench %s: %w", command, err)
 	}
-	for _, d := range deliveries.Drains {
-		found[fmt.Sprintf("deliveries, %3d credits", d.Credits)] = d.PerSecond
-	}
-	if !c.onlyRuns {
-		found["requests, 1 caller"] = deliveries.Request.Request.PerSecond
-	}
-	for _, l := range runs.Levels {
-		found[fmt.Sprintf("runs of three steps, %2d in flight", l.InFlight)] = l.Run.PerSecond
-	}
-	for _, lang := range c.languages {
-		if err := b.addRunRates(ctx, c, lang, found); err != nil {
-			return nil, fmt.Errorf("runs in %s: %w", lang.name, err)
-		}
-	}
-	return found, nil
+	return nil
 }
 
-// addRunRates measures the runs of a contender's worker in a language.
-func (b *bench) addRunRates(ctx context.Context, c contender, lang language, found rates) error {
+func (b *bench) appendRates(ctx context.Context, c contender, found rates) error {
+	var r report.AppendReport
+	err := b.once(ctx, c, &r, "append --producers 1,64,256")
+	for _, l := range r.Levels {
+		found[fmt.Sprintf("appends, %3d producers", l.Producers)] = l.Append.PerSecond
+	}
+	return err
+}
+
+func (b *bench) keyRates(ctx context.Context, c contender, found rates) error {
+	var r report.KeysReport
+	err := b.once(ctx, c, &r, "kv --clients 64")
+	for _, l := range r.Levels {
+		found[fmt.Sprintf("gets, %d clients", l.Clients)] = l.Read.PerSecond
+		found[fmt.Sprintf("puts, %d clients", l.Clients)] = l.Put.PerSecond
+	}
+	return err
+}
+
+func (b *bench) deliveryRates(ctx context.Context, c contender, found rates) error {
+	var r report.DeliverReport
+	err := b.once(ctx, c, &r, "deliver --credits 1,64 --max-backlog 50000 --live-duration 100ms --append-duration "+b.duration.String())
+	for _, d := range r.Drains {
+		found[fmt.Sprintf("deliveries, %2d credits", d.Credits)] = d.PerSecond
+	}
+	found["requests, 1 caller"] = r.Request.Request.PerSecond
+	return err
+}
+
+func (b *bench) runRates(ctx context.Context, c contender, found rates) error {
+	var r report.WorkflowReport
+	err := b.once(ctx, c, &r, "workflow --in-flight 1,16")
+	for _, l := range r.Levels {
+		found[fmt.Sprintf("runs of three steps, %2d in flight", l.InFlight)] = l.Run.PerSecond
+	}
+	return err
+}
+
+func (b *bench) sdkEventRates(ctx context.Context, c contender, found rates) error {
+	return b.inEachLanguage(c, func(l *languageBench, lang language) (err error) {
+		found["appends, "+lang.name], err = l.rateOf(ctx, lang, "append")
+		if err != nil {
+			return err
+		}
+		found["deliveries, "+lang.name], err = l.deliveryRate(ctx, lang)
+		return err
+	})
+}
+
+func (b *bench) sdkRunRates(ctx context.Context, c contender, found rates) error {
+	return b.inEachLanguage(c, func(l *languageBench, lang language) error {
+		if _, err := stepsInGo.Start(ctx, l.client, 0); err != nil { // defines the workflow before the worker is there
+			return err
+		}
+		return l.withWorker(ctx, lang, c.cluster.URLs(), func() error {
+			for _, inFlight := range []int{16, 1} {
+				rate, err := l.runRate(ctx, inFlight)
+				if err != nil {
+					return err
+				}
+				found[fmt.Sprintf("runs of three steps, %s, %2d in flight", lang.name, inFlight)] = rate
+			}
+			return nil
+		})
+	})
+}
+
+func (b *bench) inEachLanguage(c contender, measure func(*languageBench, language) error) error {
 	caller, err := client.New(client.Config{Servers: c.cluster.URLs()})
 	if err != nil {
 		return err
 	}
 	defer caller.Close()
-	if _, err := stepsInGo.Start(ctx, caller, 0); err != nil { // defines the workflow before the worker is there
-		return err
-	}
-	l := &languageBench{bench: b, client: caller}
-	return l.withWorker(ctx, lang, c.cluster.URLs(), func() error {
-		for _, inFlight := range []int{16, 1} {
-			rate, err := l.runRate(ctx, inFlight)
-			if err != nil {
-				return err
-			}
-			found[fmt.Sprintf("runs of three steps, %s, %2d in flight", lang.name, inFlight)] = rate
+	l := &languageBench{bench: &bench{settings: b.settings, dir: b.dir, cluster: c.cluster}, client: caller}
+	for _, lang := range c.languages {
+		if err := measure(l, lang); err != nil {
+			return fmt.Errorf("%s: %w", lang.name, err)
 		}
-		return nil
-	})
+	}
+	return nil
 }
