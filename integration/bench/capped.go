@@ -74,6 +74,9 @@ func (b *bench) capped(ctx context.Context) (err error) {
 		defer func() { err = errors.Join(err, group.remove()) }()
 		groups = append(groups, group)
 	}
+	if err := b.cappedEtcd(ctx); err != nil {
+		return fmt.Errorf("etcd: %w", err)
+	}
 	first := *b
 	first.nodes = 1 // the others copy its state, which is faster
 	// With small segments, little of the filling's work is left for later.

@@ -202,10 +202,11 @@ func (b *bench) start(name, binary string, args func(p *peer, i int) ([]string, 
 	if err != nil {
 		return nil, err
 	}
-	p := &peer{name: name, dir: filepath.Join(b.dir, name), clients: addresses[:peerNodes], others: addresses[peerNodes:]}
-	if err := os.Mkdir(p.dir, 0o700); err != nil {
+	dir, err := os.MkdirTemp(b.dir, name) // several parts start the same system
+	if err != nil {
 		return nil, err
 	}
+	p := &peer{name: name, dir: dir, clients: addresses[:peerNodes], others: addresses[peerNodes:]}
 	for i := range peerNodes {
 		own, err := args(p, i)
 		if err == nil {
