@@ -127,6 +127,9 @@ func (n *Node) Explain() string {
 // PackedSegments returns the packed segments of the journal.
 func (n *Node) PackedSegments() []log.SegmentInfo { return n.core.Load().Journal().Packed() }
 
+// Segments returns all segments of the journal.
+func (n *Node) Segments() []log.SegmentInfo { return n.core.Load().Journal().Segments() }
+
 // ScrubNow reads everything once.
 func (n *Node) ScrubNow() error { return n.scrubRound(n.lifetime) }
 

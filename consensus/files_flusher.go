@@ -37,23 +37,25 @@ func (f *files) flushLoop() {
 	defer ticker.Stop()
 	var last time.Time
 	for {
+		due := true
 		select {
 		case <-ticker.C:
-			if time.Since(last) < gatherTime && f.gathers() {
-				continue
-			}
+			due = time.Since(last) >= gatherTime || !f.gathers()
 		case <-f.flushNow:
 		case <-f.closing:
 			return
 		}
-		last = time.Now()
+		work := f.tidy
+		if due {
+			last, work = time.Now(), f.flushSome
+		}
 		applied := f.progress.watch()
-		more, err := f.flushSome()
+		more, err := work()
 		if err != nil {
 			f.fail(err)
 			return
 		}
-		if !more && f.awaitApplied(applied) {
+		if due && !more && f.awaitApplied(applied) {
 			ticker.Reset(f.cfg.flushInterval)
 		}
 	}
@@ -100,11 +102,25 @@ func (f *files) flushSome() (more bool, err error) {
 	flush := core.Freeze()
 	f.applying.Unlock()
 	wakeup.Send(f.flushBegan)
-	if flush != nil {
-		more, err = true, flush.Run()
-	} else {
-		more, err = core.SealSome()
+	if flush == nil {
+		return f.tidyLocked()
 	}
+	if err := flush.Run(); err != nil {
+		return false, err
+	}
+	return true, core.RemoveRetained()
+}
+
+// tidy is flushSome without the flush. Erasures and the archive wait for that work, also while rows gather.
+func (f *files) tidy() (more bool, err error) {
+	f.flushing.Lock()
+	defer f.flushing.Unlock()
+	return f.tidyLocked()
+}
+
+func (f *files) tidyLocked() (more bool, err error) {
+	core := f.core.Load()
+	more, err = core.SealSome()
 	if err != nil {
 		return false, err
 	}

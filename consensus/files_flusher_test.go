@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/fault"
+	"github.com/edri-io/edri/log"
 )
 
 // appendToRandomStreams makes commits that each begin 50 streams with long, random names.
@@ -100,5 +101,32 @@ func TestScatteredRowsWaitForMoreBeforeTheirFlush(t *testing.T) {
 			t.Errorf("a node flushed %d times in nine intervals, want about 3", got)
 		}
 		c.verify(l)
+	})
+}
+
+func TestASegmentIsSealedWhileScatteredRowsWait(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newSimCluster(t)
+		defer c.endAll()
+		c.segmentBytes = 16 << 20 // its streams are sealed in several pieces
+		c.tune = func(_ string, cfg *consensus.Config) {
+			cfg.MemoryBytes, cfg.FlushInterval = 1<<30, 200*time.Millisecond
+		}
+		c.startAll()
+		c.settle()
+		rng, l := rand.New(rand.NewPCG(1, 1)), &simLedger{acked: map[string]event.Position{}}
+		writeUntil := func(done func([]log.SegmentInfo) bool) time.Duration {
+			began := time.Now()
+			for !done(c.node(c.leader()).Segments()) && time.Since(began) < time.Minute {
+				c.appendToRandomStreams(rng, l, 2)
+				time.Sleep(50 * time.Millisecond)
+			}
+			return time.Since(began)
+		}
+		writeUntil(func(s []log.SegmentInfo) bool { return len(s) > 1 })
+		if took := writeUntil(func(s []log.SegmentInfo) bool { return s[0].Sealed }); took == 0 || took > 700*time.Millisecond {
+			t.Errorf("the last pieces were sealed after %v, want one in each interval", took)
+		}
 	})
 }

@@ -169,7 +169,7 @@ var settings = []Setting{
 		Doc: "maximum age of events in a new cluster; change it later with 'edri retention set' (1s to 3650d)",
 		set: func(c *Config, s string) (err error) { c.RetentionAge, err = parseAge(s); return err },
 		get: func(c *Config) string { return formatAge(c.RetentionAge) }},
-	interval("flush-interval", "100ms", time.Millisecond, 10*time.Second, "time between flushes of state and journal",
+	interval("flush-interval", "100ms", time.Millisecond, 10*time.Second, "time between flushes of state and journal; scattered rows wait up to 1s",
 		func(c *Config) *time.Duration { return &c.FlushInterval }),
 	interval("session-ttl", "1h", time.Minute, 30*24*time.Hour, "time after which an idle session ends",
 		func(c *Config) *time.Duration { return &c.SessionTTL }),
