@@ -137,8 +137,12 @@ func (g *grown) measure(ctx context.Context, queries []orderQuery) ([]figure, er
 	if err != nil {
 		return nil, err
 	}
+	stored, err := lastPosition(ctx, g.Cluster) // measurements of appends add to the orders
+	if err != nil {
+		return nil, err
+	}
 	figures := []figure{
-		{"bytes on a node's disk for an event", float64(bytes) / float64(g.events)},
+		{"bytes on a node's disk for an event", float64(bytes) / float64(stored)},
 		{"seconds of a cold start of all nodes", start.Seconds()},
 	}
 	c, err := client.New(client.Config{Servers: g.URLs()})
