@@ -8,7 +8,7 @@ import (
 // A StateMachine with the function Observe is told of the changes that took effect: it is given
 // the notes that the machine made in a batch of entries, in their order, without those of
 // failed operations and commits. It is called by the goroutine that applies, after views show
-// the changes and those who wait for them were woken, but before callers have their answers: it
+// the changes, but before the node's Applied closes and callers have their answers: it
 // must not block. It must not keep the slice. index is that of the last entry.
 //
 // A machine with ObservesFirst is told before views show the changes. So no reader gets an event by

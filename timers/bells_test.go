@@ -75,6 +75,8 @@ type tower struct {
 	cfg   core.Config
 	dir   string
 	clock func() int64
+	// beforePublish is called when an entry is applied and no view shows it yet; may be nil.
+	beforePublish func()
 
 	mu      sync.Mutex
 	core    *core.State
@@ -138,7 +140,11 @@ func (w *tower) apply(commit []byte) error {
 	if err != nil {
 		return err
 	}
+	if w.beforePublish != nil {
+		w.beforePublish()
+	}
 	w.core.Publish()
+	w.core.Notify()
 	close(w.applied)
 	w.applied = make(chan struct{})
 	refused, err := core.DecodeResultError(outcomes[0].Result)

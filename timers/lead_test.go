@@ -64,6 +64,28 @@ func TestRunFiresWhenTheTimeHasCome(t *testing.T) {
 	})
 }
 
+// The leader's loop runs beside apply, so it may read the table just before a new timer shows there.
+func TestLeaderKeepsATimerThatIsSetWhileItLooks(t *testing.T) {
+	for _, delay := range []time.Duration{0, time.Hour} {
+		now := int64(time.Hour)
+		w := newTower(t, func() int64 { return now })
+		leader := w.table.Lead(w, slog.New(slog.DiscardHandler))
+		step := func() {
+			if _, err := leader.Step(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		w.beforePublish = step
+		w.set(now+int64(delay), "a")
+		w.beforePublish = nil
+		now += int64(delay)
+		step()
+		if got := w.rang(); got != "a" {
+			t.Errorf("due after %v: rang %q", delay, got)
+		}
+	}
+}
+
 func TestRunFiresMoreThanOneEntryHolds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTower(t, bubbleTime)

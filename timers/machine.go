@@ -36,7 +36,22 @@ func (t *Table) Register(o Owner) { t.owners[o.Name()] = o }
 
 // StateMachine returns the machine. Its one operation is the leader's own.
 func (t *Table) StateMachine() core.StateMachine {
-	return core.StateMachine{Name: name, Ops: []core.Row{core.Op(ops.Fire, "fire", decodeFire, nil, t.fire)}}
+	return core.StateMachine{Name: name, Ops: []core.Row{core.Op(ops.Fire, "fire", decodeFire, nil, t.fire)}, Observe: t.observe}
+}
+
+// observe tells the leader the due times of new timers. Views must show the timers by then:
+// the leader forgets a due time for which it finds no row.
+func (t *Table) observe(_ uint64, notes []any) {
+	due := int64(math.MaxInt64)
+	for _, n := range notes {
+		due = min(due, n.(int64))
+	}
+	for {
+		soonest := t.sooner.Load()
+		if due >= soonest || t.sooner.CompareAndSwap(soonest, due) {
+			return
+		}
+	}
 }
 
 // fire takes the timers that are due off the table. Its message has one field, 1: at most how

@@ -38,8 +38,9 @@ func (t *Table) Set(tx *core.Tx, owner Owner, due int64, payload []byte) Timer {
 	timer := Timer{Due: due, Number: tx.Incarnation()}
 	value := binary.AppendUvarint(nil, uint64(len(owner.Name())))
 	value = append(value, owner.Name()...)
-	tx.In(name).Put(timer.key(), append(value, payload...))
-	t.expectAt(due)
+	own := tx.In(name)
+	own.Put(timer.key(), append(value, payload...))
+	own.Note(due)
 	return timer
 }
 
@@ -62,14 +63,4 @@ func decodeRow(key, value []byte) (t Timer, owner string, payload []byte, err er
 	}
 	t = Timer{Due: int64(binary.BigEndian.Uint64(key)), Number: binary.BigEndian.Uint64(key[8:])}
 	return t, string(value[n : n+int(size)]), value[n+int(size):], nil
-}
-
-// expectAt notes that a timer was set.
-func (t *Table) expectAt(due int64) {
-	for {
-		soonest := t.sooner.Load()
-		if due >= soonest || t.sooner.CompareAndSwap(soonest, due) {
-			return
-		}
-	}
 }
