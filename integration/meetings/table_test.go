@@ -2,6 +2,7 @@ package meetings
 
 import (
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -111,6 +112,9 @@ func (s *site) showIfFailed() {
 	defer cancel()
 	status, _ := s.Status(ctx)
 	s.Logf("alarms: %q", status.Alarms)
+	if info, err := s.Subscription(ctx, billing, client.Linearizable); err == nil {
+		s.Logf("subscription: %s", must(json.Marshal(info)))
+	}
 	links, _, _ := s.Links(ctx)
 	for _, l := range links {
 		s.Logf("link %s is %v: %s", l.Name, l.State, l.Reason)
