@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/ops"
@@ -23,7 +24,7 @@ func (d *dispatcher) lookBack(ctx context.Context) error {
 			return err
 		}
 		next = last
-		if len(found) == 0 && last == nil {
+		if len(found) == 0 {
 			select {
 			case <-d.looks:
 			case <-ctx.Done():
@@ -54,7 +55,7 @@ func (l *Leader) LookBack() (more bool, err error) {
 	for i := range found {
 		l.node.Enqueue(ops.Looked, found[i].encode(), func(*event.Error) {})
 	}
-	l.lookFrom, l.behind = last, len(found) > 0 || last != nil
+	l.lookFrom, l.behind = last, len(found) > 0
 	return l.behind, err
 }
 
@@ -77,13 +78,20 @@ func (d *dispatcher) propose(ctx context.Context, found []looked) bool {
 }
 
 // look looks a while for some of the waits, from a key on. last is the key behind them; nil:
-// there are no more.
+// there are no more. It finds nothing only if there is no wait at all.
 func (d *dispatcher) look(from []byte) (found []looked, last []byte, err error) {
 	v := d.node.View()
 	defer v.Close()
-	if from == nil {
-		from = []byte{kindLook}
+	if from != nil {
+		found, last, err = lookFrom(v, from)
+		if len(found) > 0 || err != nil {
+			return found, last, err
+		}
 	}
+	return lookFrom(v, []byte{kindLook})
+}
+
+func lookFrom(v *core.View, from []byte) (found []looked, last []byte, err error) {
 	it := v.Scan(machineName, from, []byte{kindLook + 1}, false)
 	defer it.Close()
 	for it.Next() {

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 
@@ -110,6 +111,18 @@ func TestRunsWaitForEventsFromBefore(t *testing.T) {
 			equal(t, "waits at last", o.count(kindWanted)+o.count(kindWants)+o.count(kindWaiter), 0)
 		})
 	}
+}
+
+// The leader goes on at a wait that has ended meanwhile. It must come back to the waits before that one.
+func TestLookingBackBeginsAgainBehindTheLastWait(t *testing.T) {
+	t.Parallel()
+	o := setupLookbackScene(t, "a")
+	found, _, err := o.d.look(numberKey(kindLook, math.MaxUint64))
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.d.propose(t.Context(), found)
+	equal(t, "it has", o.got(), "a")
 }
 
 // A finding that two leaders propose takes effect once.
