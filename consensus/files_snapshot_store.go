@@ -121,10 +121,14 @@ func (f *files) putInForce() error {
 	}
 	f.results.skip()
 	f.core.replace(received.core)
+	defer f.retire(old)
 	f.entries.setBase(snapshotOrigin{received.index, received.term})
+	if err := received.core.AnnounceReplacement(); err != nil {
+		f.fail(err)
+		return err
+	}
 	f.progress.advance(received.index, received.term)
 	f.logger.Info("installed a snapshot", "index", received.index, "position", received.core.Meta().Mark.Last)
-	f.retire(old)
 	return nil
 }
 

@@ -3,8 +3,6 @@ package consensus_test
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -110,15 +108,7 @@ func TestASnapshotWakesTheTailsThatItConcerns(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		time.Sleep(time.Minute) // so that the leader keeps no log for the follower
-		for _, name := range c.others(behind) {
-			c.eventually(name+" truncates its log", func() bool { return c.node(name).Compact() == nil })
-		}
-		c.net.heal()
-		c.settle()
-		if _, err := os.Stat(filepath.Join(c.dir, behind, "data-000002", "origin.json")); err != nil {
-			t.Fatalf("%s did not install a snapshot: %v", behind, err)
-		}
+		c.healBySnapshot(behind)
 		stream := <-woken
 		synctest.Wait()
 		if quiet, err := sleepers[stream].Quiet(); stream != "mine" || quiet != 31 || err != nil || len(woken) > 0 {

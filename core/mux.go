@@ -27,6 +27,8 @@ type StateMachine struct {
 	ObservesFirst bool
 	// Opened is given the rows of a state that comes into force, see notes.go.
 	Opened func(v *View) error
+	// Replaced is called when views show a state that came as a snapshot, see notes.go.
+	Replaced func(v *View) error
 	// Restored changes the rows of a state that a restore makes, before any node runs on it.
 	Restored func(tx *Tx) error
 	// Reacts and Appended let the machine react to events, see react.go.

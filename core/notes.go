@@ -22,6 +22,9 @@ import (
 // opens its state, and when another state takes the place of that: before anybody else reads
 // the state, and never beside Observe, whose next notes are of the entries after the view. An
 // error stops the node.
+//
+// Whoever Opened wakes may still get a view of the old state. So a machine that wakes readers has
+// Replaced, which is called like Opened, but when views show a snapshot's state.
 
 // note is a note of a machine, which is given as its index in the mux.
 type note struct {
@@ -77,14 +80,25 @@ func (c *State) notify(first bool, index uint64) {
 // Announce gives the rows of the state to the machines that follow them. It is called once the
 // state comes into force, before the next Apply.
 func (c *State) Announce() error {
+	return c.announce(func(m *StateMachine) func(*View) error { return m.Opened })
+}
+
+// AnnounceReplacement tells the machines that views show this state in place of another. It is
+// called after Announce, before the next Apply.
+func (c *State) AnnounceReplacement() error {
+	return c.announce(func(m *StateMachine) func(*View) error { return m.Replaced })
+}
+
+func (c *State) announce(hookOf func(*StateMachine) func(*View) error) error {
 	if c.mux == nil {
 		return nil
 	}
 	v := c.View()
 	defer v.Close()
 	for i := range c.mux.machines {
-		if machine := &c.mux.machines[i]; machine.Opened != nil {
-			if err := machine.Opened(v); err != nil {
+		machine := &c.mux.machines[i]
+		if hook := hookOf(machine); hook != nil {
+			if err := hook(v); err != nil {
 				return fmt.Errorf("open %s: %w", machine.Name, err)
 			}
 		}

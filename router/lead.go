@@ -91,7 +91,12 @@ func (r *Router) StateMachine() core.StateMachine {
 	s.Observe, s.Admits, s.Admit = r.observe, r.admits, r.admit
 	s.Opened = func(*core.View) error {
 		r.tellTargets()
+		return nil
+	}
+	s.Replaced = func(*core.View) error {
+		r.tellTargets()
 		r.endChange(0)
+		r.waiting.wakeAll()
 		return nil
 	}
 	return s

@@ -31,6 +31,18 @@ func (w *waiting) wake(notes []any) {
 	}
 }
 
+// wakeAll has all callers read their requests again.
+func (w *waiting) wakeAll() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, list := range w.at {
+		for _, c := range list {
+			close(c)
+		}
+	}
+	clear(w.at)
+}
+
 // watch returns a channel that is closed when a request ends, and a function that ends
 // the wait for it.
 func (w *waiting) watch(p event.Position) (changed <-chan struct{}, stop func()) {

@@ -3,8 +3,7 @@ package router
 import "github.com/edri-io/edri/internal/forward"
 
 // NextChange returns the next change of a subscription that this node applies. Call it before you
-// take the view that the change will outdate. A snapshot is a change without a stamp. It is told
-// before views show it, so make a linearizable read first.
+// take the view that the change will outdate. A snapshot is a change without a stamp.
 func (r *Router) NextChange() *forward.Change {
 	for {
 		if c := r.change.Load(); c != nil {

@@ -69,7 +69,7 @@ func (c *Connector) follow(ctx context.Context, l *links.Link, take func(d deman
 }
 
 func (c *Connector) currentDemand(ctx context.Context, l *links.Link) (demand, error) {
-	// A state that is old, or is being replaced by a snapshot, has the wrong subscriptions.
+	// An old state has the wrong subscriptions.
 	if err := c.fresh(ctx); err != nil {
 		return demand{}, err
 	}

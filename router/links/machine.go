@@ -23,8 +23,8 @@ func New() *Machine { return &Machine{changed: make(chan struct{})} }
 func (m *Machine) StateMachine() core.StateMachine {
 	return core.StateMachine{
 		Name: machineName, Holds: holds, Needs: needs, Owner: owner, Losses: losses, Lose: lose, Unreached: unreached,
-		Observe: func(uint64, []any) { m.signal() },
-		Opened:  func(*core.View) error { m.signal(); return nil },
+		Observe:  func(uint64, []any) { m.signal() },
+		Replaced: func(*core.View) error { m.signal(); return nil },
 		Ops: []core.Row{
 			core.Op(ops.Receive, "receive", decodeAs[Receive], checkReceive, receive).Since(feature.Links).Leads().
 				Needs(func(o *Receive) []core.Right { return []core.Right{Right(core.Connect, o.Link)} }),

@@ -107,7 +107,7 @@ func TestEndsLearnWhatASnapshotBrings(t *testing.T) {
 		}
 		v := p.leading().View()
 		defer v.Close()
-		p.ok(p.nodes[1].tunnels.StateMachine().Opened(v))
+		p.ok(p.nodes[1].tunnels.StateMachine().Replaced(v))
 		p.ends(p.caller, 0, event.CodeBroken, "operator")
 	})
 }

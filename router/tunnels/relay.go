@@ -71,7 +71,7 @@ func New(t *timers.Table, r *router.Router, logger *slog.Logger) *Tunnels {
 // StateMachine implements core.Machine.
 func (ts *Tunnels) StateMachine() core.StateMachine {
 	s := ts.machine.stateMachine()
-	s.Observe, s.Opened = ts.relay.observe, ts.relay.opened
+	s.Observe, s.Replaced = ts.relay.observe, ts.relay.replaced
 	s.Admits = func(op uint32) bool { return op == ops.OpenTunnel || op == ops.AttachTunnel }
 	s.Admit = ts.admit
 	return s
@@ -116,8 +116,8 @@ func (r *relay) observe(_ uint64, notes []any) {
 	}
 }
 
-// opened reads the rows again, because a snapshot brings no notes.
-func (r *relay) opened(v *core.View) error {
+// replaced reads the rows again, because a snapshot brings no notes.
+func (r *relay) replaced(v *core.View) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, id := range slices.AppendSeq(slices.Collect(maps.Keys(r.tunnels)), maps.Keys(r.early)) {

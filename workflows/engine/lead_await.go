@@ -38,6 +38,16 @@ func (w *waiting) wake(notes []any) {
 	}
 }
 
+// replaced has all who await an end or an answer look again, because a snapshot brings no notes.
+func (w *waiting) replaced(*core.View) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for number := range w.ends {
+		w.ends.close(number)
+	}
+	return nil
+}
+
 func (w watchers) close(number uint64) {
 	for _, c := range w[number] {
 		close(c)

@@ -50,7 +50,7 @@ func New(t *timers.Table, r Requests, logger *slog.Logger) *Engine {
 func (e *Engine) StateMachine() core.StateMachine {
 	s := e.Machine.StateMachine()
 	s.Observe, s.Admits, s.Admit = e.observe, e.admits, e.admit
-	s.Opened = e.counts.opened
+	s.Opened, s.Replaced = e.counts.opened, e.waiting.replaced
 	return s
 }
 
