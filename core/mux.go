@@ -25,6 +25,8 @@ type StateMachine struct {
 	Observe func(index uint64, notes []any)
 	// ObservesFirst has Observe called before views show the changes, see notes.go.
 	ObservesFirst bool
+	// Foresee is shown each note before views show its change, see notes.go.
+	Foresee func(note any)
 	// Opened is given the rows of a state that comes into force, see notes.go.
 	Opened func(v *View) error
 	// Replaced is called when views show a state that came as a snapshot, see notes.go.

@@ -12,7 +12,8 @@ import (
 // must not block. It must not keep the slice. index is that of the last entry.
 //
 // A machine with ObservesFirst is told before views show the changes. So no reader gets an event by
-// rights that an earlier entry of the same batch took away.
+// rights that an earlier entry of the same batch took away. Any other machine may have Foresee, which
+// sees each note at that moment: its readers then know that a view may be ahead of the notes.
 //
 // Every node observes all entries that it applies, also those applied again after a start. A
 // state that came as a snapshot brings no notes: who acts on notes reads the rows first, from a
@@ -50,6 +51,15 @@ func (c *State) Notify() {
 	c.notify(false, index)
 	if cap(c.notes) > maxNotes {
 		c.notes, c.observed = nil, nil
+	}
+}
+
+// foresee shows the machines the notes of the batch that is about to be published.
+func (c *State) foresee() {
+	for _, n := range c.notes {
+		if see := c.mux.machines[n.machine].Foresee; see != nil {
+			see(n.what)
+		}
 	}
 }
 

@@ -256,6 +256,7 @@ func (c *State) Publish() {
 	c.changed = false
 	c.writeRows()
 	c.notify(true, c.meta.Index)
+	c.foresee()
 	meta := c.meta
 	c.publishing.Lock()
 	c.db.Publish()

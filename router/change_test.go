@@ -158,6 +158,27 @@ func TestAnEventAfterAChangeMeetsTheNewFilter(t *testing.T) {
 	}
 }
 
+// The dispatcher steps when views show the change and the event, and the notes have not come yet.
+func TestAnEventInTheEntryOfAChangeMeetsTheNewFilter(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	s.subscribe("s", of("a"))
+	m := s.join("s", "m", 5)
+	s.run()
+	s.witness.also = func(index uint64, notes []any) {
+		if _, err := s.d.step(nil); err != nil {
+			t.Fatal(err)
+		}
+		s.router.observe(index, notes)
+	}
+	if _, err := s.entry([][]byte{s.seal(update("s", of("b"))), s.seal(appends("a", 1), appends("b", 2))}); err != nil {
+		t.Fatal(err)
+	}
+	s.witness.also = s.router.observe
+	s.run()
+	m.gets("2")
+}
+
 func TestOlderDefinitionsLeave(t *testing.T) {
 	t.Parallel()
 	s := newStage(t)

@@ -22,6 +22,7 @@ import (
 type witness struct {
 	*Machine
 	notes []any
+	first func(note any)
 	also  func(index uint64, notes []any)
 }
 
@@ -29,6 +30,11 @@ type witness struct {
 func (w *witness) StateMachine() core.StateMachine {
 	s := w.Machine.StateMachine()
 	s.Observe = w.observe
+	s.Foresee = func(note any) {
+		if w.first != nil {
+			w.first(note)
+		}
+	}
 	return s
 }
 

@@ -56,6 +56,8 @@ type Router struct {
 	change  atomic.Pointer[forward.Change] // the next change of a subscription; nil: nobody waits for it
 	counts  counts
 	targets chan struct{} // see TargetsChanged
+	// changing: views may show a change of a subscription whose note has not come yet.
+	changing atomic.Bool
 
 	pushMemory int64 // see SetPushMemory
 }
@@ -67,7 +69,7 @@ func New(t *timers.Table, logger *slog.Logger) *Router {
 
 // Lead hands out events until ctx ends. The leader runs it.
 func (r *Router) Lead(ctx context.Context, node Node) error {
-	d := newDispatcher(node, r.logger, &r.counts)
+	d := newDispatcher(node, r.logger, &r.counts, &r.changing)
 	if r.pushMemory > 0 {
 		d.pushMemory.budget = r.pushMemory
 	}
@@ -88,7 +90,7 @@ func (r *Router) Leads() bool {
 // StateMachine returns the machine, with the parts that the leader has in it.
 func (r *Router) StateMachine() core.StateMachine {
 	s := r.Machine.StateMachine()
-	s.Observe, s.Admits, s.Admit = r.observe, r.admits, r.admit
+	s.Foresee, s.Observe, s.Admits, s.Admit = r.foresee, r.observe, r.admits, r.admit
 	s.Opened = func(*core.View) error {
 		r.tellTargets()
 		return nil
@@ -102,6 +104,12 @@ func (r *Router) StateMachine() core.StateMachine {
 	return s
 }
 
+func (r *Router) foresee(note any) {
+	if _, ok := note.(noteSubscription); ok {
+		r.changing.Store(true)
+	}
+}
+
 func (r *Router) observe(index uint64, notes []any) {
 	r.waiting.wake(notes)
 	r.tellChange(notes)
@@ -112,6 +120,7 @@ func (r *Router) observe(index uint64, notes []any) {
 	if d := r.leading.Load(); d != nil {
 		d.inbox.put(index, notes)
 	}
+	r.changing.Store(false) // the inbox counts the change from here on
 }
 
 // dispatcher hands the events of all subscriptions out, on the leader. One goroutine
@@ -173,9 +182,9 @@ type dispatcher struct {
 	nextLease, nextCheckpoint int64
 }
 
-func newDispatcher(node Node, logger *slog.Logger, counts *counts) *dispatcher {
+func newDispatcher(node Node, logger *slog.Logger, counts *counts, changing *atomic.Bool) *dispatcher {
 	return &dispatcher{
-		node: node, logger: logger, counts: counts, inbox: inbox{wake: make(chan struct{}, 1)},
+		node: node, logger: logger, counts: counts, inbox: inbox{wake: make(chan struct{}, 1), changing: changing},
 		queues: map[string]*queue{}, byGeneration: map[uint64]*queue{}, aside: map[event.Position]aside{}, keepGone: maxGone,
 		pushMemory: pushMemory{budget: defaultPushMemory, used: map[string]int64{}},
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -44,7 +45,7 @@ func lead(h *hall) *desk {
 	h.Helper()
 	h.raw(core.SettingCommit(core.SettingRetentionAge, uint64(time.Second), 0))
 	k := &desk{hall: h}
-	k.d = newDispatcher(k, slog.New(slog.DiscardHandler), &counts{})
+	k.d = newDispatcher(k, slog.New(slog.DiscardHandler), &counts{}, new(atomic.Bool))
 	h.witness.notes = nil
 	if err := k.d.load(); err != nil {
 		h.Fatalf("load: %v", err)

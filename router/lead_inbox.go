@@ -3,6 +3,7 @@ package router
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
@@ -10,7 +11,8 @@ import (
 // inbox takes the notes of the goroutine that applies, and the outcomes of operations,
 // without making anybody wait. It holds all that came since the dispatcher looked last.
 type inbox struct {
-	wake chan struct{}
+	wake     chan struct{}
+	changing *atomic.Bool // the router's
 
 	mu    sync.Mutex
 	notes []any
@@ -89,7 +91,7 @@ func (b *inbox) changed() {
 func (b *inbox) behind() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.changes > 0
+	return b.changes > 0 || b.changing.Load()
 }
 
 func (b *inbox) take() []any {

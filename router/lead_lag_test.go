@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -74,7 +75,7 @@ func TestLagKeepsAnAgeIfItsOldestEventIsPurged(t *testing.T) {
 
 // crowd returns a dispatcher of n queues that are up to date.
 func crowd(n int) *dispatcher {
-	d := newDispatcher(nil, slog.New(slog.DiscardHandler), &counts{})
+	d := newDispatcher(nil, slog.New(slog.DiscardHandler), &counts{}, new(atomic.Bool))
 	for i := range n {
 		q := newQueue(Subscription{Config: event.Subscription{Name: fmt.Sprint(i)}})
 		q.live, d.queues[q.Config.Name] = true, q

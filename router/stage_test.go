@@ -51,7 +51,7 @@ func newStage(t testing.TB) *stage {
 func stageIn(h *hall) *stage {
 	s := &stage{hall: h, alarms: map[string]string{}}
 	s.router = &Router{Machine: h.witness.Machine, logger: slog.New(slog.DiscardHandler)}
-	h.witness.also = s.router.observe
+	h.witness.first, h.witness.also = s.router.StateMachine().Foresee, s.router.observe
 	return s
 }
 
@@ -114,7 +114,7 @@ func (s *stage) elect() {
 	}
 	s.term++
 	s.raw(core.LeadCommit("n1", s.epoch, 0))
-	s.d = newDispatcher(s, slog.New(slog.DiscardHandler), &counts{})
+	s.d = newDispatcher(s, slog.New(slog.DiscardHandler), &counts{}, &s.router.changing)
 	s.router.leading.Store(s.d)
 	if err := s.d.load(); err != nil {
 		s.Fatalf("load: %v", err)
