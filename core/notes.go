@@ -12,20 +12,20 @@ import (
 // must not block. It must not keep the slice. index is that of the last entry.
 //
 // A machine with ObservesFirst is told before views show the changes. So no reader gets an event by
-// rights that an earlier entry of the same batch took away. Any other machine may have Foresee, which
+// rights that an earlier entry of the same batch took away. Any other observer may have Foresee, which
 // sees each note at that moment: its readers then know that a view may be ahead of the notes.
 //
 // Every node observes all entries that it applies, also those applied again after a start. A
 // state that came as a snapshot brings no notes: who acts on notes reads the rows first, from a
 // view that is taken after it began to listen, and passes over notes up to the view's index.
 //
-// A StateMachine that follows its rows on every node also has Opened. It is called when the node
+// A StateMachine that needs its rows in memory from the start has Opened. It is called when the node
 // opens its state, and when another state takes the place of that: before anybody else reads
 // the state, and never beside Observe, whose next notes are of the entries after the view. An
 // error stops the node.
 //
 // Whoever Opened wakes may still get a view of the old state. So a machine that wakes readers has
-// Replaced, which is called like Opened, but when views show a snapshot's state.
+// Replaced, which is called as soon as views show a snapshot's state, and not at the start.
 
 // note is a note of a machine, which is given as its index in the mux.
 type note struct {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -92,7 +93,7 @@ func (r *Router) StateMachine() core.StateMachine {
 	s := r.Machine.StateMachine()
 	s.Foresee, s.Observe, s.Admits, s.Admit = r.foresee, r.observe, r.admits, r.admit
 	s.Opened = func(*core.View) error {
-		r.tellTargets()
+		r.tellTargets() // a node starts its targets at the first token
 		return nil
 	}
 	s.Replaced = func(*core.View) error {
@@ -119,8 +120,9 @@ func (r *Router) observe(index uint64, notes []any) {
 	}
 	if d := r.leading.Load(); d != nil {
 		d.inbox.put(index, notes)
+	} else {
+		r.changing.Store(false)
 	}
-	r.changing.Store(false) // the inbox counts the change from here on
 }
 
 // dispatcher hands the events of all subscriptions out, on the leader. One goroutine
@@ -204,6 +206,8 @@ func (d *dispatcher) run(ctx context.Context) error {
 		}
 		if !busy {
 			d.wait(ctx, applied)
+		} else if d.inbox.changing.Load() {
+			runtime.Gosched() // only the goroutine that applies can end this
 		}
 	}
 	return nil

@@ -131,6 +131,9 @@ func (d *dispatcher) answerFetches() (more bool) {
 	d.fetches.closing = slices.DeleteFunc(d.fetches.closing, func(m *Member) bool {
 		switch f := m.fetch; {
 		case m.credits == 0:
+		case d.inbox.behind(): // this step may have served nobody
+			more = true
+			return false
 		case f.changed:
 			f.changed, more = false, true
 			return false

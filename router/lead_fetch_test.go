@@ -87,6 +87,26 @@ func TestFetchedDeliveriesEndWithTheirLeases(t *testing.T) {
 	first.refused(3, "stale_token")
 }
 
+// The dispatcher serves nobody while the change of any subscription is on its way.
+func TestAFetchWaitsOutTheChangeOfAnotherSubscription(t *testing.T) {
+	t.Parallel()
+	s := newStage(t)
+	s.subscribe("s", leasing())
+	s.append("a")
+	s.fetch(1, "1")
+	s.wait(11 * time.Second)
+	c := s.poll(1)
+	c.m.stopWaiting()
+	s.witness.also = func(index uint64, notes []any) {
+		s.witness.also = s.router.observe
+		s.step()
+		s.step()
+		s.router.observe(index, notes)
+	}
+	s.subscribe("other", of("b"))
+	c.returns("1#2")
+}
+
 func TestAFetchHasOneEventOfEachKey(t *testing.T) {
 	t.Parallel()
 	s := newStage(t)

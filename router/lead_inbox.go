@@ -46,6 +46,7 @@ func (b *inbox) put(index uint64, notes []any) {
 	case index > b.after:
 		b.append(notes)
 	}
+	b.changing.Store(false) // changes counts it now
 	b.mu.Unlock()
 	wakeup.Send(b.wake)
 }
