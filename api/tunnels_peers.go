@@ -87,20 +87,20 @@ func (s *service) keepPeerStream(ctx context.Context, serverID string) {
 	client := connect.NewClient[packetsFrame, packetsFrame](
 		abort.Client{Next: s.leader}, "http://"+serverID+memberHost+edriv1connect.TunnelsConnectProcedure, leaderOptions)
 	for ctx.Err() == nil {
-		err := s.runPeerStream(ctx, client)
+		err := s.runPeerStream(ctx, serverID, client)
 		s.cfg.Logger.Debug("a peer stream of tunnels has ended", "member", serverID, "error", err)
 		_ = timing.Sleep(ctx, peerStreamPause)
 	}
 }
 
 // runPeerStream runs one stream, and returns why it has ended.
-func (s *service) runPeerStream(ctx context.Context, client *connect.Client[packetsFrame, packetsFrame]) error {
+func (s *service) runPeerStream(ctx context.Context, serverID string, client *connect.Client[packetsFrame, packetsFrame]) error {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	stream := client.CallBidiStream(ctx)
 	stream.RequestHeader().Set(proxiedHeader, s.cfg.Node.ServerID())
 	stream.RequestHeader().Set(principalHeader, Local) // this node has checked the rights of its clients
-	peer := s.cfg.Tunnels.PeerStream()
+	peer := s.cfg.Tunnels.PeerStreamTo(serverID)
 	defer peer.Close()
 	opened := false
 	return duplex.Run(ctx, end, stream, duplex.User{

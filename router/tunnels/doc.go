@@ -48,6 +48,9 @@
 // to resume. Whenever a node learns of an end or of a new round, it asks both ends to resume. So a packet
 // that a node has dropped because it was behind is sent again.
 //
+// A state stops an end's frames until the other end resumes. So a node passes a state on only from the node
+// that has the other end: a node which that end has left cannot make it resume.
+//
 // The leader also proposes the loss of an end that stays away. All of this is memory. A new leader reads
 // the rows, and gives every end its full time to return.
 //

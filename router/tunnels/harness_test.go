@@ -113,10 +113,10 @@ func newCluster(t failer, size int) *cluster {
 	}))
 	synctest.Wait()
 	for i, from := range c.nodes {
-		for _, to := range c.nodes {
+		for j, to := range c.nodes {
 			if from != to {
 				c.peerStreams = append(c.peerStreams, c.connect(func() (near, *Session, func()) {
-					k := from.tunnels.PeerStream()
+					k := from.tunnels.PeerStreamTo(fmt.Sprint(j))
 					return near{k.Take, k.Ready(), k.Accept}, to.tunnels.ConnectMember(to, fmt.Sprint(i)), k.Close
 				}))
 			}

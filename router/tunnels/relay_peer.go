@@ -12,19 +12,21 @@ import (
 // the other node's packets for them. The far side is a Session, in which the announced ends are joined.
 // An announcement is a join without a ticket, whose round is the number of the attachment.
 type PeerStream struct {
-	relay *relay
-	ready chan struct{}
+	relay  *relay
+	member string // the other node's id; empty: not known
+	ready  chan struct{}
 	// changed has the local ends that have joined or left since the last Take; true: it was revoked. The
 	// relay's mu guards it.
 	changed map[uint64]bool
 }
 
-// PeerStream begins a peer stream, which first announces all local ends.
-func (ts *Tunnels) PeerStream() *PeerStream {
+// PeerStreamTo begins a peer stream to a node, which has the same id in ConnectMember. The stream first
+// announces all local ends.
+func (ts *Tunnels) PeerStreamTo(serverID string) *PeerStream {
 	r := ts.relay
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	k := &PeerStream{relay: r, ready: make(chan struct{}, 1), changed: map[uint64]bool{}}
+	k := &PeerStream{relay: r, member: serverID, ready: make(chan struct{}, 1), changed: map[uint64]bool{}}
 	for number := range r.local {
 		k.changed[number] = false
 	}
@@ -68,12 +70,19 @@ func (k *PeerStream) Accept(message []byte) error {
 		switch e := k.relay.local[p.Channel]; {
 		case e == nil || e.tunnel.Kept || e.tunnel.State == stateEnded:
 		case p.What == frames.IsState:
-			e.tellLocked() // the other end resumes, so this end must too
+			if k.leadsToLocked(e.tunnel.ends[1-e.side]) {
+				e.tellLocked() // the other end resumes, so this end must too
+			}
 		case p.Round == e.tunnel.round():
 			e.pushLocked(p)
 		}
 		return nil
 	})
+}
+
+// leadsToLocked reports whether an end has joined at the other node, as far as this node knows.
+func (k *PeerStream) leadsToLocked(e *end) bool {
+	return e != nil && !e.isLocal() && (k.member == "" || k.member == e.session.member)
 }
 
 func (r *relay) announceLocked(number uint64, revoked bool) {
@@ -120,6 +129,10 @@ func (r *relay) seatEarlyLocked(t *tunnel) {
 		r.seatLocked(t, e)
 	}
 }
+
+// PeerStream is PeerStreamTo without an id. Prefer PeerStreamTo: with more than two nodes, this stream can
+// take a late state for a current one, which stops a live tunnel until an end joins again.
+func (ts *Tunnels) PeerStream() *PeerStream { return ts.PeerStreamTo("") }
 
 // Trunk is another name of PeerStream.
 type Trunk = PeerStream
