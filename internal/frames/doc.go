@@ -20,6 +20,9 @@
 // may drop any frame or ack, and then asks both ends to resume. The round changes with each
 // attachment, so that no end acts on an ack that was meant for its predecessor.
 //
+// An end never returns to an earlier round, not even on a new stream. A node that is behind may still have
+// an end that was replaced. It asks to resume when it has caught up.
+//
 // # Kept tunnels
 //
 // A sender commits its frames in batches, one commit at a time. A receiver asks its node for the

@@ -155,7 +155,7 @@ func (e *End) readyLocked() {
 func (e *End) disconnected() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.joined, e.round, e.out.flowing = false, 0, false
+	e.joined, e.out.flowing = false, false
 	e.in.due, e.in.resume = e.cfg.Kept, false
 	e.readyLocked()
 }
@@ -182,7 +182,7 @@ func (e *End) take(dst []byte) []byte {
 func (e *End) accept(p *Packet) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.left {
+	if e.left || e.isOutdatedLocked(p) {
 		return
 	}
 	switch p.What {
@@ -197,6 +197,11 @@ func (e *End) accept(p *Packet) {
 		e.leaveLocked()
 	}
 	e.changed.Broadcast()
+}
+
+// isOutdatedLocked reports whether a live tunnel's packet is of an earlier round. An ending counts in any round.
+func (e *End) isOutdatedLocked(p *Packet) bool {
+	return !e.cfg.Kept && p.Round < e.round && (p.What != IsState || !p.State.Ended)
 }
 
 func (e *End) stateLocked(round uint64, s *State) {

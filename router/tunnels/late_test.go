@@ -2,9 +2,11 @@ package tunnels
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/frames"
 )
 
@@ -23,6 +25,32 @@ func TestALateStateFromTheCallersFormerNodeStopsNothing(t *testing.T) {
 				time.Sleep(time.Second)
 				defer time.AfterFunc(time.Second, func() { p.caller.Stop(errors.New("the tunnel is stuck")) }).Stop()
 				p.passes(p.handler, p.caller, "a")
+			})
+		})
+	}
+}
+
+func TestAHandlerDoesNotReturnToAReplacedCaller(t *testing.T) {
+	t.Parallel()
+	for taken := range 2 {
+		t.Run(fmt.Sprint("the successor has taken ", taken), func(t *testing.T) {
+			withPair(t, frames.Config{}, func(p *pair) {
+				p.nodes[1].lag(true) // it keeps the first caller
+				successor, _ := p.newClient(0).open("key", frames.Config{})
+				for range taken {
+					p.passes(p.handler, successor, "a")
+				}
+				time.Sleep(time.Second)
+				p.to.moveTo(1)
+				time.Sleep(time.Second)
+				p.ok(frames.Send(p.handler, 0, "b"))
+				defer time.AfterFunc(time.Second, func() { p.nodes[1].lag(false) }).Stop()
+				if got, err := frames.Next[string](p.caller); event.CodeOf(err) != event.CodeStaleToken {
+					p.Fatalf("the replaced caller received %q, %v, want stale_token", got, err)
+				}
+				if got, err := frames.Next[string](successor); got != "b" || err != nil {
+					p.Errorf("the successor received %q, %v, want b", got, err)
+				}
 			})
 		})
 	}
