@@ -196,9 +196,10 @@ const establishPoll = 5 * time.Millisecond
 // not yet applied a command of its term.
 func (r *reads) localReadIndex(ctx context.Context) (uint64, error) {
 	for {
+		ready := r.leads() // asked first: the node may become ready just after it has refused
 		index, err := r.indexes.get(ctx)
 		own := r.raft.Load()
-		if err == nil || own == nil || own.State() != raft.Leader || r.leads() || event.CodeOf(err) != event.CodeUnavailable {
+		if err == nil || own == nil || own.State() != raft.Leader || ready || event.CodeOf(err) != event.CodeUnavailable {
 			return index, err
 		}
 		if timing.Sleep(ctx, establishPoll) != nil {
