@@ -133,7 +133,7 @@ func checkLocked(path string, readOnly bool) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, f.Close()) }()
+	defer func() { err = errors.Join(err, unlockAndClose(f)) }()
 	how := syscall.LOCK_EX
 	if readOnly {
 		how = syscall.LOCK_SH

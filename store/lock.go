@@ -42,10 +42,15 @@ func LockDir(dir string) (*DirLock, error) {
 func (l *DirLock) Unlock() error {
 	l.once.Do(func() {
 		if l.file != nil {
-			l.err = l.file.Close()
+			l.err = unlockAndClose(l.file)
 		}
 	})
 	return l.err
+}
+
+// unlockAndClose ends a file's lock at once. Close alone may not: see flockWithin.
+func unlockAndClose(f *os.File) error {
+	return errors.Join(flock(f, syscall.LOCK_UN), f.Close())
 }
 
 // flock locks a file against every other open of it, or with LOCK_SH against

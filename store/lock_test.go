@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -25,6 +26,26 @@ func TestLockDirRefusesASecondOwner(t *testing.T) {
 	}
 	if err := second.Unlock(); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// A process that this one is starting holds all its open files for a moment.
+func TestUnlockFreesTheDirectoryWhileAChildHoldsTheFile(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for _, lock := range []func(string) (*DirLock, error){LockDir, LockDirForReading, LockDir} {
+		l, err := lock(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		inherited, err := syscall.Dup(int(l.file.Fd()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = syscall.Close(inherited) })
+		if err := l.Unlock(); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 
