@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"sync"
 	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/base/connlimit"
+	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/internal/base/oslimit"
 	"github.com/edri-io/edri/internal/pki"
 )
@@ -59,7 +59,7 @@ func (s Service) Serve(ctx context.Context, c *client.Client) error {
 		}
 		serving.TLSConfig = &tls.Config{GetCertificate: pair.get}
 	}
-	port, err := net.Listen("tcp", s.Listen)
+	port, err := freeport.Listen(s.Listen)
 	if err != nil {
 		return fmt.Errorf("listen: %w", err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/internal/base/silence"
 	"github.com/edri-io/edri/internal/node/machines"
 	"github.com/edri-io/edri/internal/virtual"
@@ -115,7 +116,7 @@ func New(cfg Config, opts Options) (*Server, error) {
 	s := &Server{cfg: cfg, opened: time.Now(), logger: opts.Logger, managers: opts.Managers, services: opts.Services, virtual: opts.Virtual, machines: machines.New(cfg.Limits, opts.Logger)}
 	// The port first: a second start of the same node fails here, with the data
 	// directory untouched.
-	port, err := net.Listen("tcp", cfg.Listen)
+	port, err := freeport.Listen(cfg.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("open the API's port: %w", err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/internal/base/oslimit"
 	"github.com/edri-io/edri/internal/pki"
 )
@@ -64,7 +65,7 @@ type Port struct {
 // Open listens on the raft port.
 func Open(cfg Config) (*Port, error) {
 	cfg.normalise()
-	listener, err := net.Listen("tcp", cfg.Listen)
+	listener, err := freeport.Listen(cfg.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("listen on the raft port: %w", err)
 	}
