@@ -25,7 +25,7 @@ type settings struct {
 	binaries, dir string
 	sample        float64
 	old, postgres string
-	oldSDK        string
+	oldSDK, rates string
 	only          string
 	rounds        int
 	duration      time.Duration
@@ -48,8 +48,9 @@ type settings struct {
 
 func (s *settings) declare(flags *flag.FlagSet) {
 	flags.StringVar(&s.binaries, "bin", "bin", "folder of edri and edri-server")
-	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions and runs")
-	flags.StringVar(&s.oldSDK, "old-sdk", "", "folder sdk of the source of -old; with it, versions and runs compare Python and TypeScript too")
+	flags.StringVar(&s.old, "old", "", "folder of another version's edri and edri-server, for versions")
+	flags.StringVar(&s.oldSDK, "old-sdk", "", "folder sdk of the source of -old; with it, versions compares Python and TypeScript too")
+	flags.StringVar(&s.rates, "rates", allRates, "what versions compares")
 	flags.Float64Var(&s.sample, "sample", 1, "share of the traces that are recorded, for traces")
 	flags.StringVar(&s.postgres, "postgres", "", "URL of a PostgreSQL database, for dbos and steps (default: a temporary server)")
 	flags.StringVar(&s.dir, "dir", "", "folder for the nodes' data, on the disk to measure (default: a temporary one)")
@@ -170,7 +171,6 @@ var all = []struct {
 	{"steps", (*bench).steps, "runs of three steps in each SDK, beside the TypeScript SDKs of DBOS and Restate; after 'make peers outside'"},
 	{"traces", (*bench).traces, "rates with traces divided by rates without, on one node"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old"},
-	{"runs", (*bench).versionRuns, "as versions, but only the runs of workflows"},
 	{"tunnels", (*bench).tunnels, "rates, memory and pauses of tunnels; a gateway's memory during an upload of -upload MiB"},
 	{"types", (*bench).types, "appends of events with a registered type, divided by those without"},
 	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},

@@ -38,5 +38,5 @@ func (b *bench) traces(ctx context.Context) (err error) {
 		}
 		both[i].cluster = c
 	}
-	return b.compareRates(ctx, both, b.appendRates, b.deliveryRates, b.runRates)
+	return b.compareRates(ctx, both, []trial{b.appendRates, b.deliveryRates, b.runRates})
 }

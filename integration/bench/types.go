@@ -55,5 +55,5 @@ func (b *bench) types(ctx context.Context) (err error) {
 	if _, err := c.ApplyTypes(ctx, []byte(registered), client.ApplyTypesOptions{Name: "bench"}); err != nil {
 		return err
 	}
-	return b.compareRates(ctx, [2]contender{{cluster: b.cluster}, {cluster: checked}})
+	return b.compareRates(ctx, [2]contender{{cluster: b.cluster}, {cluster: checked}}, []trial{b.appendRates})
 }

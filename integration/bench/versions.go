@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"slices"
 	"strings"
@@ -21,16 +22,11 @@ type rates map[string]float64
 
 // versions compares the rates of appends, keys, deliveries, requests and runs with those of the binaries in the
 // folder -old. Each version has a cluster and a command line of its own, and they are measured in turn.
-func (b *bench) versions(ctx context.Context) error {
-	return b.compareVersions(ctx, b.appendRates, b.keyRates, b.deliveryRates, b.runRates, b.sdkEventRates, b.sdkRunRates)
-}
-
-// versionRuns is versions for the runs alone.
-func (b *bench) versionRuns(ctx context.Context) error {
-	return b.compareVersions(ctx, b.runRates, b.sdkRunRates)
-}
-
-func (b *bench) compareVersions(ctx context.Context, trials ...trial) (err error) {
+func (b *bench) versions(ctx context.Context) (err error) {
+	trials, err := b.chosenTrials()
+	if err != nil {
+		return err
+	}
 	if b.old == "" {
 		return errors.New("-old: name the folder of the other version's edri and edri-server")
 	}
@@ -58,7 +54,26 @@ func (b *bench) compareVersions(ctx context.Context, trials ...trial) (err error
 		}
 		both[i].cluster = c
 	}
-	return b.compareRates(ctx, both, trials...)
+	return b.compareRates(ctx, both, trials)
+}
+
+const allRates = "appends,keys,deliveries,runs"
+
+// chosenTrials returns the trials that -rates names.
+func (b *bench) chosenTrials() (trials []trial, _ error) {
+	byName := map[string][]trial{
+		"appends":    {b.appendRates},
+		"keys":       {b.keyRates},
+		"deliveries": {b.deliveryRates, b.sdkEventRates},
+		"runs":       {b.runRates, b.sdkRunRates},
+	}
+	for name := range strings.SplitSeq(b.rates, ",") {
+		if byName[name] == nil {
+			return nil, fmt.Errorf("-rates: %q is none of %s", name, allRates)
+		}
+		trials = append(trials, byName[name]...)
+	}
+	return trials, nil
 }
 
 // contender is a cluster that is measured in turn with another.
@@ -72,7 +87,7 @@ type contender struct {
 type trial func(ctx context.Context, c contender, found rates) error
 
 // compareRates prints the rates of the second contender as ratios to those of the first.
-func (b *bench) compareRates(ctx context.Context, both [2]contender, trials ...trial) error {
+func (b *bench) compareRates(ctx context.Context, both [2]contender, trials []trial) error {
 	for _, measure := range trials {
 		ratios := map[string][]float64{}
 		for round := range b.rounds {
@@ -88,11 +103,19 @@ func (b *bench) compareRates(ctx context.Context, both [2]contender, trials ...t
 			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(ratios)) {
-			sorted, n := slices.Sorted(slices.Values(ratios[name])), b.rounds
-			fmt.Printf("%-45s %.2f (of %d rounds half within %.2f and %.2f)\n", name, sorted[n/2], n, sorted[n/4], sorted[n-1-n/4])
+			low, middle, high := medianWithin(ratios[name])
+			fmt.Printf("%-45s %.3f (median of %d rounds; likely %.2f to %.2f)\n", name, middle, b.rounds, low, high)
 		}
 	}
 	return nil
+}
+
+// medianWithin returns the median of samples, between the bounds of its 95% confidence interval.
+// With fewer than six samples, the bounds are less sure than that.
+func medianWithin(samples []float64) (low, middle, high float64) {
+	sorted, n := slices.Sorted(slices.Values(samples)), len(samples)
+	outside := max(0, int(float64(n-1)/2-0.98*math.Sqrt(float64(n))))
+	return sorted[outside], sorted[n/2], sorted[n-1-outside]
 }
 
 // once runs one round of a command of edri bench, and decodes its report.
