@@ -15,6 +15,7 @@ type applyState struct {
 	frozen layer
 	file   *fileView    // pinned
 	stack  []frame      // memory for cursors of file
+	absent absentKeys   // of file
 	lent   poison.Loans // values that were read since the last Publish
 
 	dirty     uint64 // set of tables with changes since the last Publish
@@ -40,8 +41,15 @@ func (a *applyState) get(t Table, key []byte) ([]byte, error) {
 }
 
 func (a *applyState) fileGet(t Table, key []byte) (value []byte, err error) {
+	absent := a.absent.slot(key)
+	if absent.is(t, key) {
+		return nil, nil
+	}
 	a.probe(t, key)
 	value, a.stack, err = a.file.get(t, key, a.stack)
+	if value == nil && err == nil {
+		absent.set(t, key)
+	}
 	return value, err
 }
 
@@ -101,5 +109,6 @@ func (a *applyState) repinLocked() (release *fileView) {
 	a.file = now.file
 	a.file.retain()
 	clear(a.depths[:])
+	clear(a.absent[:])
 	return release
 }
