@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	gometrics "github.com/armon/go-metrics"
-	raftprom "github.com/armon/go-metrics/prometheus"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
@@ -18,19 +17,7 @@ import (
 // armon/go-metrics, unless built with the tag hashicorpmetrics; so there is one
 // sink in a process, and nodes that share a process share it.
 var raftSeries = sync.OnceValues(func() (prometheus.Collector, error) {
-	rest, err := raftprom.NewPrometheusSinkFrom(raftprom.PrometheusOpts{
-		// The registry of each node gets the sink; this one is only for the
-		// constructor, which wants one.
-		Registerer: prometheus.NewRegistry(),
-		Name:       "edri_raft_series",
-		// Never forget a series: there are few, and one that vanishes while
-		// nothing happens looks like a fault.
-		Expiration: 0,
-	})
-	if err != nil {
-		return nil, fmt.Errorf("make sink of raft's metrics: %w", err)
-	}
-	sink := newSampleSink(rest)
+	sink := newSampleSink()
 	conf := gometrics.DefaultConfig("")
 	conf.EnableHostname = false
 	conf.EnableRuntimeMetrics = false

@@ -7,29 +7,56 @@ import (
 	"time"
 
 	gometrics "github.com/armon/go-metrics"
-	raftprom "github.com/armon/go-metrics/prometheus"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// sampleSink is the library's sink with cheaper summaries. Raft reports some thirty samples for each
-// entry. The library builds a name for each of them and sorts it into five lists; this sink counts it
-// in a bucket. Names, labels and quantiles are the library's.
+// sampleSink takes Raft's measurements, some thirty for each entry. The library's sink builds a name for
+// each of them, and sorts a sample into five lists; this sink allocates nothing, and counts a sample in
+// a bucket. Names, labels and quantiles are the library's. It never forgets a series.
 type sampleSink struct {
-	*raftprom.PrometheusSink // for gauges and counters
-
 	mu        sync.Mutex
 	summaries map[string]*summary // by key and labels
+	gauges    map[string]prometheus.Gauge
+	counters  map[string]prometheus.Counter
 }
 
-func newSampleSink(rest *raftprom.PrometheusSink) *sampleSink {
-	return &sampleSink{PrometheusSink: rest, summaries: map[string]*summary{}}
+func newSampleSink() *sampleSink {
+	return &sampleSink{summaries: map[string]*summary{}, gauges: map[string]prometheus.Gauge{}, counters: map[string]prometheus.Counter{}}
 }
 
-// AddSample implements gometrics.MetricSink.
+// These methods implement gometrics.MetricSink.
+
 func (s *sampleSink) AddSample(key []string, value float32) { s.AddSampleWithLabels(key, value, nil) }
+func (s *sampleSink) SetGauge(key []string, value float32)  { s.SetGaugeWithLabels(key, value, nil) }
+func (s *sampleSink) IncrCounter(key []string, by float32)  { s.IncrCounterWithLabels(key, by, nil) }
+func (s *sampleSink) EmitKey([]string, float32)             {} // Prometheus has no such series
 
-// AddSampleWithLabels implements gometrics.MetricSink.
 func (s *sampleSink) AddSampleWithLabels(key []string, value float32, labels []gometrics.Label) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	seriesIn(s.summaries, key, labels, newSummary).add(value)
+}
+
+func (s *sampleSink) SetGaugeWithLabels(key []string, value float32, labels []gometrics.Label) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	seriesIn(s.gauges, key, labels, prometheus.NewGauge).Set(float64(value))
+}
+
+func (s *sampleSink) IncrCounterWithLabels(key []string, by float32, labels []gometrics.Label) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	seriesIn(s.counters, key, labels, prometheus.NewCounter).Add(float64(by))
+}
+
+var metricName = strings.NewReplacer(" ", "_", ".", "_", "=", "_", "-", "_", "/", "_")
+
+type seriesOptions interface {
+	prometheus.Opts | prometheus.GaugeOpts | prometheus.CounterOpts
+}
+
+// seriesIn returns the series of a key and labels, and creates it at its first use.
+func seriesIn[S any, O seriesOptions](all map[string]S, key []string, labels []gometrics.Label, create func(O) S) S {
 	id := make([]byte, 0, 160)
 	for _, part := range key {
 		id = append(append(id, part...), '_')
@@ -37,23 +64,33 @@ func (s *sampleSink) AddSampleWithLabels(key []string, value float32, labels []g
 	for _, l := range labels {
 		id = append(append(append(append(id, ';'), l.Name...), '='), l.Value...)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	series := s.summaries[string(id)]
-	if series == nil {
-		series = newSummary(key, labels)
-		s.summaries[string(id)] = series
+	series, ok := all[string(id)]
+	if !ok {
+		name, fixed := metricName.Replace(strings.Join(key, "_")), prometheus.Labels{}
+		for _, l := range labels {
+			fixed[l.Name] = l.Value
+		}
+		series = create(O(prometheus.Opts{Name: name, Help: name, ConstLabels: fixed}))
+		all[string(id)] = series
 	}
-	series.add(value)
+	return series
 }
+
+// Describe implements prometheus.Collector. The series are not known in advance.
+func (s *sampleSink) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
 func (s *sampleSink) Collect(ch chan<- prometheus.Metric) {
-	s.PrometheusSink.Collect(ch)
+	var metrics []prometheus.Metric
 	s.mu.Lock()
-	metrics := make([]prometheus.Metric, 0, len(s.summaries))
 	for _, series := range s.summaries {
 		metrics = append(metrics, series.metric())
+	}
+	for _, gauge := range s.gauges {
+		metrics = append(metrics, gauge)
+	}
+	for _, counter := range s.counters {
+		metrics = append(metrics, counter)
 	}
 	s.mu.Unlock() // Raft must not wait for a slow scrape
 	for _, m := range metrics {
@@ -81,14 +118,8 @@ type summary struct {
 	current, before [lastBucket - firstBucket + 1]uint32
 }
 
-var metricName = strings.NewReplacer(" ", "_", ".", "_", "=", "_", "-", "_", "/", "_")
-
-func newSummary(key []string, labels []gometrics.Label) *summary {
-	name, fixed := metricName.Replace(strings.Join(key, "_")), prometheus.Labels{}
-	for _, l := range labels {
-		fixed[l.Name] = l.Value
-	}
-	return &summary{desc: prometheus.NewDesc(name, name, nil, fixed), begun: time.Now()}
+func newSummary(o prometheus.Opts) *summary {
+	return &summary{desc: prometheus.NewDesc(o.Name, o.Help, nil, o.ConstLabels), begun: time.Now()}
 }
 
 func (s *summary) add(value float32) {
