@@ -19,7 +19,8 @@ const maxFire = 1000
 // Table is the state machine of the timers. Its owners are known before the first
 // entry is applied and never change.
 type Table struct {
-	owners map[string]Owner
+	owners      map[string]Owner
+	batchOwners []batchOwner
 	// sooner is the earliest due time that was set since the leader looked last.
 	sooner atomic.Int64
 }
@@ -32,7 +33,12 @@ func New() *Table {
 }
 
 // Register makes an owner known, before the node is opened.
-func (t *Table) Register(o Owner) { t.owners[o.Name()] = o }
+func (t *Table) Register(o Owner) {
+	t.owners[o.Name()] = o
+	if b, ok := o.(batchOwner); ok {
+		t.batchOwners = append(t.batchOwners, b)
+	}
+}
 
 // StateMachine returns the machine. Its one operation is the leader's own.
 func (t *Table) StateMachine() core.StateMachine {
@@ -64,6 +70,11 @@ func (t *Table) fire(tx *core.Tx, limit int) ([]byte, error) {
 	for _, key := range due {
 		if err := t.fireRow(tx, key); err != nil {
 			return nil, err
+		}
+	}
+	for _, o := range t.batchOwners {
+		if err := o.Fired(tx.In(o.Name())); err != nil {
+			return nil, fmt.Errorf("finish the timers of %s: %w", o.Name(), broken{err})
 		}
 	}
 	return nil, nil

@@ -29,6 +29,13 @@ type Owner interface {
 	Fire(tx *core.Tx, t Timer, payload []byte) error
 }
 
+// batchOwner is an Owner that decides something only when it knows all timers that are due together.
+type batchOwner interface {
+	// Fired is called as Fire is, after the timers of each entry, even if none was the owner's.
+	Fired(tx *core.Tx) error
+	Owner
+}
+
 // Set sets a timer of an owner in the transaction of one of its operations. A time
 // that has passed is due at once. A due time below 0 panics: 1970 is the least.
 func (t *Table) Set(tx *core.Tx, owner Owner, due int64, payload []byte) Timer {

@@ -25,6 +25,8 @@ type Machine struct {
 	// work is that of the operation in execution, nil between them. Appended is called for its
 	// own events too, and must find runs as they are, not as their rows still are.
 	work *work
+	// woken names the queues that wait for Fired. It is empty between operations.
+	woken []string
 	// Limits are those that Check applies to events, by default event.DefaultLimits. They are
 	// set before the node is opened.
 	Limits  event.Limits

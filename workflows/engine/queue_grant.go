@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-
-	"github.com/edri-io/edri/internal/format/wire"
 )
 
 // A claim goes through these states. Operations only change claims and limits. At the end of each, grantPermits
@@ -200,52 +198,14 @@ func (w *work) endTurn(q *permitQueue, k *queueKey, i int) {
 	l.round, l.serial, l.used = l.round+min(l.used, 1), 0, 0
 }
 
-// wake has a timer look at a queue or a key by a time. Only an erasure cancels one: one too many does no harm.
-func (w *work) wake(p *pace, due int64, kind byte, q *permitQueue, key []byte) {
-	if p.timer == 0 || uint64(due) < p.timer {
-		p.timer = uint64(due)
-		w.m.timers.Set(w.tx, w.m, due, wire.AppendText(wire.AppendText([]byte{kind}, q.name), key))
-	}
-}
-
-func parseQueueTimer(payload []byte) (queue, key []byte, _ error) {
-	b := wire.ReadRow(payload)
-	queue, key = b.Text(), b.Text()
-	return queue, key, b.Done(errRow, "timer of a queue")
-}
-
-// woken is called by such a timer.
-func (w *work) woken(kind byte, payload []byte) error {
-	name, key, err := parseQueueTimer(payload)
-	if err != nil {
-		return err
-	}
-	q, err := w.queue(name)
-	if q == nil || err != nil {
-		return err
-	}
-	if kind == timerQueue {
-		q.pace.fired(w.now())
-		return nil
-	}
-	k, err := w.key(q, key)
-	if err == nil {
-		k.pace.fired(w.now())
-		w.putKey(q, k)
-	}
-	return err
-}
-
-func (p *pace) fired(now int64) {
-	if p.timer <= uint64(now) {
-		p.timer = 0
-	}
-}
-
 // grantPermits grants the permits that the work's queues have free, and writes their rows.
 func (w *work) grantPermits() error {
 	left := maxTurns
 	for _, q := range w.queues { // a grant touches no other queue
+		if w.m.awaitsFired(q) {
+			w.tx.Put(nameKey(kindQueue, q.name), q.append(nil))
+			continue
+		}
 		if err := w.sweep(q); err != nil {
 			return err
 		}

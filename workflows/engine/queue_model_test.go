@@ -11,6 +11,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -21,6 +24,9 @@ type queueModel struct {
 	t   *rapid.T
 	now *int64
 	seq uint64
+	// inSteps: timers of runs have fired one after the other. A permit may rightly have gone out before
+	// a more urgent claim came, or had room.
+	inSteps bool
 
 	atOnce, perKey, rate, keyRate int
 	paused                        bool
@@ -52,6 +58,7 @@ func TestQueuesKeepTheirPromises(t *testing.T) {
 			own: map[string]int{}, grants: map[string][]int64{}, passed: map[[2]uint64]int{},
 		}
 		defer func() { _ = m.core.Close() }()
+		m.raw(core.FeatureCommit(feature.Newest, 0))
 		m.define("order", 1)
 		m.withImports(&limits{AtOnce: n32(1)})
 		actions := []func(){m.start, m.start, m.start, m.work, m.work, m.work, m.work, m.disturb, m.disturb, m.change, m.wait}
@@ -161,7 +168,21 @@ func (m *queueModel) change() {
 
 func (m *queueModel) wait() {
 	*m.now += int64(m.upTo(12)) * int64(100*time.Millisecond)
+	m.inSteps = m.runTimerIsDue()
 	m.ring()
+}
+
+func (m *queueModel) runTimerIsDue() (due bool) {
+	v := m.core.View()
+	defer v.Close()
+	err := timers.Each(v, machineName, func(t timers.Timer, payload []byte) error {
+		due = due || t.Due <= *m.now && (payload[0] == timerDelay || payload[0] == timerTimeout)
+		return nil
+	})
+	if err != nil {
+		m.Fatalf("timers: %v", err)
+	}
+	return due
 }
 
 func (m *queueModel) allClaims() map[[2]uint64]claim {
@@ -224,8 +245,13 @@ func (m *queueModel) judge() {
 		if !m.paused && held["*"] < cmp.Or(m.atOnce, 99) && m.rested("*", m.rate) {
 			m.Fatalf("a permit is idle beside %+v", c)
 		}
-		m.judgeOrder(id, c, granted)
+		if m.inSteps {
+			delete(m.passed, id)
+		} else {
+			m.judgeOrder(id, c, granted)
+		}
 	}
+	m.inSteps = false
 	m.judgeOwners()
 	m.check1(m.t)
 	if m.t.Failed() {

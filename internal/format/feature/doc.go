@@ -194,6 +194,8 @@ const (
 	TellLosses = 5
 	// EraseQueueKeys makes an erasure replace the idle keys of queues by hashes.
 	EraseQueueKeys = 5
+	// RatesTogether lets a queue grant permits only after all its timers that fire in one entry.
+	RatesTogether = 5
 	// PermitTimeouts ends a step's wait for a permit when its total time is over.
 	PermitTimeouts = 5
 	// SpareOldStreams makes a forgotten tunnel leave users' events in streams whose names are now reserved.
