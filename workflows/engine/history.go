@@ -34,11 +34,11 @@ func (w *work) recordAs(actor string, r *run, kind string, at int64, data, attri
 	r.dirty = true
 	r.events++
 	stream := workflows.HistoryStream(string(r.id))
-	position, revision, err := w.tx.AppendAs(actor, stream, append(historyEvent(r, 0, kind, at, data), attributes...))
+	position, revision, err := w.tx.AppendAs(actor, stream, historyEvent(r, 0, kind, at, data, attributes))
 	// Anyone may have appended an event of this source and id. A run must go on, and end,
 	// nevertheless.
 	for again := uint64(1); event.CodeOf(err) == event.CodeIDConflict || err == nil && revision == 0; again++ {
-		position, revision, err = w.tx.AppendAs(actor, stream, append(historyEvent(r, again, kind, at, data), attributes...))
+		position, revision, err = w.tx.AppendAs(actor, stream, historyEvent(r, again, kind, at, data, attributes))
 	}
 	if err != nil {
 		return err
@@ -72,10 +72,10 @@ const (
 )
 
 // historyEvent returns the last event of a run's history, encoded as event.AppendEvent
-// does, with JSON as data. It is most of a run's cost to a node.
-func historyEvent(r *run, again uint64, kind string, at int64, data []byte) []byte {
+// does, with JSON as data and more attributes behind it. It is most of a run's cost to a node.
+func historyEvent(r *run, again uint64, kind string, at int64, data, attributes []byte) []byte {
 	const rest = 200 // more than the parts of fixed length
-	b := make([]byte, 0, rest+len(r.id)+3*len(r.typ)+len(r.correlated())+len(data))
+	b := make([]byte, 0, rest+len(r.id)+3*len(r.typ)+len(r.correlated())+len(data)+len(attributes))
 	var space [3 * event.MaxNameBytes]byte
 	b = wire.AppendBytes(b, ceID, appendEventID(space[:0], r, again))
 	b = wire.AppendBytes(b, ceSource, appendSource(space[:0], r.typ))
@@ -92,7 +92,7 @@ func historyEvent(r *run, again uint64, kind string, at int64, data []byte) []by
 	if data != nil {
 		b = wire.AppendMessage(b, ceText, data)
 	}
-	return b
+	return append(b, attributes...)
 }
 
 func appendTextAttribute(dst []byte, name string, value []byte) []byte {

@@ -26,7 +26,7 @@ func TestHistoryEventIsEncodedAsAnyOther(t *testing.T) {
 		if rapid.Bool().Draw(t, "has data") {
 			data = []byte(`{"a":"` + text.Draw(t, "data") + `"}`)
 		}
-		got := historyEvent(r, rapid.Uint64Range(0, 3).Draw(t, "again"), "step.completed", at, data)
+		got := historyEvent(r, rapid.Uint64Range(0, 3).Draw(t, "again"), "step.completed", at, data, nil)
 		e, err := event.DecodeEvent(got)
 		if err != nil {
 			t.Fatal(err)

@@ -175,6 +175,7 @@ func (w *work) numberOf(key []byte) (uint64, error) {
 // put writes the rows of runs that were changed, and keeps the rows of those that need a
 // worker.
 func (w *work) put() {
+	var space [512]byte // for a usual row
 	for _, r := range w.runs {
 		if !r.dirty {
 			continue
@@ -187,7 +188,7 @@ func (w *work) put() {
 				w.tx.Delete(numberKey(kindReady, r.number))
 			}
 		}
-		w.tx.Put(numberKey(kindRun, r.number), r.append(nil))
+		w.tx.Put(numberKey(kindRun, r.number), r.append(space[:0]))
 		w.tx.Note(noteOf(r))
 	}
 	w.runs = nil
