@@ -87,4 +87,4 @@ func decodeMeta(b []byte) (Meta, error) {
 }
 
 // be8 returns v as 8 bytes, big-endian: the form of numbers in keys and rows.
-func be8(v uint64) []byte { return binary.BigEndian.AppendUint64(nil, v) }
+func be8(v uint64) []byte { return binary.BigEndian.AppendUint64(make([]byte, 0, 8), v) }

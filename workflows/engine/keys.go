@@ -55,11 +55,12 @@ const (
 func nameKey(kind byte, name []byte) []byte { return append([]byte{kind}, name...) }
 
 func numberKey(kind byte, number uint64) []byte {
-	return binary.BigEndian.AppendUint64([]byte{kind}, number)
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 9), kind), number)
 }
 
 func pairKey(kind byte, number, second uint64) []byte {
-	return binary.BigEndian.AppendUint64(numberKey(kind, number), second)
+	key := binary.BigEndian.AppendUint64(append(make([]byte, 0, 17), kind), number)
+	return binary.BigEndian.AppendUint64(key, second)
 }
 
 // pairsOf returns the bounds of the rows of a kind and a number.
@@ -73,7 +74,8 @@ func updateKey(number uint64, id []byte) []byte {
 
 // textKey is a key of a kind, a text, and a number behind it.
 func textKey(kind byte, text []byte, number uint64) []byte {
-	return binary.BigEndian.AppendUint64(append(append([]byte{kind}, text...), 0), number)
+	key := append(append(make([]byte, 0, len(text)+10), kind), text...)
+	return binary.BigEndian.AppendUint64(append(key, 0), number)
 }
 
 // textEnd is beyond every textKey of a text.
