@@ -194,7 +194,7 @@ const (
 	TellLosses = 5
 	// EraseQueueKeys makes an erasure replace the idle keys of queues by hashes.
 	EraseQueueKeys = 5
-	// RatesTogether lets a queue grant permits only after all its timers that fire in one entry.
+	// RatesTogether lets a queue's own timers grant permits only after the entry's last timer.
 	RatesTogether = 5
 	// PermitTimeouts ends a step's wait for a permit when its total time is over.
 	PermitTimeouts = 5
