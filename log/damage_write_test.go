@@ -96,9 +96,8 @@ func TestAPanicInACommitDoesNotHoldBackClose(t *testing.T) {
 }
 
 // A failed Open closes its files: the node that starts again, or the tool that looks
-// for the damage, can lock each.
+// for the damage, can lock each. Not parallel: the children of other tests would hold the files for a moment.
 func TestAFailedOpenLeavesNoFileOpen(t *testing.T) {
-	t.Parallel()
 	p := newPlay(t)
 	if err := p.live(nil, 20, 50, 85); err != nil {
 		t.Fatal(err)

@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -149,10 +148,11 @@ func TestNodeServesStopsAndComesBack(t *testing.T) {
 		if took := time.Since(began); took > 5*time.Second {
 			t.Errorf("stopping took %v", took)
 		}
-		if conn, err := net.Dial("tcp", s.cfg.Listen); err == nil {
-			_ = conn.Close()
-			t.Error("the API's port is still open")
+		port, err := freeport.Listen(s.cfg.Listen)
+		if err != nil {
+			t.Fatalf("the API's port is still open: %v", err)
 		}
+		_ = port.Close()
 		if err := s.Close(); err != nil {
 			t.Errorf("Close after Run: %v", err)
 		}

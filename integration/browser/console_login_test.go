@@ -20,6 +20,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -268,7 +269,10 @@ func useOpenID(t *testing.T, c *securedCluster, tab *consoleTab) {
 // useCommand runs 'edri console' with a browser program that only notes its address.
 func useCommand(t *testing.T, c *securedCluster, tab *consoleTab) {
 	dir := t.TempDir()
-	must(t, os.WriteFile(dir+"/browser", []byte("#!/bin/sh\necho \"$1\" >"+dir+"/opened\n"), 0o700))
+	syscall.ForkLock.RLock() // a file cannot be run while a child has it open for writing
+	err := os.WriteFile(dir+"/browser", []byte("#!/bin/sh\necho \"$1\" >"+dir+"/opened\n"), 0o700)
+	syscall.ForkLock.RUnlock()
+	must(t, err)
 	command := program("edri", "console", "--server", c.url, "--tls", c.admin)
 	command.Env = append(os.Environ(), "BROWSER="+dir+"/browser")
 	output, err := command.StdoutPipe()

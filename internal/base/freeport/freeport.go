@@ -54,7 +54,7 @@ func reserve(address string) error {
 	}
 	listener, err := net.Listen("tcp", address)
 	if err == nil {
-		err = listener.Close()
+		err = stopListening(listener.(*net.TCPListener))
 	}
 	if err != nil {
 		return errors.Join(err, socket.Close())
