@@ -178,7 +178,7 @@ func (d *deliverStream) done(id uint64, result []byte, err *event.Error) {
 	d.inFlight.finish()
 }
 
-// flush sends deliveries, results and lost leases in one frame. If the router has ended the member,
+// flush sends deliveries, results and lost leases together. If the router has ended the member,
 // flush returns the reason once nothing is left to send.
 func (d *deliverStream) flush(send func([]byte) error) error {
 	deliveries, lost, ended := d.member.Take(d.spareDeliveries)
@@ -194,5 +194,5 @@ func (d *deliverStream) flush(send func([]byte) error) error {
 	if len(d.frame) == 0 {
 		return ended
 	}
-	return send(d.frame)
+	return sendInParts(d.frame, send)
 }
