@@ -27,6 +27,7 @@ type queueModel struct {
 	// inSteps: timers of runs have fired one after the other. A permit may rightly have gone out before
 	// a more urgent claim came, or had room.
 	inSteps bool
+	hadRoom map[[2]uint64]bool // the waiting claims whose keys had room at the last judgement
 
 	atOnce, perKey, rate, keyRate int
 	paused                        bool
@@ -236,6 +237,7 @@ func (m *queueModel) judge() {
 			}
 		}
 	}
+	hasRoom := map[[2]uint64]bool{}
 	for id, c := range claims {
 		key := string(c.key)
 		if c.state != claimWaits || held[key] >= limitOf(key) || !m.rested(key, m.keyRate) {
@@ -245,13 +247,12 @@ func (m *queueModel) judge() {
 		if !m.paused && held["*"] < cmp.Or(m.atOnce, 99) && m.rested("*", m.rate) {
 			m.Fatalf("a permit is idle beside %+v", c)
 		}
-		if m.inSteps {
-			delete(m.passed, id)
-		} else {
+		hasRoom[id] = true
+		if !m.inSteps || m.hadRoom[id] {
 			m.judgeOrder(id, c, granted)
 		}
 	}
-	m.inSteps = false
+	m.inSteps, m.hadRoom = false, hasRoom
 	m.judgeOwners()
 	m.check1(m.t)
 	if m.t.Failed() {
