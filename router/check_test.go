@@ -322,7 +322,7 @@ func FuzzRows(f *testing.F) {
 		(&progress{name: []byte("s"), cursor: 1, trimmed: 2, pin: 3, relics: 4}).append(nil),
 		(&pending{done: true, settled: 7}).append(nil),
 		(&pending{key: 1, due: 2, timer: 3, failures: failures{}.with(5, []byte("r"))}).append(nil),
-		(&block{has: 5, done: 4, values: [blockPositions]uint64{7, 0, 9}}).append(nil),
+		(&block{has: 5, done: 4, values: [8 * blockPositions]byte{7: 7, 15: 9}}).append(nil),
 		(&dead{generation: 1, stamp: 2, failures: failures{}.with(5, []byte("r"))}).append(nil),
 		(&request{deadline: 5, gather: 2, responses: []event.Position{4}}).append(nil),
 		usedRow{first: 5, digest: []byte("d")}.append(nil),

@@ -27,7 +27,7 @@ const (
 type block struct {
 	first     event.Position // a multiple of blockPositions
 	has, done uint32
-	values    [blockPositions]uint64
+	values    [8 * blockPositions]byte // as in the row, since most operations change only one
 }
 
 // blockOf returns the first position of the block that covers p.
@@ -35,9 +35,14 @@ func blockOf(p event.Position) event.Position { return p - p%blockPositions }
 
 func bitOf(p event.Position) uint32 { return 1 << (p % blockPositions) }
 
+// from returns the values of the events from p on, and the room after them.
+func (b *block) from(p event.Position) []byte {
+	return b.values[8*bits.OnesCount32(b.has&(bitOf(p)-1)):]
+}
+
 // get returns an event, false if the block does not have it.
 func (b *block) get(p event.Position) (pending, bool) {
-	value := b.values[p%blockPositions]
+	value := binary.BigEndian.Uint64(b.from(p))
 	switch {
 	case b.has&bitOf(p) == 0:
 		return pending{}, false
@@ -57,22 +62,30 @@ func (b *block) oldest() event.Position {
 
 // set adds or replaces an event that fits a block.
 func (b *block) set(p event.Position, e *pending) {
+	values := b.from(p)
+	if b.has&bitOf(p) == 0 {
+		copy(values[8:], values)
+	}
 	b.has |= bitOf(p)
 	if e.done {
 		b.done |= bitOf(p)
-		b.values[p%blockPositions] = uint64(e.settled)
+		binary.BigEndian.PutUint64(values, uint64(e.settled))
 	} else {
 		b.done &^= bitOf(p)
-		b.values[p%blockPositions] = e.key
+		binary.BigEndian.PutUint64(values, e.key)
 	}
 }
 
 // remove reports whether the block had the event.
 func (b *block) remove(p event.Position) bool {
-	had := b.has&bitOf(p) != 0
+	if b.has&bitOf(p) == 0 {
+		return false
+	}
+	values := b.from(p)
+	copy(values, values[8:])
 	b.has &^= bitOf(p)
 	b.done &^= bitOf(p)
-	return had
+	return true
 }
 
 // fitsBlock reports whether a block has room for all that is known about the event.
@@ -80,10 +93,7 @@ func (p *pending) fitsBlock() bool { return p.done || p.failures.count == 0 && p
 
 func (b *block) append(dst []byte) []byte {
 	dst = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(dst, b.has), b.done)
-	for rest := b.has; rest != 0; rest &= rest - 1 {
-		dst = binary.BigEndian.AppendUint64(dst, b.values[bits.TrailingZeros32(rest)%blockPositions])
-	}
-	return dst
+	return append(dst, b.values[:8*bits.OnesCount32(b.has)]...)
 }
 
 // parse reads the row of the block that begins at first. A nil row is a block without events.
@@ -98,11 +108,7 @@ func (b *block) parse(first event.Position, row []byte) error {
 	if b.has == 0 || b.done&^b.has != 0 || len(row) != blockHeader+8*bits.OnesCount32(b.has) {
 		return fmt.Errorf("%w: block of %d bytes at position %d", errRow, len(row), first)
 	}
-	row = row[blockHeader:]
-	for rest := b.has; rest != 0; rest &= rest - 1 {
-		b.values[bits.TrailingZeros32(rest)%blockPositions] = binary.BigEndian.Uint64(row)
-		row = row[8:]
-	}
+	copy(b.values[:], row[blockHeader:])
 	return nil
 }
 
