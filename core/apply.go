@@ -332,16 +332,17 @@ func (c *State) applyMachine(o op, granted *Granted, alone bool) (opResult, erro
 	}
 	began := c.savepoint()
 	name := e.machine.Name
-	tx := Tx{core: c, tx: c.overlay, machine: name, table: c.tables.machines[name], granted: granted}
+	tx := &c.operation
+	*tx = Tx{core: c, tx: c.overlay, machine: name, table: c.tables.machines[name], granted: granted}
 	if alone {
-		raw, err := e.applyBody(&tx, o.body)
+		raw, err := e.applyBody(tx, o.body)
 		if err = c.unused(err); err != nil {
 			err = fmt.Errorf("%s: %w", name, err)
 		}
 		return opResult{kind: resultRaw, raw: raw}, err
 	}
 	tx.tx = c.overlay.Scratch()
-	raw, err := e.applyBody(&tx, o.body)
+	raw, err := e.applyBody(tx, o.body)
 	if err = c.unused(err); err != nil {
 		tx.tx.Discard()
 		c.rollback(began)

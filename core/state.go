@@ -128,6 +128,7 @@ type State struct {
 	// Of the commit in execution, memory that is used again.
 	staged    staged
 	overlay   *store.Tx // nil until a state machine's operation needs it
+	operation Tx
 	opResults []opResult
 	origin    string // see Tx.Arrives
 	copies    copies
