@@ -111,5 +111,5 @@ func (c *callStream) flush(send func([]byte) error) error {
 	if len(c.frame) == 0 {
 		return nil
 	}
-	return send(c.frame)
+	return sendInParts(c.frame, send)
 }

@@ -123,7 +123,7 @@ func (c *commitStream) flush(send func([]byte) error) error {
 	if len(c.frame) == 0 {
 		return nil
 	}
-	if err := send(c.frame); err != nil {
+	if err := sendInParts(c.frame, send); err != nil {
 		return err
 	}
 	now := time.Now()

@@ -51,7 +51,12 @@ func (s *service) listDead(ctx context.Context, request *edriv1.ListDeadRequest)
 	}
 	response := &edriv1.ListDeadResponse{More: more}
 	hides := callerOf(ctx).hides(core.Read, core.Streams)
+	size := 0
 	for _, l := range letters {
+		if size >= fullPageBytes {
+			response.More = true
+			break
+		}
 		m := &edriv1.DeadLetter{Position: uint64(l.Position), Stamp: l.Stamp}
 		for _, a := range l.Attempts {
 			m.Attempts = append(m.Attempts, &edriv1.Attempt{Stamp: a.Stamp, Reason: a.Reason})
@@ -63,6 +68,7 @@ func (s *service) listDead(ctx context.Context, request *edriv1.ListDeadRequest)
 			m.Event, m.Hidden = nil, true
 		}
 		response.Dead = append(response.Dead, m)
+		size += proto.Size(m)
 	}
 	return response, nil
 }

@@ -186,10 +186,11 @@ func (d *deliverStream) flush(send func([]byte) error) error {
 	results := d.results
 	d.results = d.spareResults
 	d.mu.Unlock()
-	d.frame = append(append(reuse(d.frame), deliveries...), results...)
+	d.frame = reuse(d.frame)
 	for _, h := range lost {
 		d.frame = wire.AppendLost(d.frame, uint64(h.Position), h.Token)
 	}
+	d.frame = append(append(d.frame, results...), deliveries...) // the order in which a member reads one frame
 	d.spareDeliveries, d.spareResults = reuse(deliveries), reuse(results)
 	if len(d.frame) == 0 {
 		return ended

@@ -84,6 +84,7 @@ func (s *service) listSchedules(ctx context.Context, request *edriv1.ListSchedul
 	defer v.Close()
 	response := &edriv1.ListSchedulesResponse{}
 	hides := callerOf(ctx).hides(core.Read, core.Schedules)
+	size := 0
 	for schedule, err := range cron.Schedules(v, request.Prefix, request.After) {
 		if err != nil {
 			return nil, err
@@ -91,7 +92,7 @@ func (s *service) listSchedules(ctx context.Context, request *edriv1.ListSchedul
 		if hides != nil && hides(schedule.Name) {
 			continue
 		}
-		if response.More = len(response.Schedules) == limit; response.More {
+		if response.More = len(response.Schedules) == limit || size >= fullPageBytes; response.More {
 			break
 		}
 		m, err := scheduleMessage(&schedule)
@@ -99,6 +100,7 @@ func (s *service) listSchedules(ctx context.Context, request *edriv1.ListSchedul
 			return nil, err
 		}
 		response.Schedules = append(response.Schedules, m)
+		size += proto.Size(m)
 	}
 	return response, nil
 }

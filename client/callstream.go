@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/duplex"
+	fields "github.com/edri-io/edri/internal/format/wire"
 )
 
 type (
@@ -173,8 +174,12 @@ func (c *calls) owed() bool {
 func (c *calls) take(dst []byte) ([]byte, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	dst, c.out = c.out, dst
-	return duplex.IfAny(dst)
+	frame, rest := fields.Cut(c.out, maxFrame)
+	c.out = rest
+	if len(rest) == 0 {
+		c.out = dst
+	}
+	return duplex.IfAny(frame)
 }
 
 // accept hands results to their callers.
