@@ -13,7 +13,7 @@ import (
 )
 
 // level is the feature level of edri-server.
-const level = 5
+const level = 6
 
 var nextLevel = fmt.Sprint(level + 1)
 

@@ -16,7 +16,7 @@ const (
 	// First is the level of a new state, and of all that has no name below.
 	First = 1
 	// Newest is the highest level that this binary supports.
-	Newest = 5
+	Newest = 6
 )
 
 // Level 2, closed.
@@ -159,7 +159,7 @@ const (
 	Traces = 4
 )
 
-// Level 5, open.
+// Level 5, closed.
 const (
 	// DeliveryIDs gives subscriptions keys for their effect ids, which dead letters keep. It adds the operation
 	// that sets the form of these ids, and the epoch to tokens.
@@ -224,3 +224,5 @@ const (
 	// Archive adds the rows and the setting of the archive. Below it, no leader writes to an archive.
 	Archive = 5
 )
+
+// Level 6, open.
