@@ -71,7 +71,7 @@ func (e *Effects) newEvent(typ string, data any) event.Event {
 	case []byte:
 		made.Data, made.DataContentType = data, contentBytes
 	default:
-		encoded, err := lossless.Marshal(data, lossless.Public)
+		encoded, err := lossless.Marshal("data of event "+cmp.Or(typ, "response"), data, lossless.Public)
 		if err != nil && e.err == nil {
 			e.err = fmt.Errorf("encode data of an effect: %w", err)
 		}
@@ -99,11 +99,11 @@ const responseIndex = "response"
 // be lost, and another attempt would make it again.
 var errNoRequest = Reject(errors.New("the handler responds, and the event is no request"))
 
-// complete returns the effects with the missing attributes of their events, or an error if
-// any cluster would refuse one of them. The handler's own are not changed.
+// complete returns the effects with the missing attributes of their events. The handler's own are not changed.
+// If any cluster would refuse one of them, the error rejects the event: another attempt would only repeat the work.
 func (o origin) complete(e Effects) (Effects, error) {
 	if e.err != nil {
-		return Effects{}, e.err
+		return Effects{}, Reject(e.err)
 	}
 	if e.Response != nil && !o.delivery.isRequest() {
 		return Effects{}, errNoRequest
@@ -115,13 +115,13 @@ func (o origin) complete(e Effects) (Effects, error) {
 	for i, a := range e.Appends {
 		o.fill(&a.Event, strconv.Itoa(i))
 		if err := a.Event.Validate(); err != nil {
-			return Effects{}, fmt.Errorf("effect %d: %w", i, err)
+			return Effects{}, Reject(fmt.Errorf("effect %d: %w", i, err))
 		}
 		done.Appends[i] = a
 	}
 	for i, k := range e.Keys {
 		if k.Key == "" {
-			return Effects{}, event.Errorf(event.CodeInvalid, "key of change %d: is missing", i)
+			return Effects{}, Reject(event.Errorf(event.CodeInvalid, "key of change %d: is missing", i))
 		}
 	}
 	done.Keys = e.Keys
@@ -136,7 +136,7 @@ func (o origin) complete(e Effects) (Effects, error) {
 		o.fill(&r, responseIndex)
 		setDefault(&r, event.AttrKind, event.String(event.KindResponse))
 		if err := r.Validate(); err != nil {
-			return Effects{}, fmt.Errorf("response: %w", err)
+			return Effects{}, Reject(fmt.Errorf("response: %w", err))
 		}
 		done.Response = &r
 	}

@@ -105,7 +105,7 @@ func TestEffectsGoOnWithTheStory(t *testing.T) {
 	}
 }
 
-func TestEffectsThatNoClusterTakesAreAFailure(t *testing.T) {
+func TestEffectsThatNoClusterTakesAreNotRetried(t *testing.T) {
 	t.Parallel()
 	var late managers.Effects
 	late.Emit("s", "t", math.Inf(1))
@@ -116,8 +116,8 @@ func TestEffectsThatNoClusterTakesAreAFailure(t *testing.T) {
 		"response: invalid": response,
 	} {
 		s := settled(t, t.Context(), asked(), func(context.Context, []byte) (managers.Effects, error) { return e, nil })
-		if s.Verb != managers.Nak || !strings.Contains(s.Reason, want) {
-			t.Errorf("got %+v, want a nak about %s", s, want)
+		if s.Verb != managers.Park || !strings.Contains(s.Reason, want) {
+			t.Errorf("got %+v, want a dead letter about %s", s, want)
 		}
 	}
 }

@@ -40,7 +40,7 @@ func (e *Effects) Put(bucket, key string, value any) {
 	case string:
 		c.Value = []byte(value)
 	default:
-		encoded, err := lossless.Marshal(value, lossless.Public)
+		encoded, err := lossless.Marshal("value of a key", value, lossless.Public)
 		if err != nil && e.err == nil {
 			e.err = fmt.Errorf("encode value of key %q: %w", key, err)
 		}

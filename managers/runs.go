@@ -43,7 +43,7 @@ func (e *Effects) runInput(input any) []byte {
 	if input == nil {
 		return nil
 	}
-	encoded, err := lossless.Marshal(input, lossless.OwnType)
+	encoded, err := lossless.Marshal("input for a run", input, lossless.OwnType)
 	if err != nil && e.err == nil {
 		e.err = fmt.Errorf("encode input for a run: %w", err)
 	}

@@ -53,7 +53,7 @@ func HandleRequest[Q, A any](m *Manager, r schema.Request[Q, A], h func(context.
 		if made.Response == nil {
 			response, err := r.Answer(answer)
 			if err != nil {
-				return Effects{}, err
+				return Effects{}, Reject(err)
 			}
 			made.Response = &response
 		}

@@ -163,7 +163,7 @@ func TestTypedDataThatHasNoJSONIsAnError(t *testing.T) {
 	})
 	handle := runOn(t, m).consumer.Handle
 	for _, d := range []managers.Delivery{d, delivery(nil)} {
-		if s := handle(t.Context(), d); s.Verb != managers.Nak || !strings.Contains(s.Reason, "NaN") {
+		if s := handle(t.Context(), d); s.Verb != managers.Park || !strings.Contains(s.Reason, "NaN") {
 			t.Errorf("type %s: got %+v", d.Type, s)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/edri-io/edri/internal/base/lossless"
 )
 
 // maxReasonBytes is how much of a reason is kept.
@@ -52,6 +54,8 @@ func settlementOf(ctx context.Context, err error) Settlement {
 	s := Settlement{Verb: Nak}
 	if v, ok := errors.AsType[*verdict](err); ok {
 		s.Verb, s.Delay = v.verb, max(0, v.delay)
+	} else if _, ok := errors.AsType[lossless.Refused](err); ok {
+		s.Verb = Park
 	}
 	reason := err.Error()
 	// "context canceled" does not say whether it was the time or the lease.

@@ -61,7 +61,8 @@
 // # Values
 //
 // Values are encoded by encoding/json, and a type's own MarshalJSON or MarshalText is trusted. A
-// value that would lose data is refused where it is sent:
+// value that would lose data gets a warning on the default logger, where it is sent. It is refused
+// with EDRI_STRICT_VALUES=1, or if its reader could not decode it at all. These lose data:
 //
 //   - An unexported field that is set: export it, or tag it json:"-". The struct of an event or a
 //     key may have unexported fields beside exported ones.

@@ -13,14 +13,14 @@ import (
 )
 
 // NewError returns an error that keeps its type and details when it is recorded. Details are kept
-// as JSON; nil: there are none. In a step, the message names a part of them that JSON leaves out.
+// as JSON; nil: there are none. If JSON leaves a part of them out, a step's message says so in the strict mode.
 func NewError(typ, message string, details any) *Error {
 	e := &Error{Type: typ, Message: message}
 	if details != nil {
 		data, err := json.Marshal(details)
 		if err != nil {
 			data, _ = json.Marshal(fmt.Sprintf("details of type %T: %v", details, err))
-		} else if err := lossless.Check(details, lossless.OwnType); err != nil && !onCoroutine() { // a replay must get the same error
+		} else if err := lossless.Admit("details of error "+typ, details, lossless.OwnType); err != nil && !onCoroutine() { // a replay must get the same error
 			e.Message += fmt.Sprintf(" (its details are incomplete: %v)", err)
 		}
 		e.Details = data

@@ -180,6 +180,7 @@ func (t *task) run() {
 	if err == nil {
 		err = t.complete()
 	}
+	err = t.stopAtRefusal(err)
 	if cause := context.Cause(ctx); err != nil && cause != nil && errors.Is(err, ctx.Err()) {
 		err = cause // that says more
 	}

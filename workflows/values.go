@@ -8,13 +8,13 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// encodeWhole is encode, and refuses a value of which a part would not arrive.
+// encodeWhole is encode, and lets lossless.Admit judge a value of which a part would not arrive.
 func encodeWhole(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
 	data, err := encode(what, v)
 	if err != nil {
 		return nil, err
 	}
-	if err := lossless.Check(v, reader); err != nil {
+	if err := lossless.Admit(what, v, reader); err != nil {
 		return nil, invalid("%s: %v", what, err)
 	}
 	return data, nil
@@ -22,8 +22,8 @@ func encodeWhole(what string, v any, reader lossless.Reader) (json.RawMessage, e
 
 // checkOutside is the check of encodeWhole for callers outside of a run. v must have been encoded.
 func checkOutside(what string, v any, reader lossless.Reader) error {
-	if err := lossless.Check(v, reader); err != nil {
-		return outside(invalid("%s: %v", what, err))
+	if err := lossless.Admit(what, v, reader); err != nil {
+		return lossless.Refused{Err: outside(invalid("%s: %v", what, err))}
 	}
 	return nil
 }
@@ -50,7 +50,7 @@ func (t *task) checkSent(what string, v any, reader lossless.Reader) error {
 	if t.r.run.Rules < replayrules.Lossless {
 		return nil
 	}
-	if err := lossless.Check(v, reader); err != nil {
+	if err := lossless.Admit(what, v, reader); err != nil {
 		return invalid("%s: %v", what, err)
 	}
 	return nil
@@ -65,13 +65,13 @@ func (m *machine) encodeSent(what string, v any, reader lossless.Reader) (json.R
 	return data, err
 }
 
-// mustArrive pauses the run if a part of an encoded value would not arrive: new code can mend that.
+// mustArrive pauses the run if an encoded value is refused: new code can mend that.
 // It returns no error, since a replay lets the value pass and must take the same path.
 func (m *machine) mustArrive(what string, v any, reader lossless.Reader) {
 	if m.code != nil || m.run.Rules < replayrules.Lossless || m.replay.expects() || m.hasPassed() {
 		return
 	}
-	if err := lossless.Check(v, reader); err != nil {
+	if err := lossless.Admit(what, v, reader); err != nil {
 		panic(what + ": " + err.Error())
 	}
 }

@@ -18,6 +18,7 @@ type hiddenSum struct{ cents int }
 const lostCents = "/cents: JSON leaves this field of workflows_test.hiddenSum out: export it"
 
 func TestCodeCannotSendAValueThatWouldNotArrive(t *testing.T) {
+	t.Setenv("EDRI_STRICT_VALUES", "1")
 	type flow = workflows.Context
 	quote := workflows.NewStep("quote", func(context.Context, hiddenSum) (hiddenSum, error) { return hiddenSum{70}, nil })
 	beat := workflows.NewStep("beat", func(ctx context.Context, _ int) (int, error) {
@@ -52,6 +53,7 @@ func TestCodeCannotSendAValueThatWouldNotArrive(t *testing.T) {
 }
 
 func TestACallerCannotSendAValueThatWouldNotArrive(t *testing.T) {
+	t.Setenv("EDRI_STRICT_VALUES", "1")
 	p := hiddenSum{70}
 	var emits, puts, signals managers.Effects
 	emits.Emit("s", "priced", p)
@@ -65,6 +67,37 @@ func TestACallerCannotSendAValueThatWouldNotArrive(t *testing.T) {
 	for i, err := range []error{emits.Err(), puts.Err(), signals.Err(), started, sent, message, details} {
 		if !strings.Contains(fmt.Sprint(err), lostCents) {
 			t.Errorf("call %d: got %v, want a refusal", i, err)
+		}
+	}
+}
+
+func TestARefusalInAStepIsNotRetried(t *testing.T) {
+	t.Setenv("EDRI_STRICT_VALUES", "1")
+	emit := func(stream, typ string, data any) func(context.Context) error {
+		return func(ctx context.Context) error {
+			workflows.Effects(ctx).Emit(stream, typ, data)
+			return nil
+		}
+	}
+	for want, send := range map[string]func(context.Context) error{
+		lostCents:   emit("s", "priced", hiddenSum{70}),
+		"stream":    emit("a\nb", "priced", nil),
+		"edri.mine": emit("s", "edri.mine", nil),
+		"input of signal s": func(ctx context.Context) error {
+			return workflows.NewSignal[hiddenSum]("s").Send(ctx, nil, "r", hiddenSum{70})
+		},
+	} {
+		for _, attempts := range []int{0, 3} {
+			mail := workflows.NewStep("mail", func(ctx context.Context, _ int) (int, error) {
+				if workflows.Attempt(ctx) > 1 {
+					return 0, nil
+				}
+				return 0, send(ctx)
+			}, workflows.StepOptions{Retry: workflows.Retry{Attempts: attempts}})
+			_, err := workflowstest.Execute(t, workflows.Define("it", 1, mail.Do), 0)
+			if !strings.Contains(fmt.Sprint(err), want) {
+				t.Errorf("%d attempts: got %v, want a refusal with %q", attempts, err, want)
+			}
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package lossless
 
 import (
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"unicode/utf8"
@@ -30,15 +29,6 @@ func ReaderOf[T any]() Reader {
 		return Untyped
 	}
 	return SameType
-}
-
-// Marshal is json.Marshal with Check.
-func Marshal(v any, r Reader) ([]byte, error) {
-	data, err := json.Marshal(v)
-	if err != nil {
-		return nil, err
-	}
-	return data, Check(v, r)
 }
 
 // loss is a part of a value that would not arrive.
