@@ -10,9 +10,9 @@ func TestPythonValuesArriveOrAreRefused(t *testing.T) {
 	t.Parallel()
 	env := pythonEnv(t)
 	for _, python := range installedPythons(t) {
-		runFlowTests(t, python, env, "test_round_trip", "test_sent")
+		runFlowTests(t, python, env, "test_round_trip", "test_sent", "test_lossy")
 	}
-	runFlowTests(t, "python3", env, "test_arrival")
+	runFlowTests(t, "python3", env, "test_arrival", "test_refusals")
 }
 
 func TestPythonValuesWithPydantic(t *testing.T) {
@@ -22,7 +22,7 @@ func TestPythonValuesWithPydantic(t *testing.T) {
 	must(t, err)
 	for _, python := range []string{installed, "python3"} {
 		if exec.Command(python, "-c", "from pydantic import RootModel").Run() == nil {
-			runFlowTests(t, python, env, "-k", "models", "test_round_trip", "test_sent")
+			runFlowTests(t, python, env, "-k", "models", "test_round_trip", "test_sent", "test_lossy")
 			return
 		}
 	}

@@ -81,8 +81,15 @@ func runMode(ctx context.Context, cfg Config, mode string, all []template, repor
 		if !t.playsIn(mode) {
 			continue
 		}
+		if r != nil && r.strict != t.isStrict() {
+			err = r.close()
+			r = nil
+			if err != nil {
+				return err
+			}
+		}
 		if r == nil {
-			if r, err = newRig(ctx, cfg, mode); err != nil {
+			if r, err = newRig(ctx, cfg, mode, t.isStrict()); err != nil {
 				return err
 			}
 		}

@@ -17,6 +17,13 @@ func (t template) playsIn(mode string) bool {
 	return s.Modes == nil || slices.Contains(s.Modes, mode)
 }
 
+// isStrict reports whether the scenario needs a program that refuses lossy values.
+func (t template) isStrict() bool {
+	var s struct{ Strict bool }
+	_ = json.Unmarshal(t.text, &s) // fill reports an error
+	return s.Strict
+}
+
 // pause pauses the run, and waits until its worker has given it back.
 func (p *play) pause(ctx context.Context) error {
 	run := client.RunID{ID: p.id}

@@ -27,6 +27,8 @@ type rig struct {
 	mode string
 	dir  string
 	runs int // counts the plays
+	// strict: the program runs with EDRI_STRICT_VALUES=1.
+	strict bool
 
 	proxy   *tap.Proxy
 	node    *testnode.Node
@@ -36,10 +38,10 @@ type rig struct {
 	output  output
 }
 
-func newRig(ctx context.Context, cfg Config, mode string) (*rig, error) {
+func newRig(ctx context.Context, cfg Config, mode string, strict bool) (*rig, error) {
 	ctx, cancel := context.WithTimeout(ctx, cfg.Patience)
 	defer cancel()
-	r := &rig{cfg: cfg, mode: mode, output: output{also: cfg.Output}}
+	r := &rig{cfg: cfg, mode: mode, strict: strict, output: output{also: cfg.Output}}
 	if err := r.open(ctx); err != nil {
 		return nil, errors.Join(&StartError{err, strings.TrimPrefix(r.output.excerpt(), "\n")}, r.close())
 	}
@@ -91,7 +93,10 @@ func (r *rig) direct() *http.Client {
 
 // startProgram starts the program, and waits until it is a worker.
 func (r *rig) startProgram(ctx context.Context) (err error) {
-	env := []string{"EDRI_URL=http://" + r.proxy.Address(), "EDRI_CONFORM_TRACE=" + r.tracePath()}
+	env := []string{"EDRI_URL=http://" + r.proxy.Address(), "EDRI_CONFORM_TRACE=" + r.tracePath(), "EDRI_STRICT_VALUES="}
+	if r.strict {
+		env = append(env, "EDRI_STRICT_VALUES=1")
+	}
 	if r.mode == replay {
 		env = append(env, checking.ReplayEnv+"=1")
 	}

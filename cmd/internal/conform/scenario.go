@@ -25,6 +25,7 @@ type scenario struct {
 	Unordered  bool
 	Modes      []string
 	Slow       bool
+	Strict     bool
 	History    []string
 	AnyHistory bool
 	Lost       []outcome

@@ -1,4 +1,4 @@
-# Values arrive as they were sent, or are refused. ../README.md explains the fields.
+# Values arrive as they were sent, or with a warning. The strict mode refuses these. ../README.md explains the fields.
 - name: request-of-empty-text
   workflow: request
   input: ""
@@ -17,14 +17,24 @@
   result: "2030-01-02"
   history: [step.completed dated, completed]
 
+- name: lossy-result-arrives
+  workflow: lossy-result
+  modes: [plain, replay]
+  status: failed
+  error: {type: rejected, message: "no"}
+  ledger: [paid, undo]
+  history: [step.completed lossy, step.completed record, failed]
+
 - name: refused-result-pauses
   workflow: lossy-result
+  strict: true
   status: paused
   pause: "result of step lossy: /0"
   history: [step.failed lossy, paused]
 
 - name: refused-result-is-compensated
   workflow: lossy-result
+  strict: true
   modes: [plain, replay]
   do: [{complete: lossy, input: []}]
   status: failed
@@ -34,6 +44,7 @@
 
 - name: refused-input-pauses
   workflow: lossy-input
+  strict: true
   status: paused
   pause: "of step lossy: /0"
   history: [paused]

@@ -21,7 +21,7 @@ from ._errors import Failure
 from ._failure import describe, encode_failure
 from ._json import encode_as, to_json
 from ._link import start_thread
-from ._mismatch import Unsendable
+from ._mismatch import Unsendable, refusal_in, refusing
 from ._ops import Append, AppendLater, CheckStream, Delete, Put, Signal, Start
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire
 from ._places import stack_of_error
@@ -62,6 +62,7 @@ class Attempt:
         self._gave_effect_id = False
         self._name = step.get("name", "")
         self._raises: Classes = ()
+        self._retries_for_ever = True
         self._code: Function | None = None
         self._has_earlier_rules = not step.get("rules")
         self._span = _traces.executing(step)
@@ -87,7 +88,8 @@ class Attempt:
 
     def commit(self, *effects: Append | AppendLater | CheckStream | Put | Delete | Start | Signal) -> None:
         """Adds effects. They are committed once, with the step's result, or not at all if the attempt fails."""
-        encoded = [(kind, to_json(item)) for kind, items in worker_effects(effects).items() for item in items]
+        with refusing():
+            encoded = [(kind, to_json(item)) for kind, items in worker_effects(effects).items() for item in items]
         with self._lock:
             if self._result is not None:
                 raise RuntimeError(f"step {self._name} has returned, and takes no more effects")
@@ -163,11 +165,15 @@ class Attempt:
         stack = describe(stack_of_error(error))
         if isinstance(error, self._raises):
             error = as_failure(error)
+        pause = ""
+        if not isinstance(error, Failure) and (refusal := refusal_in(error)):
+            error = Failure("edri.invalid", f"step {self._name}: {describe(refusal)}", final=True)
+            pause = ',"pause":true' if self._retries_for_ever else ""  # the code of such a step expects no failure
         if isinstance(error, asyncio.CancelledError) and not self.canceled.is_set():
             error = Failure("CancelledError", "a task that the step awaited was canceled")  # so it is retried
         if not isinstance(error, (Failure, asyncio.CancelledError)):  # the host logs each failure, but has no traceback
             logger.warning("step %s of run %s: attempt %d raised", self._name, self.run, self.number, exc_info=error)
-        self._finish(f'"error":{to_json(encode_failure(error))},"stack":{to_json(stack)}'.encode())
+        self._finish(f'"error":{to_json(encode_failure(error))},"stack":{to_json(stack)}{pause}'.encode())
 
     def _finish(self, result: bytes) -> None:
         with self._lock:
@@ -238,6 +244,7 @@ class Attempts(Part):
         step, arguments = self._steps.get(begun._name), message.get("input") or {}
         begun._raises = step._origin.raises if step else ()
         begun._code = step._code if step else None
+        begun._retries_for_ever = not (step and step._options.get("retry", {}).get("attempts"))
         if message.get("attach"):
             begun._fail(Failure("edri.outcome_unknown", "the worker no longer has the attempt", final=True))
         elif step is None:

@@ -22,7 +22,12 @@ class Lenience(NamedTuple):
     """Finds the change in a part that has no annotation, given its path."""
     hides_fields: bool = False
     """A model may keep its excluded and private fields from the reader."""
+    only_members: bool = False
+    """Only the wrong member of a union counts as a change."""
 
+
+LOSES = "; it loses "
+"""Stands before the names of the fields that another class lacks."""
 
 _NUMBERS = (int, float, Decimal)
 _REBUILT = "keep it in a field that is written in full, and that no validator or __post_init__ changes a second time"
@@ -49,12 +54,16 @@ def find_change(sent: Any, got: Any, forms: list[Form], lenience: Lenience | Non
     if lenience and (Any, ()) in forms:
         return lenience.untyped(sent, path)
     before, after = parts(sent), parts(got)
+    only_members = lenience is not None and lenience.only_members
     if before is None or after is None or not _same_shape(sent, got):
         if _is_conversion(sent, got, forms, lenience):
             return ""
-        return (f"{path}: " if path else "") + _describe(sent, got, forms)
-    if _is_instance(sent):
-        forms = [form for form in forms if form[0] is type(sent)] or [(type(sent), ())]
+        if not only_members or _is_wrong_member(sent, got, forms):
+            return (f"{path}: " if path else "") + _describe(sent, got, forms)
+        if before is None or after is None:
+            return ""
+    if _is_instance(got):
+        forms = [form for form in forms if form[0] is type(got)] or [(type(got), ())]
     if isinstance(sent, Mapping) and len(before) == len(after) and before.keys() != after.keys():
         keys = [form for cls, args in forms for form in alternatives(args[0] if cls in MAPPINGS and args else Any)]
         for key, other in zip(before, after):
@@ -70,7 +79,7 @@ def find_change(sent: Any, got: Any, forms: list[Form], lenience: Lenience | Non
             inner = [form for cls, args in forms for form in _forms_of_part(cls, args, key)]
             if change := find_change(item, after[key], inner, lenience, f"{path}/{key}"):
                 return change
-    return f"{path or '/'}: would gain items: {_REBUILT}" if len(after) > len(before) else ""
+    return f"{path or '/'}: would gain items: {_REBUILT}" if len(after) > len(before) and not only_members else ""
 
 
 def find_secret(value: Any, path: str) -> str:
@@ -81,7 +90,21 @@ def find_secret(value: Any, path: str) -> str:
     return next(filter(None, (find_secret(item, f"{path}/{key}") for key, item in shown.items())), "")
 
 
+def _is_wrong_member(sent: Any, got: Any, forms: list[Form]) -> bool:
+    """A base class is no wrong member, and neither is the JSON form, such as the str of a UUID."""
+    if isinstance(sent, (set, frozenset)) and isinstance(got, (set, frozenset)):
+        return len(sent) == len(got)  # _is_conversion has found one among the items
+    members = {cls for cls, _ in forms} - {type(None)}
+    if len(members) < 2 or type(sent) is type(got):
+        return False
+    if {type(sent), type(got)} & {str, int, float}:
+        return isinstance(sent, (bytes, bytearray)) or isinstance(got, bytes)  # base64 is another text
+    return next((cls for cls in type(sent).__mro__ if cls in members), None) is not type(got)
+
+
 def _may_lack(sent: Any, key: Any, after: Mapping[Any, Any], forms: list[Form], lenience: Lenience) -> bool:
+    if lenience.only_members and key not in after:
+        return True
     if isinstance(sent, Mapping):  # a TypedDict names the keys that its reader needs
         return key not in after and any(hasattr(cls, "__total__") for cls, _ in forms)
     return lenience.hides_fields and _hides(sent, key)
@@ -173,4 +196,6 @@ def _describe(sent: Any, got: Any, forms: list[Form]) -> str:
         remedy = 'make the union of classes with a field that tells them apart, such as kind: Literal["paid"]'
     else:
         remedy = f"name {name} in the annotation, or convert the value"
-    return f"{name} would arrive as {other}: {remedy}"
+    lost = [key for key in parts(sent) or () if key not in (parts(got) or ())] if _is_instance(got) else []
+    fields_lost = LOSES + ", ".join(map(str, lost)) if lost and _is_instance(sent) else ""
+    return f"{name} would arrive as {other}: {remedy}{fields_lost}"

@@ -54,7 +54,7 @@ class Copy(Loop):
         """The host has dropped the copy, so its waiting turns are skipped."""
         self.mailbox: dict[str, deque[Any]] = {}
         self.versions: dict[str, int] = {}
-        self.corrects_values = False
+        self.values_mark = 0
         self.compensations: list[Callable[[], Any]] = []
         self._canceled = False
         self.queries: dict[str, Function] = {}
@@ -94,7 +94,7 @@ class Copy(Loop):
         except BaseException as error:  # noqa: BLE001 - of a callback
             self._crash_by(error)
         if "marks" in turn and MARK in turn["marks"]:  # new code may not have asked for it
-            self.corrects_values = True
+            self.values_mark = turn["marks"][MARK]
         commands, self.commands = self.commands or [], None
         unguard_thread()
         return self._answer(commands)

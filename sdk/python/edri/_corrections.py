@@ -2,15 +2,23 @@
 
 from __future__ import annotations
 
+import sys
+import traceback
 from asyncio.events import _get_running_loop, _set_running_loop
 from collections.abc import Callable
 from contextvars import ContextVar
 from typing import Any, TypeVar
 
+from ._mismatch import Unsendable
+from ._places import place_of_frame, with_place
+
 T = TypeVar("T")
 
 MARK = "edri.values"
 """The version mark from which on a run's values are corrected."""
+_REFUSING = 1
+"""The version of the mark in a run whose SDK has refused most lossy values. Its code may have caught that."""
+_WARNING = 2
 
 _earlier = ContextVar("edri.earlier_rules", default=False)
 
@@ -22,19 +30,40 @@ def corrects(*, guess: bool = False) -> bool:
     run, a deploy may have added the member.
     """
     copy: Any = _get_running_loop()
-    if not hasattr(copy, "corrects_values") or copy.corrects_values or not copy.is_playing():
+    if not hasattr(copy, "values_mark") or copy.values_mark or not copy.is_playing():
         return True
     if copy.turn.get("replay") and MARK not in copy.turn.get("marks", ()):
         return guess and bool(copy.start.get("rules"))
-    copy.corrects_values = True
-    copy.do({"op": "version", "name": MARK, "is": 1, "min": 0, "max": 1})
+    copy.values_mark = copy.turn.get("marks", {}).get(MARK, _WARNING)
+    copy.do({"op": "version", "name": MARK, "is": copy.values_mark, "min": 0, "max": _WARNING})
     return True
+
+
+def replays_refusals() -> bool:
+    """Reports whether the caller is the code of a run that keeps the refusals of an earlier SDK."""
+    copy: Any = _get_running_loop()
+    if not hasattr(copy, "values_mark") or not copy.is_playing():
+        return False
+    return bool((copy.values_mark or copy.turn.get("marks", {}).get(MARK)) == _REFUSING)
+
+
+def refuse_strictly(message: str) -> None:
+    """Refuses a value in the strict mode. That is a setting of one process, so no history may depend on it.
+
+    Workflow code is paused even if it catches the error, and a replay lets the value pass.
+    """
+    copy: Any = _get_running_loop()
+    if hasattr(copy, "values_mark") and copy.is_playing():
+        if copy.is_replaying():
+            return
+        copy.crash(with_place(place_of_frame(sys._getframe()), message), "".join(traceback.format_stack()))
+    raise Unsendable(message)
 
 
 def has_earlier_rules() -> bool:
     """Reports whether the caller works for a run that began below feature level 5."""
     copy: Any = _get_running_loop()
-    return not copy.start.get("rules") if hasattr(copy, "corrects_values") else _earlier.get()
+    return not copy.start.get("rules") if hasattr(copy, "values_mark") else _earlier.get()
 
 
 def with_rules(earlier: bool, function: Callable[..., T], *args: Any) -> T:

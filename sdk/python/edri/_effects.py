@@ -13,6 +13,7 @@ from urllib.parse import quote
 from ._errors import Problem
 from ._ids import Keys
 from ._json import to_json
+from ._mismatch import Unsendable, refusal_in, refusing
 from ._ops import CheckStream, Op, Respond, Start, encode_op, with_event
 from ._values import PROBLEM_TYPE, Event, Message, Recorded, encode_event, nanoseconds
 
@@ -72,15 +73,16 @@ class Effects:
             returned = Respond(returned)
         effects = [returned] if isinstance(returned, _EFFECTS) else returned or ()
         if not isinstance(effects, Iterable):
-            raise TypeError(f"the handler returned {returned!r:.80}: return effects, as in edri.Append(stream, event)")
+            raise Unsendable(f"the handler returned {returned!r:.80}: return effects, as in edri.Append(stream, event)")
         # Checks of streams come first and have no index, so a new check changes no id.
         checks: list[Message] = []
         others: list[Message] = []
-        for effect in effects:
-            if isinstance(effect, CheckStream):
-                checks.append(encode_op(effect, self._source))
-            else:
-                others.append(self._encode(len(others), effect))
+        for effect in effects:  # a generator runs the handler's code here
+            with refusing():
+                if isinstance(effect, CheckStream):
+                    checks.append(encode_op(effect, self._source))
+                else:
+                    others.append(self._encode(len(others), effect))
         return checks + others
 
     def refuse(self, problem: Problem) -> list[Message]:
@@ -138,7 +140,8 @@ def encode_failure(error: BaseException) -> Message:
     if isinstance(error, Retry):
         with suppress(TypeError, ValueError, OverflowError):  # it is no finite number: the backoff applies
             delay = nanoseconds(max(error.delay, 0))
-    verb = "PARK" if isinstance(error, Reject) else "NAK"
+    is_refused = not isinstance(error, Retry) and refusal_in(error) is not None
+    verb = "PARK" if isinstance(error, Reject) or is_refused else "NAK"
     return {"verb": verb, "reason": reason.decode(errors="ignore"), "delay": delay}
 
 

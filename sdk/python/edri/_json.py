@@ -1,30 +1,35 @@
-"""Writes a value as JSON only if it comes back: the sender decodes it as its reader will, and compares.
+"""Writes a value as JSON. The sender decodes it as its reader will, and compares.
 
-Each function raises Unsendable, with the path and the remedy.
+Each function raises Unsendable for a value that JSON cannot hold, or that would arrive as the wrong member of a union.
+It warns of other changes, and refuses them in the strict mode. Each message has the path and the remedy.
 """
 
 from __future__ import annotations
 
 import logging
 import os
+import re
 from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any
 
-from ._changes import Lenience, find_change, find_secret, parts
-from ._corrections import corrects, has_earlier_rules, outside_workflow, with_rules
+from ._changes import LOSES, Lenience, find_change, find_secret, parts
+from ._corrections import corrects, has_earlier_rules, outside_workflow, refuse_strictly, replays_refusals, with_rules
 from ._hints import alternatives, name_of
 from ._mismatch import Ambiguous, Unsendable
 from ._plain import is_model, to_plain
 from ._simple import SCALARS, write_simple
 from ._text import ExactFloat, Written, from_json, write
 from ._typed import from_plain
+from ._zones import describe_lost_zone, find_lost_zone, has_zone
 
 __all__ = ["ExactFloat", "encode_as", "encode_input", "encode_public", "from_json", "to_json"]
 
 _MAX_PATH_PARTS = 20
+_MAX_WARNINGS = 1000
+_TIME = re.compile(r":\d\d:\d\d")
 
-_warned: set[str] = set()  # names of steps, parameters and classes, so the program bounds it
+_warned: set[tuple[str, str]] = set()
 
 
 def to_json(value: Any) -> str:
@@ -58,12 +63,18 @@ def encode_as(value: Any, hint: Any, what: str, *, is_public: bool = False, must
     except (TypeError, ValueError, RecursionError) as error:
         raise _located(error, value, what, write if hint is Any else _write_annotated) from None
     trial = partial(_try_reading, value, text, hint, must_fit or is_exact)
-    if is_exact:
-        change = outside_workflow(trial, None)
-    else:
-        change = outside_workflow(_refusal_of, trial, what, is_public, has_earlier_rules())
-    if change and corrects():
-        raise Unsendable(f"{what}: {change}")
+    lenience = _PUBLIC if is_public and not is_exact else None
+    if change := outside_workflow(with_rules, False, trial, lenience):
+        if is_exact:
+            refusal = outside_workflow(trial, None)
+        else:
+            refusal = outside_workflow(_refusal_of, trial, is_public, has_earlier_rules(), replays_refusals())
+        if refusal and corrects():
+            raise Unsendable(f"{what}: {refusal.partition(LOSES)[0]}")  # a history may have this text
+        _report(what, change)
+        _warn(what, outside_workflow(trial, _HIDING if is_public else _JSON_FORM))  # a worse change may follow
+    if _TIME.search(text) and (change := outside_workflow(_try_zones, value, text, hint)):
+        _report(what, change)
     return Written(text)
 
 
@@ -72,19 +83,36 @@ def encode_public(value: Any, hint: Any, what: str) -> Written:
     return encode_as(value, hint, what, is_public=True, must_fit=False)
 
 
-def _refusal_of(trial: Callable[[Lenience | None], str], what: str, is_public: bool, is_earlier: bool) -> str:
-    """Returns why a value is refused, or "". It warns of a change that it lets pass."""
-    lenience = _HIDING if is_public else _JSON_FORM
-    change = with_rules(False, trial, _PUBLIC if is_public else None)
-    if not change or os.environ.get("EDRI_STRICT_VALUES") == "1":
-        return change
+def _refusal_of(trial: Callable[[Lenience | None], str], is_public: bool, is_earlier: bool, as_recorded: bool) -> str:
+    """Returns why a changed value is refused, or "". as_recorded: lost data is refused too, as earlier in the run."""
+    if as_recorded and _is_strict():
+        return trial(_PUBLIC if is_public else None)
+    if as_recorded:
+        lenience = _HIDING if is_public else _JSON_FORM
+    else:
+        lenience = _PUBLIC_MEMBERS if is_public else _MEMBERS
     refusal = with_rules(False, trial, lenience)
     if refusal and is_earlier and with_rules(True, trial, lenience) in ("", refusal):
-        refusal = ""  # such a run goes on as it began, unless its reader would guess a wrong member
-    if not refusal and what not in _warned:
-        _warned.add(what)
-        logging.getLogger("edri").warning("%s: %s", what, change)
+        return ""  # such a run goes on as it began, unless its reader would guess a wrong member
     return refusal
+
+
+def _is_strict() -> bool:
+    return os.environ.get("EDRI_STRICT_VALUES") == "1"
+
+
+def _report(what: str, change: str) -> None:
+    if _is_strict():
+        refuse_strictly(f"{what}: {change}")
+    _warn(what, change)
+
+
+def _warn(what: str, change: str) -> None:
+    """Warns once of each kind of change at a place. A path does not count, since it may have any index or key."""
+    key = what, change.partition(": ")[2] if change.startswith("/") else change
+    if change and key not in _warned and len(_warned) < _MAX_WARNINGS:
+        _warned.add(key)
+        outside_workflow(logging.getLogger("edri").warning, "%s: %s", what, change)
 
 
 def encode_input(workflow: Any, value: Any) -> Written:
@@ -103,6 +131,8 @@ def _write_other(value: Any) -> str:
     cls = type(value)
     if hasattr(cls, "__dataclass_fields__") or is_model(cls):
         return write_simple(value, cls) or encode_public(value, cls, cls.__name__)
+    if has_zone(value):  # its reader may want only the instant, so the strict mode lets it pass too
+        _warn("a value without an annotation", describe_lost_zone(value))
     return write(dict(value), _write_other) if isinstance(value, Mapping) else write(to_plain(value))
 
 
@@ -118,27 +148,39 @@ def _try_reading(value: Any, text: str, hint: Any, must_fit: bool, lenience: Len
         error.path = path + error.path
         return str(error)
     except (TypeError, ValueError) as error:
-        if lenience in (_PUBLIC, _HIDING) and isinstance(error, TypeError):  # such as a Protocol: readers can only take the JSON
-            return ""
+        if lenience in (_PUBLIC, _HIDING, _PUBLIC_MEMBERS) and isinstance(error, TypeError):
+            return ""  # such as a Protocol: readers can only take the JSON
         return f"{error}; change the value or its annotation {name_of(hint)}" if must_fit else ""
     except Exception:  # noqa: BLE001 - a constructor that works only at its reader, as with flow.now()
         return ""
     return find_change(value, got, alternatives(hint), lenience, path)
 
 
-def _change_of_classes(value: Any, path: str, hides: bool = False) -> str:
-    """Tries the instances in a part that has no annotation."""
-    cls = type(value)
-    if hasattr(cls, "__dataclass_fields__") or is_model(cls):
-        lenience = _HIDING if hides else _PUBLIC
-        return "" if write_simple(value, cls) else _try_reading(value, write(value), cls, False, lenience, path)
-    changes = (_change_of_classes(item, f"{path}/{key}", hides) for key, item in (parts(value) or {}).items())
-    return next(filter(None, changes), "")
+def _try_zones(value: Any, text: str, hint: Any) -> str:
+    try:
+        return find_lost_zone(value, from_plain(from_json(text), type(value) if hint is Any else hint))
+    except Exception:  # noqa: BLE001 - _try_reading has judged it
+        return ""
 
 
-_PUBLIC = Lenience(_change_of_classes)
-_HIDING = Lenience(partial(_change_of_classes, hides=True), hides_fields=True)
+def _public(hides_fields: bool = False, only_members: bool = False) -> Lenience:
+    """Returns a lenience that tries each instance in a part without an annotation as its own class."""
+
+    def find(value: Any, path: str) -> str:
+        cls = type(value)
+        if hasattr(cls, "__dataclass_fields__") or is_model(cls):
+            return "" if write_simple(value, cls) else _try_reading(value, write(value), cls, False, lenience, path)
+        return next(filter(None, (find(item, f"{path}/{key}") for key, item in (parts(value) or {}).items())), "")
+
+    lenience = Lenience(find, hides_fields, only_members)
+    return lenience
+
+
+_PUBLIC = _public()
+_HIDING = _public(hides_fields=True)
+_PUBLIC_MEMBERS = _public(hides_fields=True, only_members=True)
 _JSON_FORM = Lenience(find_secret)
+_MEMBERS = Lenience(lambda value, path: "", hides_fields=True, only_members=True)
 
 
 def _located(error: Exception, value: Any, what: str, attempt: Callable[[Any], object]) -> Unsendable:

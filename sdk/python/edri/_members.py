@@ -178,7 +178,7 @@ class Members(Part):
                 ops = await self._runners[handler.subscription].run(delivery)
                 line = encode({"ack": {"id": id, "ops": ops} if ops else {"id": id}}) + b"\n"
             if len(line) > MAX_LINE_BYTES:
-                raise Error("too_large", f"the effects have {len(line)} bytes, and the limit is {MAX_LINE_BYTES}")
+                raise Reject(f"too_large: the effects have {len(line)} bytes, and the limit is {MAX_LINE_BYTES}")
         except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001 (it fails the attempt)
             if delivery.lost.is_set():
                 return

@@ -2,6 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+_MAX_CAUSES = 10
+
 
 class Mismatch(ValueError):
     """A value does not fit its annotation."""
@@ -18,3 +23,23 @@ class Ambiguous(Mismatch):
 
 class Unsendable(TypeError, ValueError):
     """A value would not arrive as it is. It has both bases, since callers catch either."""
+
+
+@contextmanager
+def refusing() -> Iterator[None]:
+    """Turns the errors of a block that only encodes into Unsendable."""
+    try:
+        yield
+    except Unsendable:
+        raise
+    except (TypeError, ValueError) as error:
+        raise Unsendable(str(error)).with_traceback(error.__traceback__) from None
+
+
+def refusal_in(error: BaseException | None, depth: int = _MAX_CAUSES) -> Unsendable | None:
+    """Finds a refused value in an error, its causes and its group. A retry would repeat the work and the refusal."""
+    if error is None or isinstance(error, Unsendable):
+        return error
+    group = getattr(error, "exceptions", None)
+    inner = [error.__cause__, *(group if isinstance(group, tuple) else ())] if depth else []
+    return next(filter(None, (refusal_in(each, depth - 1) for each in inner if isinstance(each, BaseException))), None)

@@ -19,6 +19,7 @@ from uuid import UUID
 from ._corrections import outside_workflow
 from ._hints import UNIONS, fields, split
 from ._plain import is_model, to_plain
+from ._zones import find_lost_zone, has_zone
 
 Plain = Callable[[Any], Any]
 """Returns the plain form of a simple value, and raises for any other value."""
@@ -39,14 +40,16 @@ def write_simple(value: Any, hint: Any) -> str:
 @lru_cache(maxsize=4096)
 def _writer(hint: Any) -> Callable[[Any], str]:
     if is_model(hint) and "set'" not in repr(hint.__pydantic_core_schema__):  # sets must be sorted
-        return lambda value: outside_workflow(_write_model, value, hint)
+        has_times = "time'" in repr(hint.__pydantic_core_schema__)
+        return lambda value: outside_workflow(_write_model, value, hint, has_times)
     plain = _compile(hint, False)
     return lambda value: _write(plain(value))
 
 
-def _write_model(value: Any, cls: Any) -> str:
+def _write_model(value: Any, cls: Any, has_times: bool) -> str:
     text = _write(value.model_dump(mode="json", by_alias=True, round_trip=True))
-    return text if type(value) is cls and cls.model_validate_json(text) == value else ""
+    got = cls.model_validate_json(text)
+    return text if type(value) is cls and got == value and not (has_times and find_lost_zone(value, got)) else ""
 
 
 def _not_simple(_: Any) -> Any:
@@ -64,7 +67,9 @@ def _compile(hint: Any, in_class: bool) -> Plain:
         return lambda v: v if type(v) is cls else _not_simple(v)
     if cls is Decimal and in_class:
         return lambda v: str(v) if type(v) is cls and v.is_finite() else _not_simple(v)
-    if cls in (date, datetime, UUID, bytes) or _is_text_enum(cls):
+    if cls is datetime:
+        return lambda v: v.isoformat() if type(v) is cls and not has_zone(v) else _not_simple(v)
+    if cls in (date, UUID, bytes) or _is_text_enum(cls):
         return lambda v: to_plain(v, in_class) if type(v) is cls else _not_simple(v)
     if cls is Literal and all(type(arg) is str for arg in args):
         return lambda v: v if type(v) is str and v in args else _not_simple(v)

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
+from decimal import Decimal
 from typing import Any
 
-from ._corrections import corrects, has_earlier_rules, outside_workflow
+from ._corrections import corrects, has_earlier_rules, outside_workflow, replays_refusals
 from ._hints import MAPPINGS, fields, has_fields, name_of, split
 from ._mismatch import Ambiguous, Mismatch
 from ._plain import is_model, to_plain
@@ -81,7 +82,7 @@ def _choose(members: list[_Member], value: Any) -> Any:
         best = outside_workflow(_nearest, value, first, result, untried) if untried else [first]
         if best == [first] or (first in best and has_earlier_rules()) or not corrects(guess=True):
             return result
-        if len(best) > 1:
+        if len(best) > 1 and (replays_refusals() or not outside_workflow(_have_same_content, best, value)):
             raise Ambiguous(
                 f"fits {' and '.join(member.name for member in best)} equally: "
                 'use classes with a field that tells them apart, such as kind: Literal["paid"]'
@@ -106,6 +107,14 @@ def _nearest(value: Any, first: _Member, result: Any, others: list[_Member]) -> 
             distance.add(value, to_plain(results[member], True))
     least = min(distances.values())
     return [member for member, distance in distances.items() if distance == least]
+
+
+def _have_same_content(members: list[_Member], value: Any) -> bool:
+    """Reports whether the members differ only in the kind of collection or number, as list[str] and set[str]."""
+    results = [member.convert(value) for member in members]
+    if all(type(result) in (list, tuple, set, frozenset) for result in results):
+        return len({tuple(sorted(map(repr, result))) for result in results}) == 1
+    return all(type(result) in (int, float, Decimal) and result == results[0] for result in results)
 
 
 def _same(a: Any, b: Any) -> bool:

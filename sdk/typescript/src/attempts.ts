@@ -10,6 +10,7 @@ import { stackOf } from "./stacks.js";
 import { asFailure } from "./thrown.js";
 import { executing } from "./traces.js";
 import { refusal } from "./unchanged.js";
+import { isUnsendable } from "./unsendable.js";
 import type { Message } from "./wire.js";
 import type { Attempt, Step, Write } from "./workflow.js";
 import { Writes } from "./writes.js";
@@ -142,15 +143,18 @@ export class Attempts {
       if (refused) throw new Failure("edri.invalid", refused, { final: true });
       kept.result = succeeded(value, effects);
     } catch (thrown) {
-      const error = asFailure(thrown, this.#steps.get(name)?.options.throws ?? [], (text) => this.warn(text, thrown));
+      const options = this.#steps.get(name)?.options;
+      let error = asFailure(thrown, options?.throws ?? [], (text) => this.warn(text, thrown));
+      const cannotPass = !(error instanceof Failure) && isUnsendable(error);
+      if (cannotPass) error = new Failure("edri.invalid", `step ${name}: ${describe(error)}`, { final: true });
       const { aborted, reason } = kept.controller.signal;
       const gaveUp = aborted && error instanceof Error && error.name === "AbortError";
       const expected = gaveUp || (error instanceof Failure && !error.type.startsWith("edri.")) || error === reason;
       if (!expected) this.warn(`edri: step ${name} of run ${runId}: attempt ${number} failed`, error);
       kept.result = failed(gaveUp ? reason : error, stackOf(thrown));
-      // The code would not compensate a step that has failed.
+      // The code would not compensate a step that has failed, and expects no failure of a step with unlimited attempts.
       const isRefused = hasReturned && error instanceof Failure && error.type === "edri.invalid";
-      if (isRefused && mayHaveEffects) kept.result += ',"pause":true';
+      if ((isRefused && mayHaveEffects) || (cannotPass && !options?.retry?.attempts)) kept.result += ',"pause":true';
     }
     kept.ended = performance.now();
     if (kept.beatTimer !== undefined) this.#beat(kept);
@@ -198,6 +202,7 @@ function succeeded(value: unknown, effects: Message): string {
 
 function encodeDetails(details: unknown): string {
   const text = encodeValue(details);
-  if (Buffer.byteLength(text) > 64 << 10) throw new Failure("edri.too_large", "a heartbeat's details have over 64 KiB");
+  if (Buffer.byteLength(text) > 64 << 10)
+    throw new Failure("edri.too_large", "a heartbeat's details have over 64 KiB", { final: true });
   return text;
 }

@@ -6,10 +6,11 @@
 import { setImmediate as nextRound, setTimeout as sleep } from "node:timers/promises";
 import { Batcher } from "./batcher.js";
 import { handle, reasonOf } from "./effects.js";
-import { EdriError, hasCode, NoToken, Reject, Retry } from "./errors.js";
+import { EdriError, hasCode, NoToken, Retry } from "./errors.js";
 import { carryInStarts, traceOf } from "./traces.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Handler } from "./types.js";
+import { givesUp } from "./unsendable.js";
 import { onProgress } from "./uploads.js";
 import { decodeRecorded, type Message, nanoseconds } from "./wire.js";
 
@@ -149,7 +150,7 @@ export class Consumer<T> {
 function failure(error: unknown): Message {
   const delayMs = error instanceof Retry ? error.delayMs : NaN;
   return {
-    verb: error instanceof Reject ? "PARK" : "NAK",
+    verb: givesUp(error) ? "PARK" : "NAK",
     reason: reasonOf(error),
     delay: Number.isFinite(delayMs * 1e6) ? nanoseconds(Math.max(0, delayMs)) : undefined,
   };

@@ -5,6 +5,7 @@
 import type { Arrived } from "./arrived.js";
 import { fromJSON, toJSON } from "./json.js";
 import type { NewEvent, Recorded } from "./types.js";
+import { unsendable } from "./unsendable.js";
 
 /** A validator that follows Standard Schema (standardschema.dev), such as those of Zod, Valibot and ArkType. */
 export interface Schema<In = unknown, Out = In> {
@@ -125,12 +126,17 @@ export function nameOf(type: Named): string {
 }
 
 /** Returns a value as a schema gives it, or throws TypeError. `what` names the value. */
-export function parse<T>(schema: Schema<unknown, T> | undefined, value: unknown, what: string): T | Promise<T> {
+export function parse<T>(
+  schema: Schema<unknown, T> | undefined,
+  value: unknown,
+  what: string,
+  mark = (error: TypeError) => error,
+): T | Promise<T> {
   if (!schema) return value as T;
   const take = (result: Checked<T>): T => {
     if (!result.issues) return result.value;
     const place = ({ path = [] }: Issue) => path.map((p) => "/" + String(typeof p === "object" ? p.key : p)).join("");
-    throw new TypeError(`${what}: ${result.issues.map((i) => `${place(i)} ${i.message}`.trim()).join("; ")}`);
+    throw mark(new TypeError(`${what}: ${result.issues.map((i) => `${place(i)} ${i.message}`.trim()).join("; ")}`));
   };
   const result = schema["~standard"].validate(value);
   return "then" in result ? result.then(take) : take(result);
@@ -139,7 +145,7 @@ export function parse<T>(schema: Schema<unknown, T> | undefined, value: unknown,
 /** Checks a value as its reader will get it. */
 export function check(schema: Schema | undefined, value: unknown, what: string): unknown {
   const whole = !schema || value === undefined || value instanceof Uint8Array;
-  return parse(schema, whole ? value : fromJSON(toJSON(value)), what);
+  return parse(schema, whole ? value : fromJSON(toJSON(value)), what, unsendable);
 }
 
 /** Checks the events of operations. It returns a promise only if a schema does. */

@@ -11,6 +11,7 @@ import { checkLine, type Link } from "./link.js";
 import { decode } from "./reader.js";
 import type { Delivery, Effect, Handler, Reply } from "./types.js";
 import type { Message } from "./wire.js";
+import { givesUp } from "./unsendable.js";
 import { onProgress } from "./uploads.js";
 import type { Write } from "./workflow.js";
 import { Writes } from "./writes.js";
@@ -152,7 +153,7 @@ function refusal(id: number, error: unknown, tunnel: boolean): Message {
     return { end: { id, problem: { status: error.status, title: error.title, detail: error.detail } } };
   }
   const reason = reasonOf(error);
-  if (error instanceof Reject) return { park: { id, reason } };
+  if (givesUp(error)) return { park: { id, reason } };
   const delayMs =
     error instanceof Retry && Number.isFinite(error.delayMs) ? Math.max(0, Math.round(error.delayMs)) : undefined;
   return { nak: { id, reason, delayMs } };

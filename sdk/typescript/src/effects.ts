@@ -6,6 +6,7 @@ import { Ids, type Keys } from "./ids.js";
 import { toJSON } from "./json.js";
 import { processing } from "./traces.js";
 import type { Attributes, Delivery, Effect, Handler, NewEvent, Recorded, Reply } from "./types.js";
+import { refusing } from "./unsendable.js";
 import { copyAttributes, encodeEvent, encodeOp, type Message, problemType } from "./wire.js";
 
 const maxReasonLength = 8 << 10;
@@ -25,7 +26,7 @@ async function call<T>(subscription: string, handler: Handler<T>, delivery: Deli
   try {
     const returned = (await handler(delivery)) ?? [];
     await checkOps(returned);
-    return effects.encodeAll(returned);
+    return refusing(() => effects.encodeAll(returned));
   } catch (error) {
     if (!(error instanceof Problem && effects.mayRespond)) throw error;
     const { status, title, detail, type } = error;

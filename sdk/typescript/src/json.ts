@@ -1,5 +1,7 @@
 // JSON that never changes a value. JSON.parse rounds numbers, and JSON.stringify makes null of NaN and {} of a Map.
 
+import { unsendable } from "./unsendable.js";
+
 /**
  * A number that was read, is no integer, and that a `number` would round. It calculates as a number.
  * String() returns all its digits, and the client writes them back.
@@ -80,7 +82,8 @@ function significant(number: string): string {
 
 /** key is the value's name or index in its parent. */
 function encode(given: unknown, key: string, parents: Set<unknown>): string {
-  const refuse = (what: string) => new TypeError(`JSON cannot hold ${what}${key && ` at "${key}"`}: convert it first`);
+  const refuse = (what: string) =>
+    unsendable(new TypeError(`JSON cannot hold ${what}${key && ` at "${key}"`}: convert it first`));
   if (ArrayBuffer.isView(given)) throw refuse(`a ${given.constructor.name}`); // a Buffer's toJSON makes an object of it
   if (given instanceof Date && Number.isNaN(given.getTime())) throw refuse("an invalid Date");
   const convert = (given as { toJSON?: unknown } | null | undefined)?.toJSON;

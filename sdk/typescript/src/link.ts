@@ -12,6 +12,7 @@ import { watchNode } from "./node-monitor.js";
 import { type Closed, type FromThread, slots, type ToThread } from "./messages.js";
 import { httpError, type Server } from "./server.js";
 import type { Message } from "./wire.js";
+import { unsendable } from "./unsendable.js";
 
 /** A line of the SDK has less than 8 MiB. This leaves room for its name and id. */
 export const maxLineBytes = (8 << 20) - 100;
@@ -240,5 +241,5 @@ export class Link {
 /** Throws if a line is too long for the host, which would end the connection. */
 export function checkLine(line: string): string {
   if (line.length * 3 < maxLineBytes || Buffer.byteLength(line) < maxLineBytes) return line;
-  throw new EdriError("too_large", "the effects have over 8 MiB");
+  throw unsendable(new EdriError("too_large", "the effects have over 8 MiB"));
 }

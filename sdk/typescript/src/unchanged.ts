@@ -3,6 +3,7 @@
 import { env } from "node:process";
 import { unguarded } from "./guards.js";
 import { ExactNumber, fromJSON } from "./json.js";
+import { unsendable } from "./unsendable.js";
 
 interface Target {
   name: string;
@@ -31,7 +32,8 @@ const changes: Fault = (value) => {
 /** None of the value's data arrives, as with private fields. */
 const vanishes: Fault = (value) => {
   const isEmpty = typeof value === "object" && !hasToJSON(value) && Object.keys(value).length === 0;
-  return isEmpty ? changes(value) : "";
+  if (!isEmpty || !hasMethods(value)) return "";
+  return `a ${value.constructor?.name} would arrive as {}, without its private fields: send its data as a plain value`;
 };
 
 /** Returns the first fault with its path, or "". toJSON refuses what JSON cannot hold. */
@@ -50,16 +52,18 @@ function find(fault: Fault, value: unknown, parents: object[] = []): string {
   return "";
 }
 
-/** Returns the message that refuses a value, or "". It warns once of a change that it lets pass. */
+/** Returns the message that refuses a changed value in the strict mode. Otherwise it warns once, and returns "". */
 export function refusal(value: unknown, what: string, warn: Warn = (message) => console.warn(message)): string {
   const change = find(changes, value);
   if (!change) return "";
   const describe = (found: string) => what + (found.startsWith("/") ? ": " : "") + found;
-  const refused = env.EDRI_STRICT_VALUES === "1" ? change : find(vanishes, value);
-  if (refused) return describe(refused);
-  if (!warned.has(what) && warned.size < maxWarnings) {
-    warned.add(what);
-    unguarded(() => warn(`edri: ${describe(change)}`, new TypeError(describe(change))));
+  if (env.EDRI_STRICT_VALUES === "1") return describe(change);
+  const loss = find(vanishes, value);
+  const key = loss ? `${what} vanishes` : what; // the warning of a Date must not hide a later loss
+  if (!warned.has(key) && warned.size < maxWarnings) {
+    warned.add(key);
+    const message = describe(loss || change);
+    unguarded(() => warn(`edri: ${message}`, new TypeError(message)));
   }
   return "";
 }
@@ -67,7 +71,7 @@ export function refusal(value: unknown, what: string, warn: Warn = (message) => 
 /** Throws the refusal of a value as a TypeError. */
 export function checkSent(value: unknown, what: string): void {
   const message = refusal(value, what);
-  if (message) throw new TypeError(message);
+  if (message) throw unsendable(new TypeError(message));
 }
 
 /** A schema may restore a start's input, and a workflow's name does not tell. */

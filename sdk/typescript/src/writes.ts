@@ -5,6 +5,7 @@ import { describe } from "./errors.js";
 import { fromJSON, toJSON } from "./json.js";
 import type { NewEvent } from "./types.js";
 import { checkSent, checkStart } from "./unchanged.js";
+import { refusing } from "./unsendable.js";
 import { copyAttributes, dueTime, encodeData, encodeOp, type Message } from "./wire.js";
 import type { Write } from "./workflow.js";
 
@@ -17,7 +18,7 @@ export class Writes {
     const checking = checkOps(writes);
     checking?.catch(() => {}); // fields reports it
     if (checking) this.#checks.push(checking);
-    for (const [op, encoded] of writes.map(encode)) (this.#fields[op] ??= []).push(encoded);
+    for (const [op, encoded] of refusing(() => writes.map(encode))) (this.#fields[op] ??= []).push(encoded);
   }
 
   async fields(): Promise<Message> {

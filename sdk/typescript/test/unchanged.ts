@@ -1,8 +1,8 @@
-// Values arrive as they were sent, or are refused. It needs the program edri, on the PATH or in EDRI_BINARY.
+// Values arrive as they were sent, or with a warning, or are refused. It needs the program edri, on the PATH or in EDRI_BINARY.
 import { deepEqual, match, rejects } from "node:assert/strict";
 import { env } from "node:process";
 import { after, test } from "node:test";
-import { type Context, eventType, type Recorded, type Step, step, workflow } from "edri";
+import { type Attempt, type Context, eventType, handler, type Recorded, type Step, step, workflow } from "edri";
 import { testCluster } from "edri/testing";
 
 class Money {
@@ -40,9 +40,37 @@ const sends = workflow("sends", 1, async (ctx, name: string) => senders[name](ct
 const pay = step("pay", (_: undefined, { effectId }) => [effectId, new Money()]);
 const pays = workflow("pays", 1, (ctx) => ctx.run(pay));
 
+const Never = eventType("never", { "~standard": { validate: async () => ({ issues: [{ message: "is wrong" }] }) } });
+const measured = { op: "append", stream: "s", event: { type: "measured", data: NaN } } as const;
+const refused: Record<string, (attempt: Attempt) => unknown> = {
+  event: (attempt) => attempt.commit(measured),
+  schema: (attempt) => attempt.commit({ ...measured, event: Never(1) }),
+  start: (attempt) => attempt.commit({ op: "start", workflow: other, input: new Money() }),
+  noEffect: (attempt) => attempt.commit({} as never),
+  heartbeat: (attempt) => attempt.heartbeat(new Map()),
+  call: (attempt) => attempt.client.signal("r", "s", dated),
+};
+const mail = step("mail", async (name: string, attempt) => {
+  if (attempt.number === 1) await refused[name](attempt);
+  return attempt.number;
+});
+const mailThrice = step("mailThrice", { retry: { attempts: 3 } }, mail.run);
+const mails = workflow("mails", 1, (ctx, name: string) => ctx.run(mail, name));
+const mailsThrice = workflow("mailsThrice", 1, (ctx, name: string) => ctx.run(mailThrice, name));
+let handled = 0;
+const mailer = handler("mailer", { maxDeliver: 2, deadLetterStream: "dead" }).on(eventType("asked"), () => {
+  handled++;
+  return [measured];
+});
+
 const warnings: string[] = [];
 const warn = (message: string) => void warnings.push(message);
-const cluster = await testCluster({ workflows: [gets, other, parses, pays, sends], steps: [give, pay, take], warn });
+const cluster = await testCluster({
+  workflows: [gets, mails, mailsThrice, other, parses, pays, sends],
+  steps: [give, mail, mailThrice, pay, take],
+  handlers: [mailer],
+  warn,
+});
 after(() => cluster.close());
 const { client } = cluster;
 const outcome = ({ id }: { id: string }) => cluster.result(id).then(String, (error: Error) => error.message);
@@ -60,7 +88,24 @@ test("a Date arrives in its JSON form, with one warning", async () => {
   deepEqual(warnings.filter((text) => text.includes("step give: /lines/0/at: a Date")).length, 1);
 });
 
-test("a result whose data would be lost fails its step, or pauses the run if the step may have had effects", async () => {
+test("an object with private fields arrives without them, with a warning", async () => {
+  deepEqual(await cluster.result(await client.start(gets, "money")), [{}]);
+  match(warnings.join("\n"), /step give: \/0: a Money would arrive as {}, without its private fields/);
+  deepEqual(await outcome(await client.start(mails, "start")), "1");
+});
+
+strictTest("a refusal in a step is not retried", async () => {
+  for (const name of Object.keys(refused)) match(await outcome(await client.start(mails, name)), /paused.*step mail/s);
+  await rejects(cluster.result(await client.start(mailsThrice, "event")), { type: "edri.invalid" });
+});
+
+test("a refusal in a handler is not retried", async () => {
+  await client.append("asks", { type: "asked" });
+  while ((await client.read({ stream: "dead" }).next()).done) await cluster.advance("1s");
+  deepEqual(handled, 1);
+});
+
+strictTest("a result whose data would be lost fails its step, or pauses the run if the step may have had effects", async () => {
   await rejects(cluster.result(await client.start(gets, "money")), { type: "edri.invalid" });
   match(await outcome(await client.start(pays)), /paused.*step pay: \/1: a Money/s);
 });

@@ -7,6 +7,7 @@ import tempfile
 import unittest
 from decimal import Decimal
 from pathlib import Path
+from unittest.mock import patch
 
 import edri
 import shop
@@ -62,6 +63,7 @@ def command(*args, **env):
     return done.stdout
 
 
+@patch.dict("os.environ", EDRI_STRICT_VALUES="1")
 class Arrival(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

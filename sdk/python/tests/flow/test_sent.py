@@ -1,4 +1,4 @@
-"""Each place that sends a value refuses one that would change. These tests need no cluster."""
+"""Each place that sends a value refuses one that would change, in the strict mode. These tests need no cluster."""
 
 import unittest
 from dataclasses import dataclass, field
@@ -64,6 +64,7 @@ def arrives(value, hint):
 
 
 class Values(unittest.TestCase):
+    @patch.dict("os.environ", EDRI_STRICT_VALUES="1")
     def test_a_refusal_has_the_path_and_the_remedy(self):
         for value, hint, want in [
             (BAD, Case, REFUSAL),
@@ -134,6 +135,7 @@ class Values(unittest.TestCase):
         self.assertLess(len(_digits._read), 2000)
 
     @unittest.skipUnless(pydantic, "needs Pydantic")
+    @patch.dict("os.environ", EDRI_STRICT_VALUES="1")
     def test_models_keep_aliased_fields_and_refuse_secrets(self):
         class Quote(pydantic.BaseModel):
             total: int = pydantic.Field(0, serialization_alias="totalCents")
@@ -146,7 +148,9 @@ class Values(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "/passwords/0: SecretStr would arrive as asterisks") as caught:
             to_json(Account(quotes=[], passwords=["sesame"]))
         self.assertNotIn("sesame", str(caught.exception))
-        self.assertRaisesRegex(ValueError, "asterisks", arrives, Account(quotes=[], passwords=["sesame"]), Any)
+        with patch.dict("os.environ", EDRI_STRICT_VALUES=""), self.assertLogs("edri") as logs:
+            encode_as(Account(quotes=[], passwords=["sesame"]), Any, "an account")
+        self.assertIn("asterisks", logs.output[-1])
 
     @unittest.skipUnless(pydantic, "needs Pydantic")
     def test_models_may_keep_fields_out_of_events(self):
@@ -154,7 +158,6 @@ class Values(unittest.TestCase):
             salt: str = pydantic.Field("", exclude=True)
 
         self.assertEqual(to_json(User(salt="x")), "{}")
-        self.assertRaisesRegex(ValueError, "/salt", arrives, User(salt="x"), User)
 
     def test_attributes_are_declared_by_their_classes(self):
         declare = edri.App().workflow("it", attributes={"a": str, "b": int, "c": bool, "d": datetime, "e": "number"})
@@ -169,6 +172,7 @@ async def appeal(declined: Declined) -> None:
     pass
 
 
+@patch.dict("os.environ", EDRI_STRICT_VALUES="1")
 class Places(unittest.TestCase):
     def play(self, function, input=None):
         self.player = Player(function)

@@ -1,0 +1,75 @@
+"""A refusal is not retried. These tests need the program edri in EDRI_BINARY."""
+
+import math
+import unittest
+
+import edri
+from edri import testing
+from test_sent import BAD
+
+app = edri.App()
+mails = []
+NAN = edri.Append("s", edri.Event("measured", math.nan))
+
+
+def wrapped(attempt):
+    try:
+        attempt.commit(NAN)
+    except ValueError as error:
+        raise RuntimeError("no event") from error
+
+
+REFUSED = {
+    "event": lambda attempt: attempt.commit(NAN),
+    "no effect": lambda attempt: attempt.commit(BAD),
+    "heartbeat": lambda attempt: attempt.heartbeat(object()),
+    "wrapped": wrapped,
+}
+
+
+def mail(what: str) -> None:
+    mails.append(what)
+    if edri.attempt().number == 1:
+        REFUSED.get(what, lambda attempt: attempt.commit(edri.Append("cases", BAD)))(edri.attempt())
+
+
+endless_mail = app.step()(mail)
+endless = app.workflow("endless")(lambda what: endless_mail(what).get())
+limited_mail = app.step("limited", retry=edri.RetryPolicy(attempts=3))(mail)
+limited = app.workflow("limited")(lambda what: limited_mail(what).get())
+
+
+@app.handler("mailer", types=["asked"], backoff=[0.001], max_deliver=2, dead_letter_stream="dead")
+def handle(what: str):
+    mails.append(what)
+    return NAN if what == "event" else [BAD]
+
+
+class Refusals(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = testing.Cluster(app).__enter__()
+        cls.addClassCleanup(cls.cluster.__exit__)
+        cls.client = cls.cluster.client
+
+    def setUp(self):
+        mails.clear()
+
+    def test_an_event_with_a_subclass_is_committed(self):
+        self.cluster.result(self.client.start(endless, "subclass"))
+        self.assertEqual((mails, len(list(self.client.read("cases")))), (["subclass"], 1))
+
+    def test_a_step_with_unlimited_attempts_pauses_its_run(self):
+        for what in REFUSED:
+            self.assertRaisesRegex(edri.Error, "paused.*step mail", self.cluster.result, self.client.start(endless, what))
+        self.assertEqual(mails, list(REFUSED))
+
+    def test_another_step_fails(self):
+        self.assertRaisesRegex(edri.RunFailed, "no number nan", self.cluster.result, self.client.start(limited, "event"))
+
+    def test_a_handler_gives_its_event_up(self):
+        for what in "event", "no effect":
+            self.client.append("asks", edri.Event("asked", what))
+        while len(list(self.client.read("dead"))) < 2:
+            self.cluster.sleep(1)
+        self.assertEqual(mails, ["event", "no effect"])
