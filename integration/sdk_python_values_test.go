@@ -4,6 +4,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestPythonValuesArriveOrAreRefused(t *testing.T) {
@@ -27,4 +29,16 @@ func TestPythonValuesWithPydantic(t *testing.T) {
 		}
 	}
 	t.Skip("needs a Python with Pydantic 2: run 'make otel'")
+}
+
+// Python 3.14 evaluates annotations late, and has other bytecode.
+func TestOrdinaryCodeOnTheNewestPython(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	python, err := filepath.Abs("../bin/.outside/bin/python")
+	must(t, err)
+	if exec.Command(python, "-c", "import annotationlib").Run() != nil {
+		t.Skip("needs Python 3.14: run 'make outside'")
+	}
+	runFlowTests(t, python, pythonEnv(t), "test_ordinary")
 }

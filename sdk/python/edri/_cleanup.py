@@ -107,6 +107,21 @@ def cleanup_lines(code: CodeType) -> Counter[int]:
     return Counter(line for block in blocks for line in block)
 
 
+@lru_cache(maxsize=4096)
+def has_handlers(code: CodeType) -> bool:
+    """Reports whether a function has a `try` or a `with`."""
+    program = _Bytecode(code)
+    return "WITH_EXCEPT_START" in program.names or any(program.names[i] != "END_ASYNC_FOR" for i in program.handlers)
+
+
+@lru_cache(maxsize=4096)
+def loops_over_call(code: CodeType, offset: int) -> bool:
+    """Reports whether an instruction gets the next item of `async for item in function()`."""
+    program = _Bytecode(code)
+    names = [name for name in program.names[: program.index.get(offset, 0) + 1] if name not in ("SETUP_FINALLY", "NOP")]
+    return names[-2:] == ["GET_AITER", "GET_ANEXT"] and names[-3].startswith("CALL")
+
+
 class _Bytecode:
     """A function's instructions. The compiler copies each `finally` block into an exception handler."""
 

@@ -147,11 +147,9 @@ def _guarded(function: Callable[..., T], *args: Any) -> T:
 
 
 def _keep_generator(generator: AsyncGenerator[Any, Any]) -> None:
-    """An unfinished generator ends with its copy, and not when the collector finds it."""
+    """An unfinished generator must not end when the collector finds it."""
     if isinstance(loop := _get_running_loop(), Loop):
-        if len(loop.generators) % 64 == 63:
-            loop.generators = [kept for kept in loop.generators if getattr(kept, "ag_frame", None)]
-        loop.generators.append(generator)
+        loop.generators.add(generator, sys._getframe().f_back, loop.current_task())
 
 
 def _pydevd_is_attached() -> bool:

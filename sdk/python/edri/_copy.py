@@ -22,11 +22,13 @@ from ._define import Function, Step, Workflow, present
 from ._errors import Failure
 from ._failure import EXPECTED, MAX_VALUE_BYTES, InvalidSignal, describe, encode_code_failure, leaves
 from ._futures import Task
+from ._generators import CLOSES
 from ._guard import guard_thread, unguard_thread
 from ._handoff import call_on_thread
 from ._json import encode_input, encode_public, to_json
 from ._loop import Loop
 from ._places import place_of_error, with_place
+from ._transport import logger
 from ._turns import Command, Dropped
 from ._values import Message
 
@@ -57,6 +59,7 @@ class Copy(Loop):
         self.values_mark = 0
         self.compensations: list[Callable[[], Any]] = []
         self._canceled = False
+        self._closing: list[Task[None]] = []
         self.queries: dict[str, Function] = {}
         self.updates: dict[str, tuple[Function, Function | None]] = {}
         self.updating: dict[str, Task[None]] = {}
@@ -116,6 +119,42 @@ class Copy(Loop):
             value = await call_on_thread(self, self._prepare_thread, partial(function, *args, **kwargs))
         return await value if type(value) is CoroutineType or inspect.isawaitable(value) else value
 
+    def run_until_waiting(self) -> None:
+        super().run_until_waiting()
+        while self.generators.looped and self.is_playing() and self._close_left_generators():
+            super().run_until_waiting()
+
+    def _close_left_generators(self) -> bool:
+        """Gives each a task, as asyncio does. Reports whether there were any."""
+        left = self.generators.take_left()
+        if not left or not self.adopts(CLOSES):
+            return False
+        self._closing = [task for task in self._closing if not task.done()]
+        for generator in left:
+            self._closing.append(self.create_task(self._close(generator)))
+            self._closing[-1]._shielded = True
+        return True
+
+    def _has_generators(self) -> bool:
+        """Reports whether the end of the run must wait for generators."""
+        if not self.generators.looped and not self.generators.others and not self._closing:
+            return False
+        return bool(self._closing or self.generators.first_unused(self.current_task())) and self.adopts(CLOSES)
+
+    async def _close_generators(self) -> None:
+        while self.is_playing() and self._has_generators():
+            if self._closing:
+                await self._closing.pop()
+            else:
+                await self._close(self.generators.first_unused(self.current_task()))
+
+    async def _close(self, generator: Any) -> None:
+        try:
+            await generator.aclose()
+        except BaseException as error:  # noqa: BLE001
+            if self._is_failure(error) and not self.is_replaying():
+                logger.warning("run %s: closing the generator %s failed: %s", self.start["id"], generator.__name__, error)
+
     def _prepare_thread(self) -> None:
         _set_running_loop(self)
         guard_thread()
@@ -166,12 +205,15 @@ class Copy(Loop):
 
     def _finish(self, command: Command) -> None:
         """Ends a run whose function has not failed. If it was canceled, its other tasks clean up first."""
+        stops = self._canceled and len(self._tasks) > 1 and self.adopts(CHANGE)
 
         async def after_cleanup() -> None:
-            await Branches(self, self._canceled).stop()
+            if stops:
+                await Branches(self, self._canceled).stop()
+            await self._close_generators()
             self.end(command)
 
-        if self._canceled and len(self._tasks) > 1 and self.adopts(CHANGE):
+        if stops or self._has_generators():
             self.create_task(after_cleanup()).add_done_callback(Task.result)  # an error pauses the run
         else:
             self.end(command)
@@ -180,6 +222,7 @@ class Copy(Loop):
         error, failed = encode_code_failure(failure), []
         branches, undoing = Branches(self, self._canceled), False
         await branches.stop()
+        await self._close_generators()
         while (self.compensations and (not undoing or self.adopts(CHANGE))) or branches.release():
             undo, self.compensations = self.compensations[::-1], []
             if undo and not undoing:
@@ -193,6 +236,7 @@ class Copy(Loop):
                         return
                     failed.append(describe(leaves(raised)[0]))
             await branches.stop()
+            await self._close_generators()
         if failed:
             error["message"] += "; compensation: " + "\n".join(failed)
         self.end({"op": "fail", "error": error})

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import sys
-import traceback
 from asyncio.events import _get_running_loop, _set_running_loop
 from collections.abc import Callable
 from contextvars import ContextVar
 from typing import Any, TypeVar
 
 from ._mismatch import Unsendable
-from ._places import place_of_frame, with_place
 
 T = TypeVar("T")
 
@@ -56,7 +53,7 @@ def refuse_strictly(message: str) -> None:
     if hasattr(copy, "values_mark") and copy.is_playing():
         if copy.is_replaying():
             return
-        copy.crash(with_place(place_of_frame(sys._getframe()), message), "".join(traceback.format_stack()))
+        copy.crash_here(message)
     raise Unsendable(message)
 
 

@@ -8,24 +8,26 @@ import inspect
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from types import FunctionType
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from types import FunctionType, MethodType
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, overload
 
 from ._corrections import with_rules
 from ._errors import Failure
 from ._futures import Future, Operation
-from ._hints import variadic
+from ._hints import signature, variadic
 from ._json import encode_as, encode_public, to_json
 from ._loop import running_loop
+from ._methods import Receiver, is_unbound_method, needing_instance
 from ._raised import Classes, Origin
 from ._replay import report_undecoded
 from ._typed import from_plain, hints
 from ._values import Message, nanoseconds
 
 if TYPE_CHECKING:
-    from typing_extensions import ParamSpec
+    from typing_extensions import Concatenate, ParamSpec
 
     P = ParamSpec("P")
+    Rest = ParamSpec("Rest")
 
 In = TypeVar("In")
 Out = TypeVar("Out")
@@ -161,7 +163,7 @@ class Function:
 
     @functools.cached_property
     def signature(self) -> inspect.Signature:
-        return inspect.signature(self.call)
+        return signature(self.call)
 
     @functools.cached_property
     def types(self) -> dict[str, Any]:
@@ -219,13 +221,34 @@ class Step(_Generic[P, Out]):
         self.function = function
         """The undecorated function, for calls outside a workflow."""
         self._code = Function(function)
+        self._receiver = Receiver() if is_unbound_method(function) else None
+        self._instance: object = None
+        self._method_code = Function(MethodType(function, object())) if self._receiver else self._code
+        """Has the signature without self."""
         self._set_options(options)
+        if isinstance(function, classmethod):
+            raise TypeError(f"step {name}: write @classmethod above @app.step()")
         if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
             raise TypeError(f"step {name} is a generator: a step returns one result")
+
+    @overload
+    def __get__(self, instance: None, owner: type | None = None) -> Step[P, Out]: ...
+    @overload
+    def __get__(self: Step[Concatenate[In, Rest], Out], instance: In, owner: type | None = None) -> Step[Rest, Out]: ...
+    @overload
+    def __get__(self, instance: object, owner: type | None = None) -> Step[P, Out]: ...
+    def __get__(self, instance: object, owner: type | None = None) -> Any:
+        """Binds the step of a method to its instance."""
+        return self._bound(instance) if instance is not None and self._is_unbound() else self
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Future[Out]:
         """Starts the step, whether or not the code waits for it."""
         loop, names = running_loop(f"step {self.name}", f"; elsewhere call {self.name}.function"), self._code.positional
+        if self._receiver:
+            if self._instance is not None:
+                self._receiver.set(self._instance, self.name, loop)
+            elif args and isinstance(args[0], type):  # from Python 3.13 on, classmethod does not call __get__
+                return self._bound(args[0])(*args[1:], **kwargs)
         if names is not None and len(names) == len(args) and not kwargs:
             arguments = dict(zip(names, args))
         else:
@@ -256,6 +279,16 @@ class Step(_Generic[P, Out]):
     def _set_options(self, options: Message) -> None:
         self._options, self._command = options, to_json({"op": "step", "name": self.name, **options})[:-1]
 
+    def _is_unbound(self) -> bool:
+        return self._receiver is not None and self._instance is None
+
+    def _bound(self, instance: object) -> Step[..., Out]:
+        step: Step[..., Out] = copy.copy(self)
+        step._instance = instance
+        step._code = self._method_code
+        step.function = MethodType(self.function, instance)
+        return step._replaced(MethodType(self._code.call, instance))
+
     def _replaced(self, function: Callable[..., Any]) -> Step[P, Out]:
         """Returns the step with another function, which gets arguments of the same types."""
         step, code = copy.copy(self), Function(function)
@@ -275,6 +308,8 @@ class Step(_Generic[P, Out]):
 
     def _call(self, arguments: Message, has_earlier_rules: bool) -> Any:
         code, decoded = self._code, {}
+        if self._receiver and self._is_unbound() and next(iter(code.signature.parameters)) not in arguments:
+            code = self._bound(self._receiver.instance)._code
         for name, value in arguments.items():
             hint = code.argument_types.get(name, Any)
             decoded[name] = with_rules(has_earlier_rules, decode, value, hint, f"argument {name}")
@@ -296,10 +331,11 @@ class Workflow(Generic[In, Out]):
         self._hello = present(name=name, version=version, queue=encode_queue(queue), exactReplay=True, **options)
         if version < 1:
             raise ValueError(f"workflow {name}: versions count from 1")
-        try:
-            self._code.signature.bind(*[None][: len(self._code.signature.parameters)])
-        except TypeError:
-            raise TypeError(f"workflow {name} must take one input or none: use a dataclass for several") from None
+        with needing_instance(function, "workflow"):
+            try:
+                self._code.signature.bind(*[None][: len(self._code.signature.parameters)])
+            except TypeError:
+                raise TypeError(f"workflow {name} must take one input or none: use a dataclass for several") from None
 
     if TYPE_CHECKING:
 

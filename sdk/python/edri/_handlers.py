@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
 
 from ._effects import Delivery, Reject
-from ._hints import UNIONS, hints, split
+from ._hints import UNIONS, hints, signature, split
+from ._methods import needing_instance
 from ._runners import is_async
 from ._served import HandlerTunnel
 from ._typed import converter, from_plain
@@ -60,7 +60,7 @@ class Bound:
         self._function = function
         self._wanted: list[type | None] = []  # None stands for the data
         self._data: Any = Any
-        for i, parameter in enumerate(inspect.signature(function).parameters.values()):
+        for i, parameter in enumerate(signature(function).parameters.values()):
             hint = found.get(parameter.name, Any)
             if parameter.kind > parameter.POSITIONAL_OR_KEYWORD:
                 break
@@ -140,7 +140,8 @@ class Handlers:
         self._check(subscription, settings)
 
         def declare(function: F) -> F:
-            call, selecting = _bind(function, Delivery, settings)
+            with needing_instance(function, "handler"):
+                call, selecting = _bind(function, Delivery, settings)
             count = processes or concurrency
             self._handlers[subscription] = Declared(
                 subscription, selecting, call, is_async(function), count, timeout, processes
@@ -164,7 +165,8 @@ class Handlers:
         def declare(function: AsyncF) -> AsyncF:
             if not is_async(function):
                 raise TypeError(f"the handler of the tunnels of {subscription} must be an async def")
-            call, selecting = _bind(function, HandlerTunnel, settings)
+            with needing_instance(function, "tunnel"):
+                call, selecting = _bind(function, HandlerTunnel, settings)
             self._handlers[subscription] = Declared(subscription, selecting, call, True, 1, tunnels=tunnels)
             return function
 

@@ -11,6 +11,9 @@ import typing
 from collections import abc
 from typing import Annotated, Any, NamedTuple, TypeVar, Union, get_args, get_origin
 
+if sys.version_info >= (3, 14):
+    import annotationlib
+
 UNIONS = (Union, getattr(types, "UnionType", Union))
 MAPPINGS = (dict, abc.Mapping, abc.MutableMapping)
 SETS = (set, frozenset, abc.Set, abc.MutableSet)
@@ -120,13 +123,26 @@ def hints(function: Any) -> dict[str, Any]:
     if not inspect.isroutine(function):
         function = type(function).__call__
     found = {}
-    for name, hint in getattr(function, "__annotations__", {}).items():
+    for name, hint in _written_annotations(function).items():
         single = types.SimpleNamespace(__annotations__={name: hint})
         try:
             found[name] = typing.get_type_hints(single, getattr(function, "__globals__", {}))[name]
         except (NameError, TypeError):
             found[name] = Any
     return found
+
+
+def signature(function: Any) -> inspect.Signature:
+    """Is inspect.signature. From Python 3.14 on, that raises for a name that only type checkers import."""
+    if sys.version_info >= (3, 14):
+        return inspect.signature(function, annotation_format=annotationlib.Format.FORWARDREF)
+    return inspect.signature(function)
+
+
+def _written_annotations(function: Any) -> dict[str, Any]:
+    if sys.version_info >= (3, 14):
+        return annotationlib.get_annotations(function, format=annotationlib.Format.FORWARDREF)
+    return getattr(function, "__annotations__", {})
 
 
 def _evaluate(hint: Any, names: dict[str, Any]) -> Any:

@@ -10,14 +10,14 @@ import contextvars
 import math
 import sys
 from asyncio.events import _get_running_loop
-from collections.abc import AsyncGenerator, Callable
-from contextlib import suppress
+from collections.abc import Callable
 from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, cast
 
 from ._cleanup import calling_lines
 from ._failure import decode_failure
 from ._futures import Future, Task, TaskLoop
+from ._generators import Generators
 from ._turns import Dropped
 from ._values import Message
 from ._wait_for import Waiter, is_timeout
@@ -78,7 +78,7 @@ class Loop(TaskLoop):
     def __init__(self) -> None:
         super().__init__()
         self.ready: list[_Handle] = []
-        self.generators: list[AsyncGenerator[Any, Any]] = []
+        self.generators = Generators()
         self.failed: list[Task[Any]] = []
         self.spawned = 0
         self._tasks: dict[Task[Any], None] = {}
@@ -130,11 +130,9 @@ class Loop(TaskLoop):
                     coroutine.throw(Dropped())
                 except BaseException:  # noqa: BLE001
                     break
-        for generator in self.generators:
-            with suppress(BaseException):
-                generator.aclose().send(None)
+        self.generators.unwind()
         self.watches.clear()
-        for part in (self._tasks, self.operations, self.owing, self.ready, self.generators):
+        for part in (self._tasks, self.operations, self.owing, self.ready):
             part.clear()
 
     # What asyncio needs

@@ -10,13 +10,14 @@ from __future__ import annotations
 
 import asyncio
 import sys
+import traceback
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Union
 
 from ._errors import Failure
 from ._failure import MAX_VALUE_BYTES, describe
 from ._json import to_json
-from ._places import place_of_frame
+from ._places import place_of_frame, with_place
 from ._values import Message
 
 _RULES_THAT_ADOPT = 5
@@ -106,6 +107,10 @@ class TurnLoop(_Base):
     def crash(self, message: str, stack: str, signal: str = "") -> None:
         if self.is_playing():
             self.end({"op": "crash", "message": describe(message), "stack": describe(stack[-16000:]), "signal": signal})
+
+    def crash_here(self, message: str) -> None:
+        """Pauses the run at the calling line. It is for a fault that a replay may not have, so no code may catch it."""
+        self.crash(with_place(place_of_frame(sys._getframe()), message), "".join(traceback.format_stack()))
 
     def begin(self, command: Command, settle: Callable[[Message], None]) -> int:
         self.do(command)

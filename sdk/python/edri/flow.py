@@ -21,13 +21,13 @@ from . import _guard
 from ._copy import ContinueAsNew, Copy
 from ._define import Function, RetryPolicy, Workflow, decode, encode_retry, milliseconds, present
 from ._errors import Failure
+from ._event_wait import EventWait
 from ._failure import InvalidSignal
 from ._futures import Future, Operation, Sending, Task, Watch
 from ._json import encode_input
 from ._loop import running_loop
 from ._ops import Conflict, Reuse
 from ._raised import Origin
-from ._reader import decode_structured
 from ._replay import condition_holds
 from ._types import type_name
 from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
@@ -357,13 +357,15 @@ def next_event(
     stream_prefix: str = "",
     filter: Mapping[str, Any] | None = None,
     after: int = 0,
+    timeout: float | None = None,
 ) -> Future[Recorded]:
     """Waits for an event. match has the values that it must have, by attribute or JSON pointer.
 
     By default only new events count. With after=info().position, it also finds an event that a step has caused.
+    Raises TimeoutError after the timeout.
     """
     options = present(match=match, streamPrefix=stream_prefix, filter=filter, after=str(after or ""))
-    return Operation(_copy("next_event"), {"op": "event", "name": type_name(type), **options}, decode_structured)
+    return EventWait(_copy("next_event"), {"op": "event", "name": type_name(type), **options}, timeout)
 
 
 def _copy(function: str) -> Copy:

@@ -84,6 +84,9 @@ class Cluster:
         app._servers = app._hosts = [self._server]
         vars(app).pop("client", None)
         app._steps = {**app._steps, **{step.name: step._replaced(function) for step, function in self._steps.items()}}
+        for step in app._steps.values():
+            if step._receiver:
+                step._receiver.instance = None  # each test may have its own
         ended: Future[None] = Future()
         loop = asyncio.new_event_loop()
         worker = app._new_worker(loop)

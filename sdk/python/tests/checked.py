@@ -13,6 +13,19 @@ app = edri.App()
 def refund(order: str, cents: int = 0) -> None: ...
 
 
+class Mailer:
+    undo = refund
+
+    @app.step()
+    def send(self, to: str) -> int:
+        return len(to)
+
+    async def welcome(self) -> int:
+        await self.undo("o-1")
+        await self.send(7)  # refused
+        return await self.send("ann")
+
+
 @app.workflow(attributes={"customer": str, "total": int, "due": datetime, "stage": "string"})
 async def research(topic: str) -> int:
     flow.compensate(refund, "o-1", cents=7)

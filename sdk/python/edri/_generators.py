@@ -1,0 +1,87 @@
+"""Decides when a run closes its unfinished async generators.
+
+asyncio closes a generator when the collector finds it, which no replay could repeat. So a run keeps its generators:
+
+- One that was made for an `async for` is closed after that loop. Only the loop refers to it, and never garbage.
+- Any other is closed at the end of the run, unless its task is still at work.
+
+Histories depend on these answers, which must be the same on each version of Python.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from contextlib import suppress
+from types import FrameType
+from typing import Any, NamedTuple
+
+from ._cleanup import has_handlers, loops_over_call
+
+CLOSES = "edri.generators"
+"""The change by which a run closes them. Without it, they end with their copy, and cannot begin any work."""
+
+
+class _Kept(NamedTuple):
+    number: int
+    generator: Any
+    task: asyncio.Task[Any] | None
+
+
+def _references(kept: _Kept) -> int:
+    return sys.getrefcount(kept.generator)
+
+
+_ONLY_KEPT = _references(_Kept(0, object(), None))
+
+
+class Generators:
+    def __init__(self) -> None:
+        self.looped: list[_Kept] = []
+        self.others: list[_Kept] = []
+        self._count = 0
+
+    def add(self, generator: Any, caller: FrameType | None, task: asyncio.Task[Any] | None) -> None:
+        is_looped = generator.ag_code.co_name == "__aiter__" or (caller and loops_over_call(caller.f_code, caller.f_lasti))
+        kept = self.looped if is_looped else self.others
+        if len(kept) % 64 == 63:
+            kept[:] = [each for each in kept if each.generator.ag_frame]
+        self._count += 1
+        kept.append(_Kept(self._count, generator, task))
+
+    def take_left(self) -> list[Any]:
+        """Returns the generators whose loops have ended early, and that have code to run."""
+        left = []
+        looped = self.looped
+        self.looped = []
+        for kept in looped:
+            if _references(kept) > _ONLY_KEPT:
+                self.looped.append(kept)
+            elif _needs_closing(kept.generator):
+                left.append(kept.generator)
+                self.others.append(kept)
+            else:
+                _close_at_once(kept.generator)  # that may end its own loop over a later one
+        return left
+
+    def first_unused(self, ending: asyncio.Task[Any] | None) -> Any:
+        """Returns the oldest generator that the run's end must close, or None. Its cleanup may need newer ones."""
+        for _, generator, task in sorted(self.others + self.looped):
+            if _needs_closing(generator) and (task is None or task is ending or task.done()):
+                return generator
+        return None
+
+    def unwind(self) -> None:
+        for kept in self.looped + self.others:
+            _close_at_once(kept.generator)
+        self.looped = []
+        self.others = []
+
+
+def _close_at_once(generator: Any) -> None:
+    with suppress(BaseException):
+        generator.aclose().send(None)
+
+
+def _needs_closing(generator: Any) -> bool:
+    return generator.ag_frame is not None and generator.ag_await is None and has_handlers(generator.ag_code)

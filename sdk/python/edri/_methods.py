@@ -1,0 +1,68 @@
+"""Decorators inside a class get a function without its instance."""
+
+from __future__ import annotations
+
+import inspect
+import logging
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from ._hints import signature
+from ._turns import TurnLoop
+
+
+def is_unbound_method(function: Callable[..., Any]) -> bool:
+    """A class may also be a mere namespace of functions, so the first parameter's name counts too."""
+    if not inspect.isfunction(function):
+        return False
+    owner = function.__qualname__.rpartition(".")[0]
+    is_in_class = bool(owner) and not owner.endswith("<locals>")
+    return is_in_class and next(iter(signature(function).parameters), "") in ("self", "cls")
+
+
+@contextmanager
+def needing_instance(function: Callable[..., Any], decorator: str) -> Iterator[None]:
+    """Surrounds the declaration of a function that edri calls by itself. A method that ignores self may work."""
+    if not is_unbound_method(function):
+        yield
+        return
+    advice = (
+        f"{function.__qualname__} is a method, and edri has no instance to call it on: "
+        f"remove the decorator, and write app.{decorator}(...)(instance.{function.__name__})"
+    )
+    try:
+        yield
+    except TypeError as error:
+        raise TypeError(advice) from error
+    logging.getLogger("edri").warning("%s", advice)
+
+
+class Receiver:
+    """The instance on which the attempts of a step's method run.
+
+    It does not travel: an attempt always follows a call in this process. But an attempt does not name its call, so
+    a step has only one instance.
+    """
+
+    def __init__(self) -> None:
+        self.instance: object = None
+
+    def set(self, instance: object, step: str, loop: TurnLoop) -> None:
+        known = self.instance
+        if known is None:
+            self.instance = instance
+        elif instance is not known and not (type(instance) is type(known) and _is_empty(instance) and _is_empty(known)):
+            message = (
+                f"step {step} is a method, and is called on a second instance: create one instance outside the "
+                'workflow, or remove the decorator and declare a step for each: app.step("name")(instance.method)'
+            )
+            loop.crash_here(message)
+            raise TypeError(message)
+
+
+def _is_empty(instance: object) -> bool:
+    """A subclass of dict, or of a class with slots, has its state outside __dict__."""
+    bases = type(instance).__mro__[:-1]
+    has_more = any(vars(cls).get("__slots__") or cls.__module__ == "builtins" for cls in bases)
+    return not has_more and getattr(instance, "__dict__", None) == {}
