@@ -201,6 +201,10 @@ generate: $(GENERATORS) ## Generate code from api/edriv1/*.proto, and the consol
 packages: ## Write PACKAGES.md from the packages' docs
 	$(GO) test ./internal/project -run TestTheListOfPackagesIsCurrent -update
 
+.PHONY: version
+version: ## Copy the version from internal/base/release to the manifests, the SDKs and the manual
+	$(GO) test ./internal/project -run TestCopiesOfTheVersionAreCurrent -update
+
 # Tools are built again when their version above changes.
 $(BIN)/buf: Makefile
 	GOBIN=$(BIN) $(GO) install $(BUF)

@@ -73,7 +73,7 @@ func (s *service) listWorkers(of []*edriv1.WorkflowVersions) (list []*edriv1.Con
 	}
 	workers, err := s.cfg.Workflows.ConnectedWorkers(func(workflow string) bool { return !listed[workflow] })
 	for _, w := range workers {
-		m := &edriv1.ConnectedWorker{Name: w.Name, Joined: w.Joined, Runs: uint64(w.Runs), Slots: uint32(w.Slots)}
+		m := &edriv1.ConnectedWorker{Name: w.Name, Joined: w.Joined, Runs: uint64(w.Runs), Slots: uint32(w.Slots), Sdk: w.SDK}
 		for _, served := range w.Workflows {
 			m.Workflows = append(m.Workflows, &edriv1.WorkflowVersion{Type: served.Type, Version: served.Version})
 		}

@@ -15,6 +15,7 @@ type ConnectedWorker struct {
 	Workflows []workflows.Workflow
 	Runs      uint64 // that it has in its memory
 	Slots     int    // how many steps it runs at a time; 0: it has not said so yet
+	SDK       string // its language and version, such as "python 0.6.0"; empty if the worker, its host or the leader is older
 }
 
 // Workers returns the workers of the workflows that the client may read, by name and then by Joined.
@@ -22,7 +23,7 @@ func (c *Client) Workers(ctx context.Context) ([]ConnectedWorker, error) {
 	m, err := invoke(ctx, c.ask, workflowsListVersions, &edriv1.ListVersionsRequest{WorkersOnly: true, ListWorkers: true})
 	var list []ConnectedWorker
 	for _, w := range m.GetWorkers() {
-		worker := ConnectedWorker{Name: w.Name, Joined: timeOf(w.Joined), Runs: w.Runs, Slots: int(w.Slots)}
+		worker := ConnectedWorker{Name: w.Name, Joined: timeOf(w.Joined), Runs: w.Runs, Slots: int(w.Slots), SDK: w.Sdk}
 		for _, served := range w.Workflows {
 			worker.Workflows = append(worker.Workflows, workflows.Workflow{Type: served.Type, Version: served.Version})
 		}

@@ -47,6 +47,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"gateway":      sdk.guardsSite,
 		"uploads":      sdk.runsPage("sdk-uploads"),
 		"elsewhere":    sdk.runsPage("workflows-elsewhere"),
+		"version":      sdk.showsVersion,
 		"traces":       sdk.makesSpans,
 	} {
 		t.Run(name, func(t *testing.T) {

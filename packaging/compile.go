@@ -53,7 +53,7 @@ func parseTargets(list string) ([]target, error) {
 func (d *dist) compile(t target) (string, error) {
 	folder := filepath.Join(d.work, t.os+"-"+t.arch)
 	const stamp = " -X github.com/edri-io/edri/server.dist"
-	flags := "-s -w" + stamp + "Version=v" + d.version + stamp + "Revision=" + d.revision + stamp + "Time=" + d.time.Format(time.RFC3339)
+	flags := "-s -w" + stamp + "Revision=" + d.revision + stamp + "Time=" + d.time.Format(time.RFC3339)
 	_, err := output(d.root, t.environment(), "go", "build", "-trimpath", "-buildvcs=false", "-ldflags", flags,
 		"-o", folder+"/", "./cmd/edri", "./cmd/edri-server")
 	return folder, err

@@ -9,7 +9,7 @@
 //  1. The same commit gives the same bytes, with the same version of Go. Every time in a
 //     file is the commit's time. No path, user, host name, umask or time zone gets in.
 //  2. All formats of a platform hold the same two binaries.
-//  3. The version stands in the manifests of the two SDKs, which must agree. The Linux packages add
+//  3. The version is that of internal/base/release. The SDKs' manifests must agree with it. The Linux packages add
 //     the commit's time as their release, so a later commit upgrades an earlier one.
 //  4. A dependency whose licence is missing or unknown fails the build.
 //  5. SHA256SUMS is written last. A folder without it is incomplete.

@@ -15,8 +15,10 @@ import (
 	"time"
 )
 
+const versionFile = "internal/base/release/doc.go"
+
 // Debian, RPM, Python and npm each spell a prerelease in another way, so there is none.
-var plainVersion = regexp.MustCompile(`^\d+\.\d+\.\d+$`)
+var plainVersion = regexp.MustCompile(`const Version = "(\d+\.\d+\.\d+)"`)
 
 // source is the checkout that is packed.
 type source struct {
@@ -42,8 +44,17 @@ func readSource(root string) (s source, err error) {
 	if err := json.Unmarshal(manifest, &npm); err != nil {
 		return s, fmt.Errorf("read package.json: %w", err)
 	}
-	if s.version = s.python.Version; s.version != npm.Version || !plainVersion.MatchString(s.version) {
-		return s, fmt.Errorf("pyproject.toml has the version %q and package.json has %q; give both the same three numbers", s.version, npm.Version)
+	code, err := os.ReadFile(filepath.Join(s.root, versionFile))
+	if err != nil {
+		return s, err
+	}
+	found := plainVersion.FindSubmatch(code)
+	if found == nil {
+		return s, fmt.Errorf("%s has no version of three numbers", versionFile)
+	}
+	s.version = string(found[1])
+	if s.python.Version != s.version || npm.Version != s.version {
+		return s, fmt.Errorf("the version is %s, but pyproject.toml has %q and package.json has %q; run make version", s.version, s.python.Version, npm.Version)
 	}
 	return s, s.readCommit()
 }

@@ -5,37 +5,40 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
+
+	"github.com/edri-io/edri/internal/base/release"
 )
 
 // Build describes the binary. Every field has a value, even if the binary has no build information
 // (as in tests).
 type Build struct {
-	Version  string `json:"version"`  // of the module, such as "v1.2.0", else "devel"
-	Revision string `json:"revision"` // the commit, with "+dirty" if files were modified; or "unknown"
+	Version  string `json:"version"`  // such as "v1.2.0"
+	Revision string `json:"revision"` // the commit, with "+dirty" if files were modified; the version that go install fetched; or "unknown"
 	Time     string `json:"time"`     // of the revision, RFC 3339; else "unknown"
 	Go       string `json:"go"`       // such as "go1.26.0"
 	Platform string `json:"platform"` // such as "linux/amd64"
 }
 
-// make dist sets these with the linker. The go command would take the version from a tag, and it
-// finds no commit in some kinds of checkout.
-var distVersion, distRevision, distTime string
+// make dist sets these with the linker. The go command finds no commit in some kinds of checkout.
+var distRevision, distTime string
 
 // ReadBuild reads the build information that the go command or make dist put into the binary.
 func ReadBuild() Build {
 	info, _ := debug.ReadBuildInfo() // nil where there is none
 	b := buildFrom(info)
-	if distVersion != "" {
-		b.Version, b.Revision, b.Time = distVersion, distRevision, distTime
+	if distRevision != "" {
+		b.Revision, b.Time = distRevision, distTime
 	}
 	return b
 }
 
 func buildFrom(info *debug.BuildInfo) Build {
-	b := Build{Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
-	dirty := ""
+	b := Build{Version: "v" + release.Version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
+	var dirty, fetched string
 	if info != nil {
-		b.Version = info.Main.Version
+		if info.Main.Version != "(devel)" {
+			fetched = info.Main.Version
+		}
 		for _, s := range info.Settings {
 			switch {
 			case s.Key == "vcs.revision":
@@ -47,22 +50,18 @@ func buildFrom(info *debug.BuildInfo) Build {
 			}
 		}
 	}
-	if b.Version == "(devel)" {
-		b.Version = ""
-	}
-	b.Version = cmp.Or(b.Version, "devel")
 	if b.Revision != "" {
 		b.Revision = b.Revision[:min(len(b.Revision), 12)] + dirty
 	}
-	b.Revision = cmp.Or(b.Revision, "unknown")
+	b.Revision = cmp.Or(b.Revision, fetched, "unknown")
 	b.Time = cmp.Or(b.Time, "unknown")
 	return b
 }
 
 // String returns one line for people.
 func (b Build) String() string {
-	if b.Version != "devel" && b.Revision == "unknown" { // go install records only the version
-		return fmt.Sprintf("%s (%s, %s)", b.Version, b.Go, b.Platform)
+	if b.Time == "unknown" {
+		return fmt.Sprintf("%s (revision %s, %s, %s)", b.Version, b.Revision, b.Go, b.Platform)
 	}
 	return fmt.Sprintf("%s (revision %s of %s, %s, %s)", b.Version, b.Revision, b.Time, b.Go, b.Platform)
 }

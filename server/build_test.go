@@ -4,6 +4,8 @@ import (
 	"runtime/debug"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/release"
 )
 
 func TestBuildIsCompleteWithAndWithoutInformation(t *testing.T) {
@@ -12,12 +14,13 @@ func TestBuildIsCompleteWithAndWithoutInformation(t *testing.T) {
 		{Key: "vcs.revision", Value: "0123456789abcdef0123"}, {Key: "vcs.time", Value: "2026-01-02T03:04:05Z"}, {Key: "vcs.modified", Value: "true"},
 	}}
 	for want, info := range map[string]*debug.BuildInfo{
-		"v1.2.3 (revision 0123456789ab+dirty of 2026-01-02T03:04:05Z, go": full,
-		"devel (revision unknown of unknown, go":                          nil,
-		"v1.2.3 (go":                                                      {Main: full.Main}, // from go install
-		"devel (revision abc of unknown, go": {Main: debug.Module{Version: "(devel)"},
+		"(revision 0123456789ab+dirty of 2026-01-02T03:04:05Z, go": full,
+		"(revision unknown, go": nil,
+		"(revision v1.2.3, go":  {Main: full.Main}, // from go install
+		"(revision abc, go": {Main: debug.Module{Version: "(devel)"},
 			Settings: []debug.BuildSetting{{Key: "vcs.revision", Value: "abc"}, {Key: "vcs.modified", Value: "false"}}},
 	} {
+		want = "v" + release.Version + " " + want
 		if got := buildFrom(info).String(); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q...", got, want)
 		}

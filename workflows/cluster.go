@@ -70,6 +70,8 @@ type Worker struct {
 	// Resumes says that the instance has come from another host. The leader ends its earlier session,
 	// and assigns it the runs of that session again.
 	Resumes bool
+	// SDK is the language and version of the worker's SDK, such as "go 1.2.0"; empty: unknown.
+	SDK string
 }
 
 // Load is how busy a worker is. The leader gives runs to workers with free slots first.

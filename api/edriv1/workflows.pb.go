@@ -296,7 +296,9 @@ type ConnectedWorker struct {
 	// Runs that it has in its memory.
 	Runs uint64 `protobuf:"varint,4,opt,name=runs,proto3" json:"runs,omitempty"`
 	// How many steps it runs at a time; 0: it has not said so.
-	Slots         uint32 `protobuf:"varint,5,opt,name=slots,proto3" json:"slots,omitempty"`
+	Slots uint32 `protobuf:"varint,5,opt,name=slots,proto3" json:"slots,omitempty"`
+	// The language and version of its SDK; empty: it has not said so.
+	Sdk           string `protobuf:"bytes,6,opt,name=sdk,proto3" json:"sdk,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -364,6 +366,13 @@ func (x *ConnectedWorker) GetSlots() uint32 {
 		return x.Slots
 	}
 	return 0
+}
+
+func (x *ConnectedWorker) GetSdk() string {
+	if x != nil {
+		return x.Sdk
+	}
+	return ""
 }
 
 type WorkflowVersions struct {
@@ -1845,7 +1854,9 @@ type WorkRequest struct {
 	Instance string `protobuf:"bytes,20,opt,name=instance,proto3" json:"instance,omitempty"`
 	// Of the first: the instance has come from another host. The leader ends its earlier stream,
 	// and assigns it the runs of that stream again.
-	Resumes       bool `protobuf:"varint,21,opt,name=resumes,proto3" json:"resumes,omitempty"`
+	Resumes bool `protobuf:"varint,21,opt,name=resumes,proto3" json:"resumes,omitempty"`
+	// Of the first: the language and version of its SDK, such as "go 1.2.0".
+	Sdk           string `protobuf:"bytes,30,opt,name=sdk,proto3" json:"sdk,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1962,6 +1973,13 @@ func (x *WorkRequest) GetResumes() bool {
 		return x.Resumes
 	}
 	return false
+}
+
+func (x *WorkRequest) GetSdk() string {
+	if x != nil {
+		return x.Sdk
+	}
+	return ""
 }
 
 // WorkLoad is how busy a worker is.
@@ -3049,13 +3067,14 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x14ListVersionsResponse\x127\n" +
 	"\tworkflows\x18\x01 \x03(\v2\x19.edri.v1.WorkflowVersionsR\tworkflows\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x122\n" +
-	"\aworkers\x18\x03 \x03(\v2\x18.edri.v1.ConnectedWorkerR\aworkers\"\x9f\x01\n" +
+	"\aworkers\x18\x03 \x03(\v2\x18.edri.v1.ConnectedWorkerR\aworkers\"\xb1\x01\n" +
 	"\x0fConnectedWorker\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06joined\x18\x02 \x01(\x03R\x06joined\x126\n" +
 	"\tworkflows\x18\x03 \x03(\v2\x18.edri.v1.WorkflowVersionR\tworkflows\x12\x12\n" +
 	"\x04runs\x18\x04 \x01(\x04R\x04runs\x12\x14\n" +
-	"\x05slots\x18\x05 \x01(\rR\x05slots\"\x84\x01\n" +
+	"\x05slots\x18\x05 \x01(\rR\x05slots\x12\x10\n" +
+	"\x03sdk\x18\x06 \x01(\tR\x03sdk\"\x84\x01\n" +
 	"\x10WorkflowVersions\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bnew_runs\x18\x02 \x01(\rR\anewRuns\x12\x10\n" +
@@ -3181,7 +3200,7 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x0fWaitRunsRequest\x12+\n" +
 	"\x04runs\x18\x01 \x03(\v2\x17.edri.v1.WaitRunRequestR\x04runs\">\n" +
 	"\vRunOutcomes\x12/\n" +
-	"\boutcomes\x18\x01 \x03(\v2\x13.edri.v1.RunOutcomeR\boutcomes\"\xa2\x03\n" +
+	"\boutcomes\x18\x01 \x03(\v2\x13.edri.v1.RunOutcomeR\boutcomes\"\xb4\x03\n" +
 	"\vWorkRequest\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x126\n" +
 	"\tworkflows\x18\x02 \x03(\v2\x18.edri.v1.WorkflowVersionR\tworkflows\x12$\n" +
@@ -3194,7 +3213,8 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x05asked\x18\v \x03(\x04R\x05asked\x12%\n" +
 	"\x04load\x18\t \x01(\v2\x11.edri.v1.WorkLoadR\x04load\x12\x1a\n" +
 	"\binstance\x18\x14 \x01(\tR\binstance\x12\x18\n" +
-	"\aresumes\x18\x15 \x01(\bR\aresumes\"R\n" +
+	"\aresumes\x18\x15 \x01(\bR\aresumes\x12\x10\n" +
+	"\x03sdk\x18\x1e \x01(\tR\x03sdk\"R\n" +
 	"\bWorkLoad\x12\x14\n" +
 	"\x05steps\x18\x01 \x01(\rR\x05steps\x12\x1a\n" +
 	"\bassigned\x18\x02 \x01(\x04R\bassigned\x12\x14\n" +

@@ -52,7 +52,7 @@ func TestKubernetesChaptersRun(t *testing.T) {
 	s.checkMetrics(t)
 	l := startLoad(t, filepath.Join(s.dir, "certs/admin"), "edri.shop.svc")
 
-	s.run(t, "docker push registry.example.org/edri:0.1.1")
+	s.run(t, "docker push registry.example.org/edri:1.0.0")
 	s.restartsInTurn(t, func() { s.follow(t, "Upgrade") })
 	l.goesOn(t)
 	s.renews(t, func() { s.follow(t, "Renew certificates") })

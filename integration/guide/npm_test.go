@@ -6,16 +6,18 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/release"
 )
 
 // emptyPackages makes packages with the names and platforms of edri's own.
 const emptyPackages = `
 mkdir -p app/dist package
-echo '{"name": "edri", "version": "0.1.0"}' >package/package.json
-tar czf app/dist/edri-0.1.0.tgz package
+echo '{"name": "edri", "version": "VERSION"}' >package/package.json
+tar czf app/dist/edri-VERSION.tgz package
 for platform in linux-x64 darwin-arm64; do
-  printf '{"name": "edri-bin-%s", "version": "0.1.0", "os": ["%s"], "cpu": ["%s"]}' $platform ${platform%-*} ${platform#*-} >package/package.json
-  tar czf app/dist/edri-bin-$platform-0.1.0.tgz package
+  printf '{"name": "edri-bin-%s", "version": "VERSION", "os": ["%s"], "cpu": ["%s"]}' $platform ${platform%-*} ${platform#*-} >package/package.json
+  tar czf app/dist/edri-bin-$platform-VERSION.tgz package
 done
 cd app
 echo {} >package.json
@@ -31,7 +33,7 @@ func TestNPMCIWorksOnAnotherPlatformAfterTheDocumentedInstall(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	script := emptyPackages + strings.Join(installs.FindAllString(string(text), -1), "\n") + "\nnpm ci --os darwin --cpu arm64\nls node_modules/edri-bin-darwin-arm64"
+	script := strings.ReplaceAll(emptyPackages, "VERSION", release.Version) + strings.Join(installs.FindAllString(string(text), -1), "\n") + "\nnpm ci --os darwin --cpu arm64\nls node_modules/edri-bin-darwin-arm64"
 	shell := exec.CommandContext(t.Context(), "sh", "-exc", script)
 	shell.Dir = t.TempDir()
 	shell.Env = append(os.Environ(), "npm_config_offline=true", "npm_config_audit=false", "npm_config_update_notifier=false", "npm_config_cache="+t.TempDir())

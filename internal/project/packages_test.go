@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write PACKAGES.md")
+var update = flag.Bool("update", false, "write PACKAGES.md and the copies of the version")
 
 const packagesHead = `# Packages
 

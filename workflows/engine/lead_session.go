@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"slices"
 	"sync"
 
@@ -19,6 +20,7 @@ type Session struct {
 	ready      chan struct{}
 	near       bool // see JoinNear
 	instance   string
+	sdk        string
 	joined     int64 // when, by the cluster's time
 
 	// Under the dispatcher's mu.
@@ -61,7 +63,7 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 		return nil, event.Errorf(event.CodeUnavailable, "the leader begins; ask it again")
 	}
 	s := &Session{
-		dispatcher: d, name: w.Name, workflows: slices.Clone(w.Workflows), ready: make(chan struct{}, 1),
+		dispatcher: d, name: w.Name, sdk: fmt.Sprintf("%.64s", w.SDK), workflows: slices.Clone(w.Workflows), ready: make(chan struct{}, 1),
 		near: near, instance: w.Instance, rules: w.Rules, credits: w.Credits, held: map[uint64]*task{}, heard: d.node.Now(),
 	}
 	s.joined = s.heard

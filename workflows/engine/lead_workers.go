@@ -12,8 +12,9 @@ type ConnectedWorker struct {
 	Name      string
 	Joined    int64 // by the cluster's time
 	Workflows []workflows.Workflow
-	Runs      int // that it has in its memory
-	Slots     int // 0: it has not told them
+	Runs      int    // that it has in its memory
+	Slots     int    // 0: it has not told them
+	SDK       string // see workflows.Worker
 }
 
 // ConnectedWorkers returns the workers by name, and then by the time of joining. It leaves out the workflows that
@@ -28,7 +29,7 @@ func (e *Engine) ConnectedWorkers(hides func(workflow string) bool) (list []Conn
 	for s := range d.sessions {
 		visible := slices.DeleteFunc(slices.Clone(s.workflows), func(w workflows.Workflow) bool { return hides(w.Type) })
 		if len(visible) > 0 {
-			list = append(list, ConnectedWorker{s.name, s.joined, visible, s.countHeldLocked(visible), s.load.Slots})
+			list = append(list, ConnectedWorker{s.name, s.joined, visible, s.countHeldLocked(visible), s.load.Slots, s.sdk})
 		}
 	}
 	slices.SortFunc(list, func(a, b ConnectedWorker) int {

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/release"
 	"github.com/edri-io/edri/internal/ui/console/consoletest"
 	"github.com/edri-io/edri/workflows"
 )
@@ -55,7 +56,7 @@ func TestARunShowsItsQueueItsTrueEffectIDAndWhoRetriedIt(t *testing.T) {
 	var worker sync.WaitGroup
 	t.Cleanup(worker.Wait)
 	worker.Go(func() { _ = runner.Run(t.Context(), h.client) }) // ends with the test
-	h.expect(h.await("workers", "pay v1"), http.StatusOK, "audit v1")
+	h.expect(h.await("workers", "pay v1"), http.StatusOK, "audit v1", "go "+release.Version)
 	h.must(h.client.SetRole(t.Context(), client.Role{Name: "team", Grants: []client.Grant{{May: []string{"read"}, Names: map[string][]string{"workflows": {"pay"}}}}}))
 	h.expectRows(h.as("team").await("workers", "pay v1"), `\w+ v1`, "pay v1")
 	h.expect(h.do("runs.start", "type", "pay", "id", "o-1"), http.StatusOK)

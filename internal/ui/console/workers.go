@@ -24,6 +24,7 @@ var workerListing = listing[client.ConnectedWorker]{
 	timeLabel: "Connected",
 	columns: []column[client.ConnectedWorker]{
 		byValue("name", func(r client.ConnectedWorker) string { return r.Name }),
+		byValue("sdk", func(r client.ConnectedWorker) string { return r.SDK }),
 		byValue("runs", func(r client.ConnectedWorker) uint64 { return r.Runs }),
 		byTime("connected", func(r client.ConnectedWorker) time.Time { return r.Joined }),
 	},

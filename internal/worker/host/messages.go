@@ -46,6 +46,7 @@ type message struct {
 type hello struct {
 	Protocol      int                                `json:"protocol"`
 	Name          string                             `json:"name"`
+	SDK           string                             `json:"sdk"`
 	Instance      string                             `json:"instance"`
 	Workflows     foreign.List[foreign.Workflow]     `json:"workflows"`
 	Steps         int                                `json:"steps"`

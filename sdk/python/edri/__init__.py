@@ -42,6 +42,7 @@ from ._subscribe import Target
 from ._tunnel import File
 from ._types import event
 from ._values import Batch, Entry, Event, Recorded, Run
+from ._version import __version__ as __version__
 
 __all__ = [
     "App",

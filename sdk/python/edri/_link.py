@@ -18,6 +18,7 @@ from ._parts import Outbox, Part, Wire, decode_line
 from ._servers import Server
 from ._transport import logger
 from ._values import Message
+from ._version import __version__
 from ._websocket import Refused, WebSocket
 
 _PING_SECONDS = 1
@@ -48,7 +49,8 @@ class Link:
         self._servers, self._parts, self._wire = list(servers), parts, wire
         self._takers = {kind: part for part in parts for kind in part.kinds}
         name = f"{socket.gethostname()}/{os.getpid()}"
-        self._hello = {"protocol": 1, "name": name, "instance": os.urandom(16).hex(), **hello}
+        sdk = f"python {__version__}"
+        self._hello = {"protocol": 1, "name": name, "sdk": sdk, "instance": os.urandom(16).hex(), **hello}
         self._closed = threading.Event()
         self._stopping = False
         self._socket: WebSocket | None = None

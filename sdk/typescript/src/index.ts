@@ -16,6 +16,7 @@ export type { RepairPreview, ResetOptions, RetryOptions } from "./repairs.js";
 export { TimeoutError } from "./thrown.js";
 export type { Upload } from "./uploads.js";
 export type { UpdateOptions, WorkflowOptions } from "./runs.js";
+export { VERSION } from "./version.js";
 export { work, type WorkOptions } from "./work.js";
 export { step, workflow } from "./workflow.js";
 export type { Attempt, RetryPolicy, Step, StepDefinition, StepOptions, Workflow, Write } from "./workflow.js";

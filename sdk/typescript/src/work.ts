@@ -13,6 +13,7 @@ import { settingsOf } from "./hosts.js";
 import { Link, NoHost } from "./link.js";
 import { declared } from "./queues.js";
 import type { ClientOptions } from "./types.js";
+import { VERSION } from "./version.js";
 import type { Message } from "./wire.js";
 import type { Step, Workflow } from "./workflow.js";
 
@@ -68,6 +69,7 @@ async function serve(client: Client, options: WorkOptions, stop: AbortSignal): P
   const deliveries = new Deliveries(handlers, link, settings.warn);
   const graceMs = milliseconds(options.grace ?? "5s");
   const hello = {
+    sdk: `typescript ${VERSION}`,
     ...{ protocol: 1, name: options.name ?? `${hostname()}/${process.pid}`, instance: crypto.randomUUID() },
     ...{ steps: options.concurrency, runs: options.runs, graceMs, subscriptions: deliveries.subscriptions },
     workflows: workflows.map(({ name, version, options }) => {
