@@ -18,7 +18,7 @@ GEN_GO      := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 GEN_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 OTEL_PYTHON := python=3.11 opentelemetry-sdk=1.40.0 opentelemetry-exporter-otlp-proto-http=1.40.0 pydantic=2.14.1
-OUTSIDE     := postgresql=18.6 python=3.14 psycopg=3.3.3 duckdb-cli=1.5.1 jq=1.8.2 minio-server=2025.01.20.14.49.07
+OUTSIDE     := postgresql=18.6 python=3.14 psycopg=3.3.3 duckdb-cli=1.5.1 jq=1.8.2 kubernetes-helm=4.2 minio-server=2025.01.20.14.49.07
 
 # The program that makes the site. By default micromamba installs it.
 export MDBOOK ?= $(BIN)/.mdbook/bin/mdbook
@@ -98,7 +98,7 @@ otel: ## Install a Python with OpenTelemetry and Pydantic, with which make test 
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.otel --override-channels --channel conda-forge $(OTEL_PYTHON)
 
 .PHONY: outside
-outside: ## Install PostgreSQL, DuckDB, jq and MinIO, with which make test checks read models, exports and the archive (needs micromamba)
+outside: ## Install PostgreSQL, DuckDB, jq, Helm and MinIO, with which make test checks read models, exports and the archive (needs micromamba)
 	rm -rf $(BIN)/.outside
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.outside --override-channels --channel conda-forge $(OUTSIDE)
 

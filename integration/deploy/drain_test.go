@@ -46,9 +46,13 @@ func TestADrainGivesNoMachineAMajority(t *testing.T) {
 	install("nodes=5")
 	c.placed(t, 5)
 
+	t.Log("two machines beside the control plane are enough")
 	c.addMachine(t, "m1")
+	reinstall("nodes=3")
+	c.expectFullest(t, 3, 2)
+
 	c.addMachine(t, "m2")
-	reinstall("nodes=5")
+	reinstall("nodes=5,machines=3")
 	c.drain(t, 5, false)
 	c.expectFullest(t, 5, 2)
 
@@ -57,7 +61,7 @@ func TestADrainGivesNoMachineAMajority(t *testing.T) {
 		values   string
 		replaced bool
 		fullest  int
-	}{{"nodes=3", false, 1}, {"machines=3", true, 1}, {"machines=1", false, 2}} {
+	}{{"machines=3", false, 1}, {"machines=3", true, 1}, {"machines=1", false, 2}} {
 		t.Log(tc.values)
 		reinstall(tc.values)
 		c.drain(t, 3, tc.replaced)

@@ -3,10 +3,9 @@
 # The number of nodes: 1, 3 or 5. To change it later, follow the guide.
 nodes: 3
 # Two nodes share a machine only while at least this many machines take pods. In production, set 3 or 5.
-# With 0, three nodes share a machine only if Kubernetes lists fewer than three, and five nodes need three machines.
-# Set 3 if you replace machines: a node then also waits while Kubernetes lists fewer than three.
-# Set 5 if five nodes must each have their own machine.
-# Set 1 if pods stay pending because fewer than three machines take them. Losing one machine can then stop the cluster.
+# With 3, a drained node waits for a third machine. With 5, five nodes each have their own.
+# With 1 or 2, losing one machine can stop the cluster.
+# With 0, a new installation takes 1, and an upgrade keeps the installed rule.
 machines: 0
 # With true, a node with an empty volume joins the running cluster and never makes a new cluster.
 # Set it to add nodes, and after a restore.
@@ -15,6 +14,9 @@ join: false
 image:
   repository: edri
   tag: "" # default: the chart's appVersion
+  # Set true if the image has "edri certs copy", but its tag is no version from 0.6.0 on.
+  # Otherwise each node of such an image mounts the keys of all nodes. See ownKeyOnly.
+  copiesKeys: false
   pullPolicy: IfNotPresent
   pullSecrets: [] # names
 

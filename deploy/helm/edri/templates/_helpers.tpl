@@ -23,24 +23,43 @@
 
 {{/*
 How many machines must take pods before two nodes may share one. Empty: all machines, even those with taints.
-Five nodes cannot wait for all machines: they may have three, beside the tainted machines of a control plane.
-An installation that runs on one machine can stay there.
-Three nodes that count all machines go on doing so: another answer would restart them in an upgrade that changes nothing.
+A new installation asks for one: to the scheduler, a tainted control plane looks like a drained machine, and the
+user may lack the right to list machines. An upgrade keeps the installed rule, so it restarts no node without need.
+If there is no rule to keep, it asks for the machines that the nodes have.
 */}}
 {{- define "edri.machines" -}}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "edri.name" .) -}}
 {{- $spread := dig "spec" "template" "spec" "topologySpreadConstraints" (list dict) $installed | first -}}
 {{- $countsAll := eq (get $spread "nodeTaintsPolicy") "Ignore" -}}
-{{- if .Values.machines -}}
-{{- .Values.machines -}}
-{{- else if or (eq (int .Values.nodes) 5) (not $countsAll) -}}
+{{- if or .Values.machines $spread.minDomains -}}
+{{- or .Values.machines $spread.minDomains -}}
+{{- else if or (not $countsAll) (ne (int .Values.nodes) (dig "spec" "replicas" 0 $installed | int)) -}}
 {{- $used := list -}}
-{{- range until 3 -}}
-{{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" (include "edri.name" $) .) -}}
-{{- $used = append $used (dig "spec" "nodeName" "" $pod) | uniq -}}
+{{- range splitList " " (include "edri.pods" .) -}}
+{{- $used = lookup "v1" "Pod" $.Release.Namespace . | dig "spec" "nodeName" "" | append $used -}}
 {{- end -}}
-{{- if and (first $used) (eq (len $used) 1) }}1{{ else if eq (int .Values.nodes) 5 }}3{{ end -}}
+{{- $used | compact | uniq | len | max 1 | min 3 -}}
 {{- end -}}
+{{- end -}}
+
+{{- define "edri.image" -}}
+{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- end -}}
+
+{{/*
+Not empty if containers copy each node's key. That takes "edri certs copy", which some images before 0.6.0 lack.
+So the image must be known to have it: by its tag, by the user's word, or because it already runs that way.
+A tag that begins with a year is no version.
+*/}}
+{{- define "edri.copiesKeys" -}}
+{{- $number := "(0|[1-9][0-9]*)" -}}
+{{- $version := .Values.image.tag | default .Chart.AppVersion | regexFind (printf "^v?%s[.]%s[.]%s" $number $number $number) -}}
+{{- $tagged := and $version (semverCompare ">=0.6.0 <100" $version) -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "edri.name" .) -}}
+{{- $copier := dig "spec" "template" "spec" "initContainers" (list dict) $installed | first -}}
+{{- $status := dig "status" dict $installed -}}
+{{- $runs := and (eq (get $copier "image") (include "edri.image" .)) $status.readyReplicas (eq $status.currentRevision $status.updateRevision) -}}
+{{- if and (not .Values.ownKeyOnly) (or $tagged .Values.image.copiesKeys $runs) }}true{{ end -}}
 {{- end -}}
 
 {{/* These labels must never change: Kubernetes refuses an upgrade that changes a selector. */}}

@@ -33,7 +33,7 @@ spec:
       {{- include "edri.pod" . | nindent 6 }}
       containers:
         - name: restore
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: {{ include "edri.image" $ | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command:
             - edri

@@ -1,5 +1,6 @@
 {{- if not (.Values.restore).enabled -}}
 {{- $name := include "edri.name" . -}}
+{{- $copiesKeys := include "edri.copiesKeys" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -41,7 +42,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "edri.selector" . | nindent 14 }}
-      {{- if not .Values.ownKeyOnly }}
+      {{- if $copiesKeys }}
       # All pods share one template, so the volume all-tls has every node's key. The node does not mount it.
       # These containers copy its own folder: before it starts, and after each renewal, which a subPath would miss.
       initContainers:
@@ -50,7 +51,7 @@ spec:
           {{- if $follow }}
           restartPolicy: Always
           {{- end }}
-          image: "{{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}"
+          image: {{ include "edri.image" $ | quote }}
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
           command: [edri, certs, copy, "/etc/edri/all-tls/$(POD_NAME)", "/etc/edri/tls/$(POD_NAME)", "--follow={{ $follow }}"]
           workingDir: / # only the image's own user may enter the default
@@ -71,7 +72,7 @@ spec:
       {{- end }}
       containers:
         - name: edri
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: {{ include "edri.image" $ | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - run
@@ -124,7 +125,7 @@ spec:
             - {name: all-tls, mountPath: /etc/edri/tls/{{ . }}, subPathExpr: "$(POD_NAME)/{{ . }}", readOnly: true}
             {{- end }}
             {{- else }}
-            - {name: tls, mountPath: /etc/edri/tls, readOnly: true}
+            - {name: {{ if $copiesKeys }}tls{{ else }}all-tls{{ end }}, mountPath: /etc/edri/tls, readOnly: true}
             {{- end }}
             {{- if .Values.secrets }}
             - {name: secrets, mountPath: /etc/edri/secrets, readOnly: true}
@@ -135,7 +136,7 @@ spec:
           downwardAPI:
             items:
               - {path: edri.yaml, fieldRef: {fieldPath: "metadata.annotations['edri/settings']"}}
-        {{- if not .Values.ownKeyOnly }}
+        {{- if $copiesKeys }}
         - name: tls
           emptyDir: {medium: Memory, sizeLimit: 4Mi}
         {{- end }}
