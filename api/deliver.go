@@ -78,7 +78,7 @@ func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[delive
 func joinOf(r *wire.DeliverRequest, header http.Header) router.Join {
 	return router.Join{
 		Subscription: r.Subscription, Name: r.Member, Version: r.Version, Held: heldOf(r.Held), Answers: r.Answers,
-		ComputesIDs: computesIDs(header), Encode: appendDelivery,
+		Instance: header.Get(foreign.InstanceHeader), ComputesIDs: computesIDs(header), Encode: appendDelivery,
 	}
 }
 

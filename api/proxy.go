@@ -210,7 +210,7 @@ func streamAtLeader[M, R any](procedure string, here twoWayHandler[wire.Frame[M]
 		ctx, end := context.WithCancelCause(ctx)
 		out := connect.NewClient[wire.Frame[M], wire.Frame[R]](abort.Client{Next: s.leader}, url+procedure, leaderOptions).CallBidiStream(ctx)
 		s.passedOn(ctx, out.RequestHeader())
-		for _, name := range []string{wire.WorkerHeader, abort.Header, foreign.JoinHeader, foreign.EffectKeysHeader} {
+		for _, name := range []string{wire.WorkerHeader, abort.Header, foreign.JoinHeader, foreign.InstanceHeader, foreign.EffectKeysHeader} {
 			if value := in.RequestHeader().Get(name); value != "" {
 				out.RequestHeader().Set(name, value)
 			}

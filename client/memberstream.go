@@ -59,6 +59,7 @@ func (m *member) serve() (progress bool, f failure) {
 	defer s.leases.stop()
 	conn := subscriptionsDeliver.open(ctx, n)
 	conn.RequestHeader().Set(foreign.EffectKeysHeader, "true")
+	conn.RequestHeader().Set(foreign.InstanceHeader, hosted.Instance(m.life))
 	if s.onJoin = hosted.Joined(m.life); s.onJoin != nil {
 		conn.RequestHeader().Set(foreign.JoinHeader, "true")
 	}

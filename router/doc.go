@@ -30,6 +30,8 @@
 //
 // A person may end an event's wait, or skip the event as a settlement would (change_pending.go).
 //
+// A new filter applies from the cursor on. The leader counts the events that this drops (filter_change.go).
+//
 // # Effect ids
 //
 // A generation has a key, and a form of ids for each position (ids.go). The leader commits a form before it
@@ -51,6 +53,7 @@
 //	'd' BE8 id, BE8 position             dead letter: recipe, generation, stamp, failed attempts
 //	'i' BE8 generation                   key and forms of effect ids
 //	'o' BE8 generation, BE8 position     recipe of a dead letter that was redriven after a seek
+//	'f' BE8 generation, BE8 stamp        a replaced filter, and how many of its events are skipped
 //	'e'                                  mark of the last deletion of a subscription
 //	'r' BE8 position                     request: state, deadline, gather, responses, claims
 //	'l' BE8 position                     call, at its first attempt; at a later attempt: the way to it

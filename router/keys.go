@@ -17,6 +17,7 @@ const (
 	kindPending      = 'p'
 	kindBlock        = 'q'
 	kindForms        = 'i'
+	kindOldFilter    = 'f'
 	kindRecipe       = 'o'
 	kindDeletion     = 'e'
 	kindDead         = 'd'

@@ -165,6 +165,10 @@ type dispatcher struct {
 	pushMemory pushMemory
 	// questionsFirst belongs to the dispatcher's goroutine.
 	questionsFirst bool
+	// changes are the old filters of queues, the oldest first. counting are the queues whose counts may be
+	// behind. Both belong to the dispatcher's goroutine.
+	changes  map[*queue][]*filterChange
+	counting []*queue
 	// retries are run at the next tick.
 	retries []func()
 	// garbage: there may be rows to sweep; sweeping: one of its operations is on its way.
@@ -188,7 +192,7 @@ func newDispatcher(node Node, logger *slog.Logger, counts *counts, changing *ato
 	return &dispatcher{
 		node: node, logger: logger, counts: counts, inbox: inbox{wake: make(chan struct{}, 1), changing: changing},
 		queues: map[string]*queue{}, byGeneration: map[uint64]*queue{}, aside: map[event.Position]aside{}, keepGone: maxGone,
-		pushMemory: pushMemory{budget: defaultPushMemory, used: map[string]int64{}},
+		pushMemory: pushMemory{budget: defaultPushMemory, used: map[string]int64{}}, changes: map[*queue][]*filterChange{},
 	}
 }
 
@@ -234,11 +238,15 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	counting, err := d.countSkipped()
+	if err != nil {
+		return false, err
+	}
 	d.askMembers()
 	d.wakeWatches()
 	closing := d.answerFetches()
 	more, err := d.answerSome()
-	return fed || served || closing || more, err
+	return fed || served || counting || closing || more, err
 }
 
 // wait returns when there may be something to do.
@@ -280,6 +288,7 @@ func (d *dispatcher) tick() error {
 		}
 		d.tickQuestions(now)
 		d.tickAside(now)
+		d.tickChanges(now)
 		d.checkpoint()
 		if err := d.sweep(); err != nil {
 			return err
@@ -289,6 +298,7 @@ func (d *dispatcher) tick() error {
 		d.nextCheckpoint = now + int64(checkpointTick)
 		d.answering.lookAtAll()
 		d.tickIDs(now)
+		d.judgeChanges(now)
 		d.unwritten = slices.AppendSeq(d.unwritten[:0], maps.Values(d.queues))
 		if err := d.judge(now); err != nil {
 			return err
@@ -322,5 +332,6 @@ func (d *dispatcher) close() {
 	d.watches = nil
 	d.node.ClearAlarms(heldAlarm, nil)
 	d.node.ClearAlarms(changedAlarm, nil)
+	d.node.ClearAlarms(filterAlarm, nil)
 	d.node.ClearAlarms(stuckAlarm, nil) // the next leader looks for itself
 }

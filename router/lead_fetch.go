@@ -85,7 +85,7 @@ func (r *Router) beginFetch(f Fetch) (*Member, error) {
 	if d.fetches.open >= maxFetches {
 		return nil, event.Errorf(event.CodeOverloaded, "%d fetches are waiting, which is the limit; try again later", maxFetches)
 	}
-	m, err := d.join(Join{Subscription: f.Subscription, Version: f.Version, ComputesIDs: f.ComputesIDs, Encode: f.Encode})
+	m, err := d.join(Join{Subscription: f.Subscription, Version: f.Version, ComputesIDs: f.ComputesIDs, Encode: f.Encode}, fetchers)
 	if err != nil {
 		return nil, err
 	}

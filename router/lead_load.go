@@ -48,6 +48,9 @@ func (d *dispatcher) open(v *core.View, s Subscription, now int64) error {
 	if err := d.loadForms(v, q); err != nil {
 		return err
 	}
+	if _, err := d.loadChanges(v, q); err != nil {
+		return err
+	}
 	pending := stateSuspect
 	if t := s.Config.Target; t != nil && t.Push != "" {
 		pending = stateReady // they may wait for their receiver through many leaders, and an outage must make no dead letters
@@ -81,6 +84,7 @@ func (d *dispatcher) remove(q *queue) {
 	d.setLive(q, false)
 	delete(d.queues, q.Config.Name)
 	delete(d.byGeneration, q.Generation)
+	delete(d.changes, q)
 	d.matcher.remove(q)
 	if i := slices.Index(d.work, q); i >= 0 {
 		d.work = slices.Delete(d.work, i, i+1)
@@ -114,7 +118,7 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 	if old != nil && old.Generation == s.Generation {
 		d.matcher.remove(old)
 		old.Config, old.Paused, old.Note = s.Config, s.Paused, s.Note
-		old.where = s.where
+		old.where, old.Actor = s.where, s.Actor
 		old.order = parseOrderKey(s.Config.OrderingKey)
 		if err := old.loadBarriers(v); err != nil {
 			return err
@@ -128,7 +132,7 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 			}
 		}
 		d.enqueue(old)
-		return nil
+		return d.reloadChanges(v, old)
 	}
 	var members []*Member
 	if old != nil {

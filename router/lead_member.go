@@ -42,6 +42,8 @@ type Held struct {
 type Join struct {
 	Subscription string
 	Name         string
+	// Instance tells the starts of a program with one name apart. It may be empty.
+	Instance string
 	// Version of the definition that it runs; 0: of none. It is a member only while the
 	// subscription's is not newer.
 	Version uint32
@@ -68,6 +70,8 @@ type Member struct {
 	fetch       *fetch          // nil: it has a stream
 	streams     forward.Streams // whose requests it forwards
 	cluster     event.Epoch     // to which it takes requests, if its queue forwards them
+	program     uint64          // see programOf
+	joinedAfter int64           // see unseenChange
 
 	// Guarded by the dispatcher's mu, which is locked before mu.
 	queue    *queue
@@ -89,10 +93,10 @@ func (r *Router) Join(j Join) (*Member, error) {
 		return nil, err
 	}
 	defer d.mu.Unlock()
-	return d.join(j)
+	return d.join(j, programOf(&j))
 }
 
-func (d *dispatcher) join(j Join) (*Member, error) {
+func (d *dispatcher) join(j Join, program uint64) (*Member, error) {
 	m := &Member{dispatcher: d, name: j.Name, version: j.Version, computesIDs: j.ComputesIDs, encode: j.Encode, ready: make(chan struct{}, 1)}
 	q := d.queues[j.Subscription]
 	if q == nil {
@@ -101,7 +105,11 @@ func (d *dispatcher) join(j Join) (*Member, error) {
 	if err := m.superseded(q); err != nil {
 		return nil, err
 	}
-	m.queue = q
+	change, err := d.unseenChange(q)
+	if err != nil {
+		return nil, err
+	}
+	m.queue, m.program, m.joinedAfter = q, program, change
 	q.members = append(q.members, m)
 	if q.Linked {
 		m.cluster, j.Answers = forward.ClusterOf(j.Name), nil

@@ -29,7 +29,7 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 		if err := notOlder(event.CodeExists, o.name, s.config, o.config); err != nil {
 			return nil, err
 		}
-		return m.configure(tx, o.name, s, o.config)
+		return m.configure(tx, o.name, s, o.config, true)
 	}
 	if err := count(tx, +1); err != nil {
 		return nil, err
@@ -77,11 +77,14 @@ func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 			return nil, err
 		}
 	}
-	return m.configure(tx, o.name, s, o.config)
+	if err := acceptFilter(tx, o.name, s.generation); err != nil {
+		return nil, err
+	}
+	return m.configure(tx, o.name, s, o.config, false)
 }
 
-// configure gives a subscription another config.
-func (m *Machine) configure(tx *core.Tx, name []byte, s subscription, config []byte) ([]byte, error) {
+// configure gives a subscription another config. byStart: it is the definition that a program sends when it starts.
+func (m *Machine) configure(tx *core.Tx, name []byte, s subscription, config []byte, byStart bool) ([]byte, error) {
 	config, err := retarget(tx, name, s.config, config)
 	if err != nil {
 		return nil, err
@@ -109,6 +112,9 @@ func (m *Machine) configure(tx *core.Tx, name []byte, s subscription, config []b
 		if waits {
 			return nil, event.Errorf(event.CodeCheckFailed, "the ordering key of subscription %q changes only while nothing is pending", name)
 		}
+	}
+	if err := keepOldFilter(tx, &s, config, byStart); err != nil {
+		return nil, err
 	}
 	s.config, s.actor = config, []byte(tx.Principal())
 	putSubscription(tx, name, &s)
@@ -210,6 +216,9 @@ func end(tx *core.Tx, generation uint64) error {
 	tx.Delete(numberKey(kindProgress, generation))
 	if tx.Feature() >= feature.DeliveryIDs {
 		tx.Delete(numberKey(kindForms, generation))
+	}
+	if err := deleteOldFilters(tx, generation); err != nil {
+		return err
 	}
 	return discard(tx, generation, garbagePending)
 }

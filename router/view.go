@@ -77,12 +77,8 @@ func readSubscription(v *core.View, name string, row []byte) (Subscription, erro
 		return Subscription{}, err
 	}
 	out := Subscription{Actor: string(s.actor), Generation: s.generation, ID: s.id, Paused: s.paused, PausedBy: s.pausedBy, Note: string(s.note), Wire: bytes.Clone(s.config), Linked: s.linked}
-	out.Config, err = readConfig(name, s.config)
-	if err == nil {
-		out.where, err = parseWhere(&out.Config)
-	}
-	if err != nil {
-		return Subscription{}, fmt.Errorf("%w: config of %q: %v", errRow, name, err)
+	if err := out.configure(name, s.config); err != nil {
+		return Subscription{}, err
 	}
 	row, err = v.Get(machineName, numberKey(kindProgress, s.generation))
 	if err != nil {
@@ -94,6 +90,18 @@ func readSubscription(v *core.View, name string, row []byte) (Subscription, erro
 	}
 	out.Cursor = g.cursor
 	return out, nil
+}
+
+// configure reads a stored config.
+func (s *Subscription) configure(name string, config []byte) (err error) {
+	s.Config, err = readConfig(name, config)
+	if err == nil {
+		s.where, err = parseWhere(&s.Config)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: config of %q: %v", errRow, name, err)
+	}
+	return nil
 }
 
 // Pending is an event of a generation that is not done.

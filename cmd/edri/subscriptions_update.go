@@ -21,6 +21,9 @@ and applies to events after the cursor. You can change the ordering key only whi
 event is pending. Lowering the version needs --force, and lets workers with the older
 definition connect again.
 
+If the new filter drops waiting events, edri cluster status shows how many. The next
+update ends that alarm, even without flags.
+
 A flag of the target, such as --push, makes you its maker: the nodes then act with your
 rights. An empty --push, --start-workflow or --signal removes that part of the target.`,
 		Example: `  edri subscriptions update orders --ack-wait 2m --max-deliver 20`,

@@ -226,3 +226,10 @@ const (
 )
 
 // Level 6, open.
+const (
+	// FilterLosses makes a subscription keep a replaced filter, and adds the operation that tells how many
+	// events the new one skips.
+	FilterLosses = 6
+	// ChainBacklogs makes a run that continues as new keep the events that it has yet to read.
+	ChainBacklogs = 6
+)

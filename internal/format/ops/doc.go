@@ -150,7 +150,8 @@ const (
 	PurgeAnswers = 153
 
 	// Package router. The leader's own.
-	SetIDForm = 128
+	SetIDForm    = 128
+	TallySkipped = 129
 
 	// Package workflows/engine. AdvanceBulkRepair is the leader's own.
 	DismissRun        = 192

@@ -42,6 +42,7 @@ var alarmKinds = []struct {
 	{regexp.MustCompile(`^subscription (".*?") has been stuck .*it has no members`), "subscription", "Start the program that consumes it.", "edri subscriptions show"},
 	{regexp.MustCompile(`^subscription (".*?") has been stuck `), "subscription", "Look at its oldest pending event. Fix the handler, or skip the event.", "edri subscriptions show"},
 	{regexp.MustCompile(`^subscription (".*?") has no free slot `), "subscription", "", "edri subscriptions show"},
+	{regexp.MustCompile(`^subscription (".*?") skips `), "subscription", "Check whether another handler has taken these events.", "edri subscriptions show"},
 	{regexp.MustCompile(`^subscription (".*?") holds back `), "subscription", "", "edri subscriptions dead"},
 	{regexp.MustCompile(`^subscription (".*?"): `), "subscription", "Check its target.", "edri subscriptions show"},
 	{regexp.MustCompile(`^\S+ more subscriptions? `), "subscription", "", "edri subscriptions ls"},

@@ -34,6 +34,7 @@ var alarmsByIncident = map[string][]string{
 		`2 [more subscriptions are] stuck`,
 		`subscription "a" [has no free slot] for new tunnels`,
 		`subscription "a": [its target takes no events]`,
+		`subscription "a" skips 2 events [that its earlier filter selected]`,
 		`subscription "a": the event at position 4 [may have had two effect ids]`,
 	},
 	"failing-runs": {

@@ -14,6 +14,9 @@ const Attach = 1 << 63
 // JoinHeader, on a Deliver stream, asks the leader for an empty frame once the member has joined.
 const JoinHeader = "Edri-Tell-Join"
 
+// InstanceHeader, on a Deliver stream, differs between two starts of a member's program.
+const InstanceHeader = "Edri-Instance"
+
 // EffectKeysHeader, on Deliver and Fetch, says that the member reads Delivery.effect_key. It is no field,
 // because older nodes refuse fields that they do not know.
 const EffectKeysHeader = "Edri-Effect-Keys"

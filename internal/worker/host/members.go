@@ -56,6 +56,7 @@ func (c *conn) join() (err error) {
 // runMembers has the members run, and waits until they have joined: a program that is told hello may send
 // itself a request. Attempts from another host cannot wait for that.
 func (c *conn) runMembers(ctx context.Context, cluster workflows.Cluster, run func(func() error)) {
+	ctx = hosted.WithInstance(ctx, c.hello.Instance)
 	joins := make(chan struct{}, len(c.hello.Subscriptions))
 	for i, s := range c.hello.Subscriptions {
 		ctx := hosted.WithJoined(ctx, sync.OnceFunc(func() { joins <- struct{}{} }))

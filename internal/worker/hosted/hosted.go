@@ -1,6 +1,11 @@
 package hosted
 
-import "context"
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"sync"
+)
 
 // Settlement refines the verb of a managers.Settlement. The zero Settlement changes nothing.
 type Settlement struct {
@@ -33,4 +38,21 @@ func WithJoined(ctx context.Context, joined func()) context.Context {
 func Joined(ctx context.Context) func() {
 	joined, _ := ctx.Value(joinedKey{}).(func())
 	return joined
+}
+
+type instanceKey struct{}
+
+var thisProcess = sync.OnceValue(rand.Text)
+
+// WithInstance returns a context for client.Consume, which then joins on behalf of another process.
+func WithInstance(ctx context.Context, instance string) context.Context {
+	return context.WithValue(ctx, instanceKey{}, hex.EncodeToString([]byte(instance)))
+}
+
+// Instance returns the value of a header that names the process of WithInstance, or else this one.
+func Instance(ctx context.Context) string {
+	if instance, ok := ctx.Value(instanceKey{}).(string); ok {
+		return instance
+	}
+	return thisProcess()
 }

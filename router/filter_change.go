@@ -1,0 +1,166 @@
+package router
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/wire"
+)
+
+// A new filter takes effect at once. Apply cannot see which events that drops, so it keeps the old filter.
+// The leader counts these events (lead_filters.go), and apply announces each count once.
+
+// maxOldFilters is how many old filters a generation keeps. One more replaces the oldest.
+const maxOldFilters = 16
+
+// getOldFilters returns the old filters of a generation, the oldest first.
+func getOldFilters(tx *core.Tx, generation uint64) ([]oldFilter, error) {
+	if tx.Feature() < feature.FilterLosses {
+		return nil, nil
+	}
+	return readOldFilters(tx.Scan(numberKey(kindOldFilter, generation), eventsEnd(kindOldFilter, generation), false))
+}
+
+// keepOldFilter keeps the filter of s, if config has another. Links change their own filters as handlers come and go.
+func keepOldFilter(tx *core.Tx, s *subscription, config []byte, byStart bool) error {
+	if tx.Feature() < feature.FilterLosses || s.linked {
+		return nil
+	}
+	if same, err := sameFilter(s.config, config); same || err != nil {
+		return err
+	}
+	g, _, err := getProgress(tx, s.generation)
+	if err != nil {
+		return err
+	}
+	older, err := getOldFilters(tx, s.generation)
+	if err != nil {
+		return err
+	}
+	f := oldFilter{stamp: tx.Stamp(), byStart: byStart, end: tx.Position(), config: s.config}
+	f.skipTally = skipTally{passed: g.cursor, counted: g.cursor, through: f.end}
+	if len(older) > 0 {
+		f.stamp = max(f.stamp, older[len(older)-1].stamp+1)
+	}
+	tx.Put(oldFilterKey(s.generation, f.stamp), f.row())
+	if len(older) == maxOldFilters {
+		tx.Delete(oldFilterKey(s.generation, older[0].stamp))
+	}
+	return nil
+}
+
+// sameFilter reports whether two configs select their events in the same words.
+func sameFilter(before, after []byte) (bool, error) {
+	a, filterA, errA := decodeConfig(before)
+	b, filterB, errB := decodeConfig(after)
+	if err := errors.Join(errA, errB); err != nil {
+		return false, fmt.Errorf("%w: config: %w", errRow, err)
+	}
+	return bytes.Equal(filterA, filterB) && a.Stream == b.Stream && a.StreamPrefix == b.StreamPrefix && a.Where == b.Where, nil
+}
+
+// acceptFilter ends the alarms about earlier changes. A count of waiting events that is under way goes on.
+func acceptFilter(tx *core.Tx, name []byte, generation uint64) error {
+	list, err := getOldFilters(tx, generation)
+	for _, f := range list {
+		if f.counted >= f.end {
+			tx.Delete(oldFilterKey(generation, f.stamp))
+		} else {
+			f.byStart = false
+			tx.Put(oldFilterKey(generation, f.stamp), f.row())
+		}
+	}
+	if len(list) > 0 {
+		tx.Note(noteSubscription{string(name), tx.Stamp()})
+	}
+	return err
+}
+
+func deleteOldFilters(tx *core.Tx, generation uint64) error {
+	list, err := getOldFilters(tx, generation)
+	for _, f := range list {
+		tx.Delete(oldFilterKey(generation, f.stamp))
+	}
+	return err
+}
+
+// tallyOp is the leader's operation tally_skipped. It may be repeated.
+//
+//	uvarints: generation, stamp, from | closes | tally
+type tallyOp struct {
+	generation uint64
+	stamp      int64          // of the old filter
+	from       event.Position // the first event that no earlier skipTally has
+	closes     bool           // the row is needed no more
+	skipTally
+}
+
+func (o *tallyOp) encode() []byte {
+	b := binary.AppendUvarint(nil, o.generation)
+	b = binary.AppendUvarint(b, uint64(o.stamp))
+	b = binary.AppendUvarint(b, uint64(o.from))
+	closes := byte(0)
+	if o.closes {
+		closes = 1
+	}
+	return o.append(append(b, closes))
+}
+
+func decodeTally(b []byte) (tallyOp, error) {
+	r := wire.ReadRow(b)
+	o := tallyOp{generation: r.Uvarint(), stamp: int64(r.Uvarint()), from: event.Position(r.Uvarint()), closes: r.Byte() != 0}
+	o.skipTally = readTally(&r)
+	return o, r.Done(wire.ErrMalformed, "tally")
+}
+
+// tallySkipped executes tally_skipped.
+func tallySkipped(tx *core.Tx, o tallyOp) ([]byte, error) {
+	key := oldFilterKey(o.generation, o.stamp)
+	row, err := tx.Get(key)
+	if row == nil || err != nil {
+		return nil, err
+	}
+	f, err := parseOldFilter(key, row)
+	if err != nil || o.counted < f.counted {
+		return nil, err
+	}
+	g, _, err := getProgress(tx, o.generation)
+	if err != nil {
+		return nil, err
+	}
+	if o.closes {
+		tx.Note(noteSubscription{string(g.name), tx.Stamp()})
+		tx.Delete(key)
+		return nil, nil
+	}
+	if o.events > f.events {
+		if err := announceSkipped(tx, &g, &o, o.events-f.events); err != nil {
+			return nil, fmt.Errorf("append what a filter skips: %w", err)
+		}
+	}
+	f.skipTally = o.skipTally
+	tx.Put(key, f.row())
+	return nil, nil
+}
+
+func announceSkipped(tx *core.Tx, g *progress, o *tallyOp, events uint64) error {
+	s, err := ownSubscription(tx, g.name)
+	if err != nil {
+		return err
+	}
+	config, err := appliedConfig(g.name, s.config)
+	if err != nil {
+		return err
+	}
+	data := new(jsonwrite.Object).String("subscription", config.Name).String("generation", strconv.FormatUint(o.generation, 10)).
+		String("from", o.from.String()).String("to", o.last.String()).String("cursor", o.passed.String()).
+		JSON("pending", []byte("0")).String("by", "filter").JSON("events", strconv.AppendUint(nil, events, 10))
+	return announce(tx, &config, lostType, data.Done())
+}

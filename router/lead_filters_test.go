@@ -1,0 +1,224 @@
+package router
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
+)
+
+var paidOrRefunded = &edriv1.SubscriptionConfig{Filter: `{"any":[{"exact":{"type":"paid"}},{"exact":{"type":"refunded"}}]}`}
+
+// deploy is a stage whose subscription s takes payments and refunds.
+type deploy struct{ *stage }
+
+func newDeploy(t *testing.T) deploy {
+	t.Helper()
+	s := newStage(t)
+	s.raw(core.FeatureCommit(feature.FilterLosses, 0))
+	s.subscribe("s", paidOrRefunded)
+	return deploy{s}
+}
+
+// start sends a definition, as a program does.
+func (s deploy) start(config *edriv1.SubscriptionConfig) {
+	s.Helper()
+	op := create("s", config, nil)
+	op.GetCreateSubscription().Ensure = true
+	s.must(op)
+}
+
+// program joins under a name that all instances share.
+func (s deploy) program(instance string, answers ...string) *Member {
+	s.Helper()
+	m, err := s.router.Join(Join{Subscription: "s", Name: "pod/1", Instance: instance, Answers: answers})
+	if err != nil {
+		s.Fatalf("join: %v", err)
+	}
+	return m
+}
+
+// wantAlarm checks that the alarm has a text; empty: that there is no alarm.
+func (s deploy) wantAlarm(text string) {
+	s.Helper()
+	s.wait(5 * leaseTick)
+	s.pass(checkpointTick)
+	s.run()
+	if got := s.alarms[filterAlarm+"s"]; !strings.Contains(got, text) || text == "" && got != "" {
+		s.Errorf("the alarm is %q, want %q", got, text)
+	}
+}
+
+func TestAStartThatNarrowsTheFilterOfALiveMemberIsTold(t *testing.T) {
+	t.Parallel()
+	s := newDeploy(t)
+	s.program("new")
+	s.start(of("paid"))
+	s.program("old").Leave(true)
+	s.wantAlarm("")
+	s.append("refunded", "other", "refunded")
+	s.wantAlarm(`skips 2 events that its earlier filter selected, from position 1 to 3; a program's start changed the filter while member "pod/1"`)
+
+	s.elect()
+	s.append("refunded")
+	s.wantAlarm("skips 2 events")
+	s.program("new")
+	s.wantAlarm("skips 3 events")
+	s.wantNotices(`"by":"filter" "events":2 "from":"1" "to":"3"`, `"events":1 "from":"5" "to":"5"`)
+
+	s.start(paidOrRefunded)
+	s.append("refunded")
+	s.wantAlarm("skips 3 events that its earlier filter selected, from position 1 to 5; to end")
+	s.start(of("paid"))
+	s.append("refunded")
+	s.wantAlarm("skips 5 events") // two old filters select the last two
+	s.must(update("s", of("paid")))
+	s.append("refunded")
+	s.wantAlarm("")
+}
+
+func TestARollbackTakesEffectAndEndsTheCount(t *testing.T) {
+	t.Parallel()
+	s := newDeploy(t)
+	newer := s.program("new")
+	s.start(of("paid"))
+	s.program("old") // before the dispatcher knows the change
+	s.wantAlarm("")
+	newer.Leave(true)
+	m := s.join("s", "m", 9)
+	s.append("refunded", "paid")
+	s.wantAlarm("")
+	m.gets("2")
+	s.wantNotices()
+}
+
+func TestAMemberThatWasAwayAtTheStartIsKnownByItsTypes(t *testing.T) {
+	t.Parallel()
+	s := newDeploy(t)
+	s.start(of("paid"))
+	s.program("old", "paid")
+	s.append("refunded")
+	s.wantAlarm("")
+	s.program("new", "paid", "refunded")
+	s.wantAlarm("skips 1 event ")
+}
+
+func TestAProgramThatFetchesWantsItsFilterForAnHour(t *testing.T) {
+	t.Parallel()
+	s := newDeploy(t)
+	if _, err := s.router.beginFetch(Fetch{Subscription: "s", Limit: 1}); err != nil {
+		t.Fatal(err)
+	}
+	s.start(of("paid"))
+	s.append("refunded")
+	s.wantAlarm("while a member was running")
+	s.pass(wantedFor)
+	s.append("refunded")
+	s.wantAlarm("skips 1 event ")
+}
+
+func TestEachKindOfFilterTellsHowManyWaitingEventsItDrops(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		config *edriv1.SubscriptionConfig
+		events string
+	}{
+		"types":  {of("paid"), "2"},
+		"where":  {&edriv1.SubscriptionConfig{Filter: paidOrRefunded.Filter, Where: `type = "refunded"`}, "1"},
+		"stream": {&edriv1.SubscriptionConfig{Filter: paidOrRefunded.Filter, Stream: "x"}, "3"},
+		"prefix": {&edriv1.SubscriptionConfig{Filter: paidOrRefunded.Filter, StreamPrefix: "x"}, "3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newDeploy(t)
+			m := s.join("s", "m", 1)
+			s.append("refunded", "refunded", "paid", "other", "refunded")
+			s.run()
+			m.gets("1")
+			s.must(update("s", c.config))
+			s.append("refunded", "paid") // these have never waited
+			s.wantAlarm("skips " + c.events + " event")
+			s.wantNotices(`"events":` + c.events)
+			s.pass(skippedFor)
+			s.wantAlarm("")
+			if n := s.rows(kindOldFilter) + len(s.d.changes); n != 0 {
+				t.Errorf("%d old filters are left", n)
+			}
+		})
+	}
+}
+
+func TestDroppedEventsAreToldOnceDespiteLostLeadersAndAnswers(t *testing.T) {
+	t.Parallel()
+	s := newDeploy(t)
+	s.append("refunded", "refunded")
+	s.start(of("paid"))
+	s.must(update("s", of("paid"))) // accepts no count that nobody has seen
+	s.elect()
+	s.step()
+	s.pass(leaseTick)
+	s.step()
+	if len(s.log) != 1 || s.log[0].op != ops.TallySkipped {
+		t.Fatalf("the log has %v, want the tally", s.log)
+	}
+	s.raw(s.log[0].commit)
+	s.drop()
+	s.wait(time.Second)
+	s.elect()
+	s.wantAlarm("skips 2 events")
+	s.wantNotices(`"events":2`)
+	s.must(remove("s"))
+	s.wantAlarm("")
+	if n := s.rows(kindOldFilter); n != 0 {
+		t.Errorf("%d old filters are left", n)
+	}
+}
+
+func TestAFilterThatComesBackInTimeEndsTheAlarm(t *testing.T) {
+	t.Parallel()
+	s := newDeploy(t)
+	s.append("paid", "refunded")
+	s.start(of("paid"))
+	s.wantAlarm("skips 1 event ")
+	s.start(paidOrRefunded)
+	m := s.join("s", "m", 9)
+	s.wantAlarm("")
+	m.gets("1 2")
+}
+
+func TestALongBacklogIsToldAsOneNumber(t *testing.T) {
+	t.Parallel()
+	s := newDeploy(t)
+	var batch [100]*edriv1.Op
+	for range 50 {
+		for i := range batch {
+			s.events++
+			batch[i] = appends("refunded", s.events)
+		}
+		s.do(batch[:]...)
+	}
+	s.start(of("paid"))
+	s.wantAlarm("skips " + event.FormatCount(5000, "event"))
+	s.wantNotices(`"events":5000`)
+}
+
+func TestOldFiltersNeedTheFeatureLevelAndHaveABound(t *testing.T) {
+	t.Parallel()
+	h := newHall(t)
+	h.subscribe("s", of("a"))
+	for i, level := range []uint32{feature.Where, feature.FilterLosses} {
+		h.raw(core.FeatureCommit(level, 0))
+		for range maxOldFilters {
+			h.must(update("s", of("b")))
+			h.publish(1)
+			h.must(update("s", of("a")))
+		}
+		if got := h.rows(kindOldFilter); got != i*maxOldFilters {
+			t.Errorf("level %d keeps %d old filters", level, got)
+		}
+	}
+}

@@ -1,0 +1,102 @@
+package router
+
+import (
+	"bytes"
+	"encoding/binary"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/store"
+)
+
+// oldFilter is the row of a filter that was replaced. Here a filter includes the streams and the where.
+//
+//	version | byStart | uvarint end | tally | config
+type oldFilter struct {
+	// stamp is the time of the change, made unique within the generation. It ends the row's key.
+	stamp int64
+	// byStart: a program's start has replaced it, and no person has updated the subscription since.
+	byStart bool
+	// end was the journal's last position at the change.
+	end event.Position
+	skipTally
+	config []byte // the edri.v1.SubscriptionConfig before the change
+}
+
+// skipTally is the leader's count of the events that an old filter selects, and that the subscription skips.
+//
+//	uvarints: passed, counted, through, events, first, last, found, number of programs | BE8 for each program
+type skipTally struct {
+	// The old filter has judged the positions up to passed. The leader counts in (passed, through], and has
+	// come to counted.
+	passed, counted, through event.Position
+
+	events      uint64
+	first, last event.Position // of these events
+	found       int64          // when the last one was counted, by the cluster's time
+	// programs were members at the change; see programOf.
+	programs []uint64
+}
+
+func (t *skipTally) append(dst []byte) []byte {
+	for _, n := range [...]uint64{
+		uint64(t.passed), uint64(t.counted), uint64(t.through), t.events, uint64(t.first), uint64(t.last), uint64(t.found), uint64(len(t.programs)),
+	} {
+		dst = binary.AppendUvarint(dst, n)
+	}
+	for _, program := range t.programs {
+		dst = binary.BigEndian.AppendUint64(dst, program)
+	}
+	return dst
+}
+
+func readTally(r *wire.Row) skipTally {
+	t := skipTally{
+		passed: event.Position(r.Uvarint()), counted: event.Position(r.Uvarint()), through: event.Position(r.Uvarint()),
+		events: r.Uvarint(), first: event.Position(r.Uvarint()), last: event.Position(r.Uvarint()), found: int64(r.Uvarint()),
+	}
+	programs := r.Uvarint()
+	if programs > uint64(r.Len()/8) {
+		r.Fail()
+		return t
+	}
+	for range programs {
+		t.programs = append(t.programs, r.BE8())
+	}
+	return t
+}
+
+func oldFilterKey(generation uint64, stamp int64) []byte {
+	return binary.BigEndian.AppendUint64(numberKey(kindOldFilter, generation), uint64(stamp))
+}
+
+func (f *oldFilter) row() []byte {
+	row := []byte{rowVersion, 0}
+	if f.byStart {
+		row[1] = 1
+	}
+	row = binary.AppendUvarint(row, uint64(f.end))
+	return append(f.append(row), f.config...)
+}
+
+func parseOldFilter(key, row []byte) (oldFilter, error) {
+	r := wire.ReadRow(row)
+	r.Version(rowVersion)
+	f := oldFilter{stamp: int64(binary.BigEndian.Uint64(key[9:])), byStart: r.Byte() != 0, end: event.Position(r.Uvarint())}
+	f.skipTally = readTally(&r)
+	f.config = bytes.Clone(r.Rest())
+	return f, r.Done(errRow, "old filter")
+}
+
+// readOldFilters reads the rows of a scan, and closes it.
+func readOldFilters(it *store.Iterator) (list []oldFilter, _ error) {
+	defer it.Close()
+	for it.Next() {
+		f, err := parseOldFilter(it.Key(), it.Value())
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, f)
+	}
+	return list, it.Err()
+}
