@@ -126,7 +126,11 @@ func (w *work) dropAwait(r *run, seq uint64) error {
 	}
 	r.dirty = true
 	r.open--
-	return w.removeAwait(r.number, seq, clone(key))
+	key = clone(key)
+	if err := w.noteRead(r, seq, 0); err != nil {
+		return err
+	}
+	return w.removeAwait(r.number, seq, key)
 }
 
 func (w *work) removeAwait(number, seq uint64, key []byte) error {

@@ -73,6 +73,7 @@
 //	'U' BE8 number, update id          BE8 number of the continued run that has the answer, by
 //	                                   that of the first of its chain; see carry_updates.go
 //	'v', 'w', 'k', 'W', 'l', 'j'       waits for events, see awaited.go
+//	'H' BE8 number                     earlier events that a run or its successor may read, see backlog.go
 //	'x' field 0 value BE8 number       index, see attributes.go
 //	'z' type 0 BE8 when, BE8 number    run of the type that has ended
 //	'y' type                           BE8 number of these

@@ -72,6 +72,9 @@ func (w *work) end(r *run, c endRun) error {
 			return err
 		}
 	}
+	if err := w.passBacklog(r, next); err != nil {
+		return err
+	}
 	if err := w.tellParent(r, c.outcome, next); err != nil {
 		return err
 	}

@@ -76,7 +76,7 @@ func (w *work) forget(r *run) error {
 	if err := w.releaseCalls(r); err != nil {
 		return err
 	}
-	if err := w.forgetUnread(r); err != nil {
+	if err := first(w.forgetUnread(r), w.forgetBacklog(r)); err != nil {
 		return err
 	}
 	lo, hi := pairsOf(kindUpdate, r.number)

@@ -416,12 +416,22 @@ func (c *census) waits() {
 	}
 }
 
-// pins checks that each run's history is pinned from its first event, and nothing else is.
+// pins checks that each run's history is pinned from its first event, and nothing else but backlogs.
 func (c *census) pins() {
 	c.Helper()
 	want := map[string]bool{}
 	for _, r := range c.runs {
 		want[fmt.Sprintf("%d %x", r.pin, numberKey(kindRun, r.number))] = true
+		b, err := parseBacklog(c.rows[string(backlogKey(r))], nil)
+		if err != nil {
+			c.Fatalf("backlog: %v", err)
+		}
+		if b != (runBacklog{}) {
+			c.need(backlogKey(r))
+		}
+		if b.held != 0 && r.status == statusRunning {
+			want[fmt.Sprintf("%d %x", b.held, backlogKey(r))] = true
+		}
 	}
 	for pin, err := range c.view.Pins(machineName, core.Pin{}, math.MaxUint64) {
 		if err != nil {

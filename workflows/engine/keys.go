@@ -38,6 +38,7 @@ const (
 	kindWants      = 'W'
 	kindLate       = 'l'
 	kindLook       = 'j'
+	kindBacklog    = 'H'
 	kindBulk       = 'X'
 	kindIndex      = 'x'
 	kindEnded      = 'z'

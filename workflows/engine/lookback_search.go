@@ -86,10 +86,14 @@ func (o *looked) find(v *core.View, query log.Query, selects func(*log.Record) (
 	return err
 }
 
-// findFirst takes the first event that is selected. The error is compacted if that event came after the run
-// began, and was purged.
+// findFirst takes the first event that is selected. The error is compacted if that event came after the run's
+// chain began, and was purged.
 func (o *looked) findFirst(v *core.View, query log.Query, selects func(*log.Record) (bool, error)) error {
 	r, err := viewRun(v, o.number)
+	if err != nil {
+		return err
+	}
+	owed, err := owedAfter(v, r)
 	if err != nil {
 		return err
 	}
@@ -110,7 +114,7 @@ func (o *looked) findFirst(v *core.View, query log.Query, selects func(*log.Reco
 		switch {
 		case selected && gone == nil:
 			return o.take(&rec)
-		case selected && rec.Position > r.pin:
+		case selected && rec.Position > owed:
 			return gone
 		}
 	}

@@ -99,6 +99,9 @@ func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 		}
 	}
 	r.next, r.dirty = next.number, true
+	if err := w.copyBacklog(r, next); err != nil {
+		return nil, err
+	}
 	if !o.drop {
 		if err := w.moveUnread(r, next); err != nil {
 			return nil, err

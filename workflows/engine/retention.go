@@ -14,6 +14,9 @@ import (
 // code may wait for any of them (lookback.go). A run that has ended needs its history. Either stops a
 // rule at the pin, so a rule that has passed the pin ends nothing of the history.
 func pinNeeds(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
+	if p.Name[0] == kindBacklog { // it needs the rest, even if a rule has taken the beginning
+		return max(p.Position, q.From), nil
+	}
 	if p.Position < q.From {
 		return 0, nil
 	}
