@@ -23,7 +23,8 @@ func (a *app) linksListCommand() *cobra.Command {
             or paused
   SENT      position up to which the other side has the chosen events / last position here
   RECEIVED  the same for the journal of the other side
-  BEHIND    positions from the oldest waiting event to the end, in both directions
+  POSITIONS BEHIND
+            from the oldest waiting event to the end, in both directions
   LAG       age of the oldest waiting event
   EVENTS/S  recent rate, in both directions
   PROBLEM   since when and why the link is not connected, or why it is stalled`,
@@ -53,7 +54,7 @@ func (a *app) writeLinks(links []client.Link) error {
 		return nil
 	}
 	table := newTable(a.stdout)
-	fmt.Fprintln(table, "NAME\tSTATE\tSENT\tRECEIVED\tBEHIND\tLAG\tEVENTS/S\tPROBLEM")
+	fmt.Fprintln(table, "NAME\tSTATE\tSENT\tRECEIVED\tPOSITIONS BEHIND\tLAG\tEVENTS/S\tPROBLEM")
 	for _, l := range links {
 		problem := "-"
 		if l.State != client.LinkConnected {

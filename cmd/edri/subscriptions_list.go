@@ -23,7 +23,9 @@ answer comes from a follower.
 
   STATE      active, paused, blocked by too many pending events, or down if the target takes none
   CURSOR     every matching event up to here is done, pending or dead
-  BEHIND     positions from the cursor to the journal's end, matching or not
+  POSITIONS BEHIND
+             from the cursor to the journal's end, matching or not;
+             edri subscriptions show counts the events that wait
   PENDING    unfinished events up to the cursor
   IN FLIGHT  deliveries that members hold
   DEAD       dead letters
@@ -65,9 +67,9 @@ func (a *app) listSubscriptions(ctx context.Context, chosen subscriptionChoice, 
 		func(ctx context.Context, c *client.Client) iter.Seq2[client.SubscriptionInfo, error] {
 			return only(c.Subscriptions(ctx, chosen.prefix, client.Linearizable), chosen.keeps)
 		},
-		fmt.Sprintf("%-7s  %10s  %10s  %8s  %9s  %8s  %7s  %s", "STATE", "CURSOR", "BEHIND", "PENDING", "IN FLIGHT", "DEAD", "MEMBERS", "NAME"),
+		fmt.Sprintf("%-7s  %10s  %16s  %8s  %9s  %8s  %7s  %s", "STATE", "CURSOR", "POSITIONS BEHIND", "PENDING", "IN FLIGHT", "DEAD", "MEMBERS", "NAME"),
 		func(b []byte, s client.SubscriptionInfo) []byte {
-			b = fmt.Appendf(b, "%-7s  %10d  %10d  %8d  %9d  %8d  %7d  %s",
+			b = fmt.Appendf(b, "%-7s  %10d  %16d  %8d  %9d  %8d  %7d  %s",
 				explain.SubscriptionState(s), s.Cursor, s.Behind, s.Pending, s.InFlight, s.Dead, s.Members, printable(s.Name))
 			if s.Target != nil {
 				b = fmt.Appendf(b, "  (%s)", printable(explain.TargetText(s.Target)))

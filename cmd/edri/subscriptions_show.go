@@ -18,7 +18,8 @@ func (a *app) subscriptionsShowCommand() *cobra.Command {
 		Short: "Show a subscription's settings and progress",
 		Long: `Show a subscription's settings, progress and oldest pending events. Each pending event
 has its number of failures, its next retry and its last error. "matching" counts the
-matching events after the cursor. For a large backlog it is a lower bound.`,
+matching events after the cursor. For a large backlog it is a lower bound. These and the
+pending events wait.`,
 		Example: `  edri subscriptions show orders
   edri subscriptions show orders --pending 1000 --output json`,
 		Args: cobra.ExactArgs(1),
@@ -73,7 +74,7 @@ func (a *app) writeSubscription(s client.SubscriptionInfo) error {
 	}
 	row("generation", s.Generation)
 	row("cursor", s.Cursor)
-	row("behind", s.Behind)
+	row("behind", fmt.Sprintf("%d (positions, matching or not)", s.Behind))
 	if b := s.Backlog; b != nil && b.More {
 		row("matching", fmt.Sprintf("%d or more", b.Matching))
 	} else if b != nil {

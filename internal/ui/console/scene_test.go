@@ -46,7 +46,7 @@ func TestPagesShowTheScene(t *testing.T) {
 	scene := consoletest.Fill(t, h.client, servertest.Node(t, nil))
 	h.await("workflows", "fulfil 10 5 1 2 13")
 	for path, parts := range map[string][]string{
-		"subscriptions":                {"invoices failing 1", "tax service: 503", "mail active 1", "search-index no member", "archive paused"},
+		"subscriptions":                {"Positions behind", "invoices failing 1", "tax service: 503", "mail active 1", "search-index no member", "archive paused"},
 		"subscription?name=invoices":   {"has failed 1 time, and holds back the key invoice/10", "6 customer c-1 has no address", `3 total: cannot read "seven"`, "of its key"},
 		"runs":                         {"5 paused", "2 failed", "retrying-1 failing", "the bank is busy"},
 		"runs?filter=customer%3D7%3D":  {"invalid", "How to write a filter"},
