@@ -27,7 +27,7 @@ const (
 	fillOps = 250
 )
 
-// postponed is a workflow whose runs never begin during the benchmark.
+// postponed is a workflow whose runs are delayed, or wait for a worker.
 var postponed = workflows.Define("bench-postponed", 1, func(workflows.Context, struct{}) (struct{}, error) {
 	return struct{}{}, nil
 })
@@ -47,7 +47,6 @@ var namedWrites = []namedWrite{
 		return client.AppendOp("order/"+name, 0, event.Event{Source: "/bench", Type: "bench.placed"})
 	}},
 	{"starts of runs", 900, func(name string) client.Op {
-		// A run that waits for a worker would take memory of the leader.
 		return client.StartRunOp(workflows.Start{ID: name, Type: postponed.Name(), Delay: 24 * time.Hour})
 	}},
 }
@@ -130,8 +129,8 @@ func (b *bench) compareCapped(ctx context.Context, groups []memoryGroup) error {
 	return nil
 }
 
-// fillState gives each kind of write an equal share of the state.
-func (b *bench) fillState(ctx context.Context) error {
+// definePostponed leaves the workflow without a worker.
+func (b *bench) definePostponed(ctx context.Context) error {
 	w, err := b.work(ctx, postponed)
 	if err != nil {
 		return err
@@ -140,7 +139,12 @@ func (b *bench) fillState(ctx context.Context) error {
 		known, err := w.client.Definitions(ctx)
 		return len(known) > 0, err
 	})
-	if err := errors.Join(err, w.stop()); err != nil {
+	return errors.Join(err, w.stop())
+}
+
+// fillState gives each kind of write an equal share of the state.
+func (b *bench) fillState(ctx context.Context) error {
+	if err := b.definePostponed(ctx); err != nil {
 		return err
 	}
 	c, err := client.New(client.Config{Servers: b.cluster.URLs()})

@@ -167,6 +167,7 @@ var all = []struct {
 	{"large", (*bench).largeEvents, "appends of 16 KiB beside NATS, after 'make peers'"},
 	{"scattered", (*bench).scattered, "puts of random keys at 700,000 keys, divided by the first 100,000; beside etcd after 'make peers'"},
 	{"capped", (*bench).capped, "writes with a state four times a node's memory, divided by the same with memory to spare; beside etcd after 'make peers'; needs 6 GB and the right to make cgroups"},
+	{"waiting", (*bench).waiting, "memory of a node with 192 MiB while two million runs wait for a worker; needs 4 GB and the right to make cgroups"},
 	{"dbos", (*bench).dbos, "runs of three steps beside DBOS's Go SDK, after 'make peers outside'"},
 	{"steps", (*bench).steps, "runs of three steps in each SDK, beside the TypeScript SDKs of DBOS and Restate; after 'make peers outside'"},
 	{"traces", (*bench).traces, "rates with traces divided by rates without, on one node"},

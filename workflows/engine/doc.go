@@ -53,7 +53,7 @@
 //	'm' BE8 number                     details of a run: attributes, memo, note, parent,
 //	                                   scheduled
 //	'o' BE8 number                     outcome of a run: result, error
-//	'b' BE8 number                     run that needs a worker
+//	'b' BE8 number                     run that needs a worker, see ready.go
 //	'e' BE8 number, BE8 n              entry of the inbox
 //	'S' BE8 number                     counts of a run's unread signals, see unread.go
 //	'G' BE8 list, name, 0, BE8 order   a start whose signal is unread, see unread_starts.go
@@ -113,7 +113,8 @@
 // The leader's dispatcher keeps a run with one worker, which has its code in memory, and
 // sends that the entries which come. Nothing of that is replicated, and nothing depends
 // on it but that work is not done twice for nothing. Which worker that is follows from the
-// slots that these have for steps, see lead_slots.go.
+// slots that these have for steps, see lead_slots.go. Of the runs that wait for a worker, it keeps only
+// the first in memory (lead_overflow.go).
 //
 // It also says in the log which version of a workflow new runs begin with, since only it sees
 // the workers: lead_versions.go. For the same reason it says whether a run has hashed ids: lead_rules.go.

@@ -223,6 +223,7 @@ func (w *work) lose(list []lost) ([]byte, error) {
 			if err := w.losePermits(r); err != nil {
 				return nil, err
 			}
+			w.restamp(r)
 		}
 	}
 	return nil, nil

@@ -35,7 +35,9 @@ type dispatcher struct {
 	mu     sync.Mutex
 	loaded atomic.Bool
 	closed bool
-	// tasks are the runs that need a worker or have one.
+
+	overflows overflows
+	// tasks are the runs that need a worker or have one, except those of overflows.
 	tasks    map[uint64]*task
 	queues   map[pool]*queue
 	sessions map[*Session]bool
@@ -104,25 +106,13 @@ func (l *Leader) run(ctx context.Context) error {
 	return nil
 }
 
-// load takes over the runs that need a worker. They may have one, of the leader before:
-// it has some time to say so.
+// load takes over the runs that need a worker, and the versions.
 func (d *dispatcher) load() error {
 	v := d.node.View()
 	defer v.Close()
-	it := v.Scan(machineName, []byte{kindReady}, []byte{kindReady + 1}, false)
-	defer it.Close()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	until := d.node.Now() + int64(adoptionTime)
-	for it.Next() {
-		r, err := viewRun(v, second(it.Key()))
-		if err != nil {
-			return err
-		}
-		t := d.add(noteOf(r))
-		d.leaveAlone(t, until)
-	}
-	if err := errors.Join(it.Err(), d.versions.load(v)); err != nil {
+	if err := errors.Join(d.loadReady(v), d.versions.load(v)); err != nil {
 		return err
 	}
 	d.loaded.Store(true)
@@ -170,6 +160,7 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 		switch n := n.(type) {
 		case noteRun:
 			d.troubles.changed(n)
+			d.overflows.changed(&n)
 			d.changed(n)
 		case noteStep:
 			d.troubles.step(n, d.node.Now())
@@ -192,6 +183,15 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	if err := d.tick(d.node.Now()); err != nil {
 		return false, err
 	}
+	if busy, err = d.serve(); err != nil {
+		return false, err
+	}
+	read, err := d.refill() // last, so that the notes of its view come before its runs are given out
+	return busy || read, err
+}
+
+// serve sends workers their entries and runs, or else looks for troubles. It reports whether there is more.
+func (d *dispatcher) serve() (busy bool, err error) {
 	if len(d.fed)+len(d.asks) == 0 && !d.wanted() && d.troubles.survey == nil {
 		return false, nil
 	}
@@ -229,6 +229,9 @@ func (d *dispatcher) tick(now int64) error {
 // changed takes over how a run stands.
 func (d *dispatcher) changed(n noteRun) {
 	t := d.tasks[n.number]
+	if d.spills(t, &n) {
+		return
+	}
 	if t != nil && t.of.Version != n.version {
 		t.revoke("it goes on with another version")
 		d.drop(t)

@@ -37,6 +37,8 @@ func (s *Session) pools() []pool {
 type queue struct {
 	tasks   []*task
 	workers []*Session
+
+	overflow overflow
 }
 
 // enqueue lets a task wait for a worker.
@@ -114,7 +116,7 @@ func (d *dispatcher) giveOut(v *core.View) (more bool, err error) {
 				return false, err
 			}
 		}
-		if len(q.tasks) == 0 && len(q.workers) == 0 {
+		if len(q.tasks) == 0 && len(q.workers) == 0 && q.overflow.isEmpty() {
 			delete(d.queues, of)
 		}
 	}

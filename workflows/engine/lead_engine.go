@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/base/inbox"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/timers"
+	"github.com/edri-io/edri/workflows"
 )
 
 // Node is the part of a node that the leader's loop needs.
@@ -122,7 +123,8 @@ func (e *Engine) lead(node Node) *dispatcher {
 	d := &dispatcher{
 		node: node, logger: e.logger, inbox: inbox.New(), looks: make(chan struct{}, 1),
 		troubles: newTroubles(), versions: versions{of: map[string]*served{}},
-		tasks: map[uint64]*task{}, queues: map[pool]*queue{},
+		overflows: overflows{front: maxFront, counts: map[demandOf]int{}, moving: map[workflows.Workflow]int{}},
+		tasks:     map[uint64]*task{}, queues: map[pool]*queue{},
 		sessions: map[*Session]bool{}, queries: map[uint64]*query{},
 	}
 	if e.TimeStep != nil {

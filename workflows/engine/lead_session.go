@@ -79,6 +79,9 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 	var attached []uint64
 	for _, h := range w.Held {
 		if h.Advance == foreign.Attach {
+			if err := d.recall(v, h.Number); err != nil {
+				return nil, err
+			}
 			attached = append(attached, h.Number)
 			continue
 		}

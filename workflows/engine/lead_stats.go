@@ -61,6 +61,9 @@ func (e *Engine) Stats(v *core.View) (Stats, error) {
 			s.Unresolved += len(g.runs)
 		}
 	}
+	for _, n := range d.waitingInOverflows() {
+		s.Ready += n
+	}
 	for _, t := range d.tasks {
 		if t.holder == nil && t.ready && !t.paused {
 			s.Ready++

@@ -219,6 +219,7 @@ func (d *dispatcher) judge(now int64) error {
 type adder = func(subject string, first uint64, runs int, tell func(run string) core.PrivateAlarm)
 
 func (d *dispatcher) unattendedTroubles(now int64, add adder) {
+	overflows := d.waitingInOverflows()
 	for of, q := range d.queues {
 		t := d.first(q)
 		if t == nil {
@@ -228,7 +229,7 @@ func (d *dispatcher) unattendedTroubles(now int64, add adder) {
 			d.troubles.judging.at(t.since+int64(unattendedLong), judgeEvery)
 			continue
 		}
-		waiting, workers := len(q.tasks), len(q.workers)
+		waiting, workers := len(q.tasks)+overflows[of], len(q.workers)
 		subject := fmt.Sprintf("%s%s: version %d", troubleAlarm, of.Type, of.Version)
 		if of.rules >= replayrules.AllInputs {
 			subject += ", newer workers"

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/edri-io/edri/core"
@@ -150,6 +151,14 @@ func (d *dispatcher) countWaiting(get func(workflows.Workflow) *Version, countRu
 	if !countRuns {
 		return
 	}
+	for of, n := range d.countOverflows() {
+		if !of.paused {
+			get(of.pool().Workflow).Waiting += n
+		}
+		if of.unbegun {
+			get(of.pool().Workflow).Unbegun += n
+		}
+	}
 	for _, t := range d.tasks {
 		if d.waits(t) {
 			get(t.of).Waiting++
@@ -167,10 +176,21 @@ func (e *Engine) MoveRuns(ctx context.Context, typ string, from, to uint32) (mov
 	if err != nil {
 		return 0, err
 	}
-	runs, to, err := d.toMove(workflows.Workflow{Type: typ, Version: from}, to)
-	if err != nil {
-		return 0, err
+	of := workflows.Workflow{Type: typ, Version: from}
+	defer d.holdOverflow(of)()
+	runs, to, err := d.toMove(of, to)
+	for rest := (numbers{0, math.MaxUint64}); err == nil; runs, err = d.unbegunInOverflow(of, &rest) {
+		n, err := d.move(ctx, runs, to)
+		moved += n
+		if err != nil || rest.isEmpty() {
+			return moved, err
+		}
 	}
+	return moved, err
+}
+
+// move commits that runs begin with another version.
+func (d *dispatcher) move(ctx context.Context, runs []uint64, to uint32) (moved int, _ error) {
 	for some := range slices.Chunk(runs, maxMoved) {
 		done := make(chan *event.Error, 1)
 		d.node.Enqueue(ops.MoveRuns, (&moveOp{runs: some, version: to}).encode(), func(err *event.Error) { done <- err })

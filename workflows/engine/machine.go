@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/timers"
 )
@@ -183,13 +184,15 @@ func (w *work) put() {
 		r.set(flagReady, r.status == statusRunning && !r.is(flagDelayed) && (r.is(flagBusy) || r.unread()))
 		if r.is(flagReady) != (r.was&flagReady != 0) {
 			if r.is(flagReady) {
-				w.tx.Put(numberKey(kindReady, r.number), []byte{rowVersion})
+				w.putReady(r)
 			} else {
 				w.tx.Delete(numberKey(kindReady, r.number))
 			}
 		}
 		w.tx.Put(numberKey(kindRun, r.number), r.append(space[:0]))
-		w.tx.Note(noteOf(r))
+		n := noteOf(r)
+		n.stamped = w.tx.Feature() >= feature.ReadyStamps
+		w.tx.Note(n)
 	}
 	w.runs = nil
 }

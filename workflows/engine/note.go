@@ -23,6 +23,9 @@ type noteRun struct {
 	version       uint32
 	rules         uint32 // that its worker must know; 0: none
 	undecided     bool   // see run.undecided
+
+	demanded, demands demand // before and after
+	stamped           bool   // the cluster has feature.ReadyStamps
 }
 
 // standing is a run's status, or standingPaused.
@@ -59,6 +62,7 @@ func noteOf(r *run) noteRun {
 		number: r.number, advance: r.advance, last: r.last,
 		ready: r.is(flagReady), paused: r.is(flagPaused), blocked: r.is(flagBlocked), ended: r.status != statusRunning,
 		unbegun: r.unbegun(), free: r.marked(markFree), typ: string(r.typ), version: r.version,
+		demanded: r.demanded, demands: r.demand(),
 	}
 }
 

@@ -135,6 +135,8 @@ type run struct {
 	was     byte     // flags of the row as it stands
 	counted standing // of the row as it stands; zero: there is none yet
 	came    uint64   // last, before the advance in execution
+
+	demanded demand // of the row as it stands
 }
 
 func (r *run) is(flag byte) bool { return r.flags&flag != 0 }
@@ -282,6 +284,7 @@ func parseRun(number uint64, row []byte) (*run, error) {
 	if layout == keyedVersion && copy(r.key[:], b.Text()) != len(r.key) {
 		b.Fail()
 	}
+	r.demanded = r.demand()
 	return r, b.Done(errRow, "run")
 }
 

@@ -232,4 +232,6 @@ const (
 	FilterLosses = 6
 	// ChainBacklogs makes a run that continues as new keep the events that it has yet to read.
 	ChainBacklogs = 6
+	// ReadyStamps makes a run keep since when it needs a worker, so that the leader need not keep it in memory.
+	ReadyStamps = 6
 )

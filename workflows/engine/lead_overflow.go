@@ -1,0 +1,235 @@
+package engine
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows"
+)
+
+// The leader keeps only the front of each queue in memory. The other waiting runs are its overflow: they have
+// a row 'b' and no task. A queue knows between which numbers they lie, and reads them as its front shrinks.
+//
+// A worker of an earlier leader may have had a run of the overflow, if its row is older than this leader
+// (ready.go). Such a run is noted as lost when its turn comes.
+
+// maxFront is the length of a queue from which on new runs go to its overflow. Reading the overflow
+// adds up to a fifth, so that new runs cannot starve it.
+const maxFront = 10_000
+
+// overflows is what the leader knows about the overflows of all queues.
+type overflows struct {
+	front int  // maxFront, but in tests
+	used  bool // there has been an overflow
+	// began is the last stamp before this leader. Until adoptUntil, workers may show the runs that they have.
+	began, adoptUntil int64
+	// counts has all runs that need a worker, with or without a task.
+	counts map[demandOf]int
+	// moving counts the calls of MoveRuns. No overflow of their versions is read meanwhile.
+	moving map[workflows.Workflow]int
+}
+
+// demandOf is a demand for the workers of a workflow.
+type demandOf struct {
+	typ string
+	demand
+}
+
+func (k demandOf) pool() pool {
+	return pool{workflows.Workflow{Type: k.typ, Version: k.version}, k.rules}
+}
+
+// overflow is that of one queue.
+type overflow struct {
+	// pass is being read, in the order of numbers. Runs that come meanwhile wait for the next pass.
+	pass, next numbers
+	// suspects are the tasks that join the queue once they are noted as lost.
+	suspects []*task
+}
+
+func (o *overflow) isEmpty() bool { return o.pass.isEmpty() && o.next.isEmpty() }
+
+// piece is how many rows are read at a time.
+func (o *overflows) piece() int { return max(o.front/10, 1) }
+
+func (o *overflows) count(typ string, of demand, by int) {
+	if !of.ready {
+		return
+	}
+	key := demandOf{typ, of}
+	o.counts[key] += by
+	if o.counts[key] == 0 {
+		delete(o.counts, key)
+	}
+}
+
+func (o *overflows) changed(n *noteRun) {
+	if n.demanded != n.demands {
+		o.count(n.typ, n.demanded, -1)
+		o.count(n.typ, n.demands, +1)
+	}
+}
+
+// loadReady takes over the runs that need a worker. They may have one, of the leader before: it has some
+// time to say so.
+func (d *dispatcher) loadReady(v *core.View) error {
+	all := numbers{0, math.MaxUint64}
+	err := all.takeReady(v, math.MaxInt, func(r *run, _ int64) {
+		n := noteOf(r)
+		d.overflows.count(n.typ, n.demands, +1)
+		switch q := d.queueOf(&n); {
+		case n.paused || v.Feature < feature.ReadyStamps:
+			d.add(n)
+		case len(q.overflow.suspects) < d.overflows.front:
+			q.overflow.suspects = append(q.overflow.suspects, d.add(n))
+		default:
+			d.spill(q, n.number)
+		}
+	})
+	d.overflows.began, d.overflows.adoptUntil = v.Stamp, d.node.Now()+int64(adoptionTime)
+	for _, number := range slices.Sorted(maps.Keys(d.tasks)) {
+		d.leaveAlone(d.tasks[number], d.overflows.adoptUntil)
+	}
+	return err
+}
+
+func (d *dispatcher) queueOf(n *noteRun) *queue { return d.queue(demandOf{n.typ, n.demands}.pool()) }
+
+func (d *dispatcher) spill(q *queue, number uint64) {
+	d.overflows.used = true
+	q.overflow.next.include(number)
+}
+
+// spills reports whether a changed run belongs to an overflow, and puts it there. t is its task, or nil.
+func (d *dispatcher) spills(t *task, n *noteRun) bool {
+	if !n.stamped || !n.ready || t != nil && (t.holder != nil || t.until != 0 || !n.unbegun) {
+		return false
+	}
+	q := d.queueOf(n)
+	stays := t == nil && n.demanded.ready
+	if !stays && (len(q.tasks) < d.overflows.front || n.paused || t != nil && (t.queued == q || t.deciding && n.undecided)) {
+		return false
+	}
+	delete(d.tasks, n.number)
+	d.spill(q, n.number)
+	return true
+}
+
+// refill reads a piece of each overflow whose queue has room, and reports whether there was one.
+func (d *dispatcher) refill() (read bool, _ error) {
+	for of, q := range d.queues {
+		o := &q.overflow
+		for len(o.suspects) > 0 && (o.suspects[0].until == 0 || d.tasks[o.suspects[0].number] != o.suspects[0]) {
+			o.suspects[0] = nil
+			o.suspects = o.suspects[1:]
+		}
+		if o.isEmpty() || d.overflows.moving[of.Workflow] > 0 {
+			continue
+		}
+		d.first(q) // drops the tasks that wait no more
+		if len(q.tasks)+len(o.suspects) >= d.overflows.front+d.overflows.piece() {
+			continue
+		}
+		if err := d.readOverflow(of, o); err != nil {
+			return false, err
+		}
+		read = true
+	}
+	return read, nil
+}
+
+func (d *dispatcher) readOverflow(of pool, o *overflow) error {
+	if o.pass.isEmpty() {
+		o.pass, o.next = o.next, numbers{}
+	}
+	v := d.node.View()
+	defer v.Close()
+	d.ticks.changed(tick)
+	d.versions.moves.changed(moveEvery)
+	return o.pass.takeReady(v, d.overflows.piece(), func(r *run, stamp int64) {
+		if d.tasks[r.number] != nil || r.is(flagPaused) || string(r.typ) != of.Type || r.version != of.Version || r.needs() != of.rules {
+			return
+		}
+		t := d.add(noteOf(r))
+		if stamp <= d.overflows.began {
+			d.leaveAlone(t, d.overflows.adoptUntil)
+			o.suspects = append(o.suspects, t)
+			return
+		}
+		d.enqueue(t)
+		t.since = stamp
+	})
+}
+
+// recall gives a run of an overflow its task, because a worker of an earlier leader has attempts of it.
+func (d *dispatcher) recall(v *core.View, number uint64) error {
+	if d.tasks[number] != nil {
+		return nil
+	}
+	one := numbers{number, number + 1}
+	return one.takeReady(v, 1, func(r *run, stamp int64) {
+		if d.overflows.used && stamp <= d.overflows.began {
+			d.leaveAlone(d.add(noteOf(r)), d.overflows.adoptUntil)
+		}
+	})
+}
+
+// countOverflows returns how many runs the overflows have. It walks all tasks.
+func (d *dispatcher) countOverflows() map[demandOf]int {
+	if !d.overflows.used {
+		return nil
+	}
+	counts := maps.Clone(d.overflows.counts)
+	for _, t := range d.tasks {
+		counts[demandOf{t.of.Type, demand{ready: t.ready, paused: t.paused, unbegun: t.unbegun, version: t.of.Version, rules: t.rules}}]--
+	}
+	maps.DeleteFunc(counts, func(_ demandOf, n int) bool { return n <= 0 })
+	return counts
+}
+
+// waitingInOverflows is countOverflows by queue, without the paused runs.
+func (d *dispatcher) waitingInOverflows() map[pool]int {
+	waiting := map[pool]int{}
+	for of, n := range d.countOverflows() {
+		if !of.paused {
+			waiting[of.pool()] += n
+		}
+	}
+	return waiting
+}
+
+// holdOverflow keeps the runs in the overflows of a version where they are, until release is called.
+func (d *dispatcher) holdOverflow(of workflows.Workflow) (release func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.overflows.moving[of]++
+	return func() {
+		d.inbox.Add(func() {
+			d.overflows.moving[of]--
+			if d.overflows.moving[of] == 0 {
+				delete(d.overflows.moving, of)
+			}
+		})
+	}
+}
+
+// unbegunInOverflow is unbegunOf for the runs without a task. It takes a piece off rest.
+func (d *dispatcher) unbegunInOverflow(of workflows.Workflow, rest *numbers) (runs []uint64, _ error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.overflows.used || d.node.Now() < d.overflows.adoptUntil {
+		*rest = numbers{}
+		return nil, nil
+	}
+	v := d.node.View()
+	defer v.Close()
+	err := rest.takeReady(v, maxMoved, func(r *run, _ int64) {
+		if d.tasks[r.number] == nil && r.unbegun() && string(r.typ) == of.Type && r.version == of.Version {
+			runs = append(runs, r.number)
+		}
+	})
+	return runs, err
+}
