@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
+	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 // Each fragment of docs/gateway-sockets.md becomes a part of a site, and does as the guide says.

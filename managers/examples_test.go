@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	_ "github.com/edri-io/edri/internal/base/uncached"
 	"github.com/edri-io/edri/managers"
 )
 

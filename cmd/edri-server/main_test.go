@@ -12,6 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/edri-io/edri/internal/base/freeport"
+	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 func TestMain(m *testing.M) {

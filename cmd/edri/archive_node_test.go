@@ -4,6 +4,8 @@ import (
 	"os"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 // archivingNode runs another node, with an archive in a new folder, until the script ends. It sets EDRI_URL.

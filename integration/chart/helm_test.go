@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/integration/outside"
 	"github.com/edri-io/edri/internal/base/slow"
+	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 // installation is what Kubernetes has before Helm runs.

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	_ "github.com/edri-io/edri/internal/base/uncached" // for all tests that use this package
 )
 
 // programs are the folders of the binaries that tests run.

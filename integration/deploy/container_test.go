@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 // image is an unpacked archive of make dist.

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/internal/base/release"
+	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 // emptyPackages makes packages with the names and platforms of edri's own.

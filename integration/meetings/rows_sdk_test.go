@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
+	_ "github.com/edri-io/edri/internal/base/uncached"
 	"github.com/edri-io/edri/managers"
 )
 

@@ -6,6 +6,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 func TestOutputOfRealCompressorsIsRead(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/edri-io/edri/integration/outside"
 	"github.com/edri-io/edri/internal/base/objects"
+	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 func open(t *testing.T, place string, cfg objects.S3Config) objects.Store {

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/spf13/pflag"
+
+	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 func TestAnyNameStaysAnArgument(t *testing.T) {

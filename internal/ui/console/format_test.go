@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/base/shell"
+	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 func TestFiguresAreShort(t *testing.T) {

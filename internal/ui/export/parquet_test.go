@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/outside"
+	_ "github.com/edri-io/edri/internal/base/uncached"
 	"github.com/edri-io/edri/internal/format/eventrow"
 )
 
