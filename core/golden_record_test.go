@@ -25,9 +25,12 @@ import (
 // Of longer logs the golden file has the beginning, and of those that are many bytes when
 // compressed nothing: it must stay small.
 const (
-	maxGoldenEntries = 1000
+	maxGoldenEntries = 2000
 	maxGoldenBytes   = 3 << 10
 )
+
+// onlyLogs matches the logs that are kept at any size, because no small log has their operations.
+var onlyLogs = regexp.MustCompile(`^server |ABulkRepairOutlives`)
 
 var recordFrom = flag.String("golden.from", "", "write testdata/entries-new.gz from the logs in this folder")
 
@@ -35,7 +38,7 @@ var recordFrom = flag.String("golden.from", "", "write testdata/entries-new.gz f
 // (entry, configuration), uvarint index, term and length, bytes.
 func TestRecordEntries(t *testing.T) {
 	if *recordFrom == "" {
-		t.Skip("testdata/record/entries runs it")
+		t.Skip("nothing to check: testdata/record/entries runs this recorder")
 	}
 	files, err := filepath.Glob(filepath.Join(*recordFrom, "*"))
 	if err != nil {
@@ -55,8 +58,7 @@ func TestRecordEntries(t *testing.T) {
 		if err := g.record(t, []byte(raw)); err != nil {
 			t.Logf("%s ends at entry %d: %v", g.Name, len(g.Entries)+1, err)
 		}
-		chosen := strings.HasPrefix(name, "server ") // for operations that only whole nodes use
-		if len(g.Entries) > 1 && (chosen || len(packGolden(t, []goldenCore{g})) < maxGoldenBytes) {
+		if len(g.Entries) > 1 && (onlyLogs.MatchString(name) || len(packGolden(t, []goldenCore{g})) < maxGoldenBytes) {
 			cores = append(cores, g)
 		}
 	}
