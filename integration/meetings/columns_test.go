@@ -14,8 +14,6 @@ const (
 	day = 24 * time.Hour
 	// holdAge is how long subscriptions and links keep events from retention.
 	holdAge = 10 * day
-	// releasedLevel is the feature level of the last release.
-	releasedLevel = 4
 	// restoreToATime is the column that needs an archive.
 	restoreToATime = "restore to a time"
 )
@@ -35,6 +33,12 @@ var upgrade = column{"upgrade", func(s *site) {
 	s.startNode()
 	s.goOn("new")
 }}
+
+// lastUpgrade begins at the last release, and upgrade at the release before it.
+var lastUpgrade = column{"last upgrade", upgrade.happen}
+
+// firstLevels has the feature level at which each upgrade begins.
+var firstLevels = map[string]uint32{upgrade.name: 4, lastUpgrade.name: 5}
 
 var columns = []column{
 	{"restore", func(s *site) {

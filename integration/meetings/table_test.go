@@ -1,6 +1,7 @@
 package meetings
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"flag"
@@ -33,10 +34,10 @@ func TestMain(m *testing.M) {
 
 func TestTable(t *testing.T) {
 	for _, r := range rows() {
-		for _, c := range append(slices.Clone(columns), upgrade) {
+		for _, c := range append(slices.Clone(columns), upgrade, lastUpgrade) {
 			t.Run(r.name+"/"+c.name, func(t *testing.T) {
 				if why := r.senseless[c.name]; why != "" {
-					t.Skip(why)
+					t.Skip("nothing to check: " + why)
 				}
 				meet(t, r, c)
 			})
@@ -46,7 +47,7 @@ func TestTable(t *testing.T) {
 
 func TestSequences(t *testing.T) {
 	if os.Getenv("EDRI_SOAK") == "" {
-		t.Skip("takes many minutes: set EDRI_SOAK=1")
+		t.Skip("takes many minutes: run make soak, or set EDRI_SOAK=1")
 	}
 	random := rand.New(rand.NewPCG(*seed, 0))
 	for _, r := range rows() {
@@ -91,11 +92,7 @@ func meet(t *testing.T, r row, sequence ...column) {
 	defer cancel()
 	w := &world{T: t, ctx: ctx, row: r, bank: newBank(t)}
 	w.archived = slices.ContainsFunc(sequence, func(c column) bool { return c.name == restoreToATime })
-	level := uint32(feature.Newest)
-	if sequence[0].name == upgrade.name {
-		level = releasedLevel
-	}
-	s := w.newSite(level)
+	s := w.newSite(cmp.Or(firstLevels[sequence[0].name], feature.Newest))
 	defer s.showIfFailed()
 	s.work("first")
 	for _, c := range sequence {
