@@ -26,14 +26,16 @@ func evict(t *testing.T, db *DB) {
 }
 
 func TestAFileIsColdWhileItsLeavesComeFromTheDisk(t *testing.T) {
-	t.Parallel()
+	if disk := os.Getenv("EDRI_TEST_DISK"); disk != "" { // make test keeps other tests' files in memory
+		t.Setenv("TMPDIR", disk)
+	}
 	db := openTest(t)
 	fillNumbered(t, db)
 	tx, key := db.Begin(), numberedKey(numberedRows*9/10)
 	leaf := leafOf(t, db, key).buf
 	evict(t, db)
 	if resident(leaf) {
-		t.Skip("the temporary folder's file system keeps its files in memory")
+		t.Skip("needs a temporary folder on a disk: set TMPDIR=/var/tmp")
 	}
 	for i := 0; !tx.Cold(); i += 20 {
 		if _, err := tx.Get(0, numberedKey(i)); err != nil || i > numberedRows*2/3 {
