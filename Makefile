@@ -49,7 +49,7 @@ site: $(MDBOOK) ## Write the manual as a site with search to ./bin/site
 	@echo "open $(BIN)/site/index.html"
 
 .PHONY: mdbook
-mdbook: $(MDBOOK) ## Install mdBook, with which make test checks the site (needs micromamba)
+mdbook: $(MDBOOK) ## Install mdBook, with which make test-all checks the site (needs micromamba)
 $(BIN)/.mdbook/bin/mdbook:
 	micromamba create --yes --quiet --prefix $(BIN)/.mdbook --override-channels --channel conda-forge mdbook=0.5.2
 
@@ -68,44 +68,61 @@ DISK  := $(or $(TMPDIR),/tmp)
 
 # Tests that inject faults sync very often, and are up to four times as fast in memory. The nodes
 # of ./integration stay on the disk.
-# The slowest packages start first. More packages and tests run than there are processors, since tests often wait.
-# go vet is left to make lint, which runs all of its checks.
 # Property tests draw the same cases in each run. RAPID_SEED=0 draws new ones, as make soak does.
 # EDRI_POISON has borrowed memory overwritten, see internal/base/poison.
+TESTS := test test-all race race-short
+$(TESTS): export GOGC ?= 400
+$(TESTS): export RAPID_SEED ?= 1
+$(TESTS): export TMPDIR = $(or $(MEMORY),$(DISK))
+$(TESTS): export EDRI_TEST_DISK = $(DISK)
+test test-all: export EDRI_POISON ?= 1
+
+# SUITE runs go test, and ends with a summary. CI names the files MISSING and REMAINING: see integration/suite.
+# go vet is left to make lint, which runs all of its checks.
+SUITE = $(GO) run ./integration/suite -missing '$(MISSING)' -remaining '$(REMAINING)' -modules '$(MODULES)' -- -vet=off
+test-all race: MODULES = $(NESTED)
+# More packages and tests run than there are processors, since tests often wait. The slowest packages start first.
+PARALLEL = -p $$(($(CORES) + 1)) -parallel $$(($(CORES) + 2))
+PACKAGES := ./integration ./consensus ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
+# The packages whose goroutines share memory.
+CONCURRENT := ./consensus/... ./client ./server ./api ./workflows/... ./router/... ./managers/... ./gateway/... ./log ./store \
+              ./core ./cron ./timers ./internal/frames ./internal/format/duplex ./internal/node/... ./internal/worker/...
+
 .PHONY: test
-test: export GOGC ?= 400
-test: export RAPID_SEED ?= 1
-test: export EDRI_POISON ?= 1
-test: export TMPDIR = $(or $(MEMORY),$(DISK))
-test: export EDRI_TEST_DISK = $(DISK)
-test: ## Run all tests (about 20 minutes on two cores)
-	$(GO) test -vet=off -p $$(($(CORES) + 1)) -parallel $$(($(CORES) + 2)) -timeout 45m ./integration ./consensus ./client ./server ./cmd/edri ./log ./store ./workflows/... ./...
-	@set -e; for m in $(NESTED); do echo "cd $$m && $(GO) test ./..."; (cd $$m && $(GO) test -vet=off -timeout 15m ./...); done
+test: ## Run the short tests of every package (about 3 minutes on two cores; needs only Go)
+	@$(SUITE) -short $(PARALLEL) -timeout 15m ./event $(PACKAGES)
+
+.PHONY: test-all
+test-all: ## Run all tests, also of the SDKs and the nested modules (about 25 minutes on two cores)
+	@$(SUITE) $(PARALLEL) -timeout 45m $(PACKAGES)
 
 .PHONY: axe
-axe: ## Install axe, with which make test checks the console's accessibility (needs npm)
+axe: ## Install axe, with which make test-all checks the console's accessibility (needs npm)
 	mkdir -p $(BIN)/.axe && cp .ci/axe/package*.json $(BIN)/.axe
 	npm ci --prefix $(BIN)/.axe --ignore-scripts --no-audit --no-fund
 
 .PHONY: senders
-senders: ## Install the libraries of GitHub, Stripe and Standard Webhooks, with which make test signs webhooks (needs npm)
+senders: ## Install the libraries of GitHub, Stripe and Standard Webhooks, with which make test-all signs webhooks (needs npm)
 	mkdir -p $(BIN)/.senders && cp .ci/senders/package*.json $(BIN)/.senders
 	cd $(BIN)/.senders && npm ci --ignore-scripts --no-audit --no-fund
 
 .PHONY: otel
-otel: ## Install a Python with OpenTelemetry and Pydantic, with which make test checks the SDK's spans and values (needs micromamba)
+otel: ## Install a Python with OpenTelemetry and Pydantic, with which make test-all checks the SDK's spans and values (needs micromamba)
 	rm -rf $(BIN)/.otel
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.otel --override-channels --channel conda-forge $(OTEL_PYTHON)
 
 .PHONY: outside
-outside: ## Install PostgreSQL, DuckDB, jq, Helm and MinIO, with which make test checks read models, exports and the archive (needs micromamba)
+outside: ## Install PostgreSQL, DuckDB, jq, Helm and MinIO, with which make test-all checks read models, exports and the archive (needs micromamba)
 	rm -rf $(BIN)/.outside
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.outside --override-channels --channel conda-forge $(OUTSIDE)
 
 .PHONY: race
-race: ## Run all tests with the race detector (needs a C compiler)
-	CGO_ENABLED=1 $(GO) test -race -timeout 40m ./...
-	@set -e; for m in $(NESTED); do (cd $$m && CGO_ENABLED=1 $(GO) test -race -timeout 10m ./...); done
+race: ## Run all tests with the race detector (over an hour on two cores; needs a C compiler)
+	@CGO_ENABLED=1 $(SUITE) -race -timeout 2h $(PACKAGES)
+
+.PHONY: race-short
+race-short: ## Run the short tests of the concurrent packages with the race detector (needs a C compiler)
+	@CGO_ENABLED=1 $(SUITE) -race -short -timeout 20m $(CONCURRENT)
 
 .PHONY: lint
 lint: $(BIN)/staticcheck $(GENERATORS) ## gofmt, go vet, staticcheck, generated code; ruff, mypy, eslint and tsc on the other languages

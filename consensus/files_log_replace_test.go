@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 )
 
@@ -92,7 +93,7 @@ func TestDamageInStateAndRaftLogForbidsToVoteAgain(t *testing.T) {
 func TestReplacingTheRaftLogSurvivesACrashAtEveryStep(t *testing.T) {
 	t.Parallel()
 	stride := 1
-	if testing.Short() {
+	if slow.Shortened(t) {
 		stride = 7
 	}
 	for n := 1; ; n += stride {

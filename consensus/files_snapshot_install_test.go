@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 )
 
@@ -111,7 +112,7 @@ func TestInstallSurvivesACrashAtEveryStep(t *testing.T) {
 func crashAtEveryStep(t *testing.T, crash func(t *testing.T, n int) (reached bool)) {
 	t.Helper()
 	stride := 1
-	if testing.Short() {
+	if slow.Shortened(t) {
 		stride = 7
 	}
 	reached := true

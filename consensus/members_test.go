@@ -16,6 +16,7 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // onlyFirst makes a cluster of these nodes.
@@ -463,7 +464,7 @@ func TestANodeThatMovedTellsItsNewURLAtOnce(t *testing.T) {
 // events.
 func TestMembershipSimulation(t *testing.T) {
 	seeds := max(*simSeeds/4, 1)
-	if testing.Short() {
+	if slow.Shortened(t) {
 		seeds = 5
 	}
 	slots := make(chan struct{}, 4)

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers/kv"
 	"github.com/edri-io/edri/timers"
 )
@@ -252,7 +253,7 @@ func (n *simNetwork) cutWay(from, to string) {
 func TestKeysAreLinearizableWhateverIsCut(t *testing.T) {
 	t.Parallel()
 	seeds := uint64(4)
-	if testing.Short() {
+	if slow.Shortened(t) {
 		seeds = 1
 	}
 	for how := range keyCuts {

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/node/machines"
 )
 
@@ -43,7 +44,7 @@ func (c *simCluster) schedule(wrong string, clock func() time.Time) {
 func TestNoFireIsLostOrDoubledWhoeverLeads(t *testing.T) {
 	t.Parallel()
 	kills := 200
-	if testing.Short() {
+	if slow.Shortened(t) {
 		kills = 10
 	}
 	for seed := range uint64(2) {

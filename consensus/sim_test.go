@@ -25,6 +25,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 var (
@@ -536,7 +537,7 @@ func (c *simCluster) verify(l *simLedger) {
 // and read on any node, and finds nothing lost, doubled, reordered or stale.
 func TestSimulation(t *testing.T) {
 	seeds := *simSeeds
-	if testing.Short() {
+	if slow.Shortened(t) {
 		seeds = 10
 	}
 	slots := make(chan struct{}, 4)

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // fingerprintOf makes identities that collide in the index when few is set.
@@ -195,9 +196,7 @@ func TestWindowAgreesWithMapWhileItGrows(t *testing.T) {
 }
 
 func TestAFullWindowTakesEighteenBytesAnEvent(t *testing.T) {
-	if testing.Short() {
-		t.Skip("fills a window of a million events")
-	}
+	slow.Test(t)
 	t.Parallel()
 	var w window
 	defer w.close()

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // oracle says in another way when an expression fires: of all walls that match, one
@@ -281,7 +283,7 @@ func generate(r *rand.Rand, zones []*time.Location) (o *oracle, after time.Time)
 func TestExpressionsFireAsTheOracleSays(t *testing.T) {
 	t.Parallel()
 	cases := 10_000
-	if testing.Short() {
+	if slow.Shortened(t) {
 		cases = 1000
 	}
 	if os.Getenv("EDRI_SOAK") != "" {

@@ -57,7 +57,7 @@ func runInNode(t *testing.T, g *shop, script string, patterns ...string) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	if err := exec.CommandContext(ctx, "node", flag, "--version").Run(); err != nil {
-		t.Skipf("needs Node 20.10 or later: %v", err)
+		t.Skipf("needs Node 20.10 or later (%v): micromamba install nodejs", err)
 	}
 	node := exec.CommandContext(ctx, "node", flag, "--no-warnings", "-e", fmt.Sprintf(`
 		globalThis.location = new URL(%q);
@@ -87,7 +87,7 @@ func runInNode(t *testing.T, g *shop, script string, patterns ...string) {
 
 func guideUpload(t *testing.T, g *shop, commands, data string) {
 	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skipf("needs curl: %v", err)
+		t.Skipf("needs curl (%v): apt-get install curl", err)
 	}
 	shell := exec.CommandContext(t.Context(), "sh", "-ec", strings.ReplaceAll(commands, "http://127.0.0.1:8080", g.url))
 	shell.Dir = siteOf(t, map[string]string{"cat.png": "meow"})

@@ -131,7 +131,7 @@ func guideScript(t *testing.T, s *shop, script string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	if err := exec.CommandContext(ctx, "node", flag, "--version").Run(); err != nil {
-		t.Skipf("needs Node 20.18 or later: %v", err)
+		t.Skipf("needs Node 20.18 or later (%v): micromamba install nodejs", err)
 	}
 	node := exec.CommandContext(ctx, "node", flag, "--no-warnings", "-e", fmt.Sprintf(`
 		globalThis.EventSource = class extends EventSource {
@@ -178,7 +178,7 @@ func guideChanges(t *testing.T, site string) {
 
 func guideWorkers(t *testing.T, site string) {
 	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skipf("needs Python: %v", err)
+		t.Skipf("needs Python (%v): apt-get install python3", err)
 	}
 	worker, err := os.ReadFile("../examples/workers/python/worker.py")
 	if err != nil {

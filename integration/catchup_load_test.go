@@ -52,7 +52,7 @@ func TestCatchingUpGoesOnWhenTheLeaderIsKilled(t *testing.T) {
 // events. It asserts only that nothing is lost.
 func TestCatchUpMeasured(t *testing.T) {
 	if !soak() {
-		t.Skip("a measurement: set EDRI_SOAK")
+		t.Skip("a measurement: run make soak, or set EDRI_SOAK=1")
 	}
 	c := start(t, 3, "--segment-bytes", "64MiB")
 	ctx := within(t, 15*time.Minute)

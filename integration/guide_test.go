@@ -158,9 +158,9 @@ func TestCommandsOfTheUsersPagesRun(t *testing.T) {
 				t.Fatalf("found only %d commands", len(commands)-before)
 			}
 			if _, err := exec.LookPath("python3"); err != nil && page == "push" {
-				t.Skipf("the receiver needs Python: %v", err)
+				t.Skipf("the receiver needs Python (%v): apt-get install python3", err)
 			} else if err != nil {
-				t.Logf("commands in Python are left out: %v", err)
+				t.Logf("left out: some commands need Python (%v): apt-get install python3", err)
 				commands = slices.DeleteFunc(commands, func(c string) bool { return strings.HasPrefix(c, "python3 ") })
 			}
 			const api, raft = "127.0.0.1:7420", "127.0.0.1:7421"

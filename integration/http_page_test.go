@@ -60,12 +60,12 @@ func TestCommandsOfTheHTTPPageGetTheAnswersShown(t *testing.T) {
 	t.Parallel()
 	for _, tool := range []string{"jq", "openssl"} {
 		if _, err := exec.LookPath(tool); err != nil {
-			t.Skipf("the commands cannot be typed here: %v", err)
+			t.Skipf("needs %s: apt-get install %[1]s", tool)
 		}
 	}
 	_, noGRPCurl := exec.LookPath("grpcurl")
 	if noGRPCurl != nil {
-		t.Logf("its commands are left out: %v", noGRPCurl)
+		t.Logf("left out: some commands need grpcurl (%v): micromamba install grpcurl", noGRPCurl)
 	}
 	examples := slices.DeleteFunc(httpExamples(t), func(e httpExample) bool {
 		return noGRPCurl != nil && strings.HasPrefix(e.command, "grpcurl ")

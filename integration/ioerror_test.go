@@ -29,7 +29,7 @@ func TestNodeStopsWhenItsDiskFails(t *testing.T) {
 		t.Skipf("system calls are made to fail on Linux, this is %s", runtime.GOOS)
 	}
 	if err := trace.Available(); err != nil {
-		t.Skipf("cannot make system calls fail: %v", err)
+		t.Skipf("needs a working strace (%v): apt-get install strace", err)
 	}
 	underLoad(t, 2*time.Minute, func(ctx context.Context, c *cluster.Cluster, w *workload.Writers) {
 		for _, file := range []string{"*.wal", "*.seg", "state.db"} {

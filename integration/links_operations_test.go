@@ -195,7 +195,7 @@ func restoreInto(t *testing.T, c *cluster.Cluster, backup string) {
 func TestALinkWaitsUntilTheOtherSideIsUpgraded(t *testing.T) {
 	t.Parallel()
 	if !soak() {
-		t.Skip("compiles another version: set EDRI_SOAK=1")
+		t.Skip("compiles another version: run make soak, or set EDRI_SOAK=1")
 	}
 	c := prepare(t, 3)
 	program := buildReleased(t, within(t, 10*time.Minute), "7da67d52")

@@ -38,7 +38,7 @@ func TestCommandsOfTheLinksPageRun(t *testing.T) {
 			continue
 		}
 		if chapter.Title == "Requests" && noPython != nil {
-			t.Logf("requests are left out: %v", noPython)
+			t.Logf("left out: the requests need Python (%v): apt-get install python3", noPython)
 			continue
 		}
 		for _, command := range chapter.Commands() {

@@ -18,11 +18,11 @@ const slowInterface = `ip link set eth0 gso_max_segs 1 &&
 // The kernel's own TCP repairs the losses here. The tests of package connector only model them.
 func TestALargeEventCrosses48KilobitsWithLosses(t *testing.T) {
 	if !soak() {
-		t.Skip("takes three minutes: set EDRI_SOAK=1")
+		t.Skip("takes three minutes: run make soak, or set EDRI_SOAK=1")
 	}
 	for _, tool := range []string{"tc", "nft"} {
 		if _, err := exec.LookPath(tool); err != nil {
-			t.Skip(err)
+			t.Skipf("needs %s: apt-get install iproute2 nftables", tool)
 		}
 	}
 	t.Parallel()

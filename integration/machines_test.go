@@ -145,7 +145,7 @@ func newMachines(t *testing.T, config string) *shell {
 	s.under = []string{"unshare", "--map-root-user", "--net", "--mount"}
 	const probe = "mount -t tmpfs tmpfs /run && ip netns add n1 && ip link add lan type bridge && ip link add n1 type veth peer name eth0 netns n1"
 	if out, err := exec.CommandContext(t.Context(), s.under[0], append(s.under[1:], "sh", "-c", probe)...).CombinedOutput(); err != nil {
-		t.Skipf("hosts need Linux with user namespaces, unshare and iproute2: %v: %s", err, out)
+		t.Skipf("hosts need Linux with user namespaces, unshare and ip (apt-get install iproute2): %v: %s", err, out)
 	}
 	unit, err := filepath.Abs(systemdUnit)
 	must(t, err)

@@ -34,7 +34,7 @@ func TestCommandsOfTheTourRun(t *testing.T) {
 	if _, err := exec.LookPath("python3"); err == nil {
 		commands = append(commands, handle.Commands()...)
 	} else {
-		t.Logf("the workers are left out: %v", err)
+		t.Logf("left out: the workers need Python (%v): apt-get install python3", err)
 	}
 	commands = append(append(commands, runs.Commands()...), stop.Commands()...)
 	const api, raft, payments = "127.0.0.1:7420", "127.0.0.1:7421", "127.0.0.1:7430"
@@ -48,9 +48,6 @@ func TestCommandsOfTheTourRun(t *testing.T) {
 
 func TestWorkflowOfTheReadmeRuns(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skipf("the workflow cannot run here: %v", err)
-	}
 	try, workflow := chapterOf(t, "../README.md", "Try it"), chapterOf(t, "../README.md", "A workflow in ten lines")
 	program := workflow.Blocks[0].Lines
 	if n := len(slices.DeleteFunc(slices.Clone(program), func(line string) bool { return line == "" })); n != 10 {
@@ -61,7 +58,12 @@ func TestWorkflowOfTheReadmeRuns(t *testing.T) {
 	commands := slices.DeleteFunc(slices.Concat(try.Commands(), workflow.Commands()), startsWith("make build ")) // TestMain did
 	wait := slices.IndexFunc(commands, startsWith("./bin/edri workflow wait "))
 	command, result, _ := strings.Cut(commands[wait], "# ")
-	commands[wait] = command + "| grep -x '" + result + "' && curl -fso /dev/null http://" + free.Replace(api) + "/console/"
+	commands[wait] = command + "| grep -x '" + result + "'"
+	commands = slices.Insert(commands, wait+1, "until curl -fso /dev/null http://"+free.Replace(api)+"/console/; do sleep .1; done")
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Log("left out: the workflow needs Python: apt-get install python3")
+		commands = slices.Delete(commands, slices.IndexFunc(commands, startsWith("PYTHONPATH=")), wait+1)
+	}
 	s := newShell(t)
 	sdk, err := filepath.Abs("../sdk")
 	must(t, err)

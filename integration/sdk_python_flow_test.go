@@ -59,6 +59,7 @@ func runFlowTests(t *testing.T, python string, env []string, modules ...string) 
 	cmd.Dir, cmd.Env = pythonSDK(t, "tests", "flow"), append(os.Environ(), env...)
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s: %s", python, out)
+	logPythonSkips(t, out)
 	must(t, err)
 }
 

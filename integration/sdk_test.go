@@ -43,11 +43,29 @@ func TestSDK(t *testing.T) {
 	})
 }
 
+// installCommands has the command that installs each program.
+var installCommands = map[string]string{
+	"curl":    "apt-get install curl",
+	"python3": "apt-get install python3",
+	"node":    "micromamba install nodejs",
+	"npm":     "micromamba install nodejs, and let npm reach its registry",
+}
+
 // skipUnless skips the test if a command fails.
 func skipUnless(t *testing.T, need, program string, args ...string) {
 	t.Helper()
 	if out, err := exec.CommandContext(within(t, time.Minute), program, args...).CombinedOutput(); err != nil {
-		t.Skipf("needs %s: %v\n%s", need, err, out)
+		t.Skipf("needs %s (%v): %s\n%s", need, err, installCommands[program], out)
+	}
+}
+
+var pythonSkip = regexp.MustCompile(`(?m)^(\w+) .* skipped '(.*)'$`)
+
+// logPythonSkips passes the skipped tests in the output of unittest -v on to the summary of make test-all.
+func logPythonSkips(t *testing.T, out []byte) {
+	t.Helper()
+	for _, skip := range pythonSkip.FindAllSubmatch(out, -1) {
+		t.Logf("left out: %s %s", skip[1], skip[2])
 	}
 }
 
@@ -103,7 +121,7 @@ func typeSDKPage(t *testing.T, s *shell, page, example string, afterwards ...str
 	commands := slices.Clone(installSDK[language])
 	for _, chapter := range chapters {
 		if chapter.Title == "In a web service" && language == "python" && exec.Command("python3", "-c", "import fastapi, uvicorn").Run() != nil {
-			t.Logf("skipped the chapter %q: it needs FastAPI and uvicorn", chapter.Title)
+			t.Logf("left out: the chapter %q needs FastAPI: pip install fastapi uvicorn", chapter.Title)
 			continue
 		}
 		for _, b := range chapter.Blocks {
@@ -180,6 +198,7 @@ func runSDKTests(t *testing.T, dir, program string, args ...string) {
 		"EDRI_TEST_CLI="+filepath.Join(binaries, "edri"))
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s", out)
+	logPythonSkips(t, out)
 	must(t, err)
 	if !slices.ContainsFunc(c.Nodes(), func(n *cluster.Node) bool { return !n.Running() }) {
 		t.Error("no test killed the leader")

@@ -30,7 +30,7 @@ func newShell(t *testing.T) *shell {
 	// The documents' commands use them; Go and make are all that make test needs.
 	for _, tool := range []string{"bash", "curl"} {
 		if _, err := exec.LookPath(tool); err != nil {
-			t.Skipf("the commands cannot be typed here: %v", err)
+			t.Skipf("needs %s: apt-get install %[1]s", tool)
 		}
 	}
 	root, err := filepath.Abs("..")

@@ -25,7 +25,7 @@ import (
 func smallDisks(t *testing.T, nodes []*cluster.Node, mib int) {
 	t.Helper()
 	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
-		t.Skip("small file systems need Linux and root: mount is not possible")
+		t.Skip("small file systems need Linux and root: sudo go test ./integration")
 	}
 	for _, n := range nodes {
 		must(t, os.Mkdir(n.DataDir, 0o700))

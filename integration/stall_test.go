@@ -30,7 +30,7 @@ func TestLeaderEndsWhenItsDiskStalls(t *testing.T) {
 		t.Skipf("system calls are delayed on Linux, this is %s", runtime.GOOS)
 	}
 	if err := trace.Available(); err != nil {
-		t.Skipf("cannot delay system calls: %v", err)
+		t.Skipf("needs a working strace (%v): apt-get install strace", err)
 	}
 	rounds := 1
 	if soak() {

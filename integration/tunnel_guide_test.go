@@ -16,7 +16,7 @@ import (
 func needsPython(t *testing.T) {
 	t.Helper()
 	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skipf("the example worker needs Python: %v", err)
+		t.Skipf("the example worker needs Python (%v): apt-get install python3", err)
 	}
 }
 

@@ -75,7 +75,7 @@ func requireTrace(t *testing.T) {
 		t.Skipf("traces are of Linux, this is %s", runtime.GOOS)
 	}
 	if err := trace.Available(); err != nil {
-		t.Skipf("cannot trace: %v", err)
+		t.Skipf("needs a working strace (%v): apt-get install strace", err)
 	}
 }
 

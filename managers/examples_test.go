@@ -27,7 +27,7 @@ func TestExampleWorkers(t *testing.T) {
 			t.Parallel()
 			for _, program := range test.needs {
 				if _, err := exec.LookPath(program); err != nil {
-					t.Skipf("not run here: %v", err)
+					t.Skipf("needs Python and Node (%v): apt-get install python3 nodejs", err)
 				}
 			}
 			o := open(t, "", 0, managers.Config{}, managers.Process{

@@ -2,7 +2,7 @@
 // packages for Python and Node. `make dist` runs it, and `make dist-check` runs its tests, which
 // install and use what it wrote.
 //
-// It is a module of its own, and `make test` leaves it out, because its libraries are large.
+// It is a module of its own, and `make test-all` leaves it out, because its libraries are large.
 //
 // Invariants:
 //

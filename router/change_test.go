@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestSeekTakesAwayWhatIsOut(t *testing.T) {
@@ -264,7 +265,7 @@ func TestSubscriptionsDoNotWaitForEachOther(t *testing.T) {
 	t.Parallel()
 	s := newStage(t)
 	idle := 1000
-	if testing.Short() {
+	if slow.Shortened(t) {
 		idle = 100
 	}
 	for i := range idle {

@@ -29,7 +29,7 @@ var recordTo = flag.String("golden.to", "", "write golden files of this version 
 //	go test ./server -run TestRecordData -golden.to testdata/VERSION
 func TestRecordData(t *testing.T) {
 	if *recordTo == "" {
-		t.Skip("-golden.to is not given")
+		t.Skip("nothing to check: this recorder needs -golden.to")
 	}
 	if err := os.MkdirAll(*recordTo, 0o755); err != nil {
 		t.Fatal(err)

@@ -133,7 +133,7 @@ var changing = map[string]int{
 
 func forEverySystemCall(t *testing.T, kill bool) {
 	if err := trace.Available(); err != nil {
-		t.Skipf("cannot trace: %v", err)
+		t.Skipf("needs a working strace (%v): apt-get install strace", err)
 	}
 	var mu sync.Mutex
 	visible := 0 // runs whose unacknowledged flush is in the file; guarded by mu

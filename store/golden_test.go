@@ -24,7 +24,7 @@ func TestOrderOfWritesAndSyncs(t *testing.T) {
 		t.Skipf("golden traces are of Linux, this is %s", runtime.GOOS)
 	}
 	if err := trace.Available(); err != nil {
-		t.Skipf("cannot trace: %v", err)
+		t.Skipf("needs a working strace (%v): apt-get install strace", err)
 	}
 	dir := t.TempDir()
 	path := filepath.Join(dir, "state.db")

@@ -23,7 +23,7 @@ import (
 func TestPowerLossAtEverySystemCall(t *testing.T) {
 	t.Parallel()
 	if err := trace.Available(); err != nil {
-		t.Skipf("cannot trace: %v", err)
+		t.Skipf("needs a working strace (%v): apt-get install strace", err)
 	}
 	dir := t.TempDir()
 	calls, result, err := trace.RunFull(context.Background(), os.Args[0],

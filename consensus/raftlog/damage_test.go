@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/hashicorp/raft-wal/segment"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // damageDirs are log directories of every shape, with the number of entries in each.
@@ -97,11 +99,11 @@ func openDamaged(t *testing.T, d damageDir, dir, what string) (noticed bool) {
 }
 
 // rounds of the damage campaigns; EDRI_SOAK multiplies them.
-func campaign(n int) int {
+func campaign(t *testing.T, n int) int {
 	switch {
 	case os.Getenv("EDRI_SOAK") != "":
 		return n * 50
-	case testing.Short():
+	case slow.Shortened(t):
 		return n / 10
 	}
 	return n
@@ -114,7 +116,7 @@ func TestFlippedBitInAnyFileIsNoticedOrHarmless(t *testing.T) {
 			t.Parallel()
 			rnd := rand.New(rand.NewPCG(5, 6))
 			for _, file := range listDir(t, d.dir) {
-				noticed, rounds := 0, campaign(60)
+				noticed, rounds := 0, campaign(t, 60)
 				for range rounds {
 					dir := copyDir(t, d.dir)
 					b, err := os.ReadFile(filepath.Join(dir, file))
@@ -151,7 +153,7 @@ func TestShortenedOrMissingFileIsNoticed(t *testing.T) {
 					t.Fatal(err)
 				}
 				sizes := []int64{-1, 0, 1, info.Size() - 1, info.Size() / 2}
-				for range campaign(10) {
+				for range campaign(t, 10) {
 					sizes = append(sizes, rnd.Int64N(info.Size()))
 				}
 				for _, size := range sizes {

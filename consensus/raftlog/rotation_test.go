@@ -16,7 +16,7 @@ import (
 // in every order, with restarts.
 func TestLogAgainstAModel(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(campaign(10)) {
+	for seed := range uint64(campaign(t, 10)) {
 		rnd := rand.New(rand.NewPCG(seed, 9))
 		dir, f := t.TempDir(), &fatals{}
 		cfg := Config{SegmentBytes: minSegmentBytes, Fatal: f.record}

@@ -20,7 +20,7 @@ func TestSalvageIsRightOrRefused(t *testing.T) {
 			t.Parallel()
 			rnd := rand.New(rand.NewPCG(9, 10))
 			salvaged, refused := 0, 0
-			for range campaign(150) {
+			for range campaign(t, 150) {
 				dir := copyDir(t, d.dir)
 				files := listDir(t, dir)
 				path := filepath.Join(dir, files[rnd.IntN(len(files))])

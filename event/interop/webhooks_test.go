@@ -20,7 +20,7 @@ func TestRealEventsAgree(t *testing.T) {
 	t.Parallel()
 	path := os.Getenv(realEvents)
 	if path == "" {
-		t.Skipf("%s names no file", realEvents)
+		t.Skipf("nothing to check: %s names no file of events", realEvents)
 	}
 	file, err := os.Open(path)
 	if err != nil {

@@ -23,7 +23,7 @@ func openBrowser(t *testing.T, more ...chromedp.ExecAllocatorOption) context.Con
 		}
 	}
 	if path == "" {
-		t.Skip("Chromium is not installed")
+		t.Skip("needs Chromium: apt-get install chromium")
 	}
 	options := []chromedp.ExecAllocatorOption{
 		chromedp.ExecPath(path), chromedp.Headless, chromedp.DisableGPU, chromedp.NoFirstRun, // with a new profile

@@ -26,10 +26,7 @@ import (
 const axeFile = "../../bin/.axe/node_modules/axe-core/axe.min.js"
 
 var axeSource = sync.OnceValue(func() string {
-	text, err := os.ReadFile(axeFile)
-	if err != nil {
-		fmt.Println("skipping the checks of accessibility: axe is not installed; run 'make axe'")
-	}
+	text, _ := os.ReadFile(axeFile) // empty if axe is not installed
 	return string(text)
 })
 
@@ -218,6 +215,7 @@ func (tab *consoleTab) setTheme(theme string) {
 func (tab *consoleTab) checkAccessibility(element, rules string) {
 	tab.t.Helper()
 	if axeSource() == "" {
+		tab.t.Log("left out: the checks of accessibility need axe: run make axe")
 		return
 	}
 	if tab.ask("typeof axe") == "undefined" {

@@ -1,5 +1,5 @@
 // Package deploy tests the compose file, the Helm chart and their guide, docs/deploy.md, without a
-// container engine. Run it with make deploy-check; in make test it skips. It needs Linux, root, iproute2,
+// container engine. Run it with make deploy-check; in make test-all it skips. It needs Linux, root, iproute2,
 // OpenSSL and micromamba, and takes about five minutes after make dist.
 //
 // Helm, kubectl, etcd, the API server, scheduler and controllers of Kubernetes are the real programs. The

@@ -27,7 +27,7 @@ echo {} >package.json
 func TestNPMCIWorksOnAnotherPlatformAfterTheDocumentedInstall(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("npm"); err != nil {
-		t.Skipf("needs npm: %v", err)
+		t.Skipf("needs npm (%v): micromamba install nodejs", err)
 	}
 	installs := regexp.MustCompile(`(?m)^npm install .*\.tgz`)
 	text, err := os.ReadFile("../../docs/install.md")

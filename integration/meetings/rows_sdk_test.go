@@ -36,7 +36,7 @@ func runsInPython() row {
 	r.program = func(s *site) { s.stops = append(s.stops, s.process("python3", "testdata/shop.py")) }
 	r.prepare = func(t *testing.T) {
 		if err := findPython(); err != nil {
-			t.Skipf("needs Python 3.10 or later: %v", err)
+			t.Skipf("needs Python 3.10 or later (%v): apt-get install python3", err)
 		}
 	}
 	return r
@@ -49,7 +49,7 @@ func runsInTypeScript() row {
 	r.program = func(s *site) { s.stops = append(s.stops, s.process("node", filepath.Join(scratch, "shop.mjs"))) }
 	r.prepare = func(t *testing.T) {
 		if err := installTypeScript(); err != nil {
-			t.Skipf("needs Node 20 or later, and the TypeScript compiler: %v", err)
+			t.Skipf("needs Node 20 or later, and the TypeScript compiler (%v): micromamba install nodejs", err)
 		}
 		check(compileTypeScript())
 	}

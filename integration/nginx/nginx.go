@@ -87,6 +87,6 @@ func Find(t testing.TB) string {
 			return path
 		}
 	}
-	t.Skip("needs nginx, which is not installed")
+	t.Skip("needs nginx: apt-get install nginx-light")
 	return ""
 }

@@ -129,11 +129,11 @@ func TestWhatIsComparedIsAccepted(t *testing.T) {
 				next, nextNamed := d.changed(last), map[string]any{"A": d.changed(lastNamed["A"]), "B": d.changed(lastNamed["B"])}
 				before, err := typeOfValues(last, lastNamed)
 				if err != nil {
-					t.Skip(err)
+					t.Skip("nothing to check:", err)
 				}
 				after, err := typeOfValues(next, nextNamed)
 				if err != nil {
-					t.Skip(err)
+					t.Skip("nothing to check:", err)
 				}
 				if len(Compare(before, after)) > 0 {
 					return

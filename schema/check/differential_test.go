@@ -58,7 +58,7 @@ func TestChecksAgreeWithTheLibrary(t *testing.T) {
 				schema, schemas := d.schema(2), d.schemas()
 				p, err := compileValues(schema, schemas)
 				if err != nil {
-					t.Skip(err) // a circle
+					t.Skip("nothing to check:", err) // a circle
 				}
 				r := newReference(t, schema, schemas)
 				for range 5 {

@@ -54,7 +54,7 @@ func TestWrittenFilesMeanTheSame(t *testing.T) {
 		data := map[string]any{"title": pick(d, texts), "enum": distinct([]any{pick(d, texts), d.value(3)}), "properties": map[string]any{name: d.schema(1)}}
 		typ, err := typeOfValues(data, schemas)
 		if err != nil {
-			t.Skip(err)
+			t.Skip("nothing to check:", err)
 		}
 		text, err := (&File{Set: "b", Types: []*Type{typ}}).YAML()
 		if err != nil {

@@ -620,13 +620,13 @@ func (p *plant) finish(a *workflows.Assign) {
 	}
 }
 
-// slow is a node whose commits take until a test says so.
-type slow struct {
+// slowNode is a node whose commits take until a test says so.
+type slowNode struct {
 	*plant
 	pending []func()
 }
 
-func (s *slow) Enqueue(op uint32, body []byte, done func(*event.Error)) {
+func (s *slowNode) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 	s.pending = append(s.pending, func() { s.plant.Enqueue(op, body, done) })
 }
 
@@ -637,7 +637,7 @@ func TestWorkerLeavesAgainWhileItsLossIsNoted(t *testing.T) {
 	o := setupOffice(t)
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	o.elect()
-	node := &slow{plant: o.plant}
+	node := &slowNode{plant: o.plant}
 	o.d.node = node
 	b := o.join("b", 9)
 	o.pass(adoptionTime)

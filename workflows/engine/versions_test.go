@@ -259,7 +259,7 @@ func TestMoveRuns(t *testing.T) {
 	}
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	o.d.node = &slow{plant: o.plant}
+	o.d.node = &slowNode{plant: o.plant}
 	if _, err := o.engine.MoveRuns(canceled, "order", 2, 1); err == nil {
 		t.Error("it does not end with its context")
 	}
@@ -403,7 +403,7 @@ func TestVersionsOfRunsThatComeOfOthers(t *testing.T) {
 func TestVersionIsDefinedWhileTheLeaderSpeaks(t *testing.T) {
 	t.Parallel()
 	o := setupVersions(t)
-	node := &slow{plant: o.plant}
+	node := &slowNode{plant: o.plant}
 	o.d.node = node
 	o.serve(2)
 	equal(t, "operations", len(node.pending), 1)

@@ -17,7 +17,7 @@ func TestOutputOfRealCompressorsIsRead(t *testing.T) {
 		t.Run(line, func(t *testing.T) {
 			words := strings.Fields(line)
 			if _, err := exec.LookPath(words[0]); err != nil {
-				t.Skipf("%s is not installed", words[0])
+				t.Skipf("needs %s: apt-get install gzip pigz tabix zstd", words[0])
 			}
 			pack := exec.Command(words[0], append(words[1:], "-c")...)
 			pack.Stdin = strings.NewReader(text)

@@ -8,7 +8,7 @@
 //	peers etcd append HOST:PORT,... CLIENTS DURATION
 //	peers dbos workflow POSTGRES-URL CLIENTS DURATION
 //
-// It is a module of its own, and so deep that make test does not build it: the client
+// It is a module of its own, and so deep that make test-all does not build it: the client
 // libraries are large, and who does not compare needs neither them nor the servers, whose
 // versions go.mod says too.
 package main

@@ -59,7 +59,7 @@ func walk(v any, steps []step) (found []any) {
 func checkAgainstEncodingJSON(t *testing.T, path string, data []byte) {
 	p, err := ParsePath(path)
 	if err != nil {
-		t.Skip("the input is no path")
+		t.Skip("nothing to check: the input is no path")
 	}
 	var got, want []any
 	for _, text := range p.Values(data) {
@@ -105,7 +105,7 @@ var longExponent = regexp.MustCompile(`[eE].{5}`)
 func checkAgainstMathBig(t *testing.T, a, b string) {
 	exact := func(text string) *big.Rat {
 		if !decimal.MatchString(text) || longExponent.MatchString(text) {
-			t.Skip("the input is no number that math/big can expand")
+			t.Skip("nothing to check: the input is no number that math/big can expand")
 		}
 		r, _ := new(big.Rat).SetString(text)
 		return r

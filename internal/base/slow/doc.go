@@ -2,24 +2,37 @@
 //
 // A test is slow if it takes about a second or more, or if it needs a program other than Go. A slow test stays
 // unmarked if it is worth its time, such as the only test of a central promise. A test that draws many
-// cases can instead draw fewer under testing.Short.
+// cases can instead draw fewer if [Shortened] says so.
 package slow
 
 import "flag"
 
-// Reason is the message with which a slow test skips.
-const Reason = "slow: run make test-all"
-
 // TB is the part of testing.TB that this package uses.
 type TB interface {
 	Helper()
+	Log(...any)
 	Skip(...any)
 }
 
 // Test skips the test under go test -short.
 func Test(t TB) {
 	t.Helper()
-	if short := flag.Lookup("test.short"); short != nil && short.Value.String() == "true" {
-		t.Skip(Reason)
+	if short() {
+		t.Skip("slow: run make test-all")
 	}
+}
+
+// Shortened reports whether the test should leave out cases. Unlike testing.Short it logs that, so CI runs the
+// whole test later.
+func Shortened(t TB) bool {
+	t.Helper()
+	if short() {
+		t.Log("left out: more cases run in make test-all")
+	}
+	return short()
+}
+
+func short() bool {
+	f := flag.Lookup("test.short")
+	return f != nil && f.Value.String() == "true"
 }

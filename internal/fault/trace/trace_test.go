@@ -49,7 +49,7 @@ func TestParseJoinsCallsThatWereInterrupted(t *testing.T) {
 func TestRunSeesAndInjects(t *testing.T) {
 	t.Parallel()
 	if err := Available(); err != nil {
-		t.Skipf("cannot trace: %v", err)
+		t.Skipf("needs a working strace (%v): apt-get install strace", err)
 	}
 	path := filepath.Join(t.TempDir(), "f")
 	script := `echo hello > "$0"; echo after`

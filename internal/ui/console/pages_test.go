@@ -64,7 +64,7 @@ func TestEachFilterSelectsItsEvents(t *testing.T) {
 func TestCopiedCurlCommandsWork(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip("curl is not installed")
+		t.Skip("needs curl: apt-get install curl")
 	}
 	h, other := open(t), open(t)
 	data := "{\"text\":\n\"it's $HOME `id` \\\\ \u202e!\"}"

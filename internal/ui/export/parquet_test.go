@@ -63,7 +63,7 @@ func TestDuckDBReadsTheFiles(t *testing.T) {
 func TestSparkReadsTheFiles(t *testing.T) {
 	prefix := must(filepath.Abs("../../../bin/.spark"))
 	if _, err := os.Stat(prefix); err != nil || os.Getenv("EDRI_SOAK") == "" {
-		t.Skip("needs Spark and takes a minute: run make spark, and set EDRI_SOAK=1")
+		t.Skip("needs Spark and takes a minute: run make soak, or make spark and set EDRI_SOAK=1")
 	}
 	cmd := exec.Command(prefix+"/bin/spark-sql", "--master", "local[1]", "--conf", "spark.ui.enabled=false",
 		"--conf", "spark.sql.catalogImplementation=in-memory", "-e", selectOdd("unix_micros", "parquet.`"+oddEvents(t).dir+"`"))

@@ -153,7 +153,7 @@ class Testing(unittest.TestCase):
             run = cluster.client.start(unserved, attributes={"total": 7})
             self.assertEqual([found.run.id for found in cluster.client.runs("total = 7")], [run.id])
 
-    @unittest.skipUnless(os.environ.get("EDRI_SOAK"), "packs a large file: set EDRI_SOAK=1")
+    @unittest.skipUnless(os.environ.get("EDRI_SOAK"), "packs a large file: run make soak")
     @unittest.skipUnless(importlib.util.find_spec("pip"), "needs pip, which is not installed")
     def test_the_binary_package_is_enough(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -31,7 +31,7 @@ def until(condition):
 
 
 def needs(module):
-    return unittest.skipUnless(importlib.util.find_spec(module), f"needs {module}, which is not installed")
+    return unittest.skipUnless(importlib.util.find_spec(module), f"needs pip install {module}")
 
 
 class Debugger:
