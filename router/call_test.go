@@ -138,6 +138,22 @@ func TestARepeatedKeyGetsALateResponse(t *testing.T) {
 	s.answered(event.Position(s.must(ask("q2", "key", "", 0)).GetRequestSent().Position), "answered[2]")
 }
 
+func TestARepeatedKeyGetsALateRefusal(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[uint32]string{feature.Calls: "expired[]", feature.LateProblems: "answered[2]"} {
+		s := newLinkedStage(t)
+		s.raw(core.FeatureCommit(level, 0))
+		s.subscribe("clerks", patientClerks())
+		clerk := s.join("clerks", "c", 1)
+		s.must(ask("q1", "key", "", 0))
+		s.run()
+		s.pass(2 * time.Minute)
+		clerk.settle(clerk.settlement(1, edriv1.Settle_ACK), func(string) {}, problem(1))
+		s.run()
+		s.answered(event.Position(s.must(ask("q2", "key", "", 0)).GetRequestSent().Position), want)
+	}
+}
+
 func TestTheHashOfAKeyedRequestDependsOnKeyAndData(t *testing.T) {
 	t.Parallel()
 	s := newCallStage(t)

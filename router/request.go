@@ -54,10 +54,12 @@ func (m *Machine) sendRequest(tx *core.Tx, o sendOp) (position event.Position, d
 }
 
 // respond executes respond. A call takes its first successful response at any time, and any known request
-// takes one that comes with a settlement. Any other response that comes too late is not appended, and is no
+// takes one that comes with a settlement. That holds for a problem too, except in the call of a run, whose next
+// attempt asks again. Any other response that comes too late is not appended, and is no
 // failure: the rest of its commit takes effect.
 func (m *Machine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
-	switch c, err := getCall(tx, o.request); {
+	c, err := getCall(tx, o.request)
+	switch {
 	case err != nil:
 		return nil, err
 	case c == nil || c.owner == ownerSingle:
@@ -77,6 +79,7 @@ func (m *Machine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
 	case r.state == requestAnswered:
 		return responded(0, event.CodeAlreadyAnswered), nil
 	case tx.Feature() >= feature.Calls && tx.Beside(ops.Settle) != nil && succeeds(o.event): // the handler's effects count
+	case tx.Feature() >= feature.LateProblems && tx.Beside(ops.Settle) != nil && (c == nil || c.owner != ownerRun):
 	case r.state == requestExpired || tx.Now() >= r.deadline: // its timer may fire later
 		return responded(0, event.CodeDeadlineExceeded), nil
 	}

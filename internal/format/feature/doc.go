@@ -234,4 +234,8 @@ const (
 	ChainBacklogs = 6
 	// ReadyStamps makes a run keep since when it needs a worker, so that the leader need not keep it in memory.
 	ReadyStamps = 6
+	// AwaitedStamps gives a run the revision and the stamp of the event that it has waited for.
+	AwaitedStamps = 6
+	// LateProblems makes a request take a handler's problem after its deadline.
+	LateProblems = 6
 )
