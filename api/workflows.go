@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -185,6 +187,11 @@ func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 		ScheduledFor: d.Scheduled, Queued: r.Queued, HashedIds: r.HashedIDs, Fault: d.Fault,
 	}
 	m.AwaitedSignals = r.Signals
+	if r.Ended == 0 { // afterwards the history names them
+		for _, name := range slices.Sorted(maps.Keys(d.UnreadSignals)) {
+			m.UnreadSignals = append(m.UnreadSignals, &edriv1.UnreadSignals{Name: name, Count: d.UnreadSignals[name]})
+		}
+	}
 	m.CanceledBy = d.CanceledBy
 	if r.Paused {
 		m.PausedBy = d.PausedBy

@@ -50,6 +50,9 @@ type Run struct {
 	Permits []workflows.Permit
 	// Signals are the names of the signals that its code waits for, as far as they are known.
 	Signals []string
+	// UnreadSignals counts the signals in its history that its code has not read, by name. Lists and ended
+	// runs leave them out.
+	UnreadSignals map[string]uint64
 	// Workers is how many workers have its code; nil: the leader was not asked, or does not say.
 	Workers *int
 	// Failing is the first step that is being retried or blocks the run; nil: none.
@@ -99,6 +102,12 @@ func newRun(m *edriv1.WorkflowRun) (Run, error) {
 	r.HashedIDs = m.HashedIds
 	for _, p := range m.Permits {
 		r.Permits = append(r.Permits, runwire.PermitOf(p))
+	}
+	for _, s := range m.UnreadSignals {
+		if r.UnreadSignals == nil {
+			r.UnreadSignals = map[string]uint64{}
+		}
+		r.UnreadSignals[s.Name] = s.Count
 	}
 	r.Fault = m.Fault
 	if f := m.Failing; f != nil {

@@ -109,12 +109,14 @@ func (c *carts) packs(want int, next string) {
 func (c *carts) ends(id client.RunID, want ...string) {
 	c.t.Helper()
 	must[client.RunOutcome](c.t)(c.admin.WaitRun(c.ctx, id))
+	c.shows(id, want...)
+}
+
+// shows compares the states of a run's signals.
+func (c *carts) shows(id client.RunID, want ...string) {
+	c.t.Helper()
 	r := must[client.Run](c.t)(c.admin.Run(c.ctx, id, client.Linearizable))
-	timeline := explain.NewTimeline(r, time.Now())
-	for e, err := range c.admin.History(c.ctx, r.ID, r.History) {
-		c.check(err)
-		timeline.Add(&e)
-	}
+	timeline := must[*explain.Timeline](c.t)(explain.ReadTimeline(c.ctx, c.admin, r))
 	var got []string
 	for _, item := range timeline.Items {
 		if item.Kind == "signal" || item.Kind == "unhandled" {
@@ -124,6 +126,18 @@ func (c *carts) ends(id client.RunID, want ...string) {
 	if !slices.Equal(got, want) {
 		c.t.Errorf("the signals are %s, want %s", strings.Join(got, ", "), strings.Join(want, ", "))
 	}
+}
+
+func TestASignalShowsAsTakenOnlyWhenTheCodeHasReadIt(t *testing.T) {
+	t.Parallel()
+	c := newCarts(t)
+	c.add(1)
+	c.check(c.admin.SignalRun(c.ctx, cart, workflows.Signal{Name: "adedd"}))
+	c.add(2)
+	c.shows(cart, "taken", "unread", "unread")
+	c.packs(1, "read")
+	await(c.ctx, t, "the second item to be read", func() bool { return c.run().UnreadSignals["added"] == 0 })
+	c.shows(cart, "taken", "unread", "taken")
 }
 
 func TestUnreadSignalsOfEventsGoToTheNextRun(t *testing.T) {

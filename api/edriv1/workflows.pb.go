@@ -982,7 +982,9 @@ type WorkflowRun struct {
 	// The same for a cancel, also before a worker has seen it.
 	CanceledBy string `protobuf:"bytes,51,opt,name=canceled_by,json=canceledBy,proto3" json:"canceled_by,omitempty"`
 	// The effect ids of its steps are hashes. Otherwise they are counted.
-	HashedIds     bool `protobuf:"varint,52,opt,name=hashed_ids,json=hashedIds,proto3" json:"hashed_ids,omitempty"`
+	HashedIds bool `protobuf:"varint,52,opt,name=hashed_ids,json=hashedIds,proto3" json:"hashed_ids,omitempty"`
+	// The signals in its history that its code has not read; only of Get, until it ends.
+	UnreadSignals []*UnreadSignals `protobuf:"bytes,70,rep,name=unread_signals,json=unreadSignals,proto3" json:"unread_signals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1253,6 +1255,13 @@ func (x *WorkflowRun) GetHashedIds() bool {
 		return x.HashedIds
 	}
 	return false
+}
+
+func (x *WorkflowRun) GetUnreadSignals() []*UnreadSignals {
+	if x != nil {
+		return x.UnreadSignals
+	}
+	return nil
 }
 
 type FailingStep struct {
@@ -3111,7 +3120,7 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x126\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12!\n" +
-	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xe2\a\n" +
+	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xa1\b\n" +
 	"\vWorkflowRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -3151,7 +3160,8 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\vcanceled_by\x183 \x01(\tR\n" +
 	"canceledBy\x12\x1d\n" +
 	"\n" +
-	"hashed_ids\x184 \x01(\bR\thashedIdsB\n" +
+	"hashed_ids\x184 \x01(\bR\thashedIds\x12=\n" +
+	"\x0eunread_signals\x18F \x03(\v2\x16.edri.v1.UnreadSignalsR\runreadSignalsB\n" +
 	"\n" +
 	"\b_workers\"e\n" +
 	"\vFailingStep\x12\x10\n" +
@@ -3373,24 +3383,25 @@ var file_edriv1_workflows_proto_goTypes = []any{
 	(Consistency)(0),              // 42: edri.v1.Consistency
 	(RunStatus)(0),                // 43: edri.v1.RunStatus
 	(*RunPermit)(nil),             // 44: edri.v1.RunPermit
-	(*AdvanceRun)(nil),            // 45: edri.v1.AdvanceRun
-	(*Op)(nil),                    // 46: edri.v1.Op
-	(*RecordedEvent)(nil),         // 47: edri.v1.RecordedEvent
-	(*Error)(nil),                 // 48: edri.v1.Error
-	(*SetWorkflowVersion)(nil),    // 49: edri.v1.SetWorkflowVersion
-	(*StartRun)(nil),              // 50: edri.v1.StartRun
-	(*SignalRun)(nil),             // 51: edri.v1.SignalRun
-	(*UpdateRun)(nil),             // 52: edri.v1.UpdateRun
-	(*CancelRun)(nil),             // 53: edri.v1.CancelRun
-	(*TerminateRun)(nil),          // 54: edri.v1.TerminateRun
-	(*PauseRun)(nil),              // 55: edri.v1.PauseRun
-	(*RetryRun)(nil),              // 56: edri.v1.RetryRun
-	(*CompleteStep)(nil),          // 57: edri.v1.CompleteStep
-	(*ResetRun)(nil),              // 58: edri.v1.ResetRun
-	(*DeleteRun)(nil),             // 59: edri.v1.DeleteRun
-	(*WorkflowDefined)(nil),       // 60: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),            // 61: edri.v1.RunStarted
-	(*RunChanged)(nil),            // 62: edri.v1.RunChanged
+	(*UnreadSignals)(nil),         // 45: edri.v1.UnreadSignals
+	(*AdvanceRun)(nil),            // 46: edri.v1.AdvanceRun
+	(*Op)(nil),                    // 47: edri.v1.Op
+	(*RecordedEvent)(nil),         // 48: edri.v1.RecordedEvent
+	(*Error)(nil),                 // 49: edri.v1.Error
+	(*SetWorkflowVersion)(nil),    // 50: edri.v1.SetWorkflowVersion
+	(*StartRun)(nil),              // 51: edri.v1.StartRun
+	(*SignalRun)(nil),             // 52: edri.v1.SignalRun
+	(*UpdateRun)(nil),             // 53: edri.v1.UpdateRun
+	(*CancelRun)(nil),             // 54: edri.v1.CancelRun
+	(*TerminateRun)(nil),          // 55: edri.v1.TerminateRun
+	(*PauseRun)(nil),              // 56: edri.v1.PauseRun
+	(*RetryRun)(nil),              // 57: edri.v1.RetryRun
+	(*CompleteStep)(nil),          // 58: edri.v1.CompleteStep
+	(*ResetRun)(nil),              // 59: edri.v1.ResetRun
+	(*DeleteRun)(nil),             // 60: edri.v1.DeleteRun
+	(*WorkflowDefined)(nil),       // 61: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),            // 62: edri.v1.RunStarted
+	(*RunChanged)(nil),            // 63: edri.v1.RunChanged
 }
 var file_edriv1_workflows_proto_depIdxs = []int32{
 	41, // 0: edri.v1.ListWorkflowsResponse.workflows:type_name -> edri.v1.DefineWorkflow
@@ -3404,82 +3415,83 @@ var file_edriv1_workflows_proto_depIdxs = []int32{
 	18, // 8: edri.v1.WorkflowRun.open:type_name -> edri.v1.OpenItem
 	44, // 9: edri.v1.WorkflowRun.permits:type_name -> edri.v1.RunPermit
 	16, // 10: edri.v1.WorkflowRun.failing:type_name -> edri.v1.FailingStep
-	0,  // 11: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
-	42, // 12: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
-	15, // 13: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
-	43, // 14: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
-	21, // 15: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
-	22, // 16: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
-	27, // 17: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
-	28, // 18: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
-	29, // 19: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
-	30, // 20: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
-	26, // 21: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
-	45, // 22: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
-	46, // 23: edri.v1.Advancing.effects:type_name -> edri.v1.Op
-	32, // 24: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
-	36, // 25: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
-	37, // 26: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
-	38, // 27: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
-	39, // 28: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
-	40, // 29: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
-	33, // 30: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
-	27, // 31: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
-	17, // 32: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
-	34, // 33: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
-	35, // 34: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
-	47, // 35: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
-	35, // 36: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
-	48, // 37: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
-	34, // 38: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
-	35, // 39: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
-	41, // 40: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
-	1,  // 41: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
-	3,  // 42: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
-	49, // 43: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
-	8,  // 44: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
-	50, // 45: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
-	51, // 46: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
-	52, // 47: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
-	12, // 48: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
-	53, // 49: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
-	54, // 50: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
-	55, // 51: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
-	56, // 52: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
-	57, // 53: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
-	58, // 54: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
-	59, // 55: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
-	14, // 56: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
-	19, // 57: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
-	21, // 58: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
-	23, // 59: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
-	25, // 60: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
-	60, // 61: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
-	2,  // 62: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
-	4,  // 63: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
-	60, // 64: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
-	9,  // 65: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
-	61, // 66: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
-	62, // 67: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
-	11, // 68: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
-	13, // 69: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
-	62, // 70: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
-	62, // 71: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
-	62, // 72: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
-	62, // 73: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
-	10, // 74: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
-	61, // 75: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
-	62, // 76: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
-	15, // 77: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
-	20, // 78: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
-	22, // 79: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
-	24, // 80: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
-	31, // 81: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
-	61, // [61:82] is the sub-list for method output_type
-	40, // [40:61] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	45, // 11: edri.v1.WorkflowRun.unread_signals:type_name -> edri.v1.UnreadSignals
+	0,  // 12: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
+	42, // 13: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
+	15, // 14: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
+	43, // 15: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
+	21, // 16: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
+	22, // 17: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
+	27, // 18: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
+	28, // 19: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
+	29, // 20: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
+	30, // 21: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
+	26, // 22: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
+	46, // 23: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
+	47, // 24: edri.v1.Advancing.effects:type_name -> edri.v1.Op
+	32, // 25: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
+	36, // 26: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
+	37, // 27: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
+	38, // 28: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
+	39, // 29: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
+	40, // 30: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
+	33, // 31: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
+	27, // 32: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
+	17, // 33: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
+	34, // 34: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
+	35, // 35: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
+	48, // 36: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
+	35, // 37: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
+	49, // 38: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
+	34, // 39: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
+	35, // 40: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
+	41, // 41: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
+	1,  // 42: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
+	3,  // 43: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
+	50, // 44: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
+	8,  // 45: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
+	51, // 46: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
+	52, // 47: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
+	53, // 48: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
+	12, // 49: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
+	54, // 50: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
+	55, // 51: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
+	56, // 52: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
+	57, // 53: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
+	58, // 54: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
+	59, // 55: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
+	60, // 56: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
+	14, // 57: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
+	19, // 58: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
+	21, // 59: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
+	23, // 60: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
+	25, // 61: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
+	61, // 62: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
+	2,  // 63: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
+	4,  // 64: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
+	61, // 65: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
+	9,  // 66: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
+	62, // 67: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
+	63, // 68: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
+	11, // 69: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
+	13, // 70: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
+	63, // 71: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
+	63, // 72: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
+	63, // 73: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
+	63, // 74: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
+	10, // 75: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
+	62, // 76: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
+	63, // 77: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
+	15, // 78: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
+	20, // 79: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
+	22, // 80: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
+	24, // 81: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
+	31, // 82: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
+	62, // [62:83] is the sub-list for method output_type
+	41, // [41:62] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_workflows_proto_init() }

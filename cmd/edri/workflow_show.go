@@ -32,6 +32,7 @@ it runs at most once. After a reset, the timeline begins with the copied history
   waits for                 open timers, requests, events, children and signals
   a signal or an update     the code waits for a condition, as in Await
   taken, has not taken      whether signals and other inputs have reached the code
+  unread                    the code has not asked for this signal: compare the names
   unfinished, asked again   it was open at the run's end, or at a reset
 
 JSON output has the run and its pause. For the history, use 'edri workflow history'.`,

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -72,8 +73,24 @@ func (u *unreadCounts) of(name []byte) *unreadName {
 	return &u.names[i]
 }
 
-func (w *work) unreadOf(r *run) (u unreadCounts, err error) {
-	row, err := w.tx.Get(numberKey(kindUnread, r.number))
+func (w *work) unreadOf(r *run) (unreadCounts, error) {
+	return parseUnread(w.tx.Get(numberKey(kindUnread, r.number)))
+}
+
+// unreadSignals counts the signals in a run's history that its code has not read, by name.
+func unreadSignals(v *core.View, number uint64) (map[string]uint64, error) {
+	u, err := parseUnread(v.Get(machineName, numberKey(kindUnread, number)))
+	counts := map[string]uint64{}
+	for _, n := range u.names {
+		if n.inHistory > 0 {
+			counts[string(n.name)] = n.inHistory
+		}
+	}
+	return counts, err
+}
+
+// parseUnread takes the results of a Get.
+func parseUnread(row []byte, err error) (u unreadCounts, _ error) {
 	if row == nil || err != nil {
 		return u, err
 	}

@@ -38,6 +38,8 @@ type Details struct {
 	// PausedBy and CanceledBy are the principals who have asked for that; empty: nobody with a name.
 	PausedBy, CanceledBy string
 	Fault                string // of its code, which has paused it
+	// UnreadSignals counts the signals in its history that its code has not read, by name.
+	UnreadSignals map[string]uint64
 }
 
 // ErrorText returns the beginning of the error with which the run ended, or else its fault.
@@ -158,7 +160,7 @@ func shown(r *run) Run {
 	}
 }
 
-// DetailsOf returns the details of a run, with Open if open is set.
+// DetailsOf returns the details of a run, with Open and UnreadSignals if open is set.
 func DetailsOf(v *core.View, number uint64, open bool) (Details, error) {
 	row, err := v.Get(machineName, numberKey(kindDetails, number))
 	if err != nil {
@@ -181,9 +183,13 @@ func DetailsOf(v *core.View, number uint64, open bool) (Details, error) {
 	if out.Fault, err = faultOf(v, number, d.note); err != nil {
 		return Details{}, err
 	}
-	if open {
-		out.Open, err = openOf(v, number)
+	if !open {
+		return out, nil
 	}
+	if out.UnreadSignals, err = unreadSignals(v, number); err != nil {
+		return Details{}, err
+	}
+	out.Open, err = openOf(v, number)
 	return out, err
 }
 

@@ -84,5 +84,6 @@ func ReadTimeline(ctx context.Context, c *client.Client, r client.Run) (*Timelin
 		}
 		t.Add(&e)
 	}
+	t.markUnread(r.UnreadSignals)
 	return t, nil
 }
