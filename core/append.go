@@ -146,7 +146,8 @@ func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opRe
 		Origin:   from,
 	})
 	if len(c.reactors) > 0 {
-		if err := c.react(layer, Appended{Stream: stream.name, Position: position, Event: a.event}); err != nil {
+		appended := Appended{Stream: stream.name, Position: position, Event: a.event, Revision: stream.revision, Stamp: c.meta.Stamp}
+		if err := c.react(layer, appended); err != nil {
 			return opResult{}, err
 		}
 	}

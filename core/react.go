@@ -23,6 +23,8 @@ type Appended struct {
 	Stream   string
 	Position event.Position
 	Event    []byte
+	Revision event.Revision
+	Stamp    int64 // nanoseconds since 1970
 }
 
 // reactor is such a machine during an entry.

@@ -142,6 +142,9 @@ type EventReceived struct {
 	Event    json.RawMessage `json:"event,omitempty"`
 	// Error is set instead of Event if the event is too large for a history.
 	Error *Error `json:"error,omitempty"`
+	// Revision and Stamp are zero if the event came below feature level 6.
+	Revision event.Revision `json:"revision,omitempty"`
+	Stamp    time.Time      `json:"stamp,omitzero"`
 }
 
 // ChildEnded is how a child ended.

@@ -105,6 +105,6 @@ func (m *machine) applyEvent(in input, r EventReceived) {
 		o.resolve(nil, invalid("event %s: %v", o.name, err))
 		return
 	}
-	o.value = event.Recorded{Event: e, Position: r.Position, Stream: r.Stream}
+	o.value = event.Recorded{Event: e, Position: r.Position, Stream: r.Stream, Revision: r.Revision, Stamp: r.Stamp}
 	o.resolve(nil, nil)
 }

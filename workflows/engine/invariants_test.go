@@ -369,7 +369,7 @@ func (c *census) waits() {
 	c.Helper()
 	late := map[string]int{} // by position
 	for _, payload := range c.timers {
-		if payload[0] == timerMatch {
+		if payload[0] == timerMatch || payload[0] == timerStamped {
 			b := wire.ReadRow(payload[1:])
 			prefix, _, _ := b.Text(), b.Text(), b.Text()
 			key := lateKey(prefix)
@@ -477,7 +477,7 @@ func (c *census) tableOfTimers() {
 		}
 	}
 	for timer, payload := range c.timers {
-		if bytes.IndexByte([]byte{timerClose, timerMatch, timerVoid, timerQueue, timerKey, timerDropKeys}, payload[0]) < 0 && !of[timer] {
+		if bytes.IndexByte([]byte{timerClose, timerMatch, timerStamped, timerVoid, timerQueue, timerKey, timerDropKeys}, payload[0]) < 0 && !of[timer] {
 			c.Errorf("a timer is left over: %q", payload)
 		}
 	}

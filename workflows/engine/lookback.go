@@ -3,6 +3,7 @@ package engine
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
@@ -25,7 +26,8 @@ type looked struct {
 	number, seq  uint64 // of the wait
 	through      uint64
 	position     uint64 // of the event
-	stamp        int64  // of the event; it is not proposed
+	revision     uint64 // of the event; 0 below feature.AwaitedStamps
+	stamp        int64  // of the event; it is proposed only with a revision
 	stream       []byte
 	data, failed []byte // JSON
 }
@@ -33,7 +35,23 @@ type looked struct {
 func (o *looked) encode() []byte {
 	b := wire.AppendUint(wire.AppendUint(wire.AppendUint(nil, 1, o.number), 2, o.seq), 3, o.through)
 	b = wire.AppendBytes(wire.AppendUint(b, 4, o.position), 5, o.stream)
-	return wire.AppendBytes(wire.AppendBytes(b, 6, o.data), 7, o.failed)
+	b = wire.AppendBytes(wire.AppendBytes(b, 6, o.data), 7, o.failed)
+	if o.revision != 0 {
+		b = wire.AppendUint(wire.AppendUint(b, 8, o.revision), 9, uint64(o.stamp))
+	}
+	return b
+}
+
+func levelOfLooked(o looked) uint32 {
+	if o.revision != 0 {
+		return feature.AwaitedStamps
+	}
+	return feature.AwaitAfter
+}
+
+// appended returns the event that was found, without its bytes.
+func (o *looked) appended() *core.Appended {
+	return &core.Appended{Stream: string(o.stream), Position: event.Position(o.position), Revision: event.Revision(o.revision), Stamp: o.stamp}
 }
 
 func decodeLooked(b []byte) (looked, error) {
@@ -55,6 +73,10 @@ func decodeLooked(b []byte) (looked, error) {
 			f.SetBytes(&o.data)
 		case 7:
 			f.SetBytes(&o.failed)
+		case 8:
+			f.SetUint64(&o.revision)
+		case 9:
+			f.SetInt64(&o.stamp)
 		default:
 			f.Unknown()
 		}
@@ -108,8 +130,7 @@ func (w *work) looked(o looked) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		e := core.Appended{Stream: string(o.stream), Position: event.Position(o.position)}
-		return nil, w.receive(r, o.seq, waiter, &e, o.data, o.failed)
+		return nil, w.receive(r, o.seq, waiter, o.appended(), o.data, o.failed)
 	case o.through < through:
 		w.tx.Put(key, pair(max(after, o.through), through))
 		return nil, nil

@@ -3,6 +3,7 @@ package engine
 import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
@@ -113,7 +114,7 @@ func (o *looked) findFirst(v *core.View, query log.Query, selects func(*log.Reco
 		gone := v.Journal().CheckShown(&rec)
 		switch {
 		case selected && gone == nil:
-			return o.take(&rec)
+			return o.take(&rec, v.Feature)
 		case selected && rec.Position > owed:
 			return gone
 		}
@@ -121,12 +122,15 @@ func (o *looked) findFirst(v *core.View, query log.Query, selects func(*log.Reco
 	return records.Err()
 }
 
-func (o *looked) take(rec *log.Record) error {
+func (o *looked) take(rec *log.Record, level uint32) error {
 	h, err := event.ScanHeader(rec.Event)
 	if err != nil {
 		return err
 	}
 	o.position, o.stream, o.stamp = uint64(rec.Position), []byte(rec.Stream), rec.Stamp
+	if level >= feature.AwaitedStamps {
+		o.revision = uint64(rec.Revision)
+	}
 	o.data, o.failed, err = receivedEvent(&core.Appended{Stream: rec.Stream, Position: rec.Position, Event: rec.Event}, &h)
 	return err
 }

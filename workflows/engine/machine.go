@@ -213,6 +213,7 @@ const (
 	timerClose    = 'c' // BE8 number, BE8 0: children of a run that has ended
 	timerForget   = 'f' // BE8 number, BE8 0: a run that has ended is forgotten
 	timerMatch    = 'w' // see match.go
+	timerStamped  = 'W' // timerMatch with the event's revision and stamp
 	timerVoid     = 'v' // BE8 number, BE8 0: the inbox of a run that never came
 	timerQueue    = 'Q' // texts: queue, nothing: it may grant again
 	timerKey      = 'K' // texts: queue, key: the key's rate allows a permit
@@ -222,8 +223,8 @@ const (
 
 func (w *work) fire(kind byte, payload []byte) error {
 	switch kind {
-	case timerMatch:
-		return w.matchOn(payload)
+	case timerMatch, timerStamped:
+		return w.matchOn(kind, payload)
 	case timerQueue, timerKey:
 		return w.woken(kind, payload)
 	}

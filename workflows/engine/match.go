@@ -4,9 +4,11 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
@@ -31,6 +33,9 @@ func (m *Machine) appended(tx *core.Tx, e core.Appended) error {
 	h, err := event.ScanHeader(e.Event)
 	if err != nil {
 		return fmt.Errorf("%w: event: %v", core.ErrUndecodable, err)
+	}
+	if tx.Feature() < feature.AwaitedStamps {
+		e.Revision = 0
 	}
 	return m.within(tx, func(w *work) error { return w.appended(e, h) })
 }
@@ -114,6 +119,10 @@ func (w *work) matchLater(e *core.Appended, prefix, after []byte) {
 	payload = wire.AppendText(payload, after)
 	payload = wire.AppendText(payload, e.Stream)
 	payload = binary.AppendUvarint(payload, uint64(e.Position))
+	if e.Revision != 0 {
+		payload[0] = timerStamped
+		payload = binary.AppendUvarint(binary.AppendUvarint(payload, uint64(e.Revision)), uint64(e.Stamp))
+	}
 	w.m.timers.Set(w.tx, w.m, w.now(), append(payload, e.Event...))
 }
 
@@ -199,17 +208,29 @@ func (w *work) receive(r *run, seq uint64, waiter []byte, e *core.Appended, data
 	if err := w.removeAwait(r.number, seq, waiter); err != nil {
 		return err
 	}
-	var received jsonwrite.Object
-	received.Number("seq", seq).Number("position", uint64(e.Position)).Text("stream", []byte(e.Stream)).JSON("event", data).JSON("error", failed)
-	w.deliver(r, workflows.KindEvent, received.Done())
+	w.deliver(r, workflows.KindEvent, receivedEntry(seq, e, data, failed))
 	return nil
 }
 
+// receivedEntry returns the JSON of a workflows.EventReceived. An event without a revision has no stamp there either.
+func receivedEntry(seq uint64, e *core.Appended, data, failed []byte) []byte {
+	var received jsonwrite.Object
+	received.Number("seq", seq).Number("position", uint64(e.Position)).Text("stream", []byte(e.Stream)).JSON("event", data).JSON("error", failed)
+	if e.Revision != 0 {
+		stamp := time.Unix(0, e.Stamp).UTC().AppendFormat(nil, time.RFC3339Nano)
+		received.Number("revision", uint64(e.Revision)).Text("stamp", stamp)
+	}
+	return received.Done()
+}
+
 // matchOn goes on where matchFrom left.
-func (w *work) matchOn(payload []byte) error {
+func (w *work) matchOn(kind byte, payload []byte) error {
 	b := wire.ReadRow(clone(payload))
 	prefix, after := b.Text(), b.Text()
 	e := core.Appended{Stream: string(b.Text()), Position: event.Position(b.Uvarint())}
+	if kind == timerStamped {
+		e.Revision, e.Stamp = event.Revision(b.Uvarint()), int64(b.Uvarint())
+	}
 	e.Event = b.Rest()
 	if err := b.Done(errRow, "timer of a wait for an event"); err != nil {
 		return err

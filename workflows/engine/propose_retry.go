@@ -273,9 +273,7 @@ func (p *planner) continueWait(r *run, open *openWork, o *operation) (keptWork, 
 			return keptWork{}, err
 		}
 		if len(found.data)+len(found.failed) > 0 {
-			var data jsonwrite.Object
-			data.Number("seq", o.seq).Number("position", found.position).Text("stream", found.stream).JSON("event", found.data).JSON("error", found.failed)
-			open.settle(o, found.stamp, workflows.KindEvent, data.Done())
+			open.settle(o, found.stamp, workflows.KindEvent, receivedEntry(o.seq, found.appended(), found.data, found.failed))
 			break
 		}
 		after = found.through

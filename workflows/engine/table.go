@@ -63,7 +63,7 @@ func (m *Machine) table() []core.Row {
 
 		// The leader's own.
 		core.Op(ops.LoseRuns, "lose_runs", decodeLose, nil, execute(m, (*work).lose)),
-		core.Op(ops.Looked, "looked", decodeLooked, nil, execute(m, (*work).looked)).Since(feature.AwaitAfter),
+		core.Op(ops.Looked, "looked", decodeLooked, nil, execute(m, (*work).looked)).Since(feature.AwaitAfter).SinceFor(levelOfLooked),
 		core.Op(ops.ServeVersion, "serve_version", decodeVersion, nil, execute(m, (*work).serveVersion)).Since(feature.WorkflowVersions),
 		core.Op(ops.MoveRuns, "move_runs", decodeMove, nil, execute(m, (*work).moveRuns)).Since(feature.WorkflowVersions),
 		core.Op(ops.AdvanceBulkRepair, "advance_bulk_repair", decodeBulkAdvance, nil, execute(m, (*work).advanceBulk)).Since(feature.ResolveFailures),
