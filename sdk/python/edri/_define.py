@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from types import FunctionType, MethodType
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, overload
 
 from ._corrections import with_rules
 from ._errors import Failure
@@ -24,7 +24,7 @@ from ._typed import from_plain, hints
 from ._values import Message, nanoseconds
 
 if TYPE_CHECKING:
-    from typing_extensions import Concatenate, ParamSpec
+    from typing_extensions import ParamSpec
 
     P = ParamSpec("P")
     Rest = ParamSpec("Rest")
@@ -202,6 +202,9 @@ if TYPE_CHECKING:
 
     class _Generic(Generic[P, Out]): ...
 
+    class _TakesSelf(Protocol[P]):
+        def __call__(_, self: Any, *args: P.args, **kwargs: P.kwargs) -> Any: ...
+
 else:
 
     class _Generic:  # Python 3.9 has no ParamSpec
@@ -234,7 +237,7 @@ class Step(_Generic[P, Out]):
     @overload
     def __get__(self, instance: None, owner: type | None = None) -> Step[P, Out]: ...
     @overload
-    def __get__(self: Step[Concatenate[In, Rest], Out], instance: In, owner: type | None = None) -> Step[Rest, Out]: ...
+    def __get__(self: _TakesSelf[Rest], instance: object, owner: type | None = None) -> Step[Rest, Out]: ...
     @overload
     def __get__(self, instance: object, owner: type | None = None) -> Step[P, Out]: ...
     def __get__(self, instance: object, owner: type | None = None) -> Any:

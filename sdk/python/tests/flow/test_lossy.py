@@ -1,5 +1,7 @@
 """Without the strict mode, a lossy value arrives with a warning. These tests need no cluster."""
 
+# ruff: noqa: FA100 (Pydantic evaluates the annotations, also on Python 3.9)
+
 import json
 import unittest
 from dataclasses import dataclass
