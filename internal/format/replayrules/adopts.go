@@ -10,5 +10,5 @@ const ChangeCleanup = "edri.cleanup"
 
 // IsSDKChange reports whether the Python and TypeScript SDKs record a change by themselves.
 func IsSDKChange(name string) bool {
-	return name == ChangeCleanup || name == "edri.timeouts" || name == "edri.until"
+	return name == ChangeCleanup || name == "edri.timeouts" || name == "edri.until" || name == "edri.generators"
 }
