@@ -17,7 +17,7 @@ BUF         := github.com/bufbuild/buf/cmd/buf@v1.50.0
 GEN_GO      := google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12
 GEN_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
-OTEL_PYTHON := python=3.11 opentelemetry-sdk=1.40.0 opentelemetry-exporter-otlp-proto-http=1.40.0 pydantic=2.14.1
+OTEL_PYTHON := python=3.11 opentelemetry-sdk=1.40.0 opentelemetry-exporter-otlp-proto-http=1.40.0 pydantic=2.14.1 mypy=2.3.0
 OUTSIDE     := postgresql=18.6 python=3.14 psycopg=3.3.3 duckdb-cli=1.5.1 jq=1.8.2 kubernetes-helm=4.2 minio-server=2025.01.20.14.49.07
 
 # The program that makes the site. By default micromamba installs it.
@@ -107,7 +107,7 @@ senders: ## Install the libraries of GitHub, Stripe and Standard Webhooks, with 
 	cd $(BIN)/.senders && npm ci --ignore-scripts --no-audit --no-fund
 
 .PHONY: otel
-otel: ## Install a Python with OpenTelemetry and Pydantic, with which make test-all checks the SDK's spans and values (needs micromamba)
+otel: ## Install a Python with OpenTelemetry, Pydantic and mypy, with which make test-all checks the SDK's spans and values (needs micromamba)
 	rm -rf $(BIN)/.otel
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.otel --override-channels --channel conda-forge $(OTEL_PYTHON)
 
@@ -154,6 +154,11 @@ fuzz: ## Run each fuzz target for FUZZTIME (default 20s)
 	    grep 'elapsed' "$$log" | tail -n 1; \
 	  done; \
 	done
+
+.PHONY: compat
+compat: ## Run the programs of each release with today's SDKs and nodes, and upgrade a cluster (needs git's history, Python and npm)
+	EDRI_COMPAT=1 $(GO) test -vet=off -count=1 -parallel 4 -timeout 30m -run '^TestCompat' ./integration $(ARGS)
+	@echo "compat: two known exceptions, see docs/upgrades.md: a step's timeout is a TimeoutError, and a result's Date is typed as a string"
 
 .PHONY: bench
 bench: build ## Measure appends and scans on three local nodes beside the disk's own limit

@@ -1,11 +1,7 @@
 package integration
 
 import (
-	"bytes"
 	"context"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,9 +12,6 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// releases are the versions with which nodes of today must get along, and their feature levels.
-var releases = map[string]uint32{"f55ea19": 1, "7da67d52": 3, "20dfe90b": 4}
-
 // A cluster of a released version is upgraded node by node under load. It stays at that
 // version's feature level until the last node is of today.
 func TestNodesOfTodayWorkBesideReleasedOnes(t *testing.T) {
@@ -26,8 +19,8 @@ func TestNodesOfTodayWorkBesideReleasedOnes(t *testing.T) {
 	if !soak() {
 		t.Skip("compiles another version: set EDRI_SOAK=1")
 	}
-	for version, itsLevel := range releases {
-		t.Run(version, func(t *testing.T) { upgradeFrom(t, version, itsLevel) })
+	for _, r := range releases {
+		t.Run(r.commit, func(t *testing.T) { upgradeFrom(t, r.commit, r.level) })
 	}
 	t.Run("queues", testQueuesWaitForTheUpgrade)
 	t.Run("deliveries", testDeliveriesOutliveTheUpgrade)
@@ -107,29 +100,4 @@ func testQueuesWaitForTheUpgrade(t *testing.T) {
 	if outcome.Status != workflows.Completed || err != nil || q.Granted == 0 || q.Held != 0 {
 		t.Errorf("after the upgrade: %+v, queue %+v, %v", outcome, q, err)
 	}
-}
-
-// buildReleased compiles edri-server of a released version from the history of this
-// checkout and returns its name in the folder of binaries.
-func buildReleased(t *testing.T, ctx context.Context, released string) (program string) {
-	t.Helper()
-	source := t.TempDir()
-	archive := exec.CommandContext(ctx, "git", "-C", "..", "archive", released)
-	files, err := archive.Output()
-	if err != nil {
-		t.Skipf("this checkout has no history with %s: %v", released, err)
-	}
-	unpack := exec.CommandContext(ctx, "tar", "x", "-C", source)
-	unpack.Stdin = bytes.NewReader(files)
-	if out, err := unpack.CombinedOutput(); err != nil {
-		t.Fatalf("unpack %s: %v\n%s", released, err, out)
-	}
-	program = "edri-server-" + released
-	build := exec.CommandContext(ctx, "go", "build", "-o", filepath.Join(binaries, program), "./cmd/edri-server")
-	build.Dir = source
-	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOPROXY=off")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Skipf("%s cannot be compiled without network: %v\n%s", released, err, out)
-	}
-	return program
 }

@@ -104,7 +104,7 @@ var installSDK = map[string][]string{
 	},
 }
 
-var namesFile = regexp.MustCompile(`^(?:#|//) (\w+\.\w+)$`)
+var namesFile = regexp.MustCompile(`^(?:#|//) ([\w-]+\.\w+)$`)
 
 // typeSDKPage types the commands of a page. A block of code is the SDK's example, or names its file in its
 // first line. A block of text is the output of the command before it.

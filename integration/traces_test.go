@@ -119,10 +119,12 @@ func testReleasedNodesTakeTracedWork(t *testing.T) {
 	}
 }
 
-// tracesPage returns the commands of docs/traces.md, and the text of its block in a language.
-func tracesPage(t *testing.T, language string) (commands []string, program string) {
+const tracesGuide = "../docs/traces.md"
+
+// tracesPage returns the commands of a version of that page, and the text of its block in a language.
+func tracesPage(t *testing.T, page, language string) (commands []string, program string) {
 	t.Helper()
-	chapters, err := guide.Read("../docs/traces.md")
+	chapters, err := guide.Read(page)
 	must(t, err)
 	for _, chapter := range chapters {
 		commands = append(commands, chapter.Commands()...)
@@ -138,7 +140,7 @@ func tracesPage(t *testing.T, language string) (commands []string, program strin
 func TestCommandsOfTheTracesPageRun(t *testing.T) {
 	t.Parallel()
 	received, s := startCollector(t), newShell(t)
-	commands, _ := tracesPage(t, "")
+	commands, _ := tracesPage(t, tracesGuide, "")
 	for i := range commands {
 		commands[i] = strings.ReplaceAll(commands[i], "http://127.0.0.1:4318", received.URL)
 	}
@@ -194,6 +196,10 @@ func tracesInSDK(t *testing.T, env, worker, client []string) {
 
 func TestPythonMakesSpans(t *testing.T) {
 	t.Parallel()
+	pythonMakesSpans(t, tracesGuide)
+}
+
+func pythonMakesSpans(t *testing.T, page string) {
 	installed, err := filepath.Abs("../bin/.otel/bin/python") // by 'make otel'
 	must(t, err)
 	pythons := runtimes(t, installed, "EDRI_TEST_PYTHONS", ".pyenv/versions/3.*/bin/python3")
@@ -204,19 +210,21 @@ func TestPythonMakesSpans(t *testing.T) {
 	if i < 0 {
 		t.Skip("needs a Python with opentelemetry-sdk and opentelemetry-exporter-otlp-proto-http: run 'make otel', or name it in EDRI_TEST_PYTHONS")
 	}
-	_, program := tracesPage(t, "python")
+	_, program := tracesPage(t, page, "python")
 	worker := filepath.Join(t.TempDir(), "traced.py")
 	must(t, os.WriteFile(worker, []byte(program), 0o600))
 	tracesInSDK(t, pythonEnv(t), []string{pythons[i], worker}, []string{pythons[i], pythonSDK(t, "tests", "traced_client.py")})
 }
 
+func (sdk typeScriptSDK) makesSpans(t *testing.T) { sdk.makesSpansOn(t, tracesGuide) }
+
 // The SDK is linked into the project, so it must find the API beside the program.
-func (sdk typeScriptSDK) makesSpans(t *testing.T) {
+func (sdk typeScriptSDK) makesSpansOn(t *testing.T, page string) {
 	dir := t.TempDir()
 	skipUnless(t, "OpenTelemetry's packages", "npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--fetch-retries=0", "--ignore-scripts",
 		"@opentelemetry/sdk-trace-node@2.12.2", "@opentelemetry/exporter-trace-otlp-proto@0.223.3")
 	must(t, os.Symlink(string(sdk), filepath.Join(dir, "node_modules", "edri")))
-	_, program := tracesPage(t, "js")
+	_, program := tracesPage(t, page, "js")
 	worker, client := filepath.Join(dir, "traced.mjs"), filepath.Join(dir, "client.mjs")
 	must(t, os.WriteFile(worker, []byte(program), 0o600))
 	copySDKFile(t, filepath.Join(string(sdk), "test", "traced-client.mjs"), client)

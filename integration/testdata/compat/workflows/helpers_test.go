@@ -1,0 +1,22 @@
+package workflows_test
+
+// The guide's tests of each release take these helpers from files that make compat leaves out.
+
+import (
+	"time"
+
+	"github.com/edri-io/edri/workflows"
+)
+
+// asLevelOne is named by the tests' setup, but no test of the guide uses it.
+var asLevelOne func(workflows.Cluster) workflows.Cluster
+
+func (w *world) blockedBy(id string) (reason, details string) {
+	w.Helper()
+	time.Sleep(time.Minute) // of virtual time
+	r, err := w.Look(id)
+	if err != nil || r.Blocked == nil {
+		w.Fatalf("run %s is not blocked: %+v, %v", id, r, err)
+	}
+	return r.Blocked.Reason, string(r.Blocked.Details)
+}
