@@ -24,6 +24,7 @@ const maxCalls = 4096
 type callStream struct {
 	service  *service
 	inFlight *inFlight
+	limit    answerLimit
 	// next hands a call to a goroutine that has finished its last one. A new goroutine would have to
 	// grow its stack again.
 	next  chan func()
@@ -36,11 +37,15 @@ type callStream struct {
 }
 
 func init() {
-	twoWayStream(edriv1connect.RequestsCallStreamProcedure, (*service).callStream, byCommit)
+	twoWayStream(edriv1connect.RequestsCallStreamProcedure, (*service).callStream, byCommit, anyCommitSize)
 }
 
 func (s *service) callStream(ctx context.Context, stream *connect.BidiStream[callFrame, callResultFrame]) error {
-	c := &callStream{service: s, inFlight: newInFlight(maxCalls), next: make(chan func()), cancel: map[uint64]context.CancelFunc{}}
+	limit, err := answerLimitOf(stream.RequestHeader())
+	if err != nil {
+		return err
+	}
+	c := &callStream{service: s, limit: limit, inFlight: newInFlight(maxCalls), next: make(chan func()), cancel: map[uint64]context.CancelFunc{}}
 	defer c.calls.Wait()
 	defer close(c.next)
 	return serveDuplex(ctx, s, stream, servedStream{inFlight: c.inFlight, handle: c.handle, flush: c.flush})
@@ -93,6 +98,9 @@ func (c *callStream) begin(ctx context.Context, call wire.Call) {
 // answer makes a call and queues its result.
 func (c *callStream) answer(ctx context.Context, call wire.Call) {
 	outcome, err := c.service.callUntil(ctx, &sendFrame{Bytes: call.Body})
+	if err == nil {
+		err = c.limit.fit(outcome, true)
+	}
 	c.mu.Lock()
 	if err != nil {
 		c.out = wire.AppendCallError(c.out, call.ID, event.AppendError(nil, c.service.failures.public(ctx, err)))

@@ -26,6 +26,7 @@ type commitStream struct {
 	refused  func(*event.Error) // see caller.refused
 	flow     *flow
 	inFlight *inFlight
+	limit    answerLimit
 	// frame and taken are what flush took last from out and arrivals. They belong to flush.
 	frame []byte
 	taken []time.Time
@@ -38,11 +39,15 @@ type commitStream struct {
 }
 
 func init() {
-	twoWayStream(edriv1connect.EventsCommitStreamProcedure, (*service).commitStream, byCommit)
+	twoWayStream(edriv1connect.EventsCommitStreamProcedure, (*service).commitStream, byCommit, anyCommitSize)
 }
 
 func (s *service) commitStream(ctx context.Context, stream *connect.BidiStream[commitsFrame, resultsFrame]) error {
-	c := &commitStream{service: s, caller: callerOf(ctx).submits(), refused: callerOf(ctx).refused, flow: flowOf(ctx), inFlight: newInFlight(maxStreamCommits)}
+	limit, err := answerLimitOf(stream.RequestHeader())
+	if err != nil {
+		return err
+	}
+	c := &commitStream{service: s, limit: limit, caller: callerOf(ctx).submits(), refused: callerOf(ctx).refused, flow: flowOf(ctx), inFlight: newInFlight(maxStreamCommits)}
 	c.inFlight.full = c.full
 	return serveDuplex(ctx, s, stream, servedStream{inFlight: c.inFlight, handle: c.submit, flush: c.flush})
 }
@@ -102,7 +107,7 @@ func (c *commitStream) done(id identity, arrived time.Time, result []byte, err *
 		open := wire.AppendOpenResult(nil, id.session, id.sequence, event.AppendError(nil, err))
 		c.out = wire.AppendFrameResult(c.out, open)
 	} else {
-		c.out = wire.AppendFrameResult(c.out, result)
+		c.out = wire.AppendFrameResult(c.out, c.limit.fitResult(result, id))
 	}
 	c.arrivals = append(c.arrivals, arrived)
 	c.bytes -= id.size

@@ -71,5 +71,5 @@
 // A message has at most twice the largest commit's size (JSON is longer than
 // the binary form), headers 64 KiB. A CommitStream has at most 1,024 commits or 16 MiB
 // whose results were not sent yet; at that bound no more is read from it. A read's
-// batch has 1,000 events or 256 KiB.
+// batch has 1,000 events or 256 KiB. A caller may bound its answers: see api/answers.go.
 package api

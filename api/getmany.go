@@ -27,7 +27,7 @@ const (
 
 func init() {
 	unary(edriv1connect.KeysGetManyProcedure, (*service).getManyKeys, inHandler) // for each key
-	twoWayStream(edriv1connect.KeysGetStreamProcedure, (*service).getKeyStream, inHandler)
+	twoWayStream(edriv1connect.KeysGetStreamProcedure, (*service).getKeyStream, inHandler, anyCommitSize)
 }
 
 func (s *service) getManyKeys(ctx context.Context, f *getManyFrame) (*foundFrame, error) {

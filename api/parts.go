@@ -5,7 +5,7 @@ import "github.com/edri-io/edri/internal/format/wire"
 const (
 	// maxPartBytes bounds a frame of several deliveries or results. It is the default limit of gRPC's clients.
 	maxPartBytes = 4 << 20
-	// A page of a list ends once it has fullPageBytes. The Go client accepts twice as much.
+	// A page of a list ends once it has fullPageBytes. Go clients before 0.6.0 accept twice as much.
 	fullPageBytes = 8 << 20
 )
 

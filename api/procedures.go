@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/event"
 )
 
 // procedure is the row of one procedure of the schema.
@@ -37,7 +38,14 @@ type (
 func unary[Req, Res any](name string, handle unaryHandler[Req, Res], n need) {
 	procedures = append(procedures, procedure{name, n, func(s *service, common connect.HandlerOption) http.Handler {
 		return endLine(connect.NewUnaryHandler(name, func(ctx context.Context, r *connect.Request[Req]) (*connect.Response[Res], error) {
+			limit, err := answerLimitOf(r.Header())
+			if err != nil {
+				return nil, err
+			}
 			response, err := handle(s, ctx, r.Msg)
+			if err == nil {
+				err = limit.fit(response, n.changes)
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -103,6 +111,10 @@ func serverStream[Req, Res any](name string, handle serverStreamHandler[Req, Res
 		}, common)
 	}})
 }
+
+// anyCommitSize is the option of a stream that many calls share. A client does not know that this node has a lower
+// limit for commits. The node reads the frame all the same, and refuses one large commit without ending the stream.
+var anyCommitSize = connect.WithReadMaxBytes(2*event.DefaultLimits().Commit + 64<<10)
 
 // twoWayStream adds a procedure with a stream in each direction. Its options override the common ones.
 func twoWayStream[Req, Res any](name string, handle twoWayHandler[Req, Res], n need, options ...connect.HandlerOption) {

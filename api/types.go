@@ -108,8 +108,10 @@ func (s *service) listTypes(ctx context.Context, request *edriv1.ListTypesReques
 	shown := map[string]bool{} // sets with a type that the caller may read
 	for i := range types {
 		if hides == nil || !hides(types[i].Name) {
-			response.Types = append(response.Types, typeMessage(&types[i]))
 			shown[types[i].Set] = true
+			if types[i].Name > request.After {
+				response.Types = append(response.Types, typeMessage(&types[i]))
+			}
 		}
 	}
 	for _, set := range sets {

@@ -40,10 +40,7 @@ type workStream struct {
 }
 
 func init() {
-	// A worker does not know this node's limit for commits. The higher limit for messages lets the
-	// node refuse one large commit without ending the session.
-	twoWayStreamAtLeader(edriv1connect.WorkflowsWorkProcedure, (*service).work, need{rights: rightsToWork},
-		connect.WithReadMaxBytes(2*event.DefaultLimits().Commit+64<<10))
+	twoWayStreamAtLeader(edriv1connect.WorkflowsWorkProcedure, (*service).work, need{rights: rightsToWork}, anyCommitSize)
 }
 
 // rightsToWork returns the right to work for each workflow that the first message names.

@@ -174,10 +174,15 @@ func (c *calls) owed() bool {
 func (c *calls) take(dst []byte) ([]byte, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	frame, rest := fields.Cut(c.out, maxFrame)
-	c.out = rest
+	return takeFrame(&c.out, dst)
+}
+
+// takeFrame takes up to maxFrame bytes of whole fields from a queue. If that empties the queue, spare becomes its memory.
+func takeFrame(queue *[]byte, spare []byte) ([]byte, bool) {
+	frame, rest := fields.Cut(*queue, maxFrame)
+	*queue = rest
 	if len(rest) == 0 {
-		c.out = dst
+		*queue = spare
 	}
 	return duplex.IfAny(frame)
 }

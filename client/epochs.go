@@ -112,7 +112,7 @@ func (n *server) over(next connect.HTTPClient) connect.HTTPClient {
 	if n.epochs != nil {
 		next = epochClient{n, next}
 	}
-	return n.monitor.over(next)
+	return n.monitor.over(limitClient{next})
 }
 
 // Do implements connect.HTTPClient.

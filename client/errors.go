@@ -30,6 +30,9 @@ func fromRPC(err error) *event.Error {
 	if errors.Is(err, wire.ErrUnencodable) {
 		return event.Errorf(event.CodeInvalid, "a text is not UTF-8: %s", rpc.Message())
 	}
+	if oversized(err) {
+		return event.Errorf(event.CodeTooLarge, "the answer cannot be read: %s; ask for less", rpc.Message())
+	}
 	if !connect.IsWireError(err) {
 		if refused := refusalOfTLS(err); refused != nil {
 			return event.Errorf(event.CodeUnavailable, "%v", refused)

@@ -56,6 +56,9 @@ func (c *Client) repeatAt(ctx context.Context, next func() *server, length callL
 		if err == nil {
 			return nil
 		}
+		if oversized(err) { // as the next answer would be
+			return outcomeUnknown("it may have taken effect: "+fromRPC(err).Error(), nil)
+		}
 		if mayHaveHappened(err) {
 			unknown = true
 			if e := fromRPC(err); !retryable(e.Code) {

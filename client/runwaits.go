@@ -151,8 +151,7 @@ func (s *waitStream) owed() bool {
 func (s *waitStream) take(dst []byte) ([]byte, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	dst, s.out = s.out, dst
-	return duplex.IfAny(dst)
+	return takeFrame(&s.out, dst)
 }
 
 // waitError is why the cluster cannot wait for a run.

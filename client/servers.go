@@ -30,10 +30,6 @@ type (
 	foundFrame        = wire.Frame[edriv1.GetManyKeysResponse]
 )
 
-// maxResponse bounds one message from a server; the largest are reads, of a batch
-// or a single event of 1 MiB with its attributes.
-const maxResponse = 16 << 20
-
 // server is one node, as the client calls it.
 type server struct {
 	url string

@@ -72,12 +72,15 @@ func (c *Client) ApplyTypes(ctx context.Context, file []byte, options ApplyTypes
 // EventTypes returns the registered types and their sets, in the order of their names.
 func (c *Client) EventTypes(ctx context.Context) (list []EventType, sets []TypeSet, err error) {
 	request := &edriv1.ListTypesRequest{Consistency: Linearizable.wire()}
-	response, err := invoke(ctx, c.ask, typesList, request)
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, t := range response.Types {
-		list = append(list, newEventType(t))
+	var response *edriv1.ListTypesResponse
+	for more := true; more; more = response.More && len(response.Types) > 0 {
+		if response, err = invoke(ctx, c.ask, typesList, request); err != nil {
+			return nil, nil, err
+		}
+		for _, t := range response.Types {
+			list = append(list, newEventType(t))
+			request.After = t.Name
+		}
 	}
 	for _, s := range response.Sets {
 		sets = append(sets, TypeSet{Name: s.Name, Closed: s.Closed})

@@ -32,6 +32,7 @@ func TestSDKSurroundings(t *testing.T) {
 			t.Run("cut reads", s.resumesCutReads)
 			t.Run("settings", s.keepsSettings)
 			t.Run("certificates", d.takesFolders)
+			t.Run("oversized effects", d.outlivesOversizedEffects)
 			t.Run("nginx", s.worksBehindNginx)
 		})
 	}

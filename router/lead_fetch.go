@@ -11,7 +11,8 @@ import (
 
 const (
 	// maxFetchBytes ends the answer to a fetch with the delivery that reaches them.
-	maxFetchBytes = 4 << 20
+	// With the largest event after them, the answer stays within the 4 MiB that gRPC's clients accept.
+	maxFetchBytes = 4<<20 - 1280<<10
 	// maxFetches is how many fetches may be under way; one more is overloaded.
 	maxFetches = 10_000
 	// lookTime is how long a fetch with a shorter wait may take to get events that are there already. A

@@ -8770,7 +8770,7 @@ type FetchRequest struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Subscription string                 `protobuf:"bytes,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
 	// Default 1, at most 1,000. The answer has the deliveries that are ready, and ends with the
-	// one that takes it over 4 MiB. It has at most one event of each ordering key.
+	// one that takes it over 2.75 MiB. It has at most one event of each ordering key.
 	Limit uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
 	// How long to wait for the first delivery, in nanoseconds; at most 5 min. 0: only for events
 	// that are there already. To find those may take up to 3 s, as after a change of the leader.

@@ -205,8 +205,10 @@ func (x *TypeDifference) GetBreaks() []string {
 }
 
 type ListTypesRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Consistency   Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=edri.v1.Consistency" json:"consistency,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Consistency Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=edri.v1.Consistency" json:"consistency,omitempty"`
+	// Only types whose names come after this one.
+	After         string `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -248,10 +250,20 @@ func (x *ListTypesRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+func (x *ListTypesRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
 type ListTypesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Types         []*EventType           `protobuf:"bytes,1,rep,name=types,proto3" json:"types,omitempty"`
-	Sets          []*TypeSet             `protobuf:"bytes,2,rep,name=sets,proto3" json:"sets,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Types []*EventType           `protobuf:"bytes,1,rep,name=types,proto3" json:"types,omitempty"`
+	// All sets, on each page.
+	Sets []*TypeSet `protobuf:"bytes,2,rep,name=sets,proto3" json:"sets,omitempty"`
+	// There are more types. Only a caller that sends the header Edri-Max-Answer gets pages.
+	More          bool `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -298,6 +310,13 @@ func (x *ListTypesResponse) GetSets() []*TypeSet {
 		return x.Sets
 	}
 	return nil
+}
+
+func (x *ListTypesResponse) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
 }
 
 type TypeSet struct {
@@ -499,12 +518,14 @@ const file_edriv1_types_proto_rawDesc = "" +
 	"\x0eTypeDifference\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02is\x18\x02 \x01(\tR\x02is\x12\x16\n" +
-	"\x06breaks\x18\x03 \x03(\tR\x06breaks\"J\n" +
+	"\x06breaks\x18\x03 \x03(\tR\x06breaks\"`\n" +
 	"\x10ListTypesRequest\x126\n" +
-	"\vconsistency\x18\x01 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\"c\n" +
+	"\vconsistency\x18\x01 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\"w\n" +
 	"\x11ListTypesResponse\x12(\n" +
 	"\x05types\x18\x01 \x03(\v2\x12.edri.v1.EventTypeR\x05types\x12$\n" +
-	"\x04sets\x18\x02 \x03(\v2\x10.edri.v1.TypeSetR\x04sets\"5\n" +
+	"\x04sets\x18\x02 \x03(\v2\x10.edri.v1.TypeSetR\x04sets\x12\x12\n" +
+	"\x04more\x18\x03 \x01(\bR\x04more\"5\n" +
 	"\aTypeSet\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06closed\x18\x02 \x03(\tR\x06closed\"x\n" +

@@ -33,5 +33,11 @@ if (call === "read") {
   for await (const { data } of client.read({ stream: name })) await client.append(name + "/read", { type: "copy", data });
   await client.subscribe(name, { streamPrefix: name, types: ["odd", "last"], orderingKey: "stream", maxDeliver: 1 });
   await client.consume(name, copy, { signal: stop.signal });
+} else if (call === "oversize") {
+  const stop = new globalThis.AbortController();
+  const large = { op: "append", stream: "large", event: { type: "large", data: "x".repeat(900_000) } };
+  const oversize = ({ event }) => (event.type === "last" ? stop.abort() : [large, large, large, large]);
+  await client.subscribe(name, { streamPrefix: name, orderingKey: "stream", maxDeliver: 1 });
+  await client.consume(name, oversize, { signal: stop.signal });
 }
 await client.close();

@@ -37,3 +37,15 @@ with edri.Client(timeout=20) as client:
             client.append(name + "/read", edri.Event("copy", event.data))
         client.subscribe(name, stream_prefix=name, types=["odd", "last"], ordering_key="stream", max_deliver=1)
         client.consume(name, copy, stop=stop)
+    elif call == "oversize":
+        stop = threading.Event()
+        large = b"x" * 900_000
+
+        def oversize(delivery: edri.Delivery) -> list[edri.Op]:
+            if delivery.event.type == "last":
+                stop.set()
+                return []
+            return [edri.Append("large", edri.Event("large", large))] * 4
+
+        client.subscribe(name, stream_prefix=name, ordering_key="stream", max_deliver=1)
+        client.consume(name, oversize, stop=stop)

@@ -1,0 +1,98 @@
+package api
+
+import (
+	"math"
+	"net/http"
+	"strconv"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/event"
+	intwire "github.com/edri-io/edri/internal/format/wire"
+)
+
+// answerLimit is the size of the largest answer that a caller accepts. All unary answers are held to it, and
+// so are the results on streams that have no smaller bound: those of commits and of calls.
+type answerLimit int
+
+const (
+	noAnswerLimit answerLimit = math.MaxInt
+	// framingBytes is room for the tags, lengths and id around an item or a result.
+	framingBytes = 32
+)
+
+func answerLimitOf(header http.Header) (answerLimit, error) {
+	text := header.Get(intwire.AnswerLimitHeader)
+	if text == "" {
+		return noAnswerLimit, nil
+	}
+	limit, err := strconv.Atoi(text)
+	if err != nil || limit < maxPartBytes {
+		return 0, event.Errorf(event.CodeInvalid, "header %s %.40q: must be a number of at least %d", intwire.AnswerLimitHeader, text, maxPartBytes)
+	}
+	return answerLimit(limit), nil
+}
+
+// fit shortens a response that is a list, and refuses any other that is too large.
+func (l answerLimit) fit(response any, changes bool) error {
+	if l == noAnswerLimit {
+		return nil
+	}
+	size := sizeOf(response)
+	if excess := size + framingBytes - int(l); excess > 0 {
+		switch r := response.(type) { // the next page of these lists begins after the last name
+		case *edriv1.ListStreamsResponse:
+			shorten(&r.Streams, &r.More, excess)
+		case *edriv1.ListSubscriptionsResponse:
+			shorten(&r.Subscriptions, &r.More, excess)
+		case *edriv1.ListTypesResponse:
+			shorten(&r.Types, &r.More, excess)
+		}
+		size = sizeOf(response)
+	}
+	if l.takes(size) {
+		return nil
+	}
+	return l.refusal(size, changes)
+}
+
+func (l answerLimit) takes(size int) bool { return size+framingBytes <= int(l) }
+
+func (l answerLimit) refusal(size int, changes bool) *event.Error {
+	effect := "the call changed nothing, so ask for less"
+	if changes {
+		effect = "the call took effect, so do not repeat it"
+	}
+	return event.Errorf(event.CodeTooLarge, "the answer has %d bytes, and the caller accepts %d; %s", size, l, effect)
+}
+
+// fitResult returns a commit's encoded result, or a short one if it is too large. The code of that one is
+// outcome_unknown, because every other error of a result says that the commit had no effect.
+func (l answerLimit) fitResult(result []byte, id identity) []byte {
+	if l.takes(len(result)) {
+		return result
+	}
+	short, _ := proto.Marshal(&edriv1.CommitResult{ // fails only for a text that is not UTF-8
+		Session: id.session, Sequence: id.sequence,
+		Error: &edriv1.Error{Code: string(event.CodeOutcomeUnknown), Message: l.refusal(len(result), true).Error()},
+	})
+	return short
+}
+
+// shorten drops the last items of a list until it has lost excess bytes. The first item stays.
+func shorten[M proto.Message](list *[]M, more *bool, excess int) {
+	for last := len(*list) - 1; excess > 0 && last > 0; last-- {
+		excess -= proto.Size((*list)[last])
+		*list, *more = (*list)[:last], true
+	}
+}
+
+func sizeOf(response any) int {
+	if m, ok := response.(proto.Message); ok {
+		return proto.Size(m)
+	}
+	encoded, _ := wire.Binary{}.Marshal(response) // a frame, which is not copied
+	return len(encoded)
+}

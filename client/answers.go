@@ -1,0 +1,32 @@
+package client
+
+import (
+	"net/http"
+	"strconv"
+	"strings"
+
+	"connectrpc.com/connect"
+
+	"github.com/edri-io/edri/internal/format/wire"
+)
+
+// maxResponse bounds one message from a server.
+const maxResponse = 64 << 20
+
+var answerLimit = strconv.Itoa(maxResponse)
+
+// limitClient tells the server maxResponse, so that it sends a page or an error in place of a larger answer.
+type limitClient struct{ next connect.HTTPClient }
+
+// Do implements connect.HTTPClient.
+func (c limitClient) Do(r *http.Request) (*http.Response, error) {
+	r.Header.Set(wire.AnswerLimitHeader, answerLimit)
+	return c.next.Do(r)
+}
+
+// oversized reports whether the client has refused a message above maxResponse, which only an older server sends.
+// Connect gives the same code to a reset by an overloaded proxy.
+func oversized(err error) bool {
+	return connect.CodeOf(err) == connect.CodeResourceExhausted && !connect.IsWireError(err) &&
+		strings.Contains(err.Error(), "larger than configured max")
+}
