@@ -173,7 +173,11 @@ func (l *lane) abandon(ctx context.Context, c *call) {
 	case c.settled:
 	case c.mayBeExecuted() || c.sends > 0 && l.producer != "": // a producer's is sent again
 		c.abandoned = true
-		c.settle(Result{}, outcomeUnknown("commit was sent, and no result came in time", context.Cause(ctx)))
+		why := "commit was sent, and no result came in time"
+		if outage := l.tried.nodes.outage(); outage != "" {
+			why += ": " + outage
+		}
+		c.settle(Result{}, outcomeUnknown(why, context.Cause(ctx)))
 	case c.sends > 0: // it has a sequence, which an empty commit consumes
 		c.abandoned = true
 		c.settle(Result{}, ended(ctx, l.tried.last))

@@ -12,8 +12,10 @@ import (
 // failed connection: "no leader is known" tells a user what to do, "connection refused" does not.
 // So its answer stays until another one comes, or until that server is lost too.
 type tries struct {
-	last *event.Error
-	by   *server // answered with last; nil: last is why a server was not reached
+	best  *event.Error
+	by    *server // answered with best; nil: best is why a server was not reached
+	nodes lastFailures
+	last  *event.Error // best, but in an outage with the answers of all nodes
 }
 
 // failure is a try that failed. answered: err is the server's own.
@@ -27,11 +29,30 @@ type failure struct {
 func (t *tries) failed(ctx context.Context, f failure) {
 	switch {
 	case ctx.Err() != nil && (!f.answered || f.err.Code == event.CodeDeadlineExceeded):
+		return
 	case f.answered:
-		t.last, t.by = f.err, f.server
+		t.best, t.by = f.err, f.server
 	case t.by == nil || t.by == f.server:
-		t.last, t.by = f.err, nil
+		t.best, t.by = f.err, nil
 	}
+	if t.nodes == nil {
+		t.nodes = lastFailures{}
+	}
+	if f.server != nil {
+		t.nodes[f.server.url] = f
+	}
+	t.last = t.withOutage(t.best)
+}
+
+// withOutage returns e, or a copy with the answers of all nodes.
+func (t *tries) withOutage(e *event.Error) *event.Error {
+	outage := t.nodes.outage()
+	if outage == "" || !retryable(e.Code) {
+		return e
+	}
+	told := *e
+	told.Message = outage
+	return &told
 }
 
 // explain returns e, the error of the last try, or a server's better reason why the cluster is
@@ -41,7 +62,7 @@ func (t *tries) explain(e *event.Error) *event.Error {
 		(t.last.Code == event.CodeUnavailable || t.last.Code == event.CodeNotLeader) {
 		return event.Errorf(event.CodeUnavailable, "%s", t.last.Message)
 	}
-	return e
+	return t.withOutage(e)
 }
 
 // gaveUp is the error of a call that ended before it was served.

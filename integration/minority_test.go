@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -49,16 +50,7 @@ var callsThatNeedALeader = map[string]func(context.Context, *client.Client) erro
 // Two of three nodes refuse connections, so most tries end that way. The third knows the real reason.
 func TestWithoutAMajorityErrorsSayThatThereIsNoLeader(t *testing.T) {
 	t.Parallel()
-	c := start(t, 3)
-	ctx := within(t, time.Minute)
-	left := c.Followers(leader(t, c))[0]
-	for _, n := range c.Followers(left) {
-		must(t, n.Kill())
-	}
-	const reason = "no leader is known"
-	tells := func(err error) bool { return strings.Contains(fmt.Sprint(err), reason) }
-	waitUntil(t, ctx, func() bool { return tells(left.Ready(ctx)) })
-
+	c, ctx := startMinority(t), within(t, time.Minute)
 	var calls sync.WaitGroup
 	for name, call := range callsThatNeedALeader {
 		for range 4 { // which server is asked last is chance
@@ -66,11 +58,38 @@ func TestWithoutAMajorityErrorsSayThatThereIsNoLeader(t *testing.T) {
 			must(t, err)
 			calls.Go(func() {
 				defer cl.Close()
-				if err := call(ctx, cl); !tells(err) {
-					t.Errorf("%s: got %v, want %q", name, err, reason)
-				}
+				wantOutage(t, c, fmt.Sprint(name, ": ", call(ctx, cl)))
 			})
 		}
 	}
+	wantOutage(t, c, edri(t, strings.Join(c.URLs(), ","), nil, "events", "append", "--type", "t", "--timeout", "4s").stderr)
 	calls.Wait()
+}
+
+func (d sdkDriver) explainsOutage(t *testing.T) {
+	c := startMinority(t)
+	wantOutage(t, c, d.with("EDRI_URL="+strings.Join(c.URLs(), ",")).call(t, "fail", "s"))
+}
+
+const noLeader = "no leader is known"
+
+// startMinority returns three nodes of which one follower is left.
+func startMinority(t *testing.T) *cluster.Cluster {
+	c, ctx := start(t, 3), within(t, time.Minute)
+	left := c.Followers(leader(t, c))[0]
+	for _, n := range c.Followers(left) {
+		must(t, n.Kill())
+	}
+	waitUntil(t, ctx, func() bool { return strings.Contains(fmt.Sprint(left.Ready(ctx)), noLeader) })
+	return c
+}
+
+// wantOutage expects each node's answer, and the incident's page.
+func wantOutage(t *testing.T, c *cluster.Cluster, got string) {
+	t.Helper()
+	for _, want := range append(c.URLs(), noLeader, "docs/incidents/no-leader.md") {
+		if !strings.Contains(got, want) {
+			t.Errorf("got %s, want %q in it", got, want)
+		}
+	}
 }

@@ -33,6 +33,7 @@ func TestSDKSurroundings(t *testing.T) {
 			t.Run("settings", s.keepsSettings)
 			t.Run("certificates", d.takesFolders)
 			t.Run("oversized effects", d.outlivesOversizedEffects)
+			t.Run("no majority", d.explainsOutage)
 			t.Run("nginx", s.worksBehindNginx)
 		})
 	}

@@ -39,5 +39,9 @@ if (call === "read") {
   const oversize = ({ event }) => (event.type === "last" ? stop.abort() : [large, large, large, large]);
   await client.subscribe(name, { streamPrefix: name, orderingKey: "stream", maxDeliver: 1 });
   await client.consume(name, oversize, { signal: stop.signal });
+} else if (call === "fail") {
+  const hasty = new Client({ timeoutMs: 4000, warn: () => {} });
+  await hasty.append(name, { type: "t" }).catch((error) => console.log(error.message));
+  await hasty.close();
 }
 await client.close();

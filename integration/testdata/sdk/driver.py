@@ -49,3 +49,8 @@ with edri.Client(timeout=20) as client:
 
         client.subscribe(name, stream_prefix=name, ordering_key="stream", max_deliver=1)
         client.consume(name, oversize, stop=stop)
+    elif call == "fail":
+        try:
+            edri.Client(timeout=4).append(name, edri.Event("t"))
+        except edri.Error as error:
+            print(error)

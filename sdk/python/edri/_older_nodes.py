@@ -12,7 +12,7 @@ def skip_older_node(transport: Transport, tries: Tries, error: Error) -> Error:
     """Returns a retryable error for an older node's refusal, unless all nodes have refused. Other errors stay."""
     if not error.message.startswith(_REFUSAL):
         return error
-    older = [server for server in transport.servers if tries.reasons.get(server, "").startswith(_REFUSAL)]
+    older = [server for server in transport.servers if tries.reasons.get(server.url, "").startswith(_REFUSAL)]
     if len(older) == len(transport.servers):
         return Error("invalid", "where: no node knows this option; upgrade the nodes")
     if transport.current in older:

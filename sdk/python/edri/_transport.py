@@ -15,6 +15,7 @@ from ._errors import Error, NoToken, OutcomeUnknown
 from ._http import Response, request
 from ._io import IO, UNLIMITED, Connection
 from ._node_monitor import stop_watching, watching
+from ._outage import describe_outage
 from ._plain import to_plain
 from ._process import this_process
 from ._servers import Server
@@ -63,7 +64,7 @@ class Tries:
     def __init__(self, timeout: float, stopping: Callable[[], bool] = lambda: False) -> None:
         self.in_doubt = False
         """An attempt may have been executed, although no result came."""
-        self.reasons: dict[Server, str] = {}
+        self.reasons: dict[str, str] = {}
         """Why each node failed last. One may refuse connections, while another says that there is no leader."""
         self.renewed = False
         """An attempt was repeated because its token was replaced meanwhile."""
@@ -83,8 +84,7 @@ class Tries:
         if pause >= self.left() or self._stopping():
             if isinstance(error, NoToken):
                 raise error
-            reasons = dict.fromkeys([*self.reasons.values(), error.message])
-            raise Error("unavailable", "no node could answer in time: " + "; ".join(reasons)) from error
+            raise Error("unavailable", describe_outage(self.reasons, error.message)) from error
         if self._failures % 10 == 0:
             logger.warning("still retrying after %d attempts: %s", self._failures, error)
         elif self._failures == 1 and isinstance(error, NoToken):
@@ -183,7 +183,7 @@ class Attempt:
             transport.close(server)
         failure = Error("unavailable", f"{server.url}: {str(error) or repr(error)}") if broken else error
         if isinstance(failure, Error):
-            self._tries.reasons[server] = failure.message
+            self._tries.reasons[server.url] = failure.message
             if failure.code in _RETRYABLE:
                 transport.fail_over(server)
             if broken:

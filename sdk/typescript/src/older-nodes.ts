@@ -9,7 +9,7 @@ const refusal = 'unknown parameter "where"';
 /** Returns a retryable error for an older node's refusal, unless all nodes have refused. Other errors stay. */
 export function skipOlderNode(transport: Transport, tries: Tries, error: unknown): unknown {
   if (!(error instanceof EdriError && error.detail.startsWith(refusal))) return error;
-  const isOlder = (server: Server) => tries.reasons.get(server)?.startsWith(refusal);
+  const isOlder = (server: Server) => tries.reasons.get(server.url)?.startsWith(refusal);
   if (transport.servers.every(isOlder)) {
     return new EdriError("invalid", "where: no node knows this option; upgrade the nodes");
   }

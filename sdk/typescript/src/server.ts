@@ -57,7 +57,7 @@ export class Server {
   /** When the node last began an answer. */
   heard = 0;
   readonly #requests = new Set<http.ClientRequest>();
-  readonly #url: string;
+  readonly url: string;
   readonly #protocol: typeof http;
   readonly #agent: http.Agent;
   readonly #certificates: () => Certificates | undefined;
@@ -71,7 +71,7 @@ export class Server {
     if (token && url.protocol === "http:" && !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(url.hostname)) {
       throw new TypeError(`server ${address}: a token is not sent in plain text; use https`);
     }
-    this.#url = url.href.replace(/\/$/, "");
+    this.url = url.href.replace(/\/$/, "");
     this.#protocol = url.protocol === "https:" ? https : http;
     this.#agent = new this.#protocol.Agent({ keepAlive: true, timeout: maxIdleMs });
     this.#certificates = typeof tls === "string" ? rereading(() => readFolder(tls)) : () => tls;
@@ -93,7 +93,7 @@ export class Server {
       const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
         const options = { method: body ? "POST" : "GET", headers, agent: this.#agent, signal, ...this.#certificates() };
         request = this.#protocol
-          .request(this.#url + path, { ...options, ...trust })
+          .request(this.url + path, { ...options, ...trust })
           .on("response", resolve)
           .on("error", reject);
         request.on("socket", (socket) => {
@@ -123,7 +123,7 @@ export class Server {
       if (error instanceof EdriError) throw error;
       if (connected) onDoubt();
       signal?.throwIfAborted();
-      throw new EdriError("unavailable", `${this.#url}: ${describe(error)}`);
+      throw new EdriError("unavailable", `${this.url}: ${describe(error)}`);
     } finally {
       clearTimeout(timer);
       if (request) this.#requests.delete(request);
@@ -131,7 +131,7 @@ export class Server {
   }
 
   async address(): Promise<Address> {
-    return { url: this.#url, headers: await this.#authorization(), tls: { ...this.#certificates(), ...trust } };
+    return { url: this.url, headers: await this.#authorization(), tls: { ...this.#certificates(), ...trust } };
   }
 
   /** Fails all requests that are under way. */

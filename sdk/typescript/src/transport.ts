@@ -5,6 +5,7 @@ import { Epochs } from "./epochs.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
 import { toJSON } from "./json.js";
 import { watchNode } from "./node-monitor.js";
+import { describeOutage } from "./outage.js";
 import { join, type Server } from "./server.js";
 import type { Message } from "./wire.js";
 
@@ -25,7 +26,7 @@ export class Tries {
   /** Attempts whose token was refused. */
   refusals = 0;
   /** Why each node failed last. One may refuse connections, while another says that there is no leader. */
-  readonly reasons = new Map<Server, string>();
+  readonly reasons = new Map<string, string>();
   readonly #deadline: number;
 
   /** After stop, no further attempt begins. */
@@ -109,7 +110,7 @@ export class Transport {
       const exchange = { path, body, headers, silenceMs, signal, onDoubt, mayRenew, onEpoch };
       yield* this.servers[index].exchange(exchange);
     } catch (error) {
-      if (error instanceof EdriError) tries.reasons.set(this.servers[index], error.detail);
+      if (error instanceof EdriError) tries.reasons.set(this.servers[index].url, error.detail);
       if (hasCode(error, ...retryable) && index === this.#current) this.failOver();
       throw error;
     } finally {
@@ -128,8 +129,7 @@ export class Transport {
     const pauseMs = 15 * 2 ** Math.min(++tries.failures, 6) * (1 - Math.random() / 2);
     if (pauseMs >= tries.leftMs || tries.stop?.aborted) {
       if (error instanceof NoToken) throw error;
-      const reasons = new Set([...tries.reasons.values(), error.detail]);
-      throw new EdriError("unavailable", `no node could answer in time: ${[...reasons].join("; ")}`);
+      throw new EdriError("unavailable", describeOutage(tries.reasons, error.detail));
     }
     if (tries.failures % 10 === 0) this.warn(`edri: still retrying after ${tries.failures} attempts`, error);
     else if (tries.failures === 1 && error instanceof NoToken) this.warn(`edri: retrying: ${error.message}`, error);

@@ -1,0 +1,13 @@
+// The message of a call that no node has served.
+
+const advice = "If most nodes are down or cannot reach each other, see docs/incidents/no-leader.md";
+
+/** reasons has each node's last failure by URL. That of a node which was not reached begins with its URL. */
+export function describeOutage(reasons: ReadonlyMap<string, string>, last: string): string {
+  const answers = [...reasons].map(([url, reason]) => (reason.startsWith(url) ? reason : `${url}: ${reason}`));
+  if (![...reasons.values()].includes(last)) answers.push(last);
+  const text = `no node could answer in time: ${answers.join("; ")}`;
+  const leaderless = /no leader is known|the leader cannot be reached/.test(text);
+  const unreached = [...reasons].filter(([url, reason]) => reason.startsWith(url)).length;
+  return leaderless || unreached > Math.max(1, reasons.size / 2) ? `${text}. ${advice}` : text;
+}
