@@ -72,6 +72,7 @@ func (a *app) restore(ctx context.Context, f restoreFlags) error {
 	p := newByteProgress(a.stderr, f.quiet)
 	f.options.Logger = a.logger()
 	f.options.Progress = func(written, _ int64) { p.received.Store(written) }
+	warning := ownerWarning(f.options.DataDir) // before the restore makes the folder
 	info, err := server.Restore(ctx, f.options)
 	p.stop()
 	if errors.Is(err, server.ErrConfig) {
@@ -80,6 +81,7 @@ func (a *app) restore(ctx context.Context, f restoreFlags) error {
 	if err != nil {
 		return listError{err}
 	}
+	defer fmt.Fprint(a.stderr, warning) // last, where a person sees it
 	if a.output != outputText {
 		fmt.Fprint(a.stderr, restoreNotes(info))
 		return a.writeJSON(info)
