@@ -159,11 +159,14 @@ func (r *live) hasRoom(bytes int) bool { return len(r.m.out) < maxFedRecords && 
 // giveNext gives the code the next input, if there is one, and returns how many bytes it adds
 // to the advance.
 func (r *live) giveNext(a *Advance) (bytes int, ok bool) {
-	p, ok := r.nextInput(a)
-	if !ok {
-		return 0, false
+	p := pending{result: r.nextJudgement()}
+	if p.result == nil {
+		p, ok = r.nextInput(a)
+		if !ok {
+			return 0, false
+		}
+		r.batch = append(r.batch, p)
 	}
-	r.batch = append(r.batch, p)
 	before := len(r.m.out)
 	if p.entry != nil {
 		r.giveEntry(p.entry)
@@ -237,13 +240,16 @@ func (r *live) giveResult(res *result, a *Advance) {
 	if o == nil || o.kind != opStep || o.state != opAsked || o.attempt != res.attempt {
 		return
 	}
-	rec := StepRecord{Seq: res.seq, Name: o.name, Attempt: res.attempt, Started: res.began, Result: res.out, Error: res.err}
+	rec := StepRecord{Seq: res.seq, Name: o.name, Attempt: res.attempt, Started: res.began, Result: res.out, Error: res.err, Suspect: res.suspect}
+	if res.suspect == suspectSpared {
+		rec.Attempt = o.sparedAttempt()
+	}
 	record := Record{Kind: KindStepCompleted, Time: res.ended}
 	if at := r.m.call.at; !at.IsZero() {
 		record.Time = at // the run's time, then, needs no record
 	}
 	switch {
-	case res.goesOn && r.m.events >= maxHeartbeatEvents:
+	case res.goesOn && res.suspect == "" && r.m.events >= maxHeartbeatEvents:
 		return
 	case res.goesOn:
 		record.Kind, rec.Heartbeat = KindStepHeartbeat, res.heartbeat
@@ -271,7 +277,10 @@ func (r *live) giveResult(res *result, a *Advance) {
 // timer of the retry.
 func failStep(rec *StepRecord, o *op, res *result) Command {
 	options := &o.step.options
-	wait, again := options.Retry.again(o.attempt, rec.Error, rand.Float64)
+	wait, again := options.Retry.again(o.countedAttempts(res), rec.Error, rand.Float64)
+	if res.suspect == suspectBlamed {
+		wait = o.suspicion.blameWait()
+	}
 	if limit := options.ScheduleToClose; limit > 0 && res.ended.Add(wait).After(o.asked.Add(limit)) && again {
 		again = false
 		if rec.Error.Type != ErrorTimeout || rec.Error.Message != timeoutScheduleToClose {
@@ -332,6 +341,7 @@ func (r *live) ended(a *Advance) {
 
 // act begins and cancels steps. It reports whether that made results.
 func (r *live) act() (again bool) {
+	r.tellCommitted()
 	todo := r.m.todo
 	r.m.todo, r.announced = nil, false
 	if r.m.resolved {

@@ -96,8 +96,9 @@
 //
 // So a run of three steps costs four commits: its start, and one for each result. The last result
 // also ends the run. A run has one advance in progress at a time, and inputs are queued meanwhile.
-// Only a step's result is recorded, with two exceptions. A step that runs at most once is also
-// recorded before it begins. Heartbeat details are recorded from time to time during an attempt.
+// Only a step's result is recorded, with two exceptions. A step that runs at most once, or may have killed
+// its worker, is also recorded before it begins. Heartbeat details are recorded from time to time
+// during an attempt.
 //
 // A worker that gets a run which is not new runs the code from its beginning and feeds it the
 // inputs of the history. The operations that the code asks for are compared with the recorded ones.
@@ -125,8 +126,8 @@
 //	¹ to be deduplicated by EffectID. With one attempt a step is never done
 //	twice: it fails with ErrorUnknown.
 //
-// An attempt that is lost with its worker counts, so a step that kills its worker runs out of
-// attempts. An attempt that a graceful stop interrupts does not count.
+// An attempt that is lost with its worker counts only against the step that killed the worker, which
+// suspect.go finds. An attempt that a graceful stop interrupts does not count.
 //
 // Heartbeat details ([HeartbeatDetails]) are recorded with the attempt's failure, or in the next
 // advance after a graceful stop. During an attempt they are recorded 10 s after the heartbeat, or
@@ -166,6 +167,6 @@
 // Other limits bound the queues. The cluster limits a run's entries. Each step has at most one
 // result and one heartbeat. Config.CacheSize limits the runs.
 //
-// Lock order: live.mu may be taken while host.mu is held, never the other way around; task.mu is
-// never held with another lock.
+// Lock order: live.mu may be taken while host.mu or suspectGate.mu is held, never the other way
+// around; task.mu is never held with another lock.
 package workflows

@@ -73,6 +73,10 @@ func appendStep(b []byte, r *StepRecord) []byte {
 		b = append(b, `,"stack":`...)
 		b = appendText(b, r.Stack)
 	}
+	if r.Suspect != "" {
+		b = append(b, `,"suspect":`...)
+		b = appendText(b, r.Suspect)
+	}
 	return append(b, '}')
 }
 

@@ -112,7 +112,7 @@ func (t *task) recordHeartbeat() {
 	}
 	due.Stop()
 	r := t.r
-	r.results = slices.DeleteFunc(r.results, func(res *result) bool { return res.goesOn && res.seq == t.seq })
+	r.results = slices.DeleteFunc(r.results, func(res *result) bool { return res.goesOn && res.suspect == "" && res.seq == t.seq })
 	r.results = append(r.results, &result{
 		seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.now(), heartbeat: t.said(), goesOn: true,
 	})

@@ -25,8 +25,8 @@ const (
 	KindChildCompleted  = "child.completed"   // ChildEnded
 	KindChildFailed     = "child.failed"      // ChildEnded
 	KindCancelRequested = "cancel.requested"  // Note
-	// KindWorkerLost says that the worker which had the run is gone. Each running step uses up one
-	// attempt.
+	// KindWorkerLost says that the worker which had the run is gone. The attempt of each running step
+	// ends.
 	KindWorkerLost = "worker.lost" // Note
 	// KindRetryRequested lets the steps that blocked the run start again.
 	KindRetryRequested = "retry.requested" // Note
@@ -185,6 +185,8 @@ type StepRecord struct {
 	Asked uint64 `json:"asked,omitempty"`
 	// Stack has the calls in which the step has failed, if its error carries them. The code never sees it.
 	Stack string `json:"stack,omitempty"`
+	// Suspect is the state of a step that may have killed its worker; docs/workflows-reference.md lists the values.
+	Suspect string `json:"suspect,omitempty"`
 }
 
 // StepResolved is the result or the error that a person gave a step. It has no effect if the step

@@ -50,6 +50,7 @@ type live struct {
 	trace   *runTrace        // nil: it has none, and the worker makes no spans
 
 	recording idRecording
+	onCommit  []func() // see afterCommit
 
 	sent    *Advance
 	batch   []pending // its inputs
@@ -341,6 +342,7 @@ func (r *live) end() bool {
 	for _, t := range r.tasks {
 		t.drop()
 	}
+	r.tellCommitted()
 	if r.m != nil {
 		r.h.dismiss(r.m)
 	}

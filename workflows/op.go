@@ -63,6 +63,8 @@ type op struct {
 	blockedBy *Error
 	// lost: its step.started is of the past, so that some worker may have run it.
 	lost bool
+	// suspicion is about the workers that a step has lost.
+	suspicion suspicion
 	// retriedAt is the retry that forgets its failure; 0: none does.
 	retriedAt event.Revision
 	// claims: the step has a permit, or waits for one.

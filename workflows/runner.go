@@ -71,6 +71,7 @@ type Runner struct {
 	// wanted are the steps that have a slot or want one.
 	wanted    atomic.Int64
 	abandoned abandoned
+	suspects  suspectGate
 	stats     stats
 }
 

@@ -189,6 +189,7 @@ func (m *machine) applyStep(in input, r StepRecord) {
 	if o.state == opQueued {
 		m.beginFirst(o) // its turn came earlier, by another maxSteps
 	}
+	o.applySuspicion(in.kind, &r)
 	o.attempt = r.Attempt
 	o.replayed = in.at != 0
 	m.replay.matched = max(m.replay.matched, o.seq)
@@ -214,14 +215,14 @@ func (m *machine) applyStep(in input, r StepRecord) {
 	}
 }
 
-// applyWorkerLost counts an attempt of each step that was under way.
+// applyWorkerLost ends the attempt of each step that was under way. See also suspect.go.
 func (m *machine) applyWorkerLost(in input) {
 	for _, o := range m.openSteps() {
 		if o.state != opAsked {
 			continue
 		}
 		retry := &o.step.options.Retry
-		lost := &Error{Type: ErrorWorkerLost, Message: fmt.Sprintf("the worker of step %s is gone", o.name)}
+		lost := workerLost(o.name)
 		undone := m.replay.undone[in.at] != 0
 		m.dropPermit(o)
 		switch {
@@ -233,6 +234,7 @@ func (m *machine) applyWorkerLost(in input) {
 			o.resolve(nil, outcomeUnknown(o.name))
 		case retry.Attempts == 0 || o.attempt < retry.Attempts:
 			o.attempt++
+			o.suspicion.lose()
 			if !o.canceled && m.needsPermit(o) {
 				m.underway--
 				m.askPermit(o)
@@ -260,6 +262,7 @@ func (m *machine) applyRetry() {
 	for _, o := range m.openSteps() {
 		if o.state == opBlocked && !o.awaitsRetry() {
 			o.attempt = 1
+			o.suspicion = suspicion{losses: o.suspicion.losses}
 			o.limit()
 			m.begin(o)
 		}

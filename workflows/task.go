@@ -56,6 +56,9 @@ type task struct {
 	// attached: foreign code began the attempt at another host, and it has run for age.
 	attached bool
 	age      time.Duration
+	// See suspect.go.
+	losses  int
+	suspect bool
 
 	ctx    context.Context
 	cancel context.CancelCauseFunc
@@ -91,6 +94,7 @@ type result struct {
 	heartbeat    json.RawMessage  // details of the last
 	goesOn       bool             // it has not ended, or its end does not count
 	pauses       bool             // err is a refusedResult
+	suspect      string           // see StepRecord.Suspect
 	foreign      *foreign.Attempt // that has ended; nil: none, or Go code
 }
 
@@ -141,6 +145,7 @@ func (r *live) newTask(o *op) *task {
 	t := &task{r: r, seq: o.seq, attempt: o.attempt, step: o.step, ids: o.m.effectIDs(o), asked: o.asked, before: o.heartbeat, trace: r.traceNow()}
 	t.returned = make(chan struct{})
 	t.ctx, t.cancel = context.WithCancelCause(r.h.base)
+	t.takeSuspicion(o)
 	return t
 }
 
@@ -156,14 +161,17 @@ func (t *task) run() {
 	defer close(t.returned)
 	defer t.cancel(nil)
 	if t.after > 0 && timing.Sleep(t.ctx, t.after) != nil {
-		t.began = t.r.h.clock.now()
-		t.report(nil, context.Cause(t.ctx))
+		t.endsUnbegun()
 		return
 	}
-	if !t.acquire() {
+	defer t.endTurn()
+	if !t.awaitTurn() || !t.acquire() {
 		return
 	}
 	defer t.freeSlot()
+	if !t.awaitRecords() {
+		return
+	}
 	stats := &t.r.h.stats
 	stats.steps.Add(1)
 	defer stats.steps.Add(-1)
@@ -326,6 +334,9 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 		}
 		t.r.post(func() {
 			if err != nil && res.err == nil {
+				if t.suspect && t.state.Load() == taskBegun {
+					t.addSuspectResult(suspectWaits)
+				}
 				t.recordHeartbeat()
 				t.leave()
 				return
@@ -334,6 +345,7 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 			t.r.h.wakes(t.r)
 			t.r.results = append(t.r.results, res)
 		})
+		t.endTurn() // after a timeout, the function may never return
 	})
 	return first
 }

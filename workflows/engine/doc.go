@@ -123,7 +123,7 @@
 //
 //	crash                                     then
 //	of a worker in a step                     after 2 s the run is noted as lost, in its inbox,
-//	                                          and given to another: the step counts an attempt
+//	                                          and given to another: the step is tried again
 //	of a worker before its advance is sent    the same: its work is done again
 //	of the leader, advance not in the log     the worker sends it again, to the next one
 //	in the log, its answer lost               sent again: the nonce says that it is the same

@@ -219,14 +219,26 @@ func (w *work) lose(list []lost) ([]byte, error) {
 			return nil, err
 		}
 		if r != nil && r.status == statusRunning && r.advance == l.advance && r.is(flagBusy) {
-			w.deliver(r, workflows.KindWorkerLost, noteData(nil, nil))
-			if err := w.losePermits(r); err != nil {
+			if err := first(w.deliverLoss(r), w.losePermits(r)); err != nil {
 				return nil, err
 			}
 			w.restamp(r)
 		}
 	}
 	return nil, nil
+}
+
+// deliverLoss tells a run that its worker is gone. A worker begins no step before it has committed the last loss.
+// So if that is still unread, no attempt was lost.
+func (w *work) deliverLoss(r *run) error {
+	for n := r.last; n > r.read && w.tx.Feature() >= feature.SuspectSteps; n-- {
+		e, err := w.entry(pairKey(kindEntry, r.number, n))
+		if err != nil || string(e.kind) == workflows.KindWorkerLost {
+			return err
+		}
+	}
+	w.deliver(r, workflows.KindWorkerLost, noteData(nil, nil))
+	return nil
 }
 
 // pause executes pause_run.

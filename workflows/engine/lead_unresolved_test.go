@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -94,6 +95,27 @@ func TestOneCauseOfFailuresMakesOneAlarm(t *testing.T) {
 	}
 	o.expectAlarm("workflow order: 8 runs have failed")
 	equal(t, "alarms for messages with names", len(o.alarms), 1)
+}
+
+func TestAStepThatKillsItsWorkerIsAnAlarmAtOnce(t *testing.T) {
+	t.Parallel()
+	o := setupIncident(t)
+	o.begin(&edriv1.StartRun{Id: "huge", Type: "order"})
+	o.mustStep("huge", failedRecord(workflows.ErrorWorkerLost, "the worker of step convert is gone"))
+	o.expectAlarm("The first is huge/", "step convert", "probably kills its worker")
+	o.must(dismissRun("huge"))
+	o.expectAlarm()
+}
+
+func TestALossBeforeTheLastOneIsReadIsNotNoted(t *testing.T) {
+	t.Parallel()
+	o := setupOffice(t)
+	o.raw(core.FeatureCommit(feature.SuspectSteps, 0))
+	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+	for range 2 {
+		o.raw(internal(ops.LoseRuns, encodeLose([]lost{{number, 0}})))
+	}
+	equal(t, "inbox", o.inbox("o-1"), "1 worker.lost {}")
 }
 
 func TestAnOutageThatNamesItsCustomersMakesOneAlarm(t *testing.T) {

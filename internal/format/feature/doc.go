@@ -238,4 +238,7 @@ const (
 	AwaitedStamps = 6
 	// LateProblems makes a request take a handler's problem after its deadline.
 	LateProblems = 6
+	// SuspectSteps notes no loss of a worker for a run that has not read the last one. Workers then try the
+	// steps that may have killed them one at a time.
+	SuspectSteps = 6
 )

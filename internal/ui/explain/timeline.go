@@ -269,14 +269,19 @@ func (t *Timeline) step(kind string, d *told, at time.Time) {
 		d.Started = at
 	}
 	item := t.ask("step", d.Name, d, d.Started)
-	item.Tries = d.Attempt
-	item.attempt(kind, d, at)
+	if d.Suspect != "spared" { // which is about no attempt
+		item.Tries = d.Attempt
+		item.attempt(kind, d, at)
+	}
 	if d.Input != nil || d.InputBytes > 0 {
 		item.Input, item.InputBytes = d.Input, d.InputBytes
 	}
 	switch {
 	case kind == workflows.KindStepStarted:
 		item.once = true
+		return
+	case kind == workflows.KindStepHeartbeat && d.Suspect != "":
+		item.State = "takes turns with the other steps of a lost worker"
 		return
 	case kind == workflows.KindStepHeartbeat:
 		item.State = "at " + Preview(d.Heartbeat)

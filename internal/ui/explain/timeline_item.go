@@ -73,6 +73,7 @@ type told struct {
 	At      string           `json:"at"`
 
 	Stack      string `json:"stack"`
+	Suspect    string `json:"suspect"`
 	First      uint64 `json:"first"`
 	InputBytes int    `json:"input_bytes"`
 

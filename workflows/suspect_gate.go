@@ -1,0 +1,196 @@
+package workflows
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/internal/base/timing"
+)
+
+const (
+	// firstTurnWait is how long a suspect waits for its turn before it begins anyway. Without a limit, two
+	// ordinary crashes would make all long steps run one after the other. It grows fourfold with each loss.
+	firstTurnWait = 30 * time.Second
+	// headStart lets the steps with fewer losses begin first on a new worker.
+	headStart = time.Second
+	// longestRecordWait is how long a step waits for the record of a suspect.
+	longestRecordWait = 5 * time.Second
+)
+
+// suspectGate lets a runner's suspects run one at a time. Other steps never wait for a turn.
+type suspectGate struct {
+	mu sync.Mutex
+	// inside has the attempts of steps with losses, until their results are committed.
+	inside map[*task]bool
+	empty  chan struct{} // closed when the last of them leaves
+
+	tried    *task           // the suspect that a loss would be blamed on; nil: none
+	state    string          // of tried
+	recorded <-chan struct{} // closed when the last such state is committed; nil: there is none
+}
+
+// enter lets an attempt in if no other is inside, or by force. Otherwise it returns when to try again.
+func (g *suspectGate) enter(t *task, force bool) (again <-chan struct{}) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if len(g.inside) == 0 {
+		g.inside, g.empty = map[*task]bool{}, make(chan struct{})
+	} else if !force {
+		return g.empty
+	}
+	g.inside[t] = true
+	return nil
+}
+
+func (g *suspectGate) leave(t *task) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !g.inside[t] {
+		return
+	}
+	delete(g.inside, t)
+	if g.tried == t {
+		g.tried = nil
+	}
+	if len(g.inside) == 0 {
+		g.recorded = nil
+		close(g.empty)
+	}
+}
+
+// begin records what changes when an attempt with a slot begins: for the tried suspect, and for the attempt itself.
+// It returns the ends of these commits; nil: there is none.
+func (g *suspectGate) begin(t *task) (tried, own <-chan struct{}) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	switch {
+	case g.tried == nil:
+	case t.losses > 0:
+		g.recorded = g.tried.recordSuspect(suspectShared)
+		g.tried = nil
+	case g.state == suspectAlone:
+		g.state = suspectOnly
+		g.recorded = g.tried.recordSuspect(g.state)
+	}
+	if !t.suspect {
+		return g.recorded, nil
+	}
+	if len(g.inside) > 1 {
+		return g.recorded, t.recordSuspect(suspectShared)
+	}
+	g.tried, g.state = t, suspectAlone
+	if len(t.r.h.slots) > 1 {
+		g.state = suspectOnly
+	}
+	return g.recorded, t.recordSuspect(g.state)
+}
+
+// takeSuspicion tells a new task of its step's losses.
+func (t *task) takeSuspicion(o *op) {
+	if !t.r.triesSuspects() {
+		return
+	}
+	t.losses, t.suspect = o.suspicion.losses, o.isSuspect()
+	if t.suspect && o.mayHaveBegun() { // on a worker that has given the run back
+		t.recordSuspect(suspectWaits)
+	}
+}
+
+// turnWait returns how long the attempt may wait for its turn.
+func (t *task) turnWait() time.Duration {
+	if t.losses < suspectLosses || t.attached {
+		return 0
+	}
+	wait := firstTurnWait << (2 * min(t.losses-suspectLosses, 6))
+	if total := t.step.options.ScheduleToClose; total > 0 {
+		wait = min(wait, t.asked.Add(total).Sub(t.r.h.clock.now())/2)
+	}
+	return wait
+}
+
+// awaitTurn reports whether the attempt can go on.
+func (t *task) awaitTurn() bool {
+	if t.losses == 0 {
+		return true
+	}
+	limited, cancel := context.WithTimeout(t.ctx, t.turnWait())
+	defer cancel()
+	if t.losses > suspectLosses {
+		_ = timing.Sleep(limited, headStart) // the loop looks at both contexts
+	}
+	for !t.endsUnbegun() {
+		again := t.r.h.suspects.enter(t, limited.Err() != nil)
+		if again == nil {
+			return true
+		}
+		select {
+		case <-again:
+		case <-limited.Done():
+		}
+	}
+	return false
+}
+
+// awaitRecords waits until no loss can be blamed on the wrong step, and reports whether the attempt can go on.
+func (t *task) awaitRecords() bool {
+	tried, own := t.r.h.suspects.begin(t)
+	if tried != nil && !t.attached {
+		select {
+		case <-tried:
+		case <-time.After(longestRecordWait):
+		case <-t.ctx.Done():
+		}
+	}
+	if own != nil && !t.attached {
+		select {
+		case <-own:
+		case <-t.ctx.Done():
+		}
+	}
+	return tried == nil && own == nil || !t.endsUnbegun()
+}
+
+// endsUnbegun ends an attempt that was canceled before its function began, and reports whether it did.
+func (t *task) endsUnbegun() bool {
+	if t.ctx.Err() == nil || t.attached {
+		return false
+	}
+	t.began = t.r.h.clock.now()
+	t.report(nil, context.Cause(t.ctx))
+	return true
+}
+
+// endTurn lets the next suspect begin, once the result of this one is safe from it.
+func (t *task) endTurn() {
+	if t.losses > 0 {
+		t.r.afterCommit(func() { t.r.h.suspects.leave(t) })
+	}
+}
+
+// recordSuspect records the state of the attempt, and returns the end of that commit.
+func (t *task) recordSuspect(state string) <-chan struct{} {
+	done := make(chan struct{})
+	t.r.post(func() { t.addSuspectResult(state) })
+	t.r.afterCommit(func() { close(done) })
+	return done
+}
+
+func (t *task) addSuspectResult(state string) {
+	now := t.r.h.clock.now()
+	t.r.results = append(t.r.results, &result{seq: t.seq, attempt: t.attempt, began: now, ended: now, goesOn: true, suspect: state})
+}
+
+// afterCommit calls f when all results that were posted are committed, or the run is gone.
+func (r *live) afterCommit(f func()) {
+	if !r.postOr(func() { r.onCommit = append(r.onCommit, f) }, f) {
+		f()
+	}
+}
+
+func (r *live) tellCommitted() {
+	for _, f := range r.onCommit {
+		f()
+	}
+	r.onCommit = nil
+}
