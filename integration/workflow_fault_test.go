@@ -237,7 +237,16 @@ func TestBadInputToRunsIsATypedError(t *testing.T) {
 		}
 	}
 	failed("wrong input type", f.ended(f.run("strict", "wrong", "one")), workflows.ErrorInvalid)
-	failed("a result of 2 MiB", f.ended(f.run("large", "large", nil)), workflows.ErrorTooLarge)
+	for large := f.run("large", "large", nil); ; time.Sleep(20 * time.Millisecond) { // nothing announces a pause
+		r, err := f.api.Run(f.ctx, large, client.Linearizable)
+		must(t, err)
+		if r.Status != workflows.Running {
+			t.Fatalf("a result of 2 MiB: run is %s, want it paused", r.Status)
+		}
+		if r.Paused {
+			break
+		}
+	}
 
 	coded := func(what string, err error, codes ...event.Code) {
 		t.Helper()

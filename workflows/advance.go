@@ -31,6 +31,9 @@ func (r *live) advance() *Advance {
 	default:
 		r.callEach(a)
 	}
+	if r.callsAgain() {
+		return nil
+	}
 	var more bool
 	a.Records, more = m.take(r.recordable(), &a.Effects)
 	if m.end != nil && m.end.Status != Continued && r.run.Rules >= replayrules.AllInputs {
@@ -138,7 +141,7 @@ func (r *live) callOnce(a *Advance) {
 		}
 		bytes += n
 	}
-	m.callCode()
+	r.callWatched()
 	if isAgain {
 		r.callOnce(a)
 	}

@@ -44,6 +44,7 @@ func (m *machine) stopBranches() {
 	}
 	b := &m.branches
 	b.stopping = true
+	m.oversize.cleanup = true
 	if b.before == 0 {
 		b.before = m.seq
 	}

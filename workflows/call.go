@@ -95,6 +95,7 @@ func (m *machine) give(in input) {
 // callCode calls the code with the inputs that were given.
 func (m *machine) callCode() {
 	kept := m.call.to // if the machine halts, the inputs are recorded nevertheless
+	ending := m.ending()
 	if m.call.given {
 		m.turn()
 	}
@@ -110,6 +111,7 @@ func (m *machine) callCode() {
 	if m.call.replays == 0 {
 		m.compareInputs()
 	}
+	m.haltIfOversized(ending)
 	m.noteCall(kept, m.halt != nil)
 	m.arrivals.endCall()
 	m.call = call{}

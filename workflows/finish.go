@@ -96,6 +96,7 @@ func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 			}
 			break
 		}
+		m.noteUnsentEnd(err)
 		fallthrough
 	case err != nil:
 		e := toError(err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
@@ -143,6 +144,7 @@ func (c *foreignCode) end(do *foreign.Command) bool {
 	switch do.Op {
 	case "return":
 		result, err = encode("result of workflow "+m.def.name, valueOf(do.Value))
+		m.noteUnsentEnd(err)
 	case "fail":
 		err = errorOf(do.Error)
 	case "continue":
@@ -206,6 +208,9 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 func (c *foreignCode) version(do *foreign.Command, replay bool) {
 	if err := event.CheckName("change", do.Name); err != nil {
 		panic(err)
+	}
+	if do.Name == replayrules.ChangeCleanup {
+		c.m.oversize.cleanup = true
 	}
 	_, marked := c.marks[do.Name]
 	if marked && c.m.isOptional(do.Name) {

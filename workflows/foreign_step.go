@@ -56,7 +56,7 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	case r.HasEffects():
 		effects, err := managers.DecodeForeignEffects(r, sourceOf(t.r.run.Type))
 		if err != nil {
-			return nil, invalid("effects: %v", err)
+			return nil, invalidEffects("effects", err)
 		}
 		t.effects = effects
 	}

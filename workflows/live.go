@@ -77,6 +77,8 @@ type live struct {
 	announced   bool // the start of a step is committed, and act has not begun the step yet
 	evicted     bool
 	admitted    bool // see fits
+	// caughtOversize: in the next advance, the code ends by another error than that of a result that is too large.
+	caughtOversize bool
 	// replayDue: the worker is forgetful, and the machine has committed an advance. Before that, the
 	// history may lack the call for which steps are running.
 	replayDue bool
@@ -158,6 +160,9 @@ func (r *live) goOn() {
 			return
 		}
 		a := r.advance()
+		if r.m == nil {
+			return // see callsAgain
+		}
 		if !r.fits() {
 			r.give("the worker's host is full")
 			return

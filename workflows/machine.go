@@ -59,6 +59,7 @@ type machine struct {
 	inputs      callInputs
 	decoding    decoding
 	arrivals    arrivals
+	oversize    oversize
 	readClock   bool // in a call that is not replayed
 	root        *scope
 	branches    branches

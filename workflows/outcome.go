@@ -68,6 +68,7 @@ func (r *live) advanced(a *Advanced) {
 	r.settle()
 	r.run.Advance, r.replayDue = sent.Advance, r.h.forgetful
 	r.committed.Store(sent.Advance)
+	r.caughtOversize = false
 	r.ahead += len(sent.Carry)
 	r.announced = r.announced || slices.ContainsFunc(sent.Records, isStart)
 	r.extend(sent, a.Revision)

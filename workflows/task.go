@@ -93,7 +93,7 @@ type result struct {
 	effects      managers.Effects
 	heartbeat    json.RawMessage  // details of the last
 	goesOn       bool             // it has not ended, or its end does not count
-	pauses       bool             // err is a refusedResult
+	pauses       bool             // err is a refusedResult, or too large and uncaught
 	suspect      string           // see StepRecord.Suspect
 	foreign      *foreign.Attempt // that has ended; nil: none, or Go code
 }
@@ -106,12 +106,10 @@ func hasEffects(e *managers.Effects) bool {
 
 // refuse makes a failure of a result whose effects cannot be committed.
 func (r *result) refuse(err *event.Error) {
-	details := struct {
-		Code    event.Code `json:"code"`
-		Message string     `json:"message"`
-	}{err.Code, err.Message}
+	details := refusalDetails{err.Code, err.Message}
 	r.out, r.effects = nil, managers.Effects{}
 	r.err = NewError(ErrorRefused, fmt.Sprintf("the effects of the step cannot be committed: %v", err), details)
+	r.err.Final = err.Code == event.CodeTooLarge // each retry would repeat the work in vain
 }
 
 // resultOf is the result of an attempt that the worker does not make.
@@ -269,7 +267,7 @@ func (t *task) call(ctx context.Context) (out json.RawMessage, err error) {
 func (t *task) complete() error {
 	e := &t.effects
 	if err := e.Err(); err != nil {
-		return invalid("effects: %v", err)
+		return invalidEffects("effects", err)
 	}
 	if e.Response != nil {
 		return invalid("effects: a step has no request to respond to")
@@ -296,7 +294,7 @@ func (t *task) complete() error {
 		}
 		t.trace.Fill(made)
 		if err := made.Validate(); err != nil {
-			return invalid("effect %d: %v", i, err)
+			return invalidEffects(fmt.Sprint("effect ", i), err)
 		}
 	}
 	for i := range e.Runs {
