@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -156,7 +157,7 @@ func (e *runFailed) Error() string {
 	if o.Err == nil {
 		return fmt.Sprintf("run %s: %s", runName(o.Run), o.Status)
 	}
-	return fmt.Sprintf("run %s: %s: %v", runName(o.Run), o.Status, o.Err)
+	return fmt.Sprintf("run %s: %s: %s", runName(o.Run), o.Status, gist.Error(o.Err.Error()))
 }
 
 // outcomeJSON is how a run ended, as JSON.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -43,7 +44,7 @@ func (a *app) listFailures(ctx context.Context, filter string, o client.ListOpti
 		fmt.Sprintf("%6s  %-24s  %-20s  %-24s  %s", "COUNT", "LAST", "TYPE", "EXAMPLE", "ERROR"),
 		func(b []byte, g *failureGroup) []byte {
 			return fmt.Appendf(b, "%6d  %-24s  %-20s  %-24s  %s", g.Count, formatTime(g.Last), printable(g.Type),
-				runName(client.RunID{ID: g.Example.ID, Number: g.Example.Number}), printable(g.Error.Error()))
+				runName(client.RunID{ID: g.Example.ID, Number: g.Example.Number}), printable(gist.Error(g.Error.Error())))
 		},
 		func(g *failureGroup) any { return g },
 	)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
@@ -66,7 +67,7 @@ func (a *app) listUnresolved(ctx context.Context, workflow string) error {
 		},
 		fmt.Sprintf("%6s  %-9s  %-16s  %-16s  %-20s  %s", "RUNS", "STATE", "WORKFLOW", "GROUP", "EXAMPLE", "ERROR"),
 		func(b []byte, g client.FailureGroup) []byte {
-			return fmt.Appendf(b, "%6d  %-9s  %-16s  %-16s  %-20s  %s", g.Runs, g.State, printable(g.Workflow), cmp.Or(g.ID, "-"), runName(g.Example), printable(g.Error))
+			return fmt.Appendf(b, "%6d  %-9s  %-16s  %-16s  %-20s  %s", g.Runs, g.State, printable(g.Workflow), cmp.Or(g.ID, "-"), runName(g.Example), printable(gist.Error(g.Error)))
 		},
 		func(g client.FailureGroup) any {
 			return unresolvedJSON{g.ID, g.Workflow, g.State, g.Runs, g.Error, g.Step, changedJSON{ID: g.Example.ID, Number: g.Example.Number}}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
@@ -211,7 +212,7 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 		row("result", preview(r.Result))
 	}
 	if r.Err != nil {
-		row("error", r.Err.Error())
+		row("error", gist.Error(r.Err.Error()))
 		row("details", explain.ErrorDetails(r.Err))
 	}
 	_ = table.Flush() // into memory

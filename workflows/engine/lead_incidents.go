@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -124,7 +125,7 @@ func (d *dispatcher) ungroupedTroubles(v *core.View, now int64, add adder) error
 				count := event.FormatCount(affected[subject], "step")
 				return core.PrivateAlarm{
 					Text: fmt.Sprintf("%s has failed %s in run %s and is being retried (%s affected); last error: %s",
-						subject, event.FormatCount(f.attempts, "time"), run, count, f.error),
+						subject, event.FormatCount(f.attempts, "time"), run, count, gist.Error(f.error)),
 					Object: core.Workflows, Name: workflow, Public: fmt.Sprintf("workflow %s: step attempts keep failing (%s affected)", workflow, count),
 				}
 			})
@@ -156,7 +157,7 @@ func (in incident) alarm(run string, example Unresolved) core.PrivateAlarm {
 	if example.Step != "" {
 		run += ", in step " + example.Step
 	}
-	a.Text = fmt.Sprintf("%s. The first is %s, with the error: %s", a.Public, run, example.Error)
+	a.Text = fmt.Sprintf("%s. The first is %s, with the error: %s", a.Public, run, gist.Error(example.Error))
 	if example.errorType == workflows.ErrorWorkerLost {
 		a.Text += ". The step probably kills its worker, for example by using up its memory"
 	}

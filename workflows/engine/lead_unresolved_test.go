@@ -118,6 +118,16 @@ func TestALossBeforeTheLastOneIsReadIsNotNoted(t *testing.T) {
 	equal(t, "inbox", o.inbox("o-1"), "1 worker.lost {}")
 }
 
+func TestAnAlarmLeavesOutTheTypeOfAPlainGoError(t *testing.T) {
+	t.Parallel()
+	o := setupIncident(t)
+	for i := range failedMany {
+		o.begin(&edriv1.StartRun{Id: fmt.Sprint(i), Type: "order"})
+		o.mustStep(fmt.Sprint(i), failedRecord("error", "charge: error: POST"))
+	}
+	o.expectAlarm("with the error: charge: POST")
+}
+
 func TestAnOutageThatNamesItsCustomersMakesOneAlarm(t *testing.T) {
 	t.Parallel()
 	o := setupIncident(t)

@@ -104,8 +104,17 @@ func TestAFailingStepIsInTheStoryAndShowsItsStack(t *testing.T) {
 	t.Parallel()
 	h := open(t)
 	h.payWith(1, findPostcode)
-	h.await("run?id=order-0", "Stack github.com/edri-io/edri/internal/ui/console_test.findPostcode")
+	h.await("run?id=order-0", "Error edri.panic: no postcode Stack github.com/edri-io/edri/internal/ui/console_test.findPostcode")
 	h.await(fmt.Sprint("event?position=", h.run("order-0").History[0].Since), "step charge retrying after 1 attempt: edri.panic: no postcode")
+}
+
+func TestAGoErrorWithoutATypeShowsOnlyItsMessage(t *testing.T) {
+	t.Parallel()
+	h := open(t)
+	h.payWith(1, func(context.Context, int) (int, error) { return 0, fmt.Errorf("charge: %w", workflows.Final(io.EOF)) })
+	h.await("run?id=order-0", "The run has ended with an error. charge: EOF")
+	h.await("failures", "charge: EOF")
+	h.await("runs", "charge: EOF")
 }
 
 // tracedError prints a stack with %+v.

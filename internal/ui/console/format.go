@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
@@ -20,7 +21,7 @@ var functions = template.FuncMap{
 	"number": number, "bytes": byteSize, "duration": duration, "plural": plural, "short": shortText,
 	"ago": ago, "exact": exact,
 	"data": dataTree, "preview": preview, "command": command, "edri": shell.Edri,
-	"problem": newProblem,
+	"problem": newProblem, "errorText": gist.Error, "isPanic": explain.IsPanic,
 	"noMatch": func(thing string) problem {
 		return problem{Title: "No " + thing + " matches", Remedy: "The search compares the beginning of the name.", Picture: "empty"}
 	},

@@ -84,8 +84,11 @@ func (i *Item) Frames() []string {
 		return nil
 	}
 	var details struct{ Stack string }
-	if i.Err.Type == workflows.ErrorPanic && json.Unmarshal(i.Err.Details, &details) == nil && details.Stack != "" {
+	if IsPanic(i.Err) && json.Unmarshal(i.Err.Details, &details) == nil && details.Stack != "" {
 		return Frames(details.Stack)
 	}
 	return Frames(i.stack)
 }
+
+// IsPanic reports whether an error's details are a raw stack, which Item.Frames shows better.
+func IsPanic(e *workflows.Error) bool { return e.Type == workflows.ErrorPanic }

@@ -126,7 +126,7 @@ func failedBy(e *workflows.Error) string {
 	if e == nil {
 		return ""
 	}
-	return ": " + e.Error()
+	return ": " + gist.Error(e.Error())
 }
 
 // revisionBefore returns the revision of a history before another one; empty: there is none.

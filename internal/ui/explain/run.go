@@ -40,7 +40,7 @@ func WaitsForInput(r client.Run) bool {
 // ErrorDetails are the details that the code added to an error, on one line. It leaves out those
 // of a timeout, which repeat its message, and those of a panic, which are a stack.
 func ErrorDetails(e *workflows.Error) string {
-	if len(e.Details) == 0 || e.Type == workflows.ErrorTimeout || e.Type == workflows.ErrorPanic {
+	if len(e.Details) == 0 || e.Type == workflows.ErrorTimeout || IsPanic(e) {
 		return ""
 	}
 	return Preview(e.Details)

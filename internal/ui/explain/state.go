@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
 )
 
 // FilterHelp explains the filters of runs.
@@ -27,11 +28,11 @@ const FilterHelp = `A filter compares fields with values, as in: type = "fulfil"
 func RunError(r client.Run) string {
 	switch f := r.Failing; {
 	case r.Err != nil:
-		return r.Err.Error()
+		return gist.Error(r.Err.Error())
 	case r.Fault != "":
 		return r.Fault
 	case f != nil:
-		return fmt.Sprintf("step %s failed %s: %s", f.Name, event.FormatCount(f.Attempts, "time"), f.Error)
+		return fmt.Sprintf("step %s failed %s: %s", f.Name, event.FormatCount(f.Attempts, "time"), gist.Error(f.Error))
 	case r.Paused:
 		return r.Note
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -125,7 +126,7 @@ func eventLine(e *client.StoryEvent) *StoryLine {
 			line.State, line.Level = "failing", "warn"
 		}
 		if e.RunError != "" {
-			line.Note += ", then " + e.RunError
+			line.Note += ", then " + gist.Error(e.RunError)
 		}
 	case kind != "":
 		thing, done, _ := strings.Cut(kind, ".")
@@ -171,7 +172,7 @@ func (l *StoryLine) addFailing() {
 		if l.Event.RunPaused {
 			line.State, line.Level = "failed", "bad"
 		}
-		line.Note = "after " + event.FormatCount(f.Attempts, "attempt") + ": " + f.Error
+		line.Note = "after " + event.FormatCount(f.Attempts, "attempt") + ": " + gist.Error(f.Error)
 		l.Children = append(l.Children, line)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/workflows"
 )
@@ -248,7 +249,7 @@ func failedState(e *workflows.Error, otherwise string) string {
 	if e == nil {
 		return otherwise
 	}
-	return "failed: " + e.Error()
+	return "failed: " + gist.Error(e.Error())
 }
 
 // ask begins the item of a number, or another attempt at it.
