@@ -64,9 +64,11 @@ func (a *arrivals) phase() int {
 	return a.reached
 }
 
+func (a *arrivals) allReached() bool { return a.reached == a.last }
+
 // next reaches the next phase, if there is one.
 func (a *arrivals) next() bool {
-	if a.reached == a.last {
+	if a.allReached() {
 		return false
 	}
 	a.reached++

@@ -17,6 +17,8 @@ const (
 	// maxCanceledCalls is how many calls a canceled branch may make without waiting. A loop that ignores
 	// errors is then abandoned.
 	maxCanceledCalls = 10_000
+	// changeLateResults is the change by which an ending run waits for the last phase of a call.
+	changeLateResults = "edri.late-results"
 )
 
 // branches is the state of a run that stops its branches.
@@ -49,14 +51,23 @@ func (m *machine) stopBranches() {
 		b.before = m.seq
 	}
 	m.root.cancel(canceled("the workflow's function has failed"))
-	m.whenAllWait(func() bool { return m.activity() != branchesWork })
+	m.awaitBranches(func() bool { return m.activity() != branchesWork })
 	if m.activity() == branchesWait && b.grace == nil {
 		b.grace = m.setTimer(&scope{m: m}, cleanupGrace)
 	}
-	m.whenAllWait(func() bool { return m.activity() == branchesDone })
+	m.awaitBranches(func() bool { return m.activity() == branchesDone })
 	b.stopping = false
 	if !m.cancelled {
 		m.root.err = nil // a compensation may use the function's context
+	}
+}
+
+// awaitBranches waits until cond holds, and the branches have seen all inputs. An op that ended behind a timer of
+// this call is no longer open, although its branch has not heard of that yet (arrival.go).
+func (m *machine) awaitBranches(cond func() bool) {
+	m.whenAllWait(cond)
+	if !m.arrivals.allReached() && m.hasBranches() && m.adopts(changeLateResults) {
+		m.whenAllWait(func() bool { return m.arrivals.allReached() && cond() })
 	}
 }
 

@@ -1,0 +1,51 @@
+package workflows_test
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/workflowstest"
+)
+
+func TestAResultBehindTheTimerThatFailsTheRunIsCompensated(t *testing.T) {
+	var bank keyedBank
+	flow := shop(func(ctx workflows.Context) error {
+		workflows.Go(ctx, func(ctx workflows.Context) (int, error) {
+			err := bank.chargeAll(ctx, "charge")
+			if err == nil {
+				workflows.Compensate(ctx, func(ctx workflows.Context) error { return bank.chargeAll(ctx, "refund") })
+			}
+			return 0, err
+		})
+		_ = workflows.Sleep(ctx, 30*time.Second)
+		return workflows.NewError("late", "", nil)
+	})
+	inWorld(t, func(w *world) {
+		w.start("shop", "r", nil)
+		<-time.After(10 * time.Second)
+		// The timer and the result queue up behind the signal's advance, and come in one call.
+		until := time.Now().Add(2 * time.Minute)
+		w.OnAdvance(func(*workflows.Advance) (fate workflowstest.Fate) {
+			if time.Now().Before(until) {
+				fate.Refuse = event.Errorf(event.CodeUnavailable, "try again")
+			}
+			return fate
+		})
+		w.succeeds(w.Signal("r", "any", nil))
+		history := w.Recorded(w.wait("r").Number)
+		bank.has(w.T, "charge refund")
+		w.succeeds(workflows.Check(flow, history))
+
+		// An earlier release has ended the run in the place of the mark.
+		mark := slices.IndexFunc(history, func(e event.Recorded) bool { return bytes.Contains(e.Data, []byte("edri.late-results")) })
+		end := slices.IndexFunc(history, func(e event.Recorded) bool { return e.Type == workflows.HistoryPrefix+workflows.KindFailed })
+		if mark < 0 {
+			w.Fatalf("the history has no mark: %v", w.kinds("r"))
+		}
+		w.succeeds(workflows.Check(flow, slices.Delete(history, mark, end)))
+	}, flow)
+}
