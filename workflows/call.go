@@ -113,6 +113,9 @@ func (m *machine) callCode() {
 	}
 	m.haltIfOversized(ending)
 	m.noteCall(kept, m.halt != nil)
+	if m.co.stuck {
+		return // the code still runs and may read the call, and no other call follows
+	}
 	m.arrivals.endCall()
 	m.call = call{}
 	if m.code != nil {

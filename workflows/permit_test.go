@@ -27,6 +27,8 @@ type bank struct {
 }
 
 func (b *bank) step(options workflows.StepOptions) workflows.Step[int, int] {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	b.calls = map[int]int{}
 	return workflows.NewStep("charge", func(ctx context.Context, n int) (int, error) {
 		b.mu.Lock()
