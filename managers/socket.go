@@ -90,6 +90,18 @@ func (s *socketMembers) Take(line []byte) error {
 	return s.instances[m.id()%uint64(len(s.instances))].accept(m, len(line)+1)
 }
 
+// Fail implements foreign.Members.
+func (s *socketMembers) Fail(id uint64, why error) bool {
+	i := s.instances[id%uint64(len(s.instances))]
+	i.mu.Lock()
+	isTunnel := i.tunnels[id] != nil
+	i.mu.Unlock()
+	if isTunnel { // the handler of any other delivery has returned
+		_ = i.send(hostMessage{Abort: &abortMessage{ID: id}}) // the connection may have ended
+	}
+	return i.answer(workerMessage{Nak: &workerEnd{ID: id, Reason: why.Error()}}) == nil
+}
+
 // Progress implements foreign.Members.
 func (s *socketMembers) Progress(id uint64) bool {
 	restart, ok := s.instances[id%uint64(len(s.instances))].uploads.Load(id)

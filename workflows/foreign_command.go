@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/edri-io/edri/event"
@@ -48,7 +49,7 @@ func (c *foreignCode) open(do *foreign.Command) *op {
 		options := RequestOptions{Stream: do.Stream, Subject: do.Subject, Timeout: do.TimeoutMs.Duration(), Retry: retryOf(&do.Retry)}
 		return NewRequest[any, any](do.Name, options).Start(ctx, value).o
 	case "event":
-		match := Match{Type: do.Name, StreamPrefix: do.StreamPrefix, Values: do.Match, After: event.Position(do.After)}
+		match := Match{Type: do.Name, StreamPrefix: do.StreamPrefix, Values: c.matchValues(do), After: event.Position(do.After)}
 		if err := decodeOption("filter", do.Filter, &match.Filter); err != nil {
 			return c.refuse(opEvent, do.Name, err)
 		}
@@ -70,6 +71,26 @@ func (c *foreignCode) open(do *foreign.Command) *op {
 		return sendLater(ctx, do.AtMs.Time(), do.Stream, do.Name, optional(do.Value))
 	}
 	return nil
+}
+
+// matchValues returns the values that an awaited event must have. It panics at a null, for which the run would
+// wait for ever. A recorded wait goes on.
+func (c *foreignCode) matchValues(do *foreign.Command) map[string]string {
+	if do.Match == nil {
+		return nil
+	}
+	values := make(map[string]string, len(do.Match))
+	for _, name := range slices.Sorted(maps.Keys(do.Match)) { // for the same error each time
+		switch value := do.Match[name]; {
+		case value != nil:
+			values[name] = *value
+		case c.m.replay.recorded(KindEventAwaited, c.m.seq+1):
+			values[name] = ""
+		default:
+			panic(fmt.Sprintf("match has no value for %.200s of %.200s: pass the value that the event must have", name, do.Name))
+		}
+	}
+	return values
 }
 
 func (c *foreignCode) spawn(do *foreign.Command) *op {

@@ -142,10 +142,10 @@ type Command struct {
 	Stream  string `json:"stream"`
 	Subject string `json:"subject"`
 
-	Match        map[string]string `json:"match"`
-	StreamPrefix string            `json:"streamPrefix"`
-	Filter       json.RawMessage   `json:"filter"`
-	After        uint64            `json:"after,string"`
+	Match        map[string]*string `json:"match"`
+	StreamPrefix string             `json:"streamPrefix"`
+	Filter       json.RawMessage    `json:"filter"`
+	After        uint64             `json:"after,string"`
 
 	Reuse      string          `json:"reuse"`
 	Conflict   string          `json:"conflict"`

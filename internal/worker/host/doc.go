@@ -20,6 +20,7 @@
 //  3. All that the SDK makes the host keep is counted (budget.go). A line is checked before it is decoded.
 //  4. The host has no rights: it calls the cluster that Serve is given.
 //  5. Silence is counted in ticks, so a host that was frozen blames no worker.
+//  6. A bad value fails only the run, attempt or delivery that its line names (refuse.go).
 //
 // outbox.mu may be taken while conn.mu is held. session.mu is held alone.
 package host

@@ -119,11 +119,14 @@ func (c *conn) take(line []byte) (answers bool, err error) {
 	m, err := decode(line)
 	switch {
 	case err != nil:
-		return false, err
+		return c.refuse(line, err)
 	case (m.forMembers || m.Progress != nil) && c.members == nil:
 		return false, errors.New("the hello names no subscription")
 	case m.forMembers:
-		return true, c.members.Take(line)
+		if err := c.members.Take(line); err != nil {
+			return c.refuse(line, err)
+		}
+		return true, nil
 	case m.Progress != nil:
 		return c.members.Progress(m.Progress.ID), nil
 	case m.Did != nil:
