@@ -80,7 +80,7 @@ func FuzzReader(f *testing.F) {
 			}
 		}
 		if strings.HasPrefix(pointer, "/") {
-			got, ok := pointed(text, pointer)
+			got, _, ok := pointed(text, pointer)
 			if want, wantOK := pointedBefore(text, pointer); got != want || ok != wantOK {
 				t.Errorf("%.100q at %q is %q, %v, want %q, %v", text, pointer, got, ok, want, wantOK)
 			}

@@ -34,11 +34,11 @@ func (o *looked) search(v *core.View, after event.Position) (query log.Query, se
 	if err != nil {
 		return query, nil, err
 	}
-	return o.searchFor(typ, &a, after)
+	return o.searchFor(typ, &a, after, v.Feature)
 }
 
 // searchFor is search for a wait that has no row.
-func (o *looked) searchFor(typ string, a *awaited, after event.Position) (query log.Query, selects func(*log.Record) (bool, error), _ error) {
+func (o *looked) searchFor(typ string, a *awaited, after event.Position, level uint32) (query log.Query, selects func(*log.Record) (bool, error), _ error) {
 	match, _, _, err := parseMatch(a.match)
 	if err != nil {
 		return query, nil, errRow
@@ -52,7 +52,7 @@ func (o *looked) searchFor(typ string, a *awaited, after event.Position) (query 
 		if err != nil {
 			return false, err
 		}
-		return a.selects(&core.Appended{Stream: rec.Stream, Position: rec.Position, Event: rec.Event}, &h)
+		return a.selects(&core.Appended{Stream: rec.Stream, Position: rec.Position, Event: rec.Event}, &h, level)
 	}, nil
 }
 

@@ -48,14 +48,18 @@ func (w *work) appended(e core.Appended, h event.Header) error {
 	}
 	for _, key := range names {
 		name := string(key[len(prefix):])
-		want, ok := "", true
+		want, plain, ok := "", "", true
 		if name != "" {
-			want, ok = valueOf(&e, &h, name)
+			want, plain, ok = valueOf(&e, &h, name, w.tx.Feature())
 		}
 		if !ok {
 			continue
 		}
-		if err := w.match(&e, &h, waiterPrefix(h.Type, name, want)); err != nil {
+		err := w.match(&e, &h, waiterPrefix(h.Type, name, want))
+		if err == nil && plain != want {
+			err = w.match(&e, &h, waiterPrefix(h.Type, name, plain))
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -152,7 +156,7 @@ func (w *work) matchFrom(e *core.Appended, h *event.Header, prefix, after []byte
 		if err != nil {
 			return false, err
 		}
-		if ok, err := a.wants(e, h); err != nil {
+		if ok, err := a.wants(e, h, w.tx.Feature()); err != nil {
 			return false, err
 		} else if !ok {
 			continue

@@ -265,7 +265,7 @@ func (p *planner) continueWait(r *run, open *openWork, o *operation) (keptWork, 
 	after, end := cmp.Or(numberOf(o.data, "after"), uint64(o.position)), uint64(p.v.Journal().Last())
 	for after < end && !p.ask.Preview && typ != "" {
 		found := looked{number: r.number, through: end}
-		query, selects, err := found.searchFor(typ, &a, event.Position(after))
+		query, selects, err := found.searchFor(typ, &a, event.Position(after), p.v.Feature)
 		if err == nil {
 			err = found.find(p.v, query, selects)
 		}

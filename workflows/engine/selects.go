@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 )
 
 // parseMatch reads the values that an event must have, a JSON object of texts. The first in the
@@ -41,16 +42,16 @@ func noMatch(text []byte) bool {
 	return len(text) == 0 || r.value().kind == 'n' && r.ended()
 }
 
-// wants reports whether an event is the awaited one.
-func (a *awaited) wants(e *core.Appended, h *event.Header) (bool, error) {
+// wants reports whether an event is the awaited one, at a feature level.
+func (a *awaited) wants(e *core.Appended, h *event.Header, level uint32) (bool, error) {
 	if e.Position <= a.behind {
 		return false, nil
 	}
-	return a.selects(e, h)
+	return a.selects(e, h, level)
 }
 
 // selects is wants wherever the event stands.
-func (a *awaited) selects(e *core.Appended, h *event.Header) (bool, error) {
+func (a *awaited) selects(e *core.Appended, h *event.Header, level uint32) (bool, error) {
 	if !strings.HasPrefix(e.Stream, string(a.prefix)) {
 		return false, nil
 	}
@@ -59,7 +60,7 @@ func (a *awaited) selects(e *core.Appended, h *event.Header) (bool, error) {
 		return false, errRow
 	}
 	for name, want := range match {
-		if got, ok := valueOf(e, h, name); !ok || got != want {
+		if got, plain, ok := valueOf(e, h, name, level); !ok || want != got && want != plain {
 			return false, nil
 		}
 	}
@@ -75,19 +76,26 @@ func (a *awaited) selects(e *core.Appended, h *event.Header) (bool, error) {
 
 // valueOf returns the value of a name in an event: "subject", "source", "id", "stream", an
 // extension, or a JSON pointer into the data.
-func valueOf(e *core.Appended, h *event.Header, name string) (string, bool) {
+// plain differs from it only for a number in the data, see plainNumber.
+func valueOf(e *core.Appended, h *event.Header, name string, level uint32) (value, plain string, ok bool) {
+	isNumber := false
 	switch {
 	case name == "stream":
-		return e.Stream, true
+		value, ok = e.Stream, true
 	case strings.HasPrefix(name, "/"):
-		return pointed(h.Data, name)
+		value, isNumber, ok = pointed(h.Data, name)
+	default:
+		value, ok = h.Attribute(name)
 	}
-	return h.Attribute(name)
+	if isNumber && level >= feature.PlainNumbers {
+		return value, plainNumber(value), true
+	}
+	return value, value, ok
 }
 
 // pointed returns the text, number or truth value that a JSON pointer (RFC 6901) leads to.
 // Text behind the first value of the data does not matter.
-func pointed(data []byte, pointer string) (string, bool) {
+func pointed(data []byte, pointer string) (value string, isNumber, ok bool) {
 	path := strings.Split(pointer[1:], "/")
 	for i, token := range path {
 		path[i] = strings.ReplaceAll(strings.ReplaceAll(token, "~1", "/"), "~0", "~")
@@ -95,9 +103,9 @@ func pointed(data []byte, pointer string) (string, bool) {
 	r := jsonReader{rest: data}
 	switch v := r.at(path); v.kind {
 	case '"':
-		return v.text(), true
+		return v.text(), false, true
 	case '0', 't', 'f':
-		return string(v.raw), true
+		return string(v.raw), v.kind == '0', true
 	}
-	return "", false
+	return "", false, false
 }

@@ -241,4 +241,6 @@ const (
 	// SuspectSteps notes no loss of a worker for a run that has not read the last one. Workers then try the
 	// steps that may have killed them one at a time.
 	SuspectSteps = 6
+	// PlainNumbers lets a number in an event's data also end the waits for its plain form: 4711.0 matches 4711.
+	PlainNumbers = 6
 )
