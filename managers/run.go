@@ -1,6 +1,7 @@
 package managers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/worker/hosted"
 )
 
@@ -258,7 +260,8 @@ func (r *run) call(ctx context.Context, d *Delivery) (_ Effects, err error) {
 			err = fmt.Errorf("panic: %v", p)
 		}
 	}()
-	return h(ctx, d)
+	effects, err := h(ctx, d)
+	return effects, cmp.Or(nilerror.Check(err), err)
 }
 
 func (r *run) fields(d *Delivery, more ...any) []any {

@@ -1,6 +1,7 @@
 package managers
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/frames"
 )
 
@@ -158,7 +160,8 @@ func (r *run) callTunnel(ctx context.Context, s *served, h tunnelHandler) (err e
 			err = fmt.Errorf("panic: %v", p)
 		}
 	}()
-	return h(ctx, s)
+	err = h(ctx, s)
+	return cmp.Or(nilerror.Check(err), err)
 }
 
 // maxProblemText keeps a problem within the size that the cluster accepts, however JSON escapes it.

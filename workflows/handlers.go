@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/worker/foreign"
@@ -116,6 +117,9 @@ func (m *machine) query(name string, input json.RawMessage) (json.RawMessage, *E
 	if err != nil {
 		return nil, err
 	}
+	if !utf8.Valid(result) { // the stream to the leader could not carry it
+		return nil, invalid("result of query %s: is not UTF-8", name)
+	}
 	return result, nil
 }
 
@@ -137,8 +141,8 @@ func (m *machine) look(f func() error) *Error {
 	if m.code != nil {
 		return toError(f())
 	}
-	var err error
-	panicked, _ := m.co.look(func() { err = f() })
+	var err *Error
+	panicked, _ := m.co.look(func() { err = toError(f()) }) // the error's methods may panic too
 	if m.co.stuck {
 		if m.halt == nil {
 			m.stuck()
@@ -148,7 +152,7 @@ func (m *machine) look(f func() error) *Error {
 	if panicked != nil {
 		return &Error{Type: ErrorPanic, Message: fmt.Sprint(panicked)}
 	}
-	return toError(err)
+	return err
 }
 
 func unknownHandler[T any](what, name string, known map[string]T) *Error {

@@ -145,8 +145,13 @@ func CheckAttributes(attributes map[string]any) error {
 	return nil
 }
 
-// bounded returns an error that an event has room for.
+// bounded returns an error that an event has room for. Details that are no JSON become a string.
 func (e *Error) bounded() *Error {
+	if e != nil && len(e.Details) > 0 && !isJSON(e.Details) {
+		quoted := *e
+		quoted.Details = mustMarshal(string(e.Details))
+		e = &quoted
+	}
 	if e == nil || len(e.Type) <= event.MaxNameBytes && len(e.Message) <= maxMessage && len(e.Details) <= maxDetails {
 		return e
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/nilerror"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
@@ -260,6 +261,9 @@ func (t *task) call(ctx context.Context) (out json.RawMessage, err error) {
 	}()
 	out, err = t.step.call(ctx, t.step.input)
 	returned = true
+	if broken := nilerror.Check(err); broken != nil { // the step may have succeeded
+		return nil, refusedResult{invalid("%v", broken)}
+	}
 	return out, err
 }
 
