@@ -76,6 +76,11 @@ func TestPythonWorkflowsOnVirtualTime(t *testing.T) {
 	runFlowTests(t, "python3", pythonEnv(t), "test_testing", "test_raised")
 }
 
+func TestPythonOptionsTakeOrRefuseEachType(t *testing.T) {
+	t.Parallel()
+	runFlowTests(t, "python3", pythonEnv(t), "test_options")
+}
+
 func TestPythonWorkersInTheirSurroundings(t *testing.T) {
 	t.Parallel()
 	env := pythonEnv(t)

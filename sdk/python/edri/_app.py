@@ -31,6 +31,7 @@ from ._define import (
 from ._handlers import Handlers
 from ._link import start_thread
 from ._members import Members, await_members
+from ._options import checked
 from ._parts import Part
 from ._raised import checked_classes
 from ._servers import TLS, Server, Token, find_servers
@@ -69,6 +70,7 @@ class _WorkflowDecorator(Protocol):
     def __call__(self, function: Callable[[], Out], /) -> Workflow[None, Out]: ...
 
 
+@checked
 class App(Handlers):
     """A worker. It connects only in run or serve, so a module may create it before the process forks.
 

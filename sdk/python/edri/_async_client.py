@@ -23,6 +23,7 @@ from ._calls_uploads import UploadCalls
 from ._consumer import Consumer
 from ._effects import Handler
 from ._errors import Error
+from ._options import checked
 from ._runners import Code, is_async, runner_for
 from ._servers import TLS, Token, find_servers
 from ._transport import Transport, Tries, decode_error
@@ -33,6 +34,7 @@ class Calls(EventCalls, KeyCalls, DefiningCalls, RunCalls, RepairCalls, QueueCal
     """The calls that both clients share."""
 
 
+@checked
 class AsyncClient(Calls):
     """Client for asyncio, with the same options and calls. It may be created before a loop runs.
 
@@ -79,7 +81,7 @@ class AsyncClient(Calls):
             runner.close()
 
     async def open_tunnel(
-        self, event: AnyEvent, *, stream: str = "", key: str = "", kept: bool = False, timeout: float = 30
+        self, event: AnyEvent, *, stream: str = "", key: str = "", kept: bool = False, timeout: float | None = 30
     ) -> AsyncTunnel:
         """Opens a tunnel with an event. It returns before a handler attaches, which must be within timeout.
 
@@ -103,7 +105,7 @@ class AsyncClient(Calls):
         return [decode_error(result["error"]) if "error" in result else result for result in done["results"]]
 
 
-def opening(event: AnyEvent, source: str, stream: str, kept: bool, timeout: float) -> Message:
+def opening(event: AnyEvent, source: str, stream: str, kept: bool, timeout: float | None) -> Message:
     first = as_event(event)
     first = replace(first, attributes={**first.attributes, "edrikind": "tunnel"})
     return {"event": encode_event(first, source), "stream": stream, "kept": kept, "timeout": nanoseconds(timeout)}

@@ -23,6 +23,7 @@ from ._json import encode_as, to_json
 from ._link import start_thread
 from ._mismatch import Unsendable, refusal_in, refusing
 from ._ops import Append, AppendLater, CheckStream, Delete, Put, Signal, Start
+from ._options import checked
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire
 from ._places import stack_of_error
 from ._raised import Classes, as_failure
@@ -106,6 +107,7 @@ class Attempt:
         if too_large:
             raise Failure("edri.too_large", "the details of a heartbeat exceed 64 KiB", final=True)
 
+    @checked
     def sleep(self, seconds: float) -> None:
         """Sleeps in a step that is not async. Raises asyncio.CancelledError when the attempt is canceled."""
         if self.canceled.wait(seconds):

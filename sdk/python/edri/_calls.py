@@ -11,6 +11,7 @@ from . import _traces
 from ._errors import Error, Problem
 from ._json import to_json
 from ._ops import Append, Appended, AppendLater, CancelLater, Op, digest, encode_op
+from ._options import checked
 from ._reader import read_batches, read_events
 from ._sessions import Sessions
 from ._transport import Transport, Tries, encode
@@ -72,6 +73,7 @@ class Base:
         return True
 
 
+@checked
 class EventCalls(Base):
     async def commit(self, op: Op, *more: Op, idempotency_key: str = "") -> int:
         """Executes all operations or none. Returns the history's last position after them.

@@ -10,6 +10,7 @@ from typing import Any, Literal
 from ._calls import Base
 from ._errors import Error
 from ._ops import Append, Delete, Put, Start, encode_op, encode_start
+from ._options import checked
 from ._subscribe import Selection, Target, subscribe, target_settings
 from ._transport import Tries, logger
 from ._types import Types, type_names, type_of
@@ -21,6 +22,7 @@ _LINEARIZABLE = {"consistency": "CONSISTENCY_LINEARIZABLE"}
 _WAIT_SECONDS = 10
 
 
+@checked
 class DefiningCalls(Base):
     async def subscribe(
         self,

@@ -13,6 +13,7 @@ from ._epochs import key_name
 from ._errors import Error
 from ._http import envelope, take_envelope
 from ._ops import Delete, Put
+from ._options import checked
 from ._transport import Attempt, Tries, encode, error_in
 from ._values import Entry, Message, decode_entry, nanoseconds
 
@@ -29,6 +30,7 @@ class Change(Entry):
     kind: Literal["put", "deleted", "expired", "bucket_deleted"]
 
 
+@checked
 class KeyCalls(Base):
     async def get(self, key: str, *, bucket: str = "default") -> Entry | None:
         """Returns a key, or None if the key or its bucket does not exist."""

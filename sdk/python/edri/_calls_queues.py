@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from ._calls import Base
+from ._options import checked
 from ._values import Message, decode_time, nanoseconds
 
 _LIMITS = {
@@ -47,6 +48,7 @@ class QueueInfo:
     keys: list[QueueKey]
 
 
+@checked
 class QueueCalls(Base):
     async def set_queue(
         self,

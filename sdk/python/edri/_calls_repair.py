@@ -11,6 +11,7 @@ from ._calls import Base
 from ._errors import Error, OutcomeUnknown
 from ._json import to_json
 from ._ops import encode_run
+from ._options import checked
 from ._reader import read_events
 from ._transport import Tries
 from ._values import Message, Recorded, Run
@@ -37,6 +38,7 @@ class RepairPreview:
     """The work that may have taken effect, by its name, with the reason. A retry needs each in repeat or results."""
 
 
+@checked
 class RepairCalls(Base):
     async def pause(self, run: Run | str, note: str = "") -> None:
         """Keeps a run from going on. Its signals and results wait."""

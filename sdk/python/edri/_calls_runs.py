@@ -14,6 +14,7 @@ from ._calls import Base
 from ._errors import Error, Failure, RunFailed
 from ._json import from_json, to_json
 from ._ops import Cancel, Conflict, Reuse, Signal, Start, Terminate, encode_op, encode_run
+from ._options import checked
 from ._transport import Tries
 from ._typed import from_plain
 from ._values import Message, Result, Run, decode_time, nanoseconds
@@ -46,6 +47,7 @@ class RunInfo:
     memo: Any
 
 
+@checked
 class RunCalls(Base):
     @overload
     async def start(

@@ -11,6 +11,7 @@ from typing import Any
 from ._calls import Base
 from ._effects import Delivery, Reject
 from ._errors import Error
+from ._options import checked
 from ._transport import Tries
 from ._values import Message
 
@@ -32,6 +33,7 @@ class Upload:
     sha256: str
 
 
+@checked
 class UploadCalls(Base):
     async def read_upload(self, delivery: Delivery, file: Upload | Mapping[str, Any]) -> AsyncGenerator[bytes, None]:
         """Yields a file of a handler's request, in pieces. The last piece comes only if the digest is right.

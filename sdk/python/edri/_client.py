@@ -11,6 +11,7 @@ from ._async_client import Calls, opening
 from ._blocking import Tunnel, consume
 from ._effects import Handler
 from ._io import Blocking, finish, iterate
+from ._options import checked
 from ._runners import Code, is_async, runner_for
 from ._servers import TLS, Token, find_servers
 from ._transport import Transport
@@ -46,6 +47,7 @@ def _blocking(method: Callable[..., Any], run: Callable[[Any], Any]) -> Callable
     return call
 
 
+@checked
 class Client:
     """A client of one cluster. Threads may share it, and forked processes may go on using it.
 
@@ -167,7 +169,7 @@ class Client:
         consume(self._transport, runner, concurrency, timeout, stop or threading.Event())
 
     def open_tunnel(
-        self, event: AnyEvent, *, stream: str = "", key: str = "", kept: bool = False, timeout: float = 30
+        self, event: AnyEvent, *, stream: str = "", key: str = "", kept: bool = False, timeout: float | None = 30
     ) -> Tunnel:
         """Opens a tunnel with an event. See AsyncClient.open_tunnel."""
         return Tunnel(self._transport, opening(event, self._source, stream, kept, timeout), key, 0)

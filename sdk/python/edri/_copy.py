@@ -27,6 +27,7 @@ from ._guard import guard_thread, unguard_thread
 from ._handoff import call_on_thread
 from ._json import encode_input, encode_public, to_json
 from ._loop import Loop
+from ._options import checked
 from ._places import place_of_error, with_place
 from ._transport import logger
 from ._turns import Command, Dropped
@@ -36,6 +37,7 @@ _MAX_LINE_BYTES = 2 * MAX_VALUE_BYTES
 _MAX_LINE_COMMANDS = 10_000
 
 
+@checked
 class ContinueAsNew(BaseException):
     """Raise it to end the run, and start the next run with the same id, this input and an empty history.
 

@@ -18,6 +18,7 @@ from ._hints import signature, variadic
 from ._json import encode_as, encode_public, to_json
 from ._loop import running_loop
 from ._methods import Receiver, is_unbound_method, needing_instance
+from ._options import checked
 from ._raised import Classes, Origin
 from ._replay import report_undecoded
 from ._typed import from_plain, hints
@@ -36,6 +37,7 @@ _SCALARS = (str, int, bool, type(None))
 _VARIADIC = (inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD)
 
 
+@checked
 @dataclass(frozen=True)
 class RetryPolicy:
     """Says when a step or a request is tried again."""
@@ -63,6 +65,7 @@ class RetryPolicy:
             raise TypeError("non_retryable must be a list")
 
 
+@checked
 @dataclass(frozen=True)
 class Queue:
     """Limits runs or steps in the whole cluster. Make it with App.queue."""
@@ -258,6 +261,7 @@ class Step(_Generic[P, Out]):
             arguments = self._code.signature.bind(*args, **kwargs).arguments
         return Operation(loop, f'{self._command},"value":{self._encode(arguments)}}}', self._result, True, self._origin)
 
+    @checked
     def with_(
         self,
         *,

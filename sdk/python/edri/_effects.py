@@ -15,6 +15,7 @@ from ._ids import Keys
 from ._json import to_json
 from ._mismatch import Unsendable, refusal_in, refusing
 from ._ops import CheckStream, Op, Respond, Start, encode_op, with_event
+from ._options import checked
 from ._values import PROBLEM_TYPE, Event, Message, Recorded, encode_event, nanoseconds
 
 _MAX_REASON_BYTES = 8 << 10
@@ -43,12 +44,13 @@ class Reject(Exception):
     """Raised by a handler: a retry cannot help, so the event goes to the dead letters."""
 
 
+@checked
 class Retry(Exception):
     """Raised by a handler: deliver the event again after this delay, instead of the backoff."""
 
-    def __init__(self, reason: str, delay: float) -> None:
+    def __init__(self, reason: object, delay: float | None) -> None:
         super().__init__(reason)
-        self.delay = delay
+        self.delay: Any = delay
 
 
 _Returned = Optional[Iterable[Union[Op, Respond]]]

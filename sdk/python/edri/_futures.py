@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from ._cleanup import CHANGE, GRACE_MS, Lines, cleanup_depth, is_cleanup, joined_tasks
 from ._handoff import block_on
+from ._options import checked
 from ._raised import UNNAMED, Origin
 from ._turns import Command, TurnLoop
 from ._values import Message
@@ -91,6 +92,7 @@ class Future(_Future[T]):
             self._number = self._loop.hashed
         return self._number
 
+    @checked
     def get(self, timeout: float | None = None) -> T:
         """Waits for the result. After the timeout it cancels the future, as asyncio.wait_for does."""
         return block_on(lambda: self if timeout is None else asyncio.wait_for(self, timeout))
@@ -141,6 +143,7 @@ class Task(asyncio.Task[T]):
     def __hash__(self) -> int:
         return self._number
 
+    @checked
     def get(self, timeout: float | None = None) -> T:
         """See Future.get."""
         return block_on(lambda: self if timeout is None else asyncio.wait_for(self, timeout))

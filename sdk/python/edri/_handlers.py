@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
 from ._effects import Delivery, Reject
 from ._hints import UNIONS, hints, signature, split
 from ._methods import needing_instance
+from ._options import checked
 from ._runners import is_async
 from ._served import HandlerTunnel
 from ._typed import converter, from_plain
@@ -108,6 +109,7 @@ class Declared:
         return type_names(self.settings.get("types", ()))
 
 
+@checked
 class Handlers:
     """The decorators of App that make handlers."""
 

@@ -12,6 +12,8 @@ from datetime import datetime
 from typing import Any, Literal, Protocol, Union
 
 from ._json import encode_input, to_json
+from ._options import checked
+from ._rules import Converted
 from ._values import (
     AnyEvent,
     Event,
@@ -36,6 +38,7 @@ class Named(Protocol):
     def name(self) -> str: ...
 
 
+@checked
 @dataclass(frozen=True)
 class Append:
     """Appends an event. expected is the revision that the stream must have; 0 for a new stream."""
@@ -45,6 +48,7 @@ class Append:
     expected: Expected = None
 
 
+@checked
 @dataclass(frozen=True)
 class AppendLater:
     """Appends an event at a time, or after a delay. Give the event an id if you may want to cancel it."""
@@ -55,6 +59,7 @@ class AppendLater:
     delay: float | None = None
 
 
+@checked
 @dataclass(frozen=True)
 class CancelLater:
     """Takes back a delayed event, or fails with "not_found". The default source is the writer's own."""
@@ -63,6 +68,7 @@ class CancelLater:
     source: str = ""
 
 
+@checked
 @dataclass(frozen=True)
 class Put:
     """Sets a key. expected is the revision that the key must have; 0 for a new key."""
@@ -76,6 +82,7 @@ class Put:
     """The time to live; 0 for no expiry. By default the bucket's."""
 
 
+@checked
 @dataclass(frozen=True)
 class Delete:
     """Deletes a key. A missing key is an error only if a revision is expected."""
@@ -85,6 +92,7 @@ class Delete:
     expected: int | None = None
 
 
+@checked
 @dataclass(frozen=True)
 class Check:
     """Fails the commit unless a key has this revision; 0 for a key that must not exist."""
@@ -94,6 +102,7 @@ class Check:
     bucket: str = "default"
 
 
+@checked
 @dataclass(frozen=True)
 class CheckStream:
     """Fails the commit unless a stream has this revision; 0 for a stream that must not exist. Appends nothing."""
@@ -102,6 +111,7 @@ class CheckStream:
     expected: int | Literal["exists"]
 
 
+@checked
 @dataclass(frozen=True)
 class Start:
     """Starts a run, by default with a new id. Fails with "exists" while a run with this id is under way."""
@@ -128,6 +138,7 @@ class Start:
     """Why the run starts, such as an invoice's number. The same cause, workflow and input give the same effect ids."""
 
 
+@checked
 @dataclass(frozen=True)
 class Signal:
     """Sends a signal to a run, or to the last run with an id."""
@@ -137,6 +148,7 @@ class Signal:
     input: Any = None
 
 
+@checked
 @dataclass(frozen=True)
 class Cancel:
     """Asks a run to clean up and end."""
@@ -145,6 +157,7 @@ class Cancel:
     reason: str = ""
 
 
+@checked
 @dataclass(frozen=True)
 class Terminate:
     """Ends a run at once, without its code."""
@@ -153,6 +166,7 @@ class Terminate:
     reason: str = ""
 
 
+@checked
 @dataclass(frozen=True)
 class Respond:
     """Answers the request that a handler was given. The default type is the request's, plus ".response".
@@ -258,7 +272,7 @@ def digest(ops: Sequence[Op], source: str) -> str:
 def _filled(message: Any) -> Any:
     """Sorts the fields and drops absent ones, so that a digest outlasts an upgrade of the client."""
     if not isinstance(message, dict):
-        return message
+        return message.given if isinstance(message, Converted) else message
     return {name: _filled(message[name]) for name in sorted(message) if message[name] is not None}
 
 

@@ -15,6 +15,7 @@ from typing import Any
 
 from ._errors import Error
 from ._json import to_json
+from ._options import checked
 from ._sessions import Sessions
 from ._transport import Transport, Tries, encode, logger
 from ._values import Message, nanoseconds
@@ -23,6 +24,7 @@ from ._values import Message, nanoseconds
 _DEFAULTS = {"ackWait": nanoseconds(30), "maxDeliver": 10, "backoff": [nanoseconds(s) for s in (1, 5, 30, 60, 300)]}
 
 
+@checked
 @dataclass(frozen=True)
 class Target:
     """Lets the nodes push a subscription's events to a URL, or start and signal runs. See docs/push.md."""

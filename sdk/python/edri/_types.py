@@ -6,6 +6,7 @@ import dataclasses
 from collections.abc import Callable, Sequence
 from typing import Any, Literal, TypeVar, Union
 
+from ._options import checked
 from ._plain import is_model
 from ._schema import json_schema
 
@@ -26,6 +27,7 @@ class EventType:
     kept: bool = False
 
 
+@checked
 def event(
     name: str,
     *,

@@ -14,6 +14,7 @@ from functools import lru_cache
 from typing import TYPE_CHECKING, Any, ClassVar, Generic, Literal, Protocol, TypeVar, Union, cast
 
 from ._json import from_json, to_json
+from ._options import checked
 from ._typed import from_plain
 from ._types import type_name, type_of
 
@@ -34,6 +35,7 @@ PROBLEM_TYPE = "application/problem+json"
 _EPOCH = datetime.fromtimestamp(0, timezone.utc)
 
 
+@checked
 @dataclass(frozen=True)
 class Event:
     """A CloudEvent to write. Its data is sent as JSON, unless it is bytes."""
@@ -106,6 +108,7 @@ class Entry:
         return cast(T, from_plain(self.value, cls))
 
 
+@checked
 @dataclass(frozen=True)
 class Run(Generic[Result]):
     """Names a run of a workflow. Number 0 means the last run with this id."""

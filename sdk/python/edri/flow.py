@@ -14,6 +14,7 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime
+from enum import Enum
 from functools import partial
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 
@@ -27,6 +28,7 @@ from ._futures import Future, Operation, Sending, Task, Watch
 from ._json import encode_input
 from ._loop import running_loop
 from ._ops import Conflict, Reuse
+from ._options import checked
 from ._raised import Origin
 from ._replay import condition_holds
 from ._types import type_name
@@ -129,6 +131,7 @@ def new_id() -> str:
     return str(uuid.UUID(int=random().getrandbits(128), version=4))
 
 
+@checked
 def version(change: str, lowest: int, highest: int) -> int:
     """Returns the branch that this run takes at a change of the code.
 
@@ -175,11 +178,13 @@ def without_cancel() -> Iterator[None]:
         task._blocks -= 1
 
 
+@checked
 def sleep(seconds: float) -> Future[None]:
     """Starts a durable timer. In a workflow, asyncio.sleep does the same."""
     return Operation(_copy("sleep"), {"op": "timer", "ms": milliseconds(max(0, seconds))}, lambda _: None)
 
 
+@checked
 def until(condition: Callable[[], object], *, timeout: float | None = None) -> Future[None]:
     """Waits until a plain function of the code's variables is true. Raises TimeoutError after the timeout."""
     copy = _copy("until")
@@ -190,6 +195,7 @@ def until(condition: Callable[[], object], *, timeout: float | None = None) -> F
 def receive(name: str, cls: type[T], *, timeout: float | None = None) -> Future[T]: ...
 @overload
 def receive(name: str, cls: Any = Any, *, timeout: float | None = None) -> Future[Any]: ...
+@checked
 def receive(name: str, cls: Any = Any, *, timeout: float | None = None) -> Future[Any]:
     """Waits for the next signal with this name, and returns its input. Raises TimeoutError after the timeout.
 
@@ -210,6 +216,7 @@ def receive(name: str, cls: Any = Any, *, timeout: float | None = None) -> Futur
     return Watch(copy, partial(pending, name), take, timeout, name)
 
 
+@checked
 def pending(name: str) -> int:
     """Returns how many signals with this name the code has not received."""
     copy = _copy("pending")
@@ -217,6 +224,7 @@ def pending(name: str) -> int:
     return len(copy.mailbox.get(name, ()))
 
 
+@checked
 def on_query(name: str, handler: Callable[..., Any]) -> None:
     """Answers a query, also after the run's end. The handler takes one input or none, and changes nothing."""
     copy = _copy("on_query")
@@ -224,6 +232,7 @@ def on_query(name: str, handler: Callable[..., Any]) -> None:
     copy.queries[name] = _plain_function(handler, "the handler of a query")
 
 
+@checked
 def on_update(name: str, handler: Callable[..., Any], *, validate: Callable[..., object] | None = None) -> None:
     """Answers an update. The handler takes one input or none, and may do all that a workflow may.
 
@@ -241,6 +250,7 @@ def drain_updates() -> Future[None]:
     return until(lambda: not copy.updating)
 
 
+@checked
 def compensate(function: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs) -> None:
     """Has a step or a function called if the run fails or is canceled. The last compensation runs first."""
     copy = _copy("compensate")
@@ -252,12 +262,14 @@ def compensate(function: Callable[P, object], /, *args: P.args, **kwargs: P.kwar
 def branch(function: Callable[..., Awaitable[T]], /, *args: Any, **kwargs: Any) -> Task[T]: ...
 @overload
 def branch(function: Callable[..., T], /, *args: Any, **kwargs: Any) -> Task[T]: ...
+@checked
 def branch(function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Task[Any]:
     """Runs a function concurrently. It is asyncio.create_task for workflows that are not async."""
     copy = _copy("branch")
     return copy.create_task(copy.call(function, *args, **kwargs))
 
 
+@checked
 def first(*futures: F) -> Task[F]:
     """Waits until any of the futures is done, and returns the leftmost done future. The others go on."""
 
@@ -269,6 +281,7 @@ def first(*futures: F) -> Task[F]:
     return _copy("first").create_task(race())
 
 
+@checked
 def child(
     workflow: Workflow[In, T] | str,
     input: In | None = None,
@@ -292,6 +305,7 @@ def child(
     return Operation(_copy("child"), command, lambda v: decode(v, result, "result of child " + name), True, origin)
 
 
+@checked
 def spawn(
     workflow: Workflow[In, T] | str,
     input: In | None = None,
@@ -315,12 +329,14 @@ def spawn(
     return Sending(_copy("spawn"), {**command, **options}, lambda run: Run(run["id"], int(run["number"])))
 
 
+@checked
 def signal(run: Run | str, name: str, input: Any = None) -> Future[None]:
     """Sends a signal to the last run with an id, exactly once, and waits until it is committed."""
     command = {"op": "signal", "id": run if isinstance(run, str) else run.id, "name": name, "value": input}
     return Sending(_copy("signal"), command, lambda _: None)
 
 
+@checked
 def emit_at(at: datetime, stream: str, event: AnyEvent) -> Future[None]:
     """Has an event appended at a time, exactly once, even if the run has ended by then."""
     event = as_event(event)
@@ -330,6 +346,7 @@ def emit_at(at: datetime, stream: str, event: AnyEvent) -> Future[None]:
     return Sending(_copy("emit_at"), {**command, "value": event.data}, lambda _: None)
 
 
+@checked
 def request(
     type: str,
     data: Any = None,
@@ -337,7 +354,7 @@ def request(
     returns: type[T] | None = None,
     stream: str = "",
     subject: str = "",
-    timeout: float = 30,
+    timeout: float | None = 30,
     retry: RetryPolicy | None = None,
 ) -> Future[T]:
     """Sends a request to a handler, and returns the data of its response as an instance of returns.
@@ -350,10 +367,11 @@ def request(
     return Operation(_copy("request"), command, lambda v: decode(v, returns or Any, "response to " + type), False, origin)
 
 
+@checked
 def next_event(
     type: str | type[Any],
     *,
-    match: Mapping[str, str] | None = None,
+    match: Mapping[str, str | float | Enum | uuid.UUID] | None = None,
     stream_prefix: str = "",
     filter: Mapping[str, Any] | None = None,
     after: int = 0,

@@ -20,6 +20,7 @@ from ._app import App
 from ._client import Client
 from ._define import Step, Workflow, milliseconds
 from ._errors import Error
+from ._options import checked
 from ._servers import Server
 from ._values import Message, Run, decode_time
 
@@ -29,6 +30,7 @@ In = TypeVar("In")
 Out = TypeVar("Out")
 
 
+@checked
 class Cluster:
     """A throw-away cluster in which an App works. Use it in a `with` statement.
 

@@ -1,0 +1,120 @@
+"""Converts the arguments of public calls to their annotated types, or refuses them at the caller's line.
+
+So the code behind a checked call may rely on its annotations. _option_types.py has the rule of each annotation.
+"""
+
+from __future__ import annotations
+
+import functools
+import inspect
+from collections.abc import Callable
+from types import FunctionType
+from typing import Any, TypeVar, cast
+
+from ._corrections import corrects
+from ._option_types import rule_of
+from ._rules import Refused, anything, doubt, refusal
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+_REQUIRED = inspect.Parameter.empty
+# The type that needs no rule, by annotation.
+_EXACT = {"str": str, "int": int, "bool": bool, "float": int, "Run | str": str, "str | Named": str, "Expected": int}
+# Without one of these, a call selects or changes more.
+_CONDITIONS = {
+    *("stream", "stream_prefix", "types", "type_prefix", "subject", "correlation", "where", "filter"),
+    *("key", "prefix", "step", "idempotency_key"),
+}
+
+
+def checked(target: F) -> F:
+    """Checks the arguments of a function, or of a class's constructor and public methods."""
+    if not isinstance(target, type):
+        return cast(F, _checking(target, target.__name__))
+    for name, member in list(vars(target).items()):
+        is_public = name == "__init__" or not name.startswith("_")
+        # A method with a borrowed signature passes its arguments on to a checked one.
+        if is_public and isinstance(member, FunctionType) and not hasattr(member, "__signature__"):
+            setattr(target, name, _checking(member, target.__name__ if name == "__init__" else name))
+    return cast(F, target)
+
+
+class _Option:
+    def __init__(self, call: str, name: str, annotation: str, default: Any) -> None:
+        kind = annotation.removesuffix(" | None")
+        self.rule, self.exact, self.default = rule_of(call, name, kind), _EXACT.get(kind), default
+        self._name, self._title, self._kind = name, f"{name} of {call}", kind
+        self._takes_none = kind != annotation
+
+    def take(self, value: Any) -> Any:
+        try:
+            return self._take_none() if value is None else self.rule(value, self._title)
+        except Refused as error:
+            if self.default is not _REQUIRED and type(value) in (bool, int, str, tuple, list, dict) and not value:
+                doubt(error)  # as from `urgent and policy`
+            elif corrects():  # a replay repeats what an earlier SDK has let pass
+                raise error.with_traceback(None) from None
+            return value
+
+    def _take_none(self) -> Any:
+        """None leaves an option out, unless it could also mean "no limit"."""
+        if self._takes_none:
+            return None
+        is_required = self.default is _REQUIRED and self._name != "stream"
+        if is_required or (self._kind in ("int", "float") and self.default):
+            return self.rule(None, self._title)
+        if self._name in _CONDITIONS:
+            doubt(refusal(None, self._title, "that sets no condition, so pass a value or leave it out"))
+        return None if self._kind in ("str", "int", "bool") else self.default  # a digest tells None from ""
+
+
+class _Signature:
+    """The options of a call that have a rule."""
+
+    def __init__(self, function: Callable[..., Any], call: str) -> None:
+        self.positional: list[_Option | None] = []
+        self.named: dict[str, _Option] = {}
+        self.rest: _Option | None = None
+        for name, parameter in inspect.signature(function).parameters.items():
+            annotation = str(parameter.annotation)
+            option = _Option(call, name, annotation, parameter.default)
+            ruled = None if option.rule is anything else option
+            if parameter.kind <= parameter.POSITIONAL_OR_KEYWORD:
+                self.positional.append(ruled)
+            if parameter.kind is parameter.VAR_POSITIONAL:
+                self.rest = ruled
+            elif annotation.startswith("Unpack["):
+                for field, hint in function.__globals__[annotation[len("Unpack[") : -1]].__annotations__.items():
+                    self.named[field] = _Option(call, field, hint.__forward_arg__, None)
+            elif ruled and parameter.kind is not parameter.POSITIONAL_ONLY:
+                self.named[name] = ruled
+        self._count = len(self.positional)
+
+    def convert(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> list[Any]:
+        """Returns the arguments, and changes kwargs. Usual values need no call, which a workflow's guard would slow."""
+        taken = [*args]
+        for i, value in enumerate(args):
+            option = self.positional[i] if i < self._count else self.rest
+            if option and type(value) is not option.exact and value is not option.default:
+                taken[i] = option.take(value)
+        for name in kwargs:
+            if name in self.named:
+                option, value = self.named[name], kwargs[name]
+                if type(value) is not option.exact and value is not option.default:
+                    kwargs[name] = option.take(value)
+        return taken
+
+
+def _checking(function: Callable[..., Any], call: str) -> Callable[..., Any]:
+    signature = _Signature(function, call)
+    if not (signature.named or signature.rest or any(signature.positional)):
+        return function
+
+    def plain(*args: Any, **kwargs: Any) -> Any:
+        taken = signature.convert(args, kwargs)
+        return function(*taken, **kwargs)
+
+    async def awaiting(*args: Any, **kwargs: Any) -> Any:
+        return await plain(*args, **kwargs)
+
+    return functools.wraps(function)(awaiting if inspect.iscoroutinefunction(function) else plain)

@@ -1,0 +1,231 @@
+"""Rules for single options. _options.py chooses them by annotation.
+
+A rule gets a value and its name. It returns the value in the annotated type, or refuses it with the remedy.
+A value that has that type stays the same object, so ids and digests do not change.
+"""
+
+from __future__ import annotations
+
+import logging
+import math
+import os
+import sys
+from collections.abc import Callable, Iterable, Mapping
+from datetime import date, datetime, time, timedelta
+from decimal import Decimal
+from enum import Enum
+from numbers import Integral, Real
+from pathlib import PurePath
+from typing import Any
+from uuid import UUID
+
+from ._corrections import corrects
+from ._mismatch import Unsendable
+from ._places import place_of_frame, with_place
+from ._plain import is_model, to_plain
+
+Rule = Callable[[Any, str], Any]
+
+_MAX_EXACT_FLOAT = 2**53
+_MAX_WARNINGS = 1000
+
+_warned: set[str] = set()
+
+
+class Refused(Unsendable):
+    """An option has a value that its call cannot use."""
+
+
+class Converted(int):
+    """An integer that was given as a float or a string. The digest of an idempotency key has it as it was given."""
+
+    given: object
+
+
+def refusal(value: object, name: str, remedy: str) -> Refused:
+    """It shows only simple values, since others may hold a secret."""
+    is_simple = value is None or isinstance(value, (str, int, float, Decimal, Enum))
+    shown = f"is {value!r:.60}" if is_simple else f"has the type {type(value).__name__}"
+    return Refused(f"{name} {shown}: {remedy}")
+
+
+def doubt(error: Refused) -> None:
+    """Warns once of a value that some programs pass on purpose. The strict mode refuses it."""
+    if os.environ.get("EDRI_STRICT_VALUES") == "1" and corrects():
+        raise error from None
+    if str(error) not in _warned and len(_warned) < _MAX_WARNINGS:
+        _warned.add(str(error))
+        logging.getLogger("edri").warning("%s", with_place(place_of_frame(sys._getframe()), str(error)))
+
+
+def anything(value: Any, _name: str) -> Any:
+    return value
+
+
+def text(value: Any, name: str) -> str:
+    if isinstance(value, str):
+        return value
+    if isinstance(value, Enum):
+        return text(value.value, name)
+    if isinstance(value, (UUID, PurePath)):
+        return str(value)
+    if isinstance(value, (date, time)):
+        return value.isoformat()
+    if _is_whole(value):
+        return str(int(value))
+    raise refusal(value, name, "pass a str")
+
+
+def url_text(value: Any, name: str) -> Any:
+    """A read also takes bytes, fractions, and ids of any class that has its own str()."""
+    if isinstance(value, (bytes, Decimal)) or (isinstance(value, float) and math.isfinite(value) and value % 1):
+        return value
+    try:
+        return text(value, name)
+    except Refused:
+        if type(value).__str__ is object.__str__:
+            raise
+        return str(value)
+
+
+def integer(value: Any, name: str) -> int:
+    if isinstance(value, Enum):
+        return integer(value.value, name)
+    if not _is_whole(value) and not (isinstance(value, str) and value.removeprefix("-").isdecimal()):
+        raise refusal(value, name, "pass an int")
+    if not isinstance(value, (str, float)):
+        return value if isinstance(value, int) else int(value)
+    converted = Converted(value)
+    converted.given = value
+    return converted
+
+
+def number(value: Any, name: str, remedy: str = "pass a number") -> float:
+    if isinstance(value, Enum):
+        return number(value.value, name, remedy)
+    if not _is_number(value) or math.isnan(value):
+        raise refusal(value, name, remedy)
+    return value if isinstance(value, (int, float)) else float(value)
+
+
+def seconds(value: Any, name: str) -> float:
+    if isinstance(value, timedelta):
+        return value.total_seconds()
+    return number(value, name, "pass seconds as a number, or a timedelta")
+
+
+def flag(value: Any, name: str) -> bool:
+    if value not in (False, True, "false", "true"):
+        raise refusal(value, name, "pass True or False")
+    return value in (True, "true")
+
+
+def moment(value: Any, name: str) -> datetime:
+    if not isinstance(value, datetime) or value.utcoffset() is None:
+        raise refusal(value, name, "pass a datetime with a time zone")
+    return value
+
+
+def compared(value: Any, name: str) -> str:
+    """Returns the string that the cluster compares with an event's value. A number has its plain form."""
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    if isinstance(value, float) and abs(value) < _MAX_EXACT_FLOAT and value % 1:
+        return format(Decimal(str(value)), "f")
+    if isinstance(value, Decimal):  # 1.50 may stand for the number 1.5 or for the string "1.50"
+        raise refusal(value, name, "pass str(x) if the event has a string, else int(x) or float(x)")
+    return one_of("pass the str, number or bool that the event must have", text)(value, name)
+
+
+def choice(*words: str) -> Rule:
+    def rule(value: Any, name: str) -> Any:
+        word = value.value if isinstance(value, Enum) else value
+        if isinstance(word, str) and (usual := word.lower().replace("-", "_")) in words:
+            return usual
+        raise refusal(value, name, "pass one of " + ", ".join(map(repr, words)))
+
+    return rule
+
+
+def such_that(holds: Callable[[Any], object], remedy: str = "") -> Rule:
+    def rule(value: Any, name: str) -> Any:
+        if not holds(value):
+            raise refusal(value, name, remedy)
+        return value
+
+    return rule
+
+
+def having(attribute: str, remedy: str = "") -> Rule:
+    """Takes any instance with an attribute, so that a test may pass a stand-in."""
+    return such_that(lambda value: hasattr(value, attribute) and not isinstance(value, type), remedy)
+
+
+def one_of(remedy: str, *rules: Rule) -> Rule:
+    def rule(value: Any, name: str) -> Any:
+        for each in rules:
+            try:
+                return each(value, name)
+            except Refused:
+                continue
+        raise refusal(value, name, remedy)
+
+    return rule
+
+
+def list_of(item: Rule) -> Rule:
+    """A single item stands for a list of one."""
+
+    def rule(value: Any, name: str) -> Any:
+        if isinstance(value, (str, bytes)) or not isinstance(value, Iterable):
+            return (item(value, name),)
+        if isinstance(value, Mapping):
+            doubt(refusal(value, name, "pass a list"))
+            return value
+        items = tuple(item(each, "an item of " + name) for each in value)
+        is_same = isinstance(value, (list, tuple, set, frozenset)) and all(a is b for a, b in zip(items, value))
+        return value if is_same else items
+
+    return rule
+
+
+def mapping_of(item: Rule, special: Mapping[str, Rule] | None = None) -> Rule:
+    """special has the rules of single keys."""
+    by_key = {} if special is None else special
+
+    def rule(value: Any, name: str) -> Any:
+        items = {}
+        is_same = True
+        for key, given in _as_mapping(value, name).items():
+            named = key if type(key) is str else text(key, "a key of " + name)
+            items[named] = by_key.get(named, item)(given, f"{named} in {name}")
+            is_same = is_same and named is key and items[named] is given
+        return value if is_same and isinstance(value, Mapping) else items
+
+    return rule
+
+
+def is_record(value: Any) -> bool:
+    """Reports whether a value is an instance of a dataclass or a Pydantic model."""
+    return hasattr(type(value), "__dataclass_fields__") or is_model(type(value))
+
+
+def _as_mapping(value: Any, name: str) -> Any:
+    if isinstance(value, (dict, Mapping)):
+        return value
+    if is_record(value):
+        return to_plain(value)
+    if value and isinstance(value, list) and all(isinstance(pair, tuple) and len(pair) == 2 for pair in value):
+        return dict(value)
+    raise refusal(value, name, "pass a dict")
+
+
+def _is_number(value: Any) -> bool:
+    return isinstance(value, (int, float, Real, Decimal)) and not isinstance(value, bool)
+
+
+def _is_whole(value: Any) -> bool:
+    """A larger float may have lost digits."""
+    if not _is_number(value):
+        return False
+    return isinstance(value, Integral) or (math.isfinite(value) and abs(value) < _MAX_EXACT_FLOAT and not value % 1)

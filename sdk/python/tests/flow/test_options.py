@@ -1,0 +1,150 @@
+"""Passes values of wrong types to every public option. EDRI_TEST_SEED chooses the cases that also meet a worker."""
+
+import inspect
+import math
+import os
+import random
+import re
+import unittest
+import uuid
+from datetime import date, datetime, timedelta, timezone
+from decimal import Decimal
+from enum import Enum
+from typing import get_args
+from unittest.mock import patch
+
+import edri
+from edri import flow
+from edri._ops import digest
+from edri.testing import Cluster
+from playing import Player
+from reflection import all_options
+
+Size = Enum("Size", {"large": "large"})
+ID = uuid.UUID(int=4711)
+NOON = datetime(2031, 2, 3, 12, tzinfo=timezone.utc)
+
+# Each row has a value, and then what it may mean in other types. People pass the first rows on purpose.
+NATURAL = [(4711, "4711"), (3.0, 3, "3"), (timedelta(minutes=1), 60.0), (Size.large, "large"), (ID, str(ID))]
+OTHERS = [(2.5,), (Decimal(3), 3, "3"), ("3", 3), ("soon",), (True,), (False,), (None,), (math.nan,), (b"a",)]
+OTHERS += [(NOON, NOON.isoformat()), (date(2031, 2, 3), "2031-02-03"), ([4711], ["4711"]), ([None],)]
+OTHERS += [({"a": 4711}, {"a": "4711"}), ({"a": None},), ({"a": [1]},), (object(),), (lambda: None,)]
+
+CASES = [(option, row) for option in all_options() for row in NATURAL + OTHERS]
+
+
+def fault_of(option, row):
+    value = row[0]
+    meanings = [meant for meant in (*row, *([item] for item in row)) if option.fits(meant)]
+    try:
+        got = option.received(value)
+    except TypeError as error:
+        if not re.search(f"{option.name} of .*(: |so )pass ", str(error)):
+            return f"has no remedy: {error}"
+        is_natural = row in NATURAL and meanings and option.name not in ("servers", "tls", "token", "factor", "jitter")
+        return f"is refused: {error}" if is_natural else None
+    if value is None and option.is_optional:
+        return None
+    if re.search(r"\.(read|follow)", option.call) and option.name != "types" and type(value) in (float, bytes, Decimal, timedelta):
+        return None if str(got) in map(str, row) else "has changed"  # a URL takes their str()
+    if callable(value) and re.fullmatch(r"event|App\.(step|workflow|handler|tunnel)", option.call):
+        return None  # a decorator explains its missing parentheses
+    is_meant = option.fits(got) and (list(got) if isinstance(got, tuple) else got) in meanings
+    return None if is_meant else f"arrives as {got!r}"
+
+
+app = edri.App()
+
+
+@app.step(retry=edri.RetryPolicy(attempts=1))
+def effect(case=None):
+    if case is not None:
+        edri.attempt().commit(make(case, edri))
+
+
+@app.workflow()
+async def neighbour():
+    await effect()
+    return "done"
+
+
+@app.workflow()
+async def paid(order):
+    return (await flow.next_event("paid", match={"/order": order})).data["order"]
+
+
+def make(case, owner):
+    option, row = CASES[case]
+    args, kwargs = option.arguments(row[0])
+    return getattr(owner, option.call.split(".")[-1])(*args, **kwargs)
+
+
+IN_WORKER = {
+    "flow": lambda case: make(case, flow),
+    "Step": lambda case: make(case, effect)(),
+    "RetryPolicy": lambda case: effect.with_(retry=make(case, edri))(),
+    "Queue": lambda case: effect.with_(queue=make(case, edri))(),
+    **{op.__name__: effect for op in get_args(edri.Op)},
+}
+
+
+@app.workflow()
+async def odd(case: int):
+    if inspect.isawaitable(made := IN_WORKER[CASES[case][0].call.split(".")[0]](case)):
+        await made
+
+
+strict = patch.dict(os.environ, EDRI_STRICT_VALUES="1")  # a warning comes only once
+
+
+class Options(unittest.TestCase):
+    @strict
+    def test_each_option_takes_a_value_for_what_it_means_or_refuses_it_with_the_remedy(self):
+        faults = [f"{o.call}({o.name}={row[0]!r}) {fault}" for o, row in CASES if (fault := fault_of(o, row))]
+        self.assertFalse(len(faults), "\n".join(faults))
+        self.assertGreater(len(CASES), 8000)
+
+    @strict
+    def test_a_wrong_option_stops_at_most_its_own_run(self):
+        seed = int(os.environ.get("EDRI_TEST_SEED", "1"))
+        cases = [i for i, (option, _) in enumerate(CASES) if option.call.split(".")[0] in IN_WORKER]
+        natural = [i for i in cases if CASES[i][1] in NATURAL and any(map(CASES[i][0].fits, CASES[i][1]))]
+        draw = random.Random(seed).sample
+        with self.subTest(seed=seed):
+            with self.assertLogs("edri") as logs, Cluster(app) as cluster:
+                for case in draw(cases, 100) + draw(natural, 100):
+                    cluster.client.start(odd, case)
+                cluster.now()
+                self.assertEqual(cluster.result(cluster.client.start(neighbour)), "done")
+            said = "\n".join(logs.output)
+            self.assertRegex(said, r"test_options\.py:\d+: .*: pass ")
+            self.assertFalse(re.findall(".*(?:has a wrong value|cannot unmarshal).*", said))
+
+    def test_a_match_finds_the_event_that_it_means_or_pauses_its_run(self):
+        orders = [4711, 12.0, 19.9, 1e-7, True, 2**70]
+        with self.assertLogs("edri"), Cluster(app) as cluster:
+            missing, *runs = [cluster.client.start(paid, order, id=i) for i, order in enumerate([None, *orders])]
+            cluster.now()
+            for order in ["", 1, *orders]:
+                cluster.client.append(ID, edri.Event("paid", {"order": order}))
+            self.assertEqual([cluster.result(run) for run in runs], orders)
+            for _ in range(2):
+                self.assertRaisesRegex(edri.Error, r"test_options\.py:\d+: .*/order in match", cluster.result, missing)
+                cluster.client.resume(0)
+
+    def test_a_replay_repeats_a_wait_that_an_earlier_sdk_has_let_pass(self):
+        player = Player(paid.function)
+        self.addCleanup(player.close)
+        self.assertEqual(player.start(replay=True), [{"op": "event", "name": "paid", "match": {"/order": None}}])
+
+    @patch.dict(os.environ, EDRI_STRICT_VALUES="")
+    def test_a_condition_without_a_value_passes_with_one_warning(self):
+        with self.assertLogs("edri") as logs, edri.Client() as client:
+            for _ in range(2):
+                client.read(subject=None)
+        [warning] = logs.output
+        self.assertRegex(warning, r"test_options\.py:\d+: subject of read is None")
+
+    def test_digests_are_those_of_earlier_sdks(self):
+        ops = [edri.Put(ID, 1, None, "3"), edri.Delete(Size.large, expected=3.0), edri.Start("w", correlation=None, reuse="NEVER")]
+        self.assertEqual(digest(ops, ""), "R4soxVPpEpmClkROi1wLw8X90w9+kmLBfcAQyJiMe/E=")
