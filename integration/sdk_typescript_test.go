@@ -35,6 +35,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"conformance":  sdk.conforms,
 		"virtual time": sdk.runsOnVirtualTime,
 		"guide":        func(t *testing.T) { typeSDKPage(t, s, "typescript-workflows", "", pipeline...) },
+		"options":      func(t *testing.T) { sdk.run(t, "node", "--test-reporter=spec", "test/options.mjs") },
 		"lost host":    sdk.keepsAttempts,
 		"check":        sdk.isChecked,
 		"faults":       sdk.survivesFaults,

@@ -19,6 +19,7 @@ import { canceled, encodeValue, failureOf, timedOut } from "./failures.js";
 import { unguarded } from "./guards.js";
 import { fromJSON } from "./json.js";
 import { decode } from "./reader.js";
+import { checkMethods, ofContext } from "./signatures.js";
 import type { NewEvent, Recorded } from "./types.js";
 import { takesAsIs } from "./unchanged.js";
 import { Waits } from "./waits.js";
@@ -38,6 +39,10 @@ export class Calls implements Record<keyof Context, unknown> {
   readonly #scope: Scope;
   readonly #waits: Waits;
   #controller?: AbortController;
+
+  static {
+    checkMethods(this.prototype, ofContext, (calls) => calls.#copy.judge);
+  }
 
   constructor(copy: Copy, scope: Scope) {
     this.#copy = copy;

@@ -7,14 +7,17 @@ import * as definitions from "./definitions.js";
 import { hasCode } from "./errors.js";
 import { register } from "./hosts.js";
 import { commitOnce } from "./once.js";
+import * as rules from "./options.js";
 import { decodeQueue, encodeSet, type KeyLimits, type Limits, type QueueState } from "./queues.js";
 import { readBatches, readEvents } from "./reader.js";
 import { type RepairPreview, Repairs, type ResetOptions, type RetryOptions } from "./repairs.js";
 import { call } from "./requests.js";
+import { checked, shape, throwing } from "./rules.js";
 import * as runs from "./runs.js";
 import { setSchedule } from "./schedules.js";
 import { readToken, rereading, Server } from "./server.js";
 import { Sessions } from "./sessions.js";
+import { checkMethods, iterators, ofClient } from "./signatures.js";
 import { subscribe, waitHandled, warnOfMembers } from "./subscribe.js";
 import { sending } from "./traces.js";
 import { Transport } from "./transport.js";
@@ -61,16 +64,21 @@ export class Client {
   readonly #source: string;
   readonly #closed = new AbortController();
 
+  static {
+    checkMethods(this.prototype, ofClient, (client) => ({ ...throwing, warn: client.#transport.warn }), iterators);
+  }
+
   constructor(options: ClientOptions = {}) {
+    options = checked(shape(rules.client), options, "options of Client");
     const servers = options.servers?.length ? options.servers : env.EDRI_URL || "127.0.0.1:7420";
     const tls = options.tls || env.EDRI_TLS || undefined;
     const file = env.EDRI_TOKEN_FILE;
     // Under `edri workflow check`, a program must not reach its real cluster.
-    const checked = env.EDRI_WORKFLOW_CHECK_URL;
-    const anonymous = checked || options.token === null;
+    const checkUrl = env.EDRI_WORKFLOW_CHECK_URL;
+    const anonymous = checkUrl || options.token === null;
     const token = anonymous ? undefined : options.token || env.EDRI_TOKEN || (file && rereading(() => readToken(file)));
     const connect = (urls: string | readonly string[]) => {
-      if (checked) return [new Server(checked, undefined, undefined)];
+      if (checkUrl) return [new Server(checkUrl, undefined, undefined)];
       return (typeof urls === "string" ? urls.split(",") : urls).map((url) => new Server(url.trim(), tls, token));
     };
     const nodes = connect(servers);

@@ -5,12 +5,11 @@
 
 import { setImmediate as nextRound, setTimeout as sleep } from "node:timers/promises";
 import { Batcher } from "./batcher.js";
-import { handle, reasonOf } from "./effects.js";
+import { givesUp, handle, reasonOf } from "./effects.js";
 import { EdriError, hasCode, NoToken, Retry } from "./errors.js";
 import { carryInStarts, traceOf } from "./traces.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Handler } from "./types.js";
-import { givesUp } from "./unsendable.js";
 import { onProgress } from "./uploads.js";
 import { decodeRecorded, type Message, nanoseconds } from "./wire.js";
 

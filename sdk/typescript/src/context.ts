@@ -59,7 +59,7 @@ export interface RequestOptions extends Cancelable {
 
 export interface EventOptions extends WaitOptions {
   /** Values by attribute, or by a JSON pointer into the data. */
-  match?: Record<string, string>;
+  match?: Record<string, string | number | bigint | boolean>;
   streamPrefix?: string;
   filter?: Filter;
   /** Events after this position count, also earlier ones than the call. By default only new events do. */

@@ -9,6 +9,7 @@ import { describe, Failure } from "./errors.js";
 import { canceled, encodeFailure, encodeValue, failureOf, shorten } from "./failures.js";
 import { type Guarded, isPlaying, placeOf } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
+import type { Judge } from "./rules.js";
 import { checkSent, refusal } from "./unchanged.js";
 import type { Message } from "./wire.js";
 
@@ -17,6 +18,7 @@ const maxReports = 100;
 const maxReportLength = 1000;
 const maxLineLength = 2 << 20;
 const rulesThatAdopt = 5;
+const valuesMark = "edri.values";
 
 /** A wait for a signal or a condition. */
 export interface Waiter {
@@ -72,6 +74,10 @@ export class Copy implements Guarded {
   randomState: bigint;
   /** Ends the code with the command continue. */
   onContinue?: (command: Message) => void;
+  readonly judge: Judge = {
+    refuse: (message) => this.#refuse(message),
+    warn: (message, error) => this.warn(message, error),
+  };
 
   #seq = 0;
   #commands: string[] = [];
@@ -247,6 +253,15 @@ export class Copy implements Guarded {
     // If the host has no use for this message, the next turn pauses the run.
     this.send(toJSON({ crash: { copy: this.id, ...crash } }));
     this.warn(`edri: run ${this.start.id} cannot go on: ${message}`, error ?? new Error(message));
+  }
+
+  /** Pauses the run for a wrong option. A replay repeats what an earlier SDK has let pass: that turn has no mark. */
+  #refuse(message: string): void {
+    if (!this.looking) {
+      if (this.turn.replay && !Object.hasOwn(this.turn.marks ?? {}, valuesMark)) return;
+      this.command({ op: "version", name: valuesMark, is: 1, min: 0, max: 1 });
+    }
+    throw this.forbid(message);
   }
 
   #awaited(): string[] {

@@ -4,6 +4,8 @@
 
 import type { Arrived } from "./arrived.js";
 import { fromJSON, toJSON } from "./json.js";
+import * as rules from "./options.js";
+import { checked, shape, text } from "./rules.js";
 import type { NewEvent, Recorded } from "./types.js";
 import { unsendable } from "./unsendable.js";
 
@@ -79,18 +81,16 @@ export interface Visit {
 
 /** Defines a type of events. Without a schema, only the compiler checks the data. */
 export function eventType<In = unknown, Out = Arrived<In>>(type: string, schema?: Schema<In, Out>): EventType<In, Out> {
-  return define(type, "notification", schema, {});
+  return define(type, "notification", checked(rules.schema, schema, "schema of eventType"), {});
 }
 
 /** Defines a type of requests. With `recorded: false` they stay out of the history, once the type is applied. */
 export function requestType<In = unknown, Answer = unknown, Out = Arrived<In>, Response = Arrived<Answer>>(
   type: string,
-  {
-    data,
-    response,
-    recorded,
-  }: { data?: Schema<In, Out>; response?: Schema<Answer, Response>; recorded?: boolean } = {},
+  options: { data?: Schema<In, Out>; response?: Schema<Answer, Response>; recorded?: boolean } = {},
 ): RequestType<In, Out, Answer, Response> {
+  const rule = shape<typeof options>({ data: rules.schema, response: rules.schema, recorded: rules.flag });
+  const { data, response, recorded } = checked(rule, options, "options of requestType");
   return define(type, "request", data, { response, recorded });
 }
 
@@ -102,8 +102,10 @@ export function guardType<User extends object = { user: string }>(type: string):
 /** Defines a type of tunnels. `data` is the schema of the opening event. */
 export function tunnelType<In = unknown, Out = unknown, Data = unknown>(
   type: string,
-  { data, ...messages }: Messages<In, Out> & { data?: Schema<unknown, Data> } = {},
+  options: Messages<In, Out> & { data?: Schema<unknown, Data> } = {},
 ): TunnelType<In, Out, Data> {
+  const rule = shape<typeof options>({ data: rules.schema, input: rules.schema, output: rules.schema, kept: rules.flag });
+  const { data, ...messages } = checked(rule, options, "options of tunnelType");
   return define(type, "tunnel", data, { messages });
 }
 
@@ -113,6 +115,7 @@ function define<T, Own extends object, Kind>(
   schema: Schema<unknown, T> | undefined,
   own: Own,
 ) {
+  type = checked(text, type, "type of a definition");
   const make = (data?: unknown, more: More = {}) => ({ ...more, ...own, type, data, schema });
   const parseEvent = async (event: Recorded): Promise<Recorded<T>> => {
     if (event.type !== type) throw new TypeError(`the event has the type ${event.type}, and not ${type}`);

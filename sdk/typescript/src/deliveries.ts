@@ -3,15 +3,16 @@
 import { HandlerTunnel } from "./conversation.js";
 import { check, type Defined, parse, type RequestType } from "./definitions.js";
 import { milliseconds } from "./duration.js";
-import { handle, reasonOf } from "./effects.js";
+import { givesUp, handle, reasonOf } from "./effects.js";
 import { Problem, Reject, Retry } from "./errors.js";
 import type { Asked, Subscriber } from "./handler.js";
 import { toJSON } from "./json.js";
 import { checkLine, type Link } from "./link.js";
+import * as rules from "./options.js";
 import { decode } from "./reader.js";
+import { checked, optional } from "./rules.js";
 import type { Delivery, Effect, Handler, Reply } from "./types.js";
 import type { Message } from "./wire.js";
-import { givesUp } from "./unsendable.js";
 import { onProgress } from "./uploads.js";
 import type { Write } from "./workflow.js";
 import { Writes } from "./writes.js";
@@ -139,8 +140,8 @@ export function handlerOf(subscriber: Subscriber | undefined, tunnel?: HandlerTu
     const effects: Effect[] = [];
     let http: Reply | undefined;
     const more: Pick<Asked, "commit" | "reply"> = {
-      commit: (...ops) => void effects.push(...ops),
-      reply: (given) => (http = given),
+      commit: (...ops) => void effects.push(...checked(rules.effects, ops, "effects")),
+      reply: (given) => (http = checked(optional(rules.reply), given, "http of reply")),
     };
     const data: unknown = await call(event.data, Object.assign(delivery, more));
     if (data !== undefined || !http) await check((type as AnyRequest).response, data, `the response to ${event.type}`);

@@ -1,12 +1,14 @@
 // Calls a handler, and turns its outcome into the operations that are committed with the acknowledgement.
 
 import { checkOps } from "./definitions.js";
-import { describe, Problem, Reject } from "./errors.js";
+import { describe, Problem, Reject, Retry } from "./errors.js";
 import { Ids, type Keys } from "./ids.js";
 import { toJSON } from "./json.js";
+import * as rules from "./options.js";
+import { checked } from "./rules.js";
 import { processing } from "./traces.js";
 import type { Attributes, Delivery, Effect, Handler, NewEvent, Recorded, Reply } from "./types.js";
-import { refusing } from "./unsendable.js";
+import { isUnsendable, refusing } from "./unsendable.js";
 import { copyAttributes, encodeEvent, encodeOp, type Message, problemType } from "./wire.js";
 
 const maxReasonLength = 8 << 10;
@@ -24,7 +26,7 @@ export function handle<T>(
 async function call<T>(subscription: string, handler: Handler<T>, delivery: Delivery<T>, ids: Ids): Promise<Message[]> {
   const effects = new Effects(delivery.event, ids, "/subscriptions/" + encodeURIComponent(subscription));
   try {
-    const returned = (await handler(delivery)) ?? [];
+    const returned = checked(rules.effects, (await handler(delivery)) ?? [], "effects");
     await checkOps(returned);
     return refusing(() => effects.encodeAll(returned));
   } catch (error) {
@@ -32,6 +34,11 @@ async function call<T>(subscription: string, handler: Handler<T>, delivery: Deli
     const { status, title, detail, type } = error;
     return [effects.respond({ data: { status, title, detail, type }, attributes: { datacontenttype: problemType } })];
   }
+}
+
+/** Reports whether a handler's error makes its event a dead letter at once. */
+export function givesUp(error: unknown): boolean {
+  return error instanceof Reject || (!(error instanceof Retry) && isUnsendable(error));
 }
 
 /** Returns the reason of a failed attempt, as the cluster stores it. */

@@ -1,4 +1,5 @@
 import { inspect } from "node:util";
+import { doubting, ms, optional, throwing } from "./rules.js";
 
 // Errors may be each other's causes.
 const maxCauses = 10;
@@ -100,6 +101,7 @@ export class Retry extends Error {
     readonly delayMs: number,
   ) {
     super(reason);
+    this.delayMs = optional(ms)(delayMs, "delayMs of Retry", doubting(throwing)) as number; // else the backoff applies
   }
 }
 

@@ -27,10 +27,13 @@ export function failureOf(error: unknown): Failure | undefined {
 
 export function encodeFailure(error: unknown): Message {
   if (!(error instanceof Failure)) {
-    const type = error instanceof Error ? error.name : "Error";
+    const type = error instanceof Error ? String(error.name) : "Error";
     return { type, message: shorten(describe(error).replace(type + ": ", "")) };
   }
-  const { type, message, details, final } = recorded.get(error) ?? error;
+  const failure = recorded.get(error) ?? error;
+  const { message, details } = failure;
+  const type = String(failure.type ?? ""); // such as the status 404
+  const final = Boolean(failure.final);
   try {
     encodeValue(details ?? null);
   } catch (why) {

@@ -2,6 +2,8 @@
 
 import type { Defined, EventType, RequestType, TunnelType } from "./definitions.js";
 import type { Duration } from "./duration.js";
+import * as rules from "./options.js";
+import { callback, checked, text } from "./rules.js";
 import type { Delivery, Effect, Op, Reply, SubscribeOptions } from "./types.js";
 import type { Write } from "./workflow.js";
 
@@ -69,8 +71,12 @@ export interface Subscriber {
 
 /** Defines a subscription that selects the types of its functions. */
 export function handler(name: string, options: HandlerOptions = {}): Subscriber {
+  name = checked(text, name, "name of handler");
+  options = checked(rules.handler, options, "options of handler");
   const functions = new Map<string, { type: Defined; handle: (...args: never[]) => unknown }>();
   const add = (type: Defined, handle: (...args: never[]) => unknown) => {
+    checked(rules.defined, type, `type of handler ${name}`);
+    checked(callback, handle, `handle of handler ${name}`);
     if (functions.has(type.type))
       throw new TypeError(`handler ${name} has two functions for ${type.type || "other events"}`);
     functions.set(type.type, { type, handle });

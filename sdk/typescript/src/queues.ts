@@ -1,6 +1,8 @@
 // Queues, which limit runs and steps in the whole cluster. docs/queues.md has the meaning of the limits.
 
 import { type Duration, milliseconds } from "./duration.js";
+import * as rules from "./options.js";
+import { checked, text } from "./rules.js";
 import { decodeTime, type Message, nanoseconds } from "./wire.js";
 
 /** 0 means no limit, or the default. */
@@ -43,7 +45,7 @@ export interface QueueState extends Queue {
 
 /** Names a queue. The limits apply only if its first use creates it. */
 export function queue(name: string, limits: Limits = {}): Queue {
-  return { name, limits };
+  return { name: checked(text, name, "name of queue"), limits: checked(rules.limits, limits, "limits of queue") };
 }
 
 /** Returns edri.v1.QueueLimits. */

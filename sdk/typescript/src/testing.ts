@@ -7,6 +7,8 @@ import type { Arrived } from "./arrived.js";
 import { Client } from "./client.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { EdriError } from "./errors.js";
+import * as rules from "./options.js";
+import { checked, only, shape } from "./rules.js";
 import type { Run } from "./types.js";
 import type { Message } from "./wire.js";
 import { type WorkOptions, work } from "./work.js";
@@ -30,6 +32,7 @@ export interface TestCluster {
 
 /** Starts a cluster and a worker for one test. */
 export async function testCluster(options: TestOptions): Promise<TestCluster> {
+  options = checked(shape({ ...rules.worker, binary: rules.text }), options, "options of testCluster");
   const { url, end } = await startServer(options.binary ?? (env.EDRI_BINARY || findBinary()));
   const client = new Client({ servers: url, hosts: url, token: null, tls: {}, warn: options.warn });
   const stop = new AbortController();
@@ -40,7 +43,7 @@ export async function testCluster(options: TestOptions): Promise<TestCluster> {
   };
   try {
     await new Promise<void>((onReady, reject) => {
-      working = work({ ...options, client, grace: 100, signal: stop.signal, onReady });
+      working = work({ ...only(rules.worker, options), client, grace: 100, signal: stop.signal, onReady });
       working.catch(reject);
     });
   } catch (error) {
@@ -61,8 +64,9 @@ export async function testCluster(options: TestOptions): Promise<TestCluster> {
     url,
     client,
     close,
-    advance: (time) => pass({ ms: milliseconds(time) }),
+    advance: (time) => pass({ ms: milliseconds(checked(rules.duration, time, "time of advance")) }),
     async result<T>(run: Run<T> | string) {
+      run = checked(rules.run, run, "run of result");
       await pass({ run: typeof run === "string" ? run : run.id });
       return client.wait(run);
     },

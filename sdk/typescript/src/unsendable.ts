@@ -1,7 +1,5 @@
 // The error of a value or an effect that the SDK refuses. A retry would repeat the work and the refusal.
 
-import { Reject, Retry } from "./errors.js";
-
 const maxCauses = 10;
 const refusals = new WeakSet<Error>();
 
@@ -23,9 +21,4 @@ export function refusing<T>(encode: () => T): T {
 /** Reports whether an error or one of its causes is a refusal. */
 export function isUnsendable(error: unknown, depth = maxCauses): boolean {
   return error instanceof Error && (refusals.has(error) || (depth > 0 && isUnsendable(error.cause, depth - 1)));
-}
-
-/** Reports whether a handler's error makes its event a dead letter at once. */
-export function givesUp(error: unknown): boolean {
-  return error instanceof Reject || (!(error instanceof Retry) && isUnsendable(error));
 }

@@ -11,7 +11,9 @@ import { hasCode, OutcomeUnknown } from "./errors.js";
 import type { Subscriber } from "./handler.js";
 import { settingsOf } from "./hosts.js";
 import { Link, NoHost } from "./link.js";
+import * as rules from "./options.js";
 import { declared } from "./queues.js";
+import { checked, only, shape } from "./rules.js";
 import type { ClientOptions } from "./types.js";
 import { VERSION } from "./version.js";
 import type { Message } from "./wire.js";
@@ -43,9 +45,10 @@ const goodbyeMs = 5000;
 
 /** Works until it is stopped, and then lets running work finish. It throws if the cluster refuses the worker. */
 export async function work(options: WorkOptions): Promise<void> {
+  options = checked(shape(rules.worker), options, "options of work");
   const { workflows = [], handlers = [] } = options;
   if (workflows.length + handlers.length === 0) throw new TypeError("work needs a workflow or a handler");
-  const client = options.client ?? new Client(options);
+  const client = options.client ?? new Client(only(rules.client, options));
   const signals = options.signal ? undefined : onSignals();
   const stop = options.signal ?? signals?.signal ?? new AbortController().signal;
   try {
@@ -83,6 +86,7 @@ async function serve(client: Client, options: WorkOptions, stop: AbortSignal): P
   const receive = (kind: string, message: Message, line: string) => {
     if (kind === "turn") copies.turn(message);
     else if (kind === "hello") options.onReady?.();
+    else if (kind === "log") log(client, message);
     else if (kind === "look") copies.look(message);
     else if (kind === "drop") copies.drop(message.copy);
     else if (kind === "step") attempts.step(message);
@@ -113,11 +117,19 @@ async function serve(client: Client, options: WorkOptions, stop: AbortSignal): P
   }
 }
 
+/** Passes on the host's errors, such as a paused run. Its warnings repeat those of the SDK. */
+function log(client: Client, { level, message, fields = {} }: Message): void {
+  if (level !== "error") return;
+  const details = Object.entries(fields).map(([name, value]) => `${name}=${value}`);
+  settingsOf(client).warn(`edri: ${message}: ${details.join(" ")}`, new Error(message));
+}
+
 /** A worker may start before its cluster. */
 async function subscribe(client: Client, subscriber: Subscriber, stop: AbortSignal): Promise<void> {
+  const settings = only(rules.subscription, subscriber.options);
   while (!stop.aborted) {
     try {
-      return await client.subscribe(subscriber.name, { ...subscriber.options, types: typesOf(subscriber) });
+      return await client.subscribe(subscriber.name, { ...settings, types: typesOf(subscriber) });
     } catch (error) {
       if (!hasCode(error, "unavailable") && !(error instanceof OutcomeUnknown)) throw error;
     }

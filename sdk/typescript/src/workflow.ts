@@ -5,7 +5,9 @@ import type { Context } from "./context.js";
 import type { Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { placeOf } from "./guards.js";
+import * as rules from "./options.js";
 import { declared, type Queue } from "./queues.js";
+import { callback, checked, integer, text } from "./rules.js";
 import type { Startable, WorkflowOptions } from "./runs.js";
 import { checkClasses, type ErrorClass } from "./thrown.js";
 import type { Op, Start } from "./types.js";
@@ -107,10 +109,11 @@ export function step<In = void, Out = void>(
   run: StepFunction<In, Out>,
 ): Step<In, Out>;
 export function step(name: string, ...rest: [Step["run"]] | [StepDefinition, Step["run"]]): Step {
-  const [options, run] = rest.length === 1 ? [{}, ...rest] : rest;
+  const [given, run] = rest.length === 1 ? [{}, ...rest] : rest;
+  const options = checked(rules.stepDefinition, given, "options of step");
   encodeOptions(options); // a wrong duration shows at once
   checkClasses(options.throws);
-  return { name, options, run };
+  return { name: checked(text, name, "name of step"), options, run: checked(callback, run, "run of step") };
 }
 
 /** Defines one version of a workflow, from 1. Its code waits only for promises that come from its context. */
@@ -133,7 +136,13 @@ export function workflow(
   ...rest: [Workflow["code"]] | [WorkflowOptions, Workflow["code"]]
 ): Workflow {
   const [options, code] = rest.length === 1 ? [{}, ...rest] : rest;
-  return { name, version, options, code, place: placeOf(new Error()) };
+  return {
+    name: checked(text, name, "name of workflow"),
+    version: checked(integer, version, "version of workflow"),
+    options: checked(rules.workflowDefinition, options, "options of workflow"),
+    code: checked(callback, code, "code of workflow"),
+    place: placeOf(new Error()),
+  };
 }
 
 export function encodeOptions({

@@ -3,6 +3,8 @@
 import { checkOps } from "./definitions.js";
 import { describe } from "./errors.js";
 import { fromJSON, toJSON } from "./json.js";
+import * as rules from "./options.js";
+import { checked } from "./rules.js";
 import type { NewEvent } from "./types.js";
 import { checkSent, checkStart } from "./unchanged.js";
 import { refusing } from "./unsendable.js";
@@ -15,6 +17,7 @@ export class Writes {
 
   /** Encodes at once, since the caller may change the values afterwards. */
   add(writes: readonly Write[]): void {
+    writes = checked(rules.writes, writes, "effects");
     const checking = checkOps(writes);
     checking?.catch(() => {}); // fields reports it
     if (checking) this.#checks.push(checking);
@@ -38,7 +41,8 @@ function encode(write: Write): [string, Message] {
       return ["append", { stream: write.stream, expected: write.expected, checkOnly: true }];
     case "put": {
       const { bucket, key, value, contentType } = encodeOp(write, "").putKey;
-      return ["put", { bucket, key, expected: write.expected, valueBase64: value, contentType, ttlMs: write.ttlMs }];
+      const ttlMs = write.ttlMs && Math.ceil(write.ttlMs);
+      return ["put", { bucket, key, expected: write.expected, valueBase64: value, contentType, ttlMs }];
     }
     case "delete":
       return ["delete", { bucket: write.bucket, key: write.key, expected: write.expected }];
