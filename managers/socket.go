@@ -91,7 +91,7 @@ func (s *socketMembers) Take(line []byte) error {
 }
 
 // Fail implements foreign.Members.
-func (s *socketMembers) Fail(id uint64, why error) bool {
+func (s *socketMembers) Fail(id uint64, why error, retry bool) bool {
 	i := s.instances[id%uint64(len(s.instances))]
 	i.mu.Lock()
 	isTunnel := i.tunnels[id] != nil
@@ -99,7 +99,11 @@ func (s *socketMembers) Fail(id uint64, why error) bool {
 	if isTunnel { // the handler of any other delivery has returned
 		_ = i.send(hostMessage{Abort: &abortMessage{ID: id}}) // the connection may have ended
 	}
-	return i.answer(workerMessage{Nak: &workerEnd{ID: id, Reason: why.Error()}}) == nil
+	end := &workerEnd{ID: id, Reason: why.Error()}
+	if retry {
+		return i.answer(workerMessage{Nak: end}) == nil
+	}
+	return i.answer(workerMessage{Park: end}) == nil
 }
 
 // Progress implements foreign.Members.

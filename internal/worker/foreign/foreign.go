@@ -114,8 +114,8 @@ type Members[Cluster any] interface {
 	Run(ctx context.Context, index int, c Cluster) error
 	// Take takes a line of the worker protocol. Only one goroutine calls it.
 	Take(line []byte) error
-	// Fail ends a delivery or tunnel as a failed attempt, and interrupts its handler. False: the id was never given out.
-	Fail(id uint64, why error) bool
+	// Fail ends a delivery or tunnel as a nak or a park does, and interrupts its handler. False: the id was never given out.
+	Fail(id uint64, why error, retry bool) bool
 	// Progress starts the time of a delivery with uploads anew, and reports whether there is one with this id.
 	Progress(id uint64) bool
 	// Lose ends all deliveries and tunnels with an error, which may be HostStopped.

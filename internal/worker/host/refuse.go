@@ -42,7 +42,8 @@ func (c *conn) refuse(line []byte, why error) (answers bool, err error) {
 		c.logger().Warn("details of a heartbeat are not recorded", "error", failure.Message)
 		return false, nil
 	case "ack", "nak", "park", "skip", "frame", "end", "commit":
-		if c.members != nil && c.members.Fail(id, fmt.Errorf("the handler's %s is refused: %s", kind, failure.Message)) {
+		retry := kind == "nak" // otherwise a retry would repeat the work and the refusal
+		if c.members != nil && c.members.Fail(id, fmt.Errorf("the handler's %s is refused: %s", kind, failure.Message), retry) {
 			return false, nil
 		}
 	}

@@ -88,17 +88,19 @@ func TestABadSettlementFailsOnlyItsDelivery(t *testing.T) {
 	n := newNode(t)
 	n.subscribe("order", "chat")
 	s := n.connect(script{hello: `"subscriptions":[{"name":"order"},{"name":"chat","tunnels":1}]`})
-	n.must(n.Append(n.ctx, "in", event.ExpectAny, event.Event{Type: "order", Source: "/test"}))
 	for want, line := range map[string]string{
 		"put.key has a wrong value (number): pass a string": `{"ack":{"id":%d,"put":[{"key":7}]}}`,
-		"delayMs has a wrong value (number 1e30)":           `{"nak":{"id":%d,"delayMs":1e30}}`,
 		"more than 10000 items":                             `{"ack":{"id":%d,"ops":[` + strings.Repeat("{},", 10_000) + `{}]}}`,
 	} {
+		n.must(n.Append(n.ctx, "in", event.ExpectAny, event.Event{Type: "order", Source: "/test"}))
 		s.say(line, s.next("deliver").ID)
-		contains(t, s.next("log").line, want, `"position"`)
+		contains(t, s.next("log").line, want, `"position"`, "given up")
 	}
+	n.must(n.Append(n.ctx, "in", event.ExpectAny, event.Event{Type: "order", Source: "/test"}))
+	s.say(`{"nak":{"id":%d,"delayMs":1e30}}`, s.next("deliver").ID)
+	contains(t, s.next("log").line, "delayMs has a wrong value (number 1e30)")
 	last := s.next("deliver")
-	equal(t, last.Attempt, 4)
+	equal(t, last.Attempt, 2)
 
 	tunnel, err := client.OpenTunnelEvent(n.ctx, n.Client, event.Event{Type: "chat"}, client.TunnelOptions{})
 	n.must(err)
