@@ -11,7 +11,7 @@ from collections.abc import Callable
 from types import FunctionType
 from typing import Any, TypeVar, cast
 
-from ._corrections import corrects
+from ._corrections import corrects, refuse_strictly, replays_refusals
 from ._option_types import rule_of
 from ._rules import Refused, anything, doubt, refusal
 
@@ -23,8 +23,10 @@ _EXACT = {"str": str, "int": int, "bool": bool, "float": int, "Run | str": str, 
 # Without one of these, a call selects or changes more.
 _CONDITIONS = {
     *("stream", "stream_prefix", "types", "type_prefix", "subject", "correlation", "where", "filter"),
-    *("key", "prefix", "step", "idempotency_key"),
+    *("match", "key", "prefix", "step", "idempotency_key"),
 }
+# These calls select nothing: their stream, subject, correlation and key describe what they send.
+_SENDING = {"Start", "start", "request", "call", "open_tunnel"}
 
 
 def checked(target: F) -> F:
@@ -44,14 +46,19 @@ class _Option:
         kind = annotation.removesuffix(" | None")
         self.rule, self.exact, self.default = rule_of(call, name, kind), _EXACT.get(kind), default
         self._name, self._title, self._kind = name, f"{name} of {call}", kind
-        self._takes_none = kind != annotation
+        self._is_condition = name in _CONDITIONS and (call not in _SENDING or name == "idempotency_key")
+        self._takes_none = kind != annotation and (call, name) not in (("next_event", "match"), ("next_event", "filter"))
 
     def take(self, value: Any) -> Any:
+        if value is self.default and value is not None:
+            return value
         try:
             return self._take_none() if value is None else self.rule(value, self._title)
         except Refused as error:
             if self.default is not _REQUIRED and type(value) in (bool, int, str, tuple, list, dict) and not value:
                 doubt(error)  # as from `urgent and policy`
+            elif replays_refusals():  # the run has an earlier SDK's mark, so its history cannot record this refusal
+                refuse_strictly(str(error))
             elif corrects():  # a replay repeats what an earlier SDK has let pass
                 raise error.with_traceback(None) from None
             return value
@@ -63,7 +70,7 @@ class _Option:
         is_required = self.default is _REQUIRED and self._name != "stream"
         if is_required or (self._kind in ("int", "float") and self.default):
             return self.rule(None, self._title)
-        if self._name in _CONDITIONS:
+        if self._is_condition:
             doubt(refusal(None, self._title, "that sets no condition, so pass a value or leave it out"))
         return None if self._kind in ("str", "int", "bool") else self.default  # a digest tells None from ""
 
@@ -91,17 +98,16 @@ class _Signature:
         self._count = len(self.positional)
 
     def convert(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> list[Any]:
-        """Returns the arguments, and changes kwargs. Usual values need no call, which a workflow's guard would slow."""
+        """Returns the arguments, and changes kwargs. Usual values need no rule."""
         taken = [*args]
         for i, value in enumerate(args):
             option = self.positional[i] if i < self._count else self.rest
             if option and type(value) is not option.exact and value is not option.default:
                 taken[i] = option.take(value)
-        for name in kwargs:
-            if name in self.named:
-                option, value = self.named[name], kwargs[name]
-                if type(value) is not option.exact and value is not option.default:
-                    kwargs[name] = option.take(value)
+        for name, value in kwargs.items():
+            option = self.named.get(name)
+            if option and type(value) is not option.exact:
+                kwargs[name] = option.take(value)
         return taken
 
 

@@ -19,7 +19,7 @@ from pathlib import PurePath
 from typing import Any
 from uuid import UUID
 
-from ._corrections import corrects
+from ._corrections import refuse_strictly
 from ._mismatch import Unsendable
 from ._places import place_of_frame, with_place
 from ._plain import is_model, to_plain
@@ -51,8 +51,8 @@ def refusal(value: object, name: str, remedy: str) -> Refused:
 
 def doubt(error: Refused) -> None:
     """Warns once of a value that some programs pass on purpose. The strict mode refuses it."""
-    if os.environ.get("EDRI_STRICT_VALUES") == "1" and corrects():
-        raise error from None
+    if os.environ.get("EDRI_STRICT_VALUES") == "1":
+        refuse_strictly(str(error))
     if str(error) not in _warned and len(_warned) < _MAX_WARNINGS:
         _warned.add(str(error))
         logging.getLogger("edri").warning("%s", with_place(place_of_frame(sys._getframe()), str(error)))
@@ -83,7 +83,7 @@ def url_text(value: Any, name: str) -> Any:
     try:
         return text(value, name)
     except Refused:
-        if type(value).__str__ is object.__str__:
+        if not any("__str__" in vars(cls) for cls in type(value).__mro__[:-1]):
             raise
         return str(value)
 
@@ -126,7 +126,7 @@ def moment(value: Any, name: str) -> datetime:
     return value
 
 
-def compared(value: Any, name: str) -> str:
+def compared(value: Any, name: str) -> Any:
     """Returns the string that the cluster compares with an event's value. A number has its plain form."""
     if isinstance(value, bool):
         return "true" if value else "false"

@@ -10,8 +10,11 @@ import edri
 from edri import flow, testing
 
 # The SDK makes these, or they carry a program's data.
-NO_OPTIONS = """Appended AsyncTunnel Attempt Batch Change Delivery Entry Error Failure File HandlerTunnel Info Problem
-    QueueInfo QueueKey Recorded RepairPreview RunFailed RunInfo Step Task Timeout Tunnel Upload Workflow""".split()
+NO_OPTIONS = {
+    *("Appended", "AsyncTunnel", "Attempt", "Batch", "Change", "Delivery", "Entry", "Error", "Failure", "File"),
+    *("HandlerTunnel", "Info", "Problem", "QueueInfo", "QueueKey", "Recorded", "RepairPreview", "RunFailed"),
+    *("RunInfo", "Step", "Task", "Timeout", "Tunnel", "Upload", "Workflow"),
+}
 # Any value is data. The encoder of operations names their classes itself.
 DATA = re.compile(r"(Any|object|In|P\.\w+|(builtins\.)?type\[T\]|Op|Append \| .*)( \| None)?")
 # These only pass their arguments on, or belong to asyncio.
@@ -97,7 +100,7 @@ def _calls():
             public = getattr(module, name)
             if inspect.isfunction(public):
                 yield ("flow." if module is flow else "") + name, public
-            for member, function in inspect.getmembers(public, inspect.isroutine) if inspect.isclass(public) else ():
+            for member, function in inspect.getmembers(public, callable) if inspect.isclass(public) else ():
                 if member == "__init__" and name not in NO_OPTIONS:
                     yield name, function
                 elif not member.startswith("_"):

@@ -7,6 +7,7 @@ import random
 import re
 import unittest
 import uuid
+from contextlib import suppress
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from enum import Enum
@@ -135,7 +136,21 @@ class Options(unittest.TestCase):
     def test_a_replay_repeats_a_wait_that_an_earlier_sdk_has_let_pass(self):
         player = Player(paid.function)
         self.addCleanup(player.close)
-        self.assertEqual(player.start(replay=True), [{"op": "event", "name": "paid", "match": {"/order": None}}])
+        for marks in ({}, {"edri.values": 1}):
+            commands = player.start(replay=True, marks=marks)
+            self.assertEqual(commands, [{"op": "event", "name": "paid", "match": {"/order": None}}])
+
+    @strict
+    def test_no_history_depends_on_the_strict_mode(self):
+        async def code():
+            with suppress(TypeError):
+                await flow.next_event("paid", match=None)
+
+        player = Player(code)
+        self.addCleanup(player.close)
+        self.assertIn("match of next_event is None", player.start()[-1]["message"])
+        with self.assertLogs("edri"):
+            self.assertEqual(player.start(replay=True, marks={"edri.values": 2}), [{"op": "event", "name": "paid"}])
 
     @patch.dict(os.environ, EDRI_STRICT_VALUES="")
     def test_a_condition_without_a_value_passes_with_one_warning(self):
