@@ -199,7 +199,8 @@ export function including(fields: Record<string, Rule>): Rule {
 export function shape<T = Members>(fields: NoInfer<Fields<T>>): Rule {
   const known = including(fields);
   return (value, name, judge) => {
-    for (const key of isObject(value) ? Object.keys(value) : []) {
+    // An attempt or a delivery is passed only for its signal.
+    for (const key of isObject(value) && !("effectId" in value) ? Object.keys(value) : []) {
       if (!(key in fields) && has(value, key))
         doubt(judge, `${key} in ${name} is unknown, and has no effect: pass only ${Object.keys(fields).join(", ")}`);
     }
@@ -220,8 +221,9 @@ export function checked<T>(given: Rule, value: T, name: string): T {
 
 const object = suchThat("a plain object", isObject);
 
+/** An AbortController or a Request may stand for options, since it has a signal. */
 function isObject(value: unknown): value is Members {
-  return kindOf(value) === "Object" || kindOf(value) === "Module";
+  return kindOf(value) === "Object" || kindOf(value) === "Module" || has(value, "signal");
 }
 
 function kindOf(value: unknown): string {
