@@ -13,7 +13,7 @@ class CheckStream(AppCase):
     def test_a_check_decides_its_commit(self):
         with self.fails("revision_conflict"):
             self.client.commit(edri.CheckStream(self.name, "exists"))
-        with self.fails("invalid"):
+        with self.assertRaisesRegex(TypeError, "expected of CheckStream is None"):
             self.client.commit(edri.CheckStream(self.name, None))
         self.client.append(self.name, self.event())
         with self.fails("check_failed") as caught:

@@ -160,7 +160,7 @@ class Raised(unittest.TestCase):
         self.assertEqual(self.failure(self.client.retry(run))[0], "Declined")
 
     def test_wrong_declarations_are_refused(self):
-        for raises in (Declined, ["Declined"], [Exception], [KeyboardInterrupt], [Declined, type(ERRORS["namesake"])]):
+        for raises in ("Declined", ["Declined"], [Exception], [KeyboardInterrupt], [Declined, type(ERRORS["namesake"])]):
             with self.assertRaisesRegex(TypeError, "raises"):
                 edri.App().step(raises=raises)(print)
 
