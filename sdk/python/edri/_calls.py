@@ -8,9 +8,10 @@ from dataclasses import replace
 from datetime import datetime
 
 from . import _traces
+from ._digest import digest
 from ._errors import Error, Problem
 from ._json import to_json
-from ._ops import Append, Appended, AppendLater, CancelLater, Op, digest, encode_op
+from ._ops import Append, Appended, AppendLater, CancelLater, Op, encode_op
 from ._options import checked
 from ._reader import read_batches, read_events
 from ._sessions import Sessions

@@ -10,11 +10,12 @@ from functools import lru_cache
 from typing import Any, Optional, Union, get_args
 from urllib.parse import quote
 
+from ._digest import with_event
 from ._errors import Problem
 from ._ids import Keys
 from ._json import to_json
 from ._mismatch import Unsendable, refusal_in, refusing
-from ._ops import CheckStream, Op, Respond, Start, encode_op, with_event
+from ._ops import CheckStream, Op, Respond, Start, encode_op
 from ._options import checked
 from ._values import PROBLEM_TYPE, Event, Message, Recorded, encode_event, nanoseconds
 

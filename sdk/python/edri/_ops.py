@@ -2,25 +2,20 @@
 
 from __future__ import annotations
 
-import base64
-import hashlib
 import time
 import uuid
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal, Protocol, Union
 
 from ._json import encode_input, to_json
 from ._options import checked
-from ._rules import Converted
 from ._values import (
     AnyEvent,
-    Event,
     Expected,
     Message,
     Run,
-    as_event,
     encode_data,
     encode_event,
     encode_time,
@@ -250,30 +245,6 @@ def start_input(op: Start) -> str:
 
 def encode_run(run: Run | str) -> Message:
     return {"id": run} if isinstance(run, str) else {"id": run.id, "number": str(run.number)}
-
-
-def with_event(op: Op, change: Callable[[Event], Event]) -> Op:
-    """Returns the operation with its event changed, if it has an event."""
-    return replace(op, event=change(as_event(op.event))) if isinstance(op, (Append, AppendLater)) else op
-
-
-def digest(ops: Sequence[Op], source: str) -> str:
-    """Returns the data that an idempotency key stands for. Generated ids and the clock do not count."""
-    sha = hashlib.sha256()
-    for op in ops:
-        op = with_event(op, lambda event: replace(event, id=event.id or "-"))
-        encoded = encode_op(replace(op, id=op.id or "-") if isinstance(op, Start) else op, source)
-        if isinstance(op, AppendLater) and op.at is None:
-            encoded["appendLater"]["at"] = nanoseconds(op.delay)
-        sha.update(to_json(_filled(encoded)).encode())
-    return base64.b64encode(sha.digest()).decode()
-
-
-def _filled(message: Any) -> Any:
-    """Sorts the fields and drops absent ones, so that a digest outlasts an upgrade of the client."""
-    if not isinstance(message, dict):
-        return message.given if isinstance(message, Converted) else message
-    return {name: _filled(message[name]) for name in sorted(message) if message[name] is not None}
 
 
 def encode_due(op: AppendLater) -> str | None:

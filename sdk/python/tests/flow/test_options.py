@@ -16,7 +16,7 @@ from unittest.mock import patch
 
 import edri
 from edri import flow
-from edri._ops import digest
+from edri._digest import digest
 from edri.testing import Cluster
 from playing import Player
 from reflection import all_options
