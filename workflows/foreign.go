@@ -142,8 +142,8 @@ func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 		if at := m.begun.ScheduledFor; !at.IsZero() {
 			t.Start.ScheduledFor = at.UnixMilli()
 		}
-		if m.run.Rules >= replayrules.Adopts {
-			t.Start.Rules = m.run.Rules
+		if rules := max(m.run.Rules, m.replay.rules); rules >= replayrules.Adopts {
+			t.Start.Rules = rules
 		}
 		m.begun.Input = nil // the copy keeps it
 	}

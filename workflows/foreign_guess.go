@@ -106,6 +106,7 @@ func (g *guesses) guess(calls int) {
 	if g.of == nil {
 		real := g.real.m
 		shadow := &machine{def: real.def, run: real.run, co: newCoroutines(0), ops: map[uint64]*op{}, position: g.position, seq: math.MaxUint64}
+		shadow.replay.rules = real.replay.rules
 		shadow.root, shadow.code = &scope{m: shadow}, newForeignCode(shadow, nil)
 		g.of, g.open = shadow.code, map[uint64]opKind{}
 		g.of.guesses, g.of.trace = g, g.real.trace.anew()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
@@ -35,6 +36,8 @@ import (
 type replay struct {
 	// live: the past is over, or at its last input.
 	live atomic.Bool
+	// rules are those that a checked history shows; 0: it shows none. Foreign code decodes values by them.
+	rules uint32
 	// expected are the records after the input that is being fed which the code did not ask for
 	// yet; more is the event behind it, which is an input; zero: there is none.
 	expected []recorded
@@ -185,6 +188,9 @@ func Check(d Defined, history []event.Recorded) error {
 	}
 	m := newMachine(def, run, DefaultStuckAfter)
 	defer m.close()
+	if slices.ContainsFunc(history, func(e event.Recorded) bool { return ids.BeginsCounting(&e.Event) }) {
+		m.replay.rules = replayrules.HashedIDs // see announcesCounts
+	}
 	events := func(yield func(event.Recorded, error) bool) {
 		for _, e := range history {
 			if !yield(e, nil) {

@@ -1,4 +1,4 @@
-"""A worker whose values an earlier SDK has changed. That SDK has recorded changed-values.jsonl."""
+"""A worker whose values an earlier SDK has changed or refused. Such SDKs have recorded the histories beside it."""
 
 import os
 from dataclasses import dataclass, field
@@ -66,6 +66,16 @@ async def offer() -> str:
     await edri.flow.receive("go")
     await edri.flow.sleep(1)
     return f"{price} {await quote()}"
+
+
+@app.workflow()
+async def retreats() -> None:
+    for _ in range(2):
+        try:
+            await report(Fraud("stolen", 9))
+        except ValueError as refusal:
+            await edri.flow.sleep(1)
+            await report(Declined(str(refusal)))
 
 
 if __name__ == "__main__":

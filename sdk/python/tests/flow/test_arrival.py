@@ -109,6 +109,9 @@ class Arrival(unittest.TestCase):
     def test_a_history_with_changed_values_replays(self):
         self.replays(Path(__file__).with_name("changed-values.jsonl").read_bytes())
 
+    def test_a_history_with_caught_refusals_replays(self):
+        self.replays(Path(__file__).with_name("refused-values.jsonl").read_bytes(), EDRI_STRICT_VALUES="")
+
     def test_a_deploy_may_drop_the_annotation_that_caused_the_mark(self):
         run = self.client.start(shop.offer)
         self.cluster.sleep(1)
