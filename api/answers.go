@@ -60,23 +60,26 @@ func (l answerLimit) fit(response any, changes bool) error {
 
 func (l answerLimit) takes(size int) bool { return size+framingBytes <= int(l) }
 
+// refusal stands for an oversized answer. After a change its code is outcome_unknown, because too_large says that
+// the call had no effect. Size and Max tell the client that a repeat gets the same answer.
 func (l answerLimit) refusal(size int, changes bool) *event.Error {
-	effect := "the call changed nothing, so ask for less"
+	code, effect := event.CodeTooLarge, "the call changed nothing, so ask for less"
 	if changes {
-		effect = "the call took effect, so do not repeat it"
+		code, effect = event.CodeOutcomeUnknown, "the call took effect, so do not repeat it"
 	}
-	return event.Errorf(event.CodeTooLarge, "the answer has %d bytes, and the caller accepts %d; %s", size, l, effect)
+	err := event.Errorf(code, "the answer is too large: it has %d bytes, and the caller accepts %d; %s", size, l, effect)
+	err.Size, err.Max = int64(size), int64(l)
+	return err
 }
 
-// fitResult returns a commit's encoded result, or a short one if it is too large. The code of that one is
-// outcome_unknown, because every other error of a result says that the commit had no effect.
+// fitResult returns a commit's encoded result, or a short one if it is too large.
 func (l answerLimit) fitResult(result []byte, id identity) []byte {
 	if l.takes(len(result)) {
 		return result
 	}
 	short, _ := proto.Marshal(&edriv1.CommitResult{ // fails only for a text that is not UTF-8
 		Session: id.session, Sequence: id.sequence,
-		Error: &edriv1.Error{Code: string(event.CodeOutcomeUnknown), Message: l.refusal(len(result), true).Error()},
+		Error: &edriv1.Error{Code: string(event.CodeOutcomeUnknown), Message: l.refusal(len(result), true).Message},
 	})
 	return short
 }

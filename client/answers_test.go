@@ -134,7 +134,7 @@ func TestAnOversizedGatherFailsAtOnce(t *testing.T) {
 	for range 6 { // the last ones share a stream
 		callers.Go(func() {
 			_, err := c.Gather(ctx, "", event.Event{Source: "/test", Type: "asked"}, 5, time.Hour)
-			wantTooLarge(t, err, event.CodeTooLarge, "took effect")
+			wantTooLarge(t, err, event.CodeOutcomeUnknown, "took effect")
 		})
 	}
 	callers.Wait()

@@ -59,6 +59,9 @@ func (c *Client) repeatAt(ctx context.Context, next func() *server, length callL
 		if oversized(err) { // as the next answer would be
 			return outcomeUnknown("it may have taken effect: "+fromRPC(err).Error(), nil)
 		}
+		if e := fromRPC(err); e.Code == event.CodeOutcomeUnknown && e.Size > e.Max { // the server has held that answer back
+			return e
+		}
 		if mayHaveHappened(err) {
 			unknown = true
 			if e := fromRPC(err); !retryable(e.Code) {
