@@ -70,7 +70,7 @@ DISK  := $(or $(TMPDIR),/tmp)
 # of ./integration stay on the disk.
 # Property tests draw the same cases in each run. RAPID_SEED=0 draws new ones, as make soak does.
 # EDRI_POISON has borrowed memory overwritten, see internal/base/poison.
-TESTS := test test-all race race-short
+TESTS := test test-all race race-short compat
 $(TESTS): export GOGC ?= 400
 $(TESTS): export RAPID_SEED ?= 1
 $(TESTS): export TMPDIR = $(or $(MEMORY),$(DISK))
@@ -157,7 +157,7 @@ fuzz: ## Run each fuzz target for FUZZTIME (default 20s)
 
 .PHONY: compat
 compat: ## Run the programs of each release with today's SDKs and nodes, and upgrade a cluster (needs git's history, Python and npm)
-	EDRI_COMPAT=1 $(GO) test -vet=off -count=1 -parallel 4 -timeout 30m -run '^TestCompat' ./integration $(ARGS)
+	@EDRI_COMPAT=1 $(SUITE) -parallel 4 -timeout 30m -run '^TestCompat' ./integration $(ARGS)
 	@echo "compat: two known exceptions, see docs/upgrades.md: a step's timeout is a TimeoutError, and a result's Date is typed as a string"
 
 .PHONY: bench

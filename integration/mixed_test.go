@@ -17,7 +17,7 @@ import (
 func TestNodesOfTodayWorkBesideReleasedOnes(t *testing.T) {
 	t.Parallel()
 	if !soak() {
-		t.Skip("compiles another version: set EDRI_SOAK=1")
+		t.Skip("compiles another version: run make soak, or set EDRI_SOAK=1")
 	}
 	for _, r := range releases {
 		t.Run(r.commit, func(t *testing.T) { upgradeFrom(t, r.commit, r.level) })
