@@ -153,9 +153,13 @@ class Copy(Loop):
     async def _close(self, generator: Any) -> None:
         try:
             await generator.aclose()
-        except BaseException as error:  # noqa: BLE001
-            if self._is_failure(error) and not self.is_replaying():
-                logger.warning("run %s: closing the generator %s failed: %s", self.start["id"], generator.__name__, error)
+        except BaseException as error:
+            if self.dropped or isinstance(error, Dropped):
+                raise
+            if not self.is_replaying():  # asyncio.run only logs it too
+                logger.warning("run %s: closing the generator %s failed", self.start["id"], generator.__name__, exc_info=error)
+        if generator.ag_frame:
+            self.generators.unclosable.add(generator)
 
     def _prepare_thread(self) -> None:
         _set_running_loop(self)

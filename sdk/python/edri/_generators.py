@@ -39,6 +39,8 @@ class Generators:
     def __init__(self) -> None:
         self.looped: list[_Kept] = []
         self.others: list[_Kept] = []
+        self.unclosable: set[Any] = set()
+        """These have ignored their GeneratorExit."""
         self._count = 0
 
     def add(self, generator: Any, caller: FrameType | None, task: asyncio.Task[Any] | None) -> None:
@@ -67,6 +69,8 @@ class Generators:
     def first_unused(self, ending: asyncio.Task[Any] | None) -> Any:
         """Returns the oldest generator that the run's end must close, or None. Its cleanup may need newer ones."""
         for _, generator, task in sorted(self.others + self.looped):
+            if generator in self.unclosable:
+                continue
             if _needs_closing(generator) and (task is None or task is ending or task.done()):
                 return generator
         return None
@@ -76,6 +80,7 @@ class Generators:
             _close_at_once(kept.generator)
         self.looped = []
         self.others = []
+        self.unclosable.clear()
 
 
 def _close_at_once(generator: Any) -> None:

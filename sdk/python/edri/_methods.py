@@ -52,7 +52,7 @@ class Receiver:
         known = self.instance
         if known is None:
             self.instance = instance
-        elif instance is not known and not (type(instance) is type(known) and _is_empty(instance) and _is_empty(known)):
+        elif instance is not known and not _are_alike(instance, known):
             message = (
                 f"step {step} is a method, and is called on a second instance: create one instance outside the "
                 'workflow, or remove the decorator and declare a step for each: app.step("name")(instance.method)'
@@ -61,8 +61,17 @@ class Receiver:
             raise TypeError(message)
 
 
-def _is_empty(instance: object) -> bool:
-    """A subclass of dict, or of a class with slots, has its state outside __dict__."""
+def _are_alike(a: object, b: object) -> bool:
+    """Equal fields count only if they are frozen. Otherwise one run could change them under another's attempt."""
+    state = _state(a)
+    if type(a) is not type(b) or state is None:
+        return False
+    is_frozen = getattr(getattr(a, "__dataclass_params__", None), "frozen", False)
+    return (is_frozen or not state) and state == _state(b)
+
+
+def _state(instance: object) -> object:
+    """Returns None for a subclass of dict, or of a class with slots, which has its state outside __dict__."""
     bases = type(instance).__mro__[:-1]
     has_more = any(vars(cls).get("__slots__") or cls.__module__ == "builtins" for cls in bases)
-    return not has_more and getattr(instance, "__dict__", None) == {}
+    return None if has_more else getattr(instance, "__dict__", None)

@@ -3,7 +3,9 @@
 import asyncio
 import sys
 import unittest
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
+from contextvars import ContextVar
+from dataclasses import dataclass
 
 import edri
 from edri import flow
@@ -134,6 +136,32 @@ class Generators(Case):
         self.start(code)
         self.assertEqual([brief(self.player.cancel()), self.news(1)], [[MARK, "book release"], ["undo", "book undo"]])
 
+    def test_an_error_of_the_cleanup_is_only_logged(self):
+        async def resets():
+            token = ContextVar("v").set(1)
+            try:
+                yield 9
+            finally:
+                token.var.reset(token)
+
+        async def goes_on():
+            while True:
+                with suppress(GeneratorExit):
+                    yield 9
+
+        async def grouped():
+            async with asyncio.TaskGroup():
+                yield 9
+
+        for make in [resets, goes_on, grouped] if sys.version_info >= (3, 11) else [resets, goes_on]:
+
+            async def code(_, make=make):
+                async for price in make():
+                    return price
+
+            with self.subTest(make), self.assertLogs("edri"):
+                self.assertEqual(self.start(code), [MARK, "return 9"])
+
     def test_one_without_cleanup_leaves_no_mark(self):
         async def plain():
             yield 1
@@ -203,6 +231,19 @@ class Declarations(Case):
         self.start(self.Mailer("shop").welcome, "ann")
         self.assertEqual(self.start(self.Mailer("bank").welcome, "ann"), ["crash"])
         self.assertRegex(self.commands[0]["message"], r"test_ordinary.py:\d+: step send is a method.*second instance")
+
+    def test_equal_frozen_instances_count_as_one(self):
+        @dataclass(frozen=True)
+        class Printer:
+            room: str
+
+            @self.app.step()
+            def show(self) -> None: ...
+
+        async def code(room):
+            await Printer(room).show()
+
+        self.assertEqual([self.start(code, room) for room in "aab"], [["show"], ["show"], ["crash"]])
 
     def test_a_handler_or_workflow_needs_its_instance(self):
         for declare in self.app.workflow(), self.app.handler("h", types=["t"]), self.app.tunnel("t", types=["t"]):
