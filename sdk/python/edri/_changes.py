@@ -97,6 +97,8 @@ def _is_wrong_member(sent: Any, got: Any, forms: list[Form]) -> bool:
     members = {cls for cls, _ in forms} - {type(None)}
     if len(members) < 2 or type(sent) is type(got):
         return False
+    if isinstance(sent, Enum) or (isinstance(sent, Decimal) and isinstance(got, float)):
+        return True  # the reader's comparisons would fail
     if {type(sent), type(got)} & {str, int, float}:
         return isinstance(sent, (bytes, bytearray)) or isinstance(got, bytes)  # base64 is another text
     return next((cls for cls in type(sent).__mro__ if cls in members), None) is not type(got)

@@ -6,6 +6,8 @@ import json
 import unittest
 from dataclasses import dataclass
 from datetime import datetime, timezone
+from decimal import Decimal
+from enum import Enum
 from typing import Optional, Union
 from unittest.mock import patch
 from uuid import UUID
@@ -20,6 +22,7 @@ from test_sent import BAD, Box, Case, Returned, Taxed, arrives
 
 STRICT = patch.dict("os.environ", EDRI_STRICT_VALUES="1")
 FRAUD = Fraud("stolen", 9)
+Level = Enum("Level", {"one": 1, "top": "top"})
 BERLIN = ZoneInfo("Europe/Berlin")
 NINE = datetime(2027, 3, 1, 9, tzinfo=BERLIN)
 
@@ -64,11 +67,18 @@ class Lossy(unittest.TestCase):
             (Returned("a"), Union[Declined, Returned]),
             (FRAUD, Union[Declined, Scored]),
             ({"reason": "a"}, Union[Declined, dict]),
+            (Level.one, Union[Level, int]),
+            (Level.top, Union[Level, str]),
+            (Decimal("0.1"), Union[float, Decimal]),
             (Box(b"a"), Box[Union[bytes, str]]),
             (type("Crate", (Box,), {})(FRAUD), Box[Union[Declined, Scored]]),
         ]:
             with self.subTest(hint):
                 self.assertRaisesRegex(ValueError, "^it: /1", encode_as, (FRAUD, value), tuple[Declined, hint], "it")
+
+    def test_an_enum_may_arrive_as_a_str_that_equals_it(self):
+        color = Enum("Color", {"red": "red"}, type=str)
+        self.assertEqual(arrives(color.red, Union[color, str]), color.red)
 
     def test_members_with_the_same_content_are_not_ambiguous(self):
         self.assertEqual(arrives(["a"], Union[list[str], tuple[str, ...], set[str]]), ["a"])
