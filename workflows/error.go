@@ -15,9 +15,9 @@ type Error struct {
 	Final bool `json:"final,omitempty"`
 
 	// signal is the name of the signal that could not be decoded; empty: it is another error.
-	signal string
+	signal string `json:"-"`
 	// stack is where a step has raised it, if that is known; see StepRecord.Stack.
-	stack string
+	stack string `json:"-"`
 }
 
 // Types of errors of edri itself.
