@@ -53,6 +53,19 @@ def doubt(error: Refused) -> None:
     """Warns once of a value that some programs pass on purpose. The strict mode refuses it."""
     if os.environ.get("EDRI_STRICT_VALUES") == "1":
         refuse_strictly(str(error))
+    _warn(error)
+
+
+def tolerate(rule: Rule, value: Any, name: str) -> Any:
+    """Converts a value that may come from another program. If it cannot, it warns, also in the strict mode."""
+    try:
+        return value if value is None else rule(value, name)
+    except Refused as error:
+        _warn(error)
+        return value
+
+
+def _warn(error: Refused) -> None:
     if str(error) not in _warned and len(_warned) < _MAX_WARNINGS:
         _warned.add(str(error))
         logging.getLogger("edri").warning("%s", with_place(place_of_frame(sys._getframe()), str(error)))

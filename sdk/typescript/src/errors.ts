@@ -1,5 +1,5 @@
 import { inspect } from "node:util";
-import { doubting, ms, optional, throwing } from "./rules.js";
+import { doubting, integer, ms, optional, text, throwing, tolerated } from "./rules.js";
 
 // Errors may be each other's causes.
 const maxCauses = 10;
@@ -42,6 +42,10 @@ export class Problem extends Error {
     readonly type = "about:blank",
   ) {
     super(`${status} ${title}` + (detail && `: ${detail}`));
+    this.status = tolerated(integer, status, "status of Problem");
+    this.title = tolerated(text, title, "title of Problem");
+    this.detail = tolerated(text, detail, "detail of Problem");
+    this.type = tolerated(text, type, "type of Problem");
   }
 }
 

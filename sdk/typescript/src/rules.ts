@@ -36,6 +36,10 @@ export const throwing: Judge = {
 /** Warns once of a value that some programs pass on purpose. The strict mode refuses it. */
 export function doubt(judge: Judge, message: string): void {
   if (env.EDRI_STRICT_VALUES === "1") return judge.refuse(message);
+  warnOnce(judge, message);
+}
+
+function warnOnce(judge: Judge, message: string): void {
   if (warned.has(message) || warned.size >= maxWarnings) return;
   warned.add(message);
   const error = new TypeError(message);
@@ -218,6 +222,13 @@ export function only<T extends object>(fields: Record<string, Rule>, options: T)
 export function checked<T>(given: Rule, value: T, name: string): T {
   return given(value, name, throwing) as T;
 }
+
+/** Converts a value that may come from another program. If it cannot, it warns, also in the strict mode. */
+export function tolerated<T>(given: Rule, value: T, name: string): T {
+  return value === undefined || value === null ? value : (given(value, name, warning) as T);
+}
+
+const warning: Judge = { ...throwing, refuse: (message) => warnOnce(throwing, message) };
 
 const object = suchThat("a plain object", isObject);
 

@@ -160,6 +160,14 @@ class Options(unittest.TestCase):
         [warning] = logs.output
         self.assertRegex(warning, r"test_options\.py:\d+: subject of read is None")
 
+    @strict
+    def test_a_problem_converts_its_fields_or_warns(self):
+        self.assertEqual(edri.Problem("404", 4711, ID).args, (404, "4711", str(ID), "about:blank"))
+        with self.assertLogs("edri") as logs:
+            self.assertEqual(edri.Problem("gone", "x", None).status, "gone")
+        [warning] = logs.output
+        self.assertRegex(warning, r"test_options\.py:\d+: status of Problem is 'gone': pass an int")
+
     def test_digests_are_those_of_earlier_sdks(self):
         ops = [edri.Put(ID, 1, None, "3"), edri.Delete(Size.large, expected=3.0), edri.Start("w", correlation=None, reuse="NEVER")]
         self.assertEqual(digest(ops, ""), "R4soxVPpEpmClkROi1wLw8X90w9+kmLBfcAQyJiMe/E=")
