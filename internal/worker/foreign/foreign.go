@@ -74,6 +74,8 @@ type Attempt struct {
 	EffectID  string
 	Input     json.RawMessage
 	Heartbeat json.RawMessage // details of earlier attempts
+	// MaxAttempts is the limit of the call's retry policy; 0: none.
+	MaxAttempts int
 	// Rules are the run's replay rules, or 0 before replayrules.Lossless.
 	Rules uint32
 	// TraceParent and TraceState name the parent of the SDK's span.

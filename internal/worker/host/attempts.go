@@ -206,6 +206,7 @@ type stepMessage struct {
 	Attach    bool            `json:"attach,omitempty"`
 	Rules     uint32          `json:"rules,omitempty"`
 
+	MaxAttempts int    `json:"maxAttempts"`
 	TraceParent string `json:"traceparent,omitempty"`
 	TraceState  string `json:"tracestate,omitempty"`
 }
@@ -252,7 +253,7 @@ func (r *run) begin(ctx context.Context, a *foreign.Attempt) (id uint64, k *call
 		k = r.keepLocked(a, fmt.Sprintf("%s%d/%d/%d/%d/%s%d@%x/%s", keyPrefix(c.epoch), r.number, a.Seq, a.Number, r.workflow.Version, c.name, id, c.epoch[:], r.workflow.Type))
 	}
 	c.calls[id] = k
-	c.send("step", &stepMessage{id, k.key, a.Name, a.Number, a.EffectID, r.id, r.workflow.Type, a.Input, a.Heartbeat, attach, a.Rules, a.TraceParent, a.TraceState})
+	c.send("step", &stepMessage{id, k.key, a.Name, a.Number, a.EffectID, r.id, r.workflow.Type, a.Input, a.Heartbeat, attach, a.Rules, a.MaxAttempts, a.TraceParent, a.TraceState})
 	return id, k
 }
 

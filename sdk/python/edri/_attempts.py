@@ -246,7 +246,8 @@ class Attempts(Part):
         step, arguments = self._steps.get(begun._name), message.get("input") or {}
         begun._raises = step._origin.raises if step else ()
         begun._code = step._code if step else None
-        begun._retries_for_ever = not (step and step._options.get("retry", {}).get("attempts"))
+        declared = step and step._options.get("retry", {}).get("attempts")  # for a host that sends no limit
+        begun._retries_for_ever = not message.get("maxAttempts", declared)
         if message.get("attach"):
             begun._fail(Failure("edri.outcome_unknown", "the worker no longer has the attempt", final=True))
         elif step is None:

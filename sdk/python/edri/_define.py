@@ -18,6 +18,7 @@ from ._hints import signature, variadic
 from ._json import encode_as, encode_public, to_json
 from ._loop import running_loop
 from ._methods import Receiver, is_unbound_method, needing_instance
+from ._mismatch import Unsendable
 from ._options import checked
 from ._raised import Classes, Origin
 from ._replay import report_undecoded
@@ -319,7 +320,10 @@ class Step(_Generic[P, Out]):
             code = self._bound(self._receiver.instance)._code
         for name, value in arguments.items():
             hint = code.argument_types.get(name, Any)
-            decoded[name] = with_rules(has_earlier_rules, decode, value, hint, f"argument {name}")
+            try:
+                decoded[name] = with_rules(has_earlier_rules, decode, value, hint, f"argument {name}")
+            except TypeError as error:  # the annotation has no JSON form, so no retry can pass
+                raise Unsendable(f"argument {name}: {error}") from error
         if code.positional is not None and len(decoded) == len(code.positional):
             return code.call(*[decoded[name] for name in code.positional])
         bound = code.signature.bind_partial()

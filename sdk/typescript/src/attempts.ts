@@ -154,7 +154,8 @@ export class Attempts {
       kept.result = failed(gaveUp ? reason : error, stackOf(thrown));
       // The code would not compensate a step that has failed, and expects no failure of a step with unlimited attempts.
       const isRefused = hasReturned && error instanceof Failure && error.type === "edri.invalid";
-      if ((isRefused && mayHaveEffects) || (cannotPass && !options?.retry?.attempts)) kept.result += ',"pause":true';
+      const maxAttempts = message.maxAttempts ?? options?.retry?.attempts; // an older host sends no limit
+      if ((isRefused && mayHaveEffects) || (cannotPass && !maxAttempts)) kept.result += ',"pause":true';
     }
     kept.ended = performance.now();
     if (kept.beatTimer !== undefined) this.#beat(kept);

@@ -2,7 +2,7 @@
 import { deepEqual, match, rejects } from "node:assert/strict";
 import { env } from "node:process";
 import { after, test } from "node:test";
-import { type Attempt, type Context, eventType, handler, type Recorded, type Step, step, workflow } from "edri";
+import { type Attempt, type Context, eventType, handler, Problem, type Recorded, type Step, step, workflow } from "edri";
 import { testCluster } from "edri/testing";
 
 class Money {
@@ -57,6 +57,7 @@ const mail = step("mail", async (name: string, attempt) => {
 const mailThrice = step("mailThrice", { retry: { attempts: 3 } }, mail.run);
 const mails = workflow("mails", 1, (ctx, name: string) => ctx.run(mail, name));
 const mailsThrice = workflow("mailsThrice", 1, (ctx, name: string) => ctx.run(mailThrice, name));
+const lowered = workflow("lowered", 1, (ctx) => ctx.run(mail, "event", { retry: { attempts: 3 } }));
 let handled = 0;
 const mailer = handler("mailer", { maxDeliver: 2, deadLetterStream: "dead" }).on(eventType("asked"), () => {
   handled++;
@@ -66,7 +67,7 @@ const mailer = handler("mailer", { maxDeliver: 2, deadLetterStream: "dead" }).on
 const warnings: string[] = [];
 const warn = (message: string) => void warnings.push(message);
 const cluster = await testCluster({
-  workflows: [gets, mails, mailsThrice, other, parses, pays, sends],
+  workflows: [gets, lowered, mails, mailsThrice, other, parses, pays, sends],
   steps: [give, mail, mailThrice, pay, take],
   handlers: [mailer],
   warn,
@@ -97,6 +98,15 @@ test("an object with private fields arrives without them, with a warning", async
 strictTest("a refusal in a step is not retried", async () => {
   for (const name of Object.keys(refused)) match(await outcome(await client.start(mails, name)), /paused.*step mail/s);
   await rejects(cluster.result(await client.start(mailsThrice, "event")), { type: "edri.invalid" });
+});
+
+test("a refusal fails a step whose call limits its attempts", async () => {
+  await rejects(cluster.result(await client.start(lowered)), { type: "edri.invalid" });
+});
+
+strictTest("a Problem converts its fields, and keeps those that it cannot convert", async () => {
+  const { status, title, detail } = new Problem("404" as never, 4711 as never, [1] as never);
+  deepEqual([status, title, detail], [404, "4711", [1]]);
 });
 
 test("a refusal in a handler is not retried", async () => {

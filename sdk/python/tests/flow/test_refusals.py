@@ -37,6 +37,15 @@ endless_mail = app.step()(mail)
 endless = app.workflow("endless")(lambda what: endless_mail(what).get())
 limited_mail = app.step("limited", retry=edri.RetryPolicy(attempts=3))(mail)
 limited = app.workflow("limited")(lambda what: limited_mail(what).get())
+lowered = app.workflow("lowered")(lambda what: endless_mail.with_(retry=edri.RetryPolicy(attempts=3))(what).get())
+lifted = app.workflow("lifted")(lambda what: limited_mail.with_(retry=edri.RetryPolicy())(what).get())
+
+
+@app.step()
+def rotate(by: complex) -> None: ...
+
+
+formless = app.workflow("formless")(lambda: rotate(1).get())
 
 
 @app.handler("mailer", types=["asked"], backoff=[0.001], max_deliver=2, dead_letter_stream="dead")
@@ -66,6 +75,14 @@ class Refusals(unittest.TestCase):
 
     def test_another_step_fails(self):
         self.assertRaisesRegex(edri.RunFailed, "no number nan", self.cluster.result, self.client.start(limited, "event"))
+
+    def test_the_retry_policy_of_the_call_decides(self):
+        self.assertRaises(edri.RunFailed, self.cluster.result, self.client.start(lowered, "event"))
+        self.assertRaisesRegex(edri.Error, "paused", self.cluster.result, self.client.start(lifted, "event"))
+
+    def test_an_annotation_without_a_json_form_pauses_the_run(self):
+        run = self.client.start(formless, timeout=60)
+        self.assertRaisesRegex(edri.Error, "paused.*argument by: JSON has no form", self.cluster.result, run)
 
     def test_a_handler_gives_its_event_up(self):
         for what in "event", "no effect":
