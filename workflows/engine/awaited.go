@@ -127,7 +127,7 @@ func (w *work) dropAwait(r *run, seq uint64) error {
 	r.dirty = true
 	r.open--
 	key = clone(key)
-	if err := w.noteRead(r, seq, 0); err != nil {
+	if err := w.noteRead(r, seq, key, 0); err != nil {
 		return err
 	}
 	return w.removeAwait(r.number, seq, key)

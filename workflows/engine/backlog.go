@@ -1,7 +1,10 @@
 package engine
 
 import (
+	"cmp"
 	"encoding/binary"
+	"hash/fnv"
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/core"
@@ -11,17 +14,29 @@ import (
 )
 
 // A run pins the events since its start. If it reads events one by one and continues as new, the next run
-// needs earlier ones. Only the code knows which, and it may keep several positions. So the next run pins all
-// events from the lowest position at which a wait of its predecessor ended.
+// needs earlier ones. Only the code knows which, and it may keep several positions. So a chain remembers
+// for each type of event where its waits last ended, and the next run pins all events from the lowest of these.
 
-// backlogKept is how long a chain hands a pin on without waiting for any event. Its code may have stopped reading.
-const backlogKept = 7 * 24 * time.Hour
+const (
+	// backlogKept is how long a chain remembers a type without waiting for it. Its code may have stopped reading.
+	backlogKept = 7 * 24 * time.Hour
+	// maxReadTypes is how many types a chain tells apart. All further ones count as otherTypes.
+	maxReadTypes = 16
+	otherTypes   = 0
+)
 
-// runBacklog is the row 'H': BE8 held | BE8 since | BE8 read.
+// runBacklog is the row 'H': BE8 held | BE8 began | for each type: BE8 hash | BE8 at | BE8 since.
 type runBacklog struct {
 	held  event.Position // is pinned while the run is under way; 0: it has inherited nothing
-	since int64          // when the run ended that has read there
-	read  event.Position // the lowest at which a wait of this run has ended; 0: none has
+	began event.Position // the start of the chain, whose first run may be forgotten; 0: this run's start
+	types []readType
+}
+
+// readType says how far the last run that waited for a type of event has read.
+type readType struct {
+	hash  uint64
+	at    event.Position // the lowest at which one of these waits has ended
+	since int64          // when that run ended; 0: it is this run
 }
 
 func parseBacklog(row []byte, err error) (runBacklog, error) {
@@ -29,8 +44,29 @@ func parseBacklog(row []byte, err error) (runBacklog, error) {
 		return runBacklog{}, err
 	}
 	r := wire.ReadRow(row)
-	b := runBacklog{held: event.Position(r.BE8()), since: int64(r.BE8()), read: event.Position(r.BE8())}
+	b := runBacklog{held: event.Position(r.BE8()), began: event.Position(r.BE8())}
+	for r.More() {
+		b.types = append(b.types, readType{hash: r.BE8(), at: event.Position(r.BE8()), since: int64(r.BE8())})
+	}
 	return b, r.Done(errRow, "backlog of a run")
+}
+
+func (b *runBacklog) isEmpty() bool { return b.began == 0 && len(b.types) == 0 }
+
+// read records the end of a wait, and reports whether that changes the row.
+func (b *runBacklog) read(hash uint64, at event.Position) bool {
+	i := slices.IndexFunc(b.types, func(t readType) bool { return t.hash == hash })
+	switch {
+	case i < 0 && len(b.types) >= maxReadTypes && hash != otherTypes:
+		return b.read(otherTypes, at)
+	case i < 0:
+		b.types = append(b.types, readType{hash: hash, at: at})
+	case b.types[i].since != 0 || at < b.types[i].at:
+		b.types[i] = readType{hash: hash, at: at}
+	default:
+		return false
+	}
+	return true
 }
 
 // backlogKey is also the name of the pin.
@@ -39,20 +75,30 @@ func backlogKey(r *run) []byte { return numberKey(kindBacklog, r.number) }
 func (w *work) backlog(r *run) (runBacklog, error) { return parseBacklog(w.tx.Get(backlogKey(r))) }
 
 func (w *work) putBacklog(r *run, b runBacklog) {
-	w.tx.Put(backlogKey(r), binary.BigEndian.AppendUint64(pair(uint64(b.held), uint64(b.since)), uint64(b.read)))
+	row := pair(uint64(b.held), uint64(b.began))
+	for _, t := range b.types {
+		row = binary.BigEndian.AppendUint64(row, t.hash)
+		row = append(row, pair(uint64(t.at), uint64(t.since))...)
+	}
+	w.tx.Put(backlogKey(r), row)
 }
 
 // noteRead is called before a wait is removed. at is the position of its event; 0: it got none.
-func (w *work) noteRead(r *run, seq uint64, at event.Position) error {
+func (w *work) noteRead(r *run, seq uint64, waiter []byte, at event.Position) error {
 	if w.tx.Feature() < feature.ChainBacklogs {
 		return nil
 	}
+	typ, _, _, ok := splitWaiter(waiter)
+	if !ok {
+		return errRow
+	}
+	hash := fnv.New64a()
+	hash.Write([]byte(typ))
 	b, err := w.backlog(r)
 	if err == nil && at == 0 {
 		at, err = w.searchedTo(r, seq)
 	}
-	if err == nil && (b.read == 0 || at < b.read) {
-		b.read = at
+	if err == nil && b.read(hash.Sum64(), at) {
 		w.putBacklog(r, b)
 	}
 	return err
@@ -77,13 +123,18 @@ func (w *work) passBacklog(r, next *run) error {
 	if b.held != 0 {
 		w.tx.Unpin(b.held, backlogKey(r))
 	}
-	if b.read != 0 {
-		b = runBacklog{held: b.read, since: w.tx.Stamp()}
-	}
-	if next == nil || w.tx.Stamp()-b.since > int64(backlogKept) {
+	if next == nil || w.tx.Feature() < feature.ChainBacklogs {
 		return nil
 	}
-	return w.holdBacklog(next, b)
+	passed := runBacklog{began: cmp.Or(b.began, r.pin)}
+	for _, t := range b.types {
+		t.since = cmp.Or(t.since, w.tx.Stamp())
+		if w.tx.Stamp()-t.since <= int64(backlogKept) {
+			passed.types = append(passed.types, t)
+			passed.held = min(cmp.Or(passed.held, t.at), t.at)
+		}
+	}
+	return w.holdBacklog(next, passed)
 }
 
 // copyBacklog is for a reset or a retry, whose run may read all of it again.
@@ -102,7 +153,7 @@ func (w *work) holdBacklog(r *run, b runBacklog) error {
 			return err
 		}
 	}
-	if b != (runBacklog{}) {
+	if !b.isEmpty() {
 		w.putBacklog(r, b)
 	}
 	return nil
@@ -118,16 +169,17 @@ func (w *work) forgetBacklog(r *run) error {
 
 // owedAfter returns the position after which a run must not miss a deleted event in silence: the start of its chain.
 func owedAfter(v *core.View, r *run) (event.Position, error) {
-	first, err := viewRun(v, r.first)
+	b, err := parseBacklog(v.Get(machineName, backlogKey(r)))
+	if err != nil {
+		return 0, err
+	}
+	began := cmp.Or(b.began, r.pin)
+	first, err := viewRun(v, r.first) // the chain may be older than feature.ChainBacklogs
 	if event.CodeOf(err) == event.CodeNotFound {
-		return 0, nil // the chain is older than its runs are kept
+		return began, nil
 	}
 	if err != nil {
 		return 0, err
 	}
-	b, err := parseBacklog(v.Get(machineName, backlogKey(first))) // the retry of a failed run begins a chain
-	if b.held != 0 {
-		return b.held, err
-	}
-	return first.pin, err
+	return min(began, first.pin), nil
 }

@@ -1,9 +1,11 @@
 package engine
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
@@ -70,19 +72,54 @@ func TestAChainThatReadsNoMoreLetsItsBacklogGo(t *testing.T) {
 	equal(t, "after it", o.passRule(), 0)
 }
 
+func TestWaitsForOtherTypesLeaveTheBacklog(t *testing.T) {
+	t.Parallel()
+	o := setupLedger(t, feature.ChainBacklogs)
+	o.mustStep("o-1", continuesRecord())
+	for i := range 40 { // more types than a row tells apart
+		o.mustStep("o-1", awaitRecord(1, fmt.Sprint("closed.", i), "", ""))
+		o.mustStep("o-1", continuesRecord())
+	}
+	equal(t, "events that are kept", o.passRule(), 3)
+	*o.now += int64(backlogKept + time.Second)
+	o.mustStep("o-1", awaitRecord(1, "closed.0", "", ""))
+	o.mustStep("o-1", continuesRecord())
+	equal(t, "a week later", o.passRule(), 0)
+}
+
 func TestAWaitFailsIfTheBacklogOfItsChainIsDeleted(t *testing.T) {
 	t.Parallel()
-	for _, forgotten := range []bool{false, true} {
-		o := setupLedger(t, feature.TellLosses)
+	for level, forgotten := range map[uint32]bool{feature.TellLosses: false, feature.ChainBacklogs: true} {
+		o := setupLedger(t, level)
 		first := o.run("o-1").Number
+		o.mustStep("o-1", continuesRecord())
+		*o.now += int64(backlogKept + time.Second)
 		o.mustStep("o-1", continuesRecord())
 		if forgotten {
 			o.must(deleteRun("o-1", first))
 		}
-		equal(t, "events that an earlier level keeps", o.passRule(), 0)
+		equal(t, "events that are kept", o.passRule(), 0)
 		o.news("later")
 		o.mustStep("o-1", awaitAfter(1, "", o.start))
 		o.looks()
 		equal(t, "it has", o.got(), "compacted")
+	}
+}
+
+func TestAWaitSkipsDeletedEventsFromBeforeAForgottenFirstRun(t *testing.T) {
+	t.Parallel()
+	for _, level := range []uint32{feature.TellLosses, feature.ChainBacklogs} {
+		o := setupLedger(t, level)
+		o.mustStep("o-1", completeRecord("1"))
+		o.must(deleteRun("o-1", o.run("o-1").Number))
+		equal(t, "events that are kept", o.passRule(), 0)
+		o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
+		first := o.run("o-1").Number
+		o.mustStep("o-1", continuesRecord())
+		o.must(deleteRun("o-1", first))
+		o.news("later")
+		o.mustStep("o-1", awaitAfter(1, "", o.start))
+		o.looks()
+		equal(t, "it has", o.got(), "later")
 	}
 }

@@ -426,7 +426,7 @@ func (c *census) pins() {
 		if err != nil {
 			c.Fatalf("backlog: %v", err)
 		}
-		if b != (runBacklog{}) {
+		if !b.isEmpty() {
 			c.need(backlogKey(r))
 		}
 		if b.held != 0 && r.status == statusRunning {

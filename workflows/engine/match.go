@@ -206,7 +206,7 @@ func receivedEvent(e *core.Appended, h *event.Header) (data, failed []byte, err 
 // receive ends a wait of a run by an event.
 func (w *work) receive(r *run, seq uint64, waiter []byte, e *core.Appended, data, failed []byte) error {
 	r.open--
-	if err := w.noteRead(r, seq, e.Position); err != nil {
+	if err := w.noteRead(r, seq, waiter, e.Position); err != nil {
 		return err
 	}
 	if err := w.removeAwait(r.number, seq, waiter); err != nil {
