@@ -46,6 +46,9 @@ func keepOldFilter(tx *core.Tx, s *subscription, config []byte, byStart bool) er
 	}
 	f := oldFilter{stamp: tx.Stamp(), byStart: byStart, end: tx.Position(), config: s.config}
 	f.skipTally = skipTally{passed: g.cursor, counted: g.cursor, through: f.end}
+	if byStart {
+		f.programs = []uint64{anyProgram} // until the leader has named them
+	}
 	if len(older) > 0 {
 		f.stamp = max(f.stamp, older[len(older)-1].stamp+1)
 	}
@@ -67,20 +70,31 @@ func sameFilter(before, after []byte) (bool, error) {
 }
 
 // acceptFilter ends the alarms about earlier changes. A count of waiting events that is under way goes on.
-func acceptFilter(tx *core.Tx, name []byte, generation uint64) error {
-	list, err := getOldFilters(tx, generation)
+// An update that keeps the filter accepts no change after the last one that was announced.
+func acceptFilter(tx *core.Tx, name []byte, s *subscription, config []byte) error {
+	list, err := getOldFilters(tx, s.generation)
+	if len(list) == 0 || err != nil {
+		return err
+	}
+	same, err := sameFilter(s.config, config)
+	if err != nil {
+		return err
+	}
+	for same && len(list) > 0 && list[len(list)-1].events == 0 {
+		list = list[:len(list)-1]
+	}
 	for _, f := range list {
 		if f.counted >= f.end {
-			tx.Delete(oldFilterKey(generation, f.stamp))
+			tx.Delete(oldFilterKey(s.generation, f.stamp))
 		} else {
 			f.byStart = false
-			tx.Put(oldFilterKey(generation, f.stamp), f.row())
+			tx.Put(oldFilterKey(s.generation, f.stamp), f.row())
 		}
 	}
 	if len(list) > 0 {
 		tx.Note(noteSubscription{string(name), tx.Stamp()})
 	}
-	return err
+	return nil
 }
 
 func deleteOldFilters(tx *core.Tx, generation uint64) error {

@@ -74,10 +74,14 @@ func (d *dispatcher) reloadChanges(v *core.View, q *queue) error {
 		d.advance(q) // else the next leader would judge delivered events by the new filter
 		c.passed = max(c.passed, q.matched)
 		c.counted = c.passed
-		c.programs = q.programsBefore(c)
+		earlier := d.changes[q][:slices.Index(d.changes[q], c)]
+		c.programs = q.programsBefore(c, earlier)
 		if len(c.programs) > 0 {
 			d.logger.Warn("a program's start changed the filter of a subscription while members with the earlier filter run",
 				"subscription", q.Config.Name, "members", len(c.programs), "by", q.Actor)
+		}
+		if q.mayLackPrograms(c, earlier) {
+			c.programs = append(c.programs, anyProgram)
 		}
 		d.writeTally(q, c, false)
 	}

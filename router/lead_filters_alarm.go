@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 
 	"github.com/edri-io/edri/core"
@@ -39,16 +38,26 @@ func (d *dispatcher) judgeChanges(now int64) {
 	d.node.ClearAlarms(filterAlarm, told)
 }
 
+// skipSum is what an alarm says about skipped events.
+type skipSum struct {
+	events      uint64
+	first, last event.Position
+	atMost      bool // a filter came back in time for some of the events
+}
+
 // skipped sums up the changes of a queue. wanter is a member whose filter is still not in force, or nil.
-func (q *queue) skipped(changes []*filterChange, now int64) (sum skipTally, wanter *Member) {
+func (q *queue) skipped(changes []*filterChange, now int64) (sum skipSum, wanter *Member) {
 	for _, c := range changes {
-		was, is := &c.was.Config, &q.Config
-		back := was.Stream == is.Stream && was.StreamPrefix == is.StreamPrefix && was.Where == is.Where && reflect.DeepEqual(was.Filter, is.Filter)
-		if !c.alarms(now) || back && changes[len(changes)-1].passed < c.first { // it came back in time
+		back, last := q.isBackAt(c), c.last
+		if back {
+			last = min(last, changes[len(changes)-1].passed) // later events are delivered
+		}
+		if !c.alarms(now) || last < c.first {
 			continue
 		}
+		sum.atMost = sum.atMost || last < c.last
 		sum.events += c.events
-		sum.first, sum.last = min(cmp.Or(sum.first, c.first), c.first), max(sum.last, c.last)
+		sum.first, sum.last = min(cmp.Or(sum.first, c.first), c.first), max(sum.last, last)
 		if !back {
 			wanter = cmp.Or(wanter, c.wantedBy)
 		}
@@ -56,9 +65,13 @@ func (q *queue) skipped(changes []*filterChange, now int64) (sum skipTally, want
 	return sum, wanter
 }
 
-func skippedAlarm(name string, sum skipTally, wanter *Member) core.PrivateAlarm {
+func skippedAlarm(name string, sum skipSum, wanter *Member) core.PrivateAlarm {
+	count := event.FormatCount(sum.events, "event")
+	if sum.atMost {
+		count = "up to " + count
+	}
 	what := fmt.Sprintf("subscription %q skips %s that its earlier filter selected, from position %d to %d",
-		name, event.FormatCount(sum.events, "event"), sum.first, sum.last)
+		name, count, sum.first, sum.last)
 	accept := "; to end this alarm, run " + shell.Edri("subscriptions update", name).String()
 	a := core.PrivateAlarm{Text: what + accept, Public: what + accept, Object: core.Subscriptions, Name: name}
 	if wanter == nil {

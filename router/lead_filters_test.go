@@ -222,3 +222,75 @@ func TestOldFiltersNeedTheFeatureLevelAndHaveABound(t *testing.T) {
 		}
 	}
 }
+
+func TestAnyMemberCountsForAnHourIfTheLeaderCannotKnowItsFilter(t *testing.T) {
+	t.Parallel()
+	for name, narrow := range map[string]func(deploy){
+		"two releases start together": func(s deploy) {
+			s.must(update("s", of("paid")))
+			s.start(paidOrRefunded)
+			s.start(of("paid"))
+		},
+		"before an election": func(s deploy) {
+			s.start(of("paid"))
+			s.elect()
+		},
+		"after an election": func(s deploy) {
+			s.elect()
+			s.run()
+			s.start(of("paid"))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newDeploy(t)
+			narrow(s)
+			s.wantAlarm("")
+			s.program("new")
+			s.append("refunded")
+			s.wantAlarm("while a member was running")
+			s.pass(wantedFor)
+			s.append("refunded")
+			s.wantAlarm("skips 1 event ")
+		})
+	}
+}
+
+func TestAnUpdateAcceptsNoFilterThatNobodyWasToldOf(t *testing.T) {
+	t.Parallel()
+	s := newDeploy(t)
+	s.program("new")
+	s.start(of("paid"))
+	s.wantAlarm("")
+	s.must(update("s", of("paid")))
+	s.append("refunded")
+	s.wantAlarm("skips 1 event ")
+}
+
+func TestAMemberWhoseFilterCameBackWantsNoOther(t *testing.T) {
+	t.Parallel()
+	s := newDeploy(t)
+	s.start(of("paid"))
+	s.program("narrow")
+	s.wantAlarm("")
+	s.start(paidOrRefunded)
+	wide := s.program("wide")
+	s.wantAlarm("")
+	s.pass(2 * time.Minute)
+	s.start(of("paid"))
+	s.wantAlarm("")
+	wide.Leave(true)
+	s.append("refunded")
+	s.wantAlarm("")
+}
+
+func TestTheAlarmLeavesOutWhatAReturnedFilterDelivers(t *testing.T) {
+	t.Parallel()
+	s := newDeploy(t)
+	s.append("refunded", "paid", "paid", "refunded")
+	s.start(of("paid"))
+	m := s.join("s", "m", 1)
+	s.wantAlarm("skips 2 events")
+	m.gets("2")
+	s.start(paidOrRefunded)
+	s.wantAlarm("skips up to 2 events that its earlier filter selected, from position 1 to 2;")
+}

@@ -3,6 +3,8 @@ package router
 import (
 	"fmt"
 	"hash/fnv"
+	"math"
+	"reflect"
 	"slices"
 
 	"github.com/edri-io/edri/event"
@@ -10,10 +12,13 @@ import (
 
 // Members do not say which filter they want. The leader concludes that one wants the filter from before
 // another program's start if it was a member then, or if it handles a type that only the old filter names.
+// If such a program may not have joined yet, each member counts for a while.
 
 const (
 	// fetchers stands for all programs that fetch. They have no names, so they count only for wantedFor.
 	fetchers = 0
+	// anyProgram stands for programs that the leader cannot know. It sorts last, and also counts only for wantedFor.
+	anyProgram uint64 = math.MaxUint64
 	// maxPrograms is how many programs the row of an old filter names.
 	maxPrograms = 1000
 )
@@ -41,18 +46,55 @@ func (d *dispatcher) unseenChange(q *queue) (int64, error) {
 }
 
 // programsBefore returns the programs that were members before a start changed the filter.
-func (q *queue) programsBefore(c *filterChange) (programs []uint64) {
+func (q *queue) programsBefore(c *filterChange, earlier []*filterChange) (programs []uint64) {
 	if !c.byStart || !q.Config.Target.IsZero() { // the nodes follow each definition
 		return nil
 	}
 	for m := range q.consumers {
-		if m.joinedAfter < c.stamp {
+		if m.joinedAfter < c.stamp && !q.hasFilterOf(m.program, earlier) {
 			programs = append(programs, m.program)
 		}
 	}
 	slices.Sort(programs)
 	programs = slices.Compact(programs)
 	return programs[:min(len(programs), maxPrograms)]
+}
+
+// hasFilterOf reports whether earlier changes show that a program began with the present filter.
+func (q *queue) hasFilterOf(program uint64, earlier []*filterChange) bool {
+	for _, c := range earlier {
+		if c.names(program) {
+			return program != fetchers && q.isBackAt(c)
+		}
+		if c.names(anyProgram) {
+			break
+		}
+	}
+	return false
+}
+
+// mayLackPrograms reports whether a program with the old filter may have been about to join at a change.
+// That is so after an election, and if nobody has joined since another start just before.
+func (q *queue) mayLackPrograms(c *filterChange, earlier []*filterChange) bool {
+	if c.stamp < q.rejoinUntil {
+		return true
+	}
+	if len(earlier) == 0 {
+		return false
+	}
+	last := earlier[len(earlier)-1]
+	return last.byStart && q.lastJoin < last.stamp && c.stamp-last.stamp < int64(returnTime)
+}
+
+func (c *filterChange) names(program uint64) bool {
+	_, found := slices.BinarySearch(c.programs, program)
+	return found
+}
+
+// isBackAt reports whether an old filter is in force again.
+func (q *queue) isBackAt(c *filterChange) bool {
+	was, is := &c.was.Config, &q.Config
+	return was.Stream == is.Stream && was.StreamPrefix == is.StreamPrefix && was.Where == is.Where && reflect.DeepEqual(was.Filter, is.Filter)
 }
 
 // consumers yields the members, and one answered fetch that still has a lease.
@@ -73,21 +115,24 @@ func (q *queue) consumers(yield func(*Member) bool) {
 	}
 }
 
-// wanter returns a member that wants an old filter, or nil.
+// wanter returns a member that wants an old filter, or nil. It has no name if it may be any of them.
 func (q *queue) wanter(c *filterChange, now int64) *Member {
 	if !c.byStart {
 		return nil
 	}
 	kept := exactTypes(nil, &q.Config.Filter)
 	removed := slices.DeleteFunc(exactTypes(nil, &c.was.Config.Filter), func(typ string) bool { return slices.Contains(kept, typ) })
+	recent := now-c.stamp < int64(wantedFor)
 	for m := range q.consumers {
-		_, before := slices.BinarySearch(c.programs, m.program)
-		if before && (m.program != fetchers || now-c.stamp < int64(wantedFor)) {
+		if c.names(m.program) && (m.program != fetchers || recent) {
 			return m
 		}
 		if len(kept) > 0 && slices.ContainsFunc(removed, func(typ string) bool { return m.answers[typ] }) {
 			return m
 		}
+	}
+	if recent && c.names(anyProgram) && len(q.members) > 0 && q.Config.Target.IsZero() {
+		return &Member{}
 	}
 	return nil
 }

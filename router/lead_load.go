@@ -42,6 +42,9 @@ func (d *dispatcher) load() error {
 func (d *dispatcher) open(v *core.View, s Subscription, now int64) error {
 	q := newQueue(s)
 	q.start, q.expectedUntil = d.start, now+int64(returnTime)
+	if !d.loaded.Load() {
+		q.rejoinUntil = q.expectedUntil
+	}
 	if err := q.loadBarriers(v); err != nil {
 		return err
 	}

@@ -110,6 +110,9 @@ func (d *dispatcher) join(j Join, program uint64) (*Member, error) {
 		return nil, err
 	}
 	m.queue, m.program, m.joinedAfter = q, program, change
+	if change == 0 {
+		q.lastJoin = d.node.Now()
+	}
 	q.members = append(q.members, m)
 	if q.Linked {
 		m.cluster, j.Answers = forward.ClusterOf(j.Name), nil

@@ -25,6 +25,9 @@ type queue struct {
 	ids   queueIDs
 	// expectedUntil: a link's queue is new or a member has gone, and a member may come before this time.
 	expectedUntil int64
+	// Members of the previous leader may come back until rejoinUntil. lastJoin is when a member last
+	// joined while no change of filter was under way. See mayLackPrograms.
+	rejoinUntil, lastJoin int64
 
 	committed, proposed, matched event.Position
 	// live: everything up to the dispatcher's live was looked at. Then matched is

@@ -77,7 +77,7 @@ func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 			return nil, err
 		}
 	}
-	if err := acceptFilter(tx, o.name, s.generation); err != nil {
+	if err := acceptFilter(tx, o.name, &s, o.config); err != nil {
 		return nil, err
 	}
 	return m.configure(tx, o.name, s, o.config, false)
