@@ -2,14 +2,16 @@ package chart
 
 import (
 	"slices"
+	"strings"
 	"testing"
 )
 
 func TestOnlyAnImageThatHasTheCommandCopiesKeys(t *testing.T) {
 	t.Parallel()
-	const copier = `"initContainers": [{"image": "edri:0.1.0"}]`
-	running := installation{pod: copier, status: `"readyReplicas": 3, "currentRevision": "a", "updateRevision": "a"`}
-	stuck := installation{pod: copier, status: `"readyReplicas": 2, "currentRevision": "a", "updateRevision": "b"`}
+	const copier = `"initContainers": [{"name": "copy", "image": "edri:0.1.0"}]`
+	const waits, failed, done = `{"waiting": {}}`, `{"terminated": {"exitCode": 2}}`, `{"terminated": {"exitCode": 0}}`
+	running := installation{pod: copier, machines: []string{"a", "b", ""}, copiers: []string{waits, done}} // during a rollout
+	stuck := installation{pod: copier, machines: []string{"a", "b", ""}, copiers: []string{waits, failed}}
 	for name, c := range map[string]struct {
 		installation
 		values string
@@ -62,6 +64,26 @@ func TestTheSpreadAsksOnlyForMachinesThatExist(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			if got := c.render(t, c.values).Spread[0]; got != c.want {
 				t.Errorf("got %+v, want %+v", got, c.want)
+			}
+		})
+	}
+}
+
+func TestTheNotesNameTheValueThatTheMachinesNeed(t *testing.T) {
+	t.Parallel()
+	const rule = `"topologySpreadConstraints": [{"nodeTaintsPolicy": "Ignore"}]`
+	for name, c := range map[string]struct {
+		installation
+		want string
+	}{
+		"new":           {want: "set machines=3"},
+		"a pending pod": {installation{pod: rule, machines: []string{"a", "b", ""}}, "set machines=2"},
+		"all is well":   {installation{pod: rule, machines: []string{"a", "b", "c"}}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := c.notes(t, "nodes=3")
+			if !strings.Contains(got, c.want) || c.want == "" && strings.Contains(got, "Warning") {
+				t.Errorf("got %q, want the warning %q", got, c.want)
 			}
 		})
 	}

@@ -19,8 +19,9 @@ import (
 
 // installation is what Kubernetes has before Helm runs.
 type installation struct {
-	pod, status string   // JSON members of the StatefulSet's pod and status; no pod: nothing is installed
-	machines    []string // of the pods
+	pod      string   // JSON members of the StatefulSet's pod; empty: nothing is installed
+	machines []string // of the pods
+	copiers  []string // the JSON state of each pod's first container
 }
 
 // serve answers the chart's lookups.
@@ -35,10 +36,15 @@ func (in installation) serve(t *testing.T) (url string) {
 	}
 	if in.pod != "" {
 		answers["/apis/apps/v1/namespaces/shop/statefulsets/edri"] = fmt.Sprintf(
-			`{"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": {"replicas": 3, "template": {"spec": {%s}}}, "status": {%s}}`, in.pod, in.status)
+			`{"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": {"replicas": 3, "template": {"spec": {%s}}}}`, in.pod)
 	}
 	for i, machine := range in.machines {
-		answers[fmt.Sprint("/api/v1/namespaces/shop/pods/edri-", i)] = fmt.Sprintf(`{"apiVersion": "v1", "kind": "Pod", "spec": {"nodeName": %q}}`, machine)
+		status := ""
+		if i < len(in.copiers) {
+			status = fmt.Sprintf(`"initContainerStatuses": [{"name": "copy", "state": %s}]`, in.copiers[i])
+		}
+		answers[fmt.Sprint("/api/v1/namespaces/shop/pods/edri-", i)] = fmt.Sprintf(
+			`{"apiVersion": "v1", "kind": "Pod", "spec": {"nodeName": %q, %s}, "status": {%s}}`, machine, in.pod, status)
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer, found := answers[r.URL.Path]
@@ -88,6 +94,29 @@ type mount struct {
 // render returns the nodes' pod.
 func (in installation) render(t *testing.T, values string) pod {
 	t.Helper()
+	var set struct {
+		Spec struct{ Template struct{ Spec pod } }
+	}
+	in.template(t, "statefulset.yaml", values, &set)
+	return set.Spec.Template.Spec
+}
+
+// notes returns the text that Helm prints at the end.
+func (in installation) notes(t *testing.T, values string) string {
+	t.Helper()
+	var wrapper struct{ Notes string }
+	in.template(t, "notes.yaml", values, &wrapper)
+	return wrapper.Notes
+}
+
+// notesWrapper is needed because helm template prints only objects.
+const notesWrapper = `apiVersion: v1
+kind: Service
+metadata: {name: notes}
+notes: {{ include "edri/templates/NOTES.txt" . | quote }}`
+
+func (in installation) template(t *testing.T, file, values string, result any) {
+	t.Helper()
 	slow.Test(t)
 	helm := outside.Program(t, "helm")
 	home := t.TempDir()
@@ -95,19 +124,18 @@ func (in installation) render(t *testing.T, values string) pod {
 	if err := os.CopyFS(chart, os.DirFS("../../deploy/helm/edri")); err != nil { // so go test sees a change
 		t.Fatal(err)
 	}
+	if err := os.WriteFile(filepath.Join(chart, "templates", "notes.yaml"), []byte(notesWrapper), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	var problems strings.Builder
 	cmd := exec.CommandContext(t.Context(), helm, "template", "edri", chart, "--namespace=shop", "--set="+values,
-		"--dry-run=server", "--take-ownership", "--disable-openapi-validation", "--kube-apiserver="+in.serve(t), "--show-only=templates/statefulset.yaml")
+		"--dry-run=server", "--take-ownership", "--disable-openapi-validation", "--kube-apiserver="+in.serve(t), "--show-only=templates/"+file)
 	cmd.Env, cmd.Stderr = []string{"HOME=" + home}, &problems
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &problems)
 	}
-	var set struct {
-		Spec struct{ Template struct{ Spec pod } }
-	}
-	if err := yaml.Unmarshal(out, &set); err != nil {
+	if err := yaml.Unmarshal(out, result); err != nil {
 		t.Fatal(err)
 	}
-	return set.Spec.Template.Spec
 }

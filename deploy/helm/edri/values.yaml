@@ -4,7 +4,7 @@
 nodes: 3
 # Two nodes share a machine only while at least this many machines take pods. In production, set 3 or 5.
 # With 3, a drained node waits for a third machine. With 5, five nodes each have their own.
-# With 1 or 2, losing one machine can stop the cluster.
+# Set 2 or 1 if pods stay pending because only so many machines take them. Losing one machine can then stop the cluster.
 # With 0, a new installation takes 1, and an upgrade keeps the installed rule.
 machines: 0
 # With true, a node with an empty volume joins the running cluster and never makes a new cluster.

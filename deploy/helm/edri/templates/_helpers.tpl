@@ -48,17 +48,23 @@ If there is no rule to keep, it asks for the machines that the nodes have.
 
 {{/*
 Not empty if containers copy each node's key. That takes "edri certs copy", which some images before 0.6.0 lack.
-So the image must be known to have it: by its tag, by the user's word, or because it already runs that way.
+So the image must be known to have it: by its tag, by the user's word, or because it has copied the key of a pod.
 A tag that begins with a year is no version.
 */}}
 {{- define "edri.copiesKeys" -}}
 {{- $number := "(0|[1-9][0-9]*)" -}}
 {{- $version := .Values.image.tag | default .Chart.AppVersion | regexFind (printf "^v?%s[.]%s[.]%s" $number $number $number) -}}
 {{- $tagged := and $version (semverCompare ">=0.6.0 <100" $version) -}}
-{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "edri.name" .) -}}
-{{- $copier := dig "spec" "template" "spec" "initContainers" (list dict) $installed | first -}}
-{{- $status := dig "status" dict $installed -}}
-{{- $runs := and (eq (get $copier "image") (include "edri.image" .)) $status.readyReplicas (eq $status.currentRevision $status.updateRevision) -}}
+{{- $runs := false -}}
+{{- range splitList " " (include "edri.pods" .) -}}
+{{- $pod := lookup "v1" "Pod" $.Release.Namespace . -}}
+{{- $images := dict -}}
+{{- range dig "spec" "initContainers" list $pod }}{{ $_ := set $images .name .image }}{{ end -}}
+{{- range dig "status" "initContainerStatuses" list $pod -}}
+{{- $exit := dig "state" "terminated" "exitCode" 1 . | int -}}
+{{- if and (eq (get $images .name) (include "edri.image" $)) (eq $exit 0) }}{{ $runs = true }}{{ end -}}
+{{- end -}}
+{{- end -}}
 {{- if and (not .Values.ownKeyOnly) (or $tagged .Values.image.copiesKeys $runs) }}true{{ end -}}
 {{- end -}}
 
