@@ -63,11 +63,12 @@ func (l answerLimit) takes(size int) bool { return size+framingBytes <= int(l) }
 // refusal stands for an oversized answer. After a change its code is outcome_unknown, because too_large says that
 // the call had no effect. Size and Max tell the client that a repeat gets the same answer.
 func (l answerLimit) refusal(size int, changes bool) *event.Error {
-	code, effect := event.CodeTooLarge, "the call changed nothing, so ask for less"
+	err := event.Errorf(event.CodeTooLarge, "the answer has %d bytes, and the caller accepts %d", size, l)
 	if changes {
-		code, effect = event.CodeOutcomeUnknown, "the call took effect, so do not repeat it"
+		err = event.Errorf(event.CodeOutcomeUnknown, "%v; the call took effect, so do not repeat it", err)
+	} else {
+		err.Message += "; the call changed nothing, so ask for less"
 	}
-	err := event.Errorf(code, "the answer is too large: it has %d bytes, and the caller accepts %d; %s", size, l, effect)
 	err.Size, err.Max = int64(size), int64(l)
 	return err
 }
