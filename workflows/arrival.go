@@ -18,6 +18,7 @@ type arrivals struct {
 	// last is the phase of the last input, and reached the phase that waits see. Both grow from call to call.
 	last, reached int
 	first         int    // the call's first phase
+	resolved      int    // the last phase in which an op has ended
 	timer         uint64 // the call's last timer; 0: it has none
 	afterTimer    bool   // that is the last input
 	// late describes the last of the unread signals: those of phases that are not reached.

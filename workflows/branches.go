@@ -66,7 +66,8 @@ func (m *machine) stopBranches() {
 // this call is no longer open, although its branch has not heard of that yet (arrival.go).
 func (m *machine) awaitBranches(cond func() bool) {
 	m.whenAllWait(cond)
-	if !m.arrivals.allReached() && m.hasBranches() && m.adopts(changeLateResults) {
+	unheard := max(m.arrivals.resolved, m.root.phase) > m.arrivals.reached
+	if unheard && m.hasBranches() && m.adopts(changeLateResults) {
 		m.whenAllWait(func() bool { return m.arrivals.allReached() && cond() })
 	}
 }

@@ -94,6 +94,7 @@ func (o *op) resolve(result json.RawMessage, err error) {
 	o.done, o.result, o.err = true, result, err
 	o.data = nil
 	o.phase = o.m.arrivals.phase()
+	o.m.arrivals.resolved = max(o.m.arrivals.resolved, o.phase)
 	delete(o.m.ops, o.seq)
 	o.m.leaveTurn(o)
 	if o.then != nil {
