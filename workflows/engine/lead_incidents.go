@@ -22,9 +22,6 @@ const (
 	maxWorkflowsNamed = 3
 )
 
-// killsWorkers is the type of error that is an alarm at once, because its step harms other runs.
-var killsWorkers = digestOf(workflows.ErrorWorkerLost)
-
 // incident has the failure groups of one cause, in all workflows and states. It makes one alarm.
 type incident []*failureGroup
 
@@ -70,7 +67,7 @@ func (d *dispatcher) failureTroubles(v *core.View, now int64, add adder) error {
 	lasting := d.lastingFailures(now)
 	for cause, in := range d.troubles.index.incidents() {
 		alarmed := in.runs(workflows.FailurePaused) > 0 || in.runs(workflows.FailureFailed, workflows.FailureTimedOut) >= failedMany ||
-			slices.ContainsFunc(in, func(g *failureGroup) bool { return lasting[g] || g.errorType == killsWorkers })
+			slices.ContainsFunc(in, func(g *failureGroup) bool { return lasting[g] || g.blamed })
 		for _, g := range in {
 			g.alarmed = alarmed
 		}
@@ -158,7 +155,7 @@ func (in incident) alarm(run string, example Unresolved) core.PrivateAlarm {
 		run += ", in step " + example.Step
 	}
 	a.Text = fmt.Sprintf("%s. The first is %s, with the error: %s", a.Public, run, gist.Error(example.Error))
-	if example.errorType == workflows.ErrorWorkerLost {
+	if example.blamed {
 		a.Text += ". The step probably kills its worker, for example by using up its memory"
 	}
 	return a

@@ -32,6 +32,7 @@ type failureGroup struct {
 	cause, errorType digest
 	runs             []failedRun // by number; never empty
 	alarmed          bool
+	blamed           bool // it is an alarm at once, because its step harms other runs
 }
 
 type failedRun struct {
@@ -88,7 +89,7 @@ func (x *failureIndex) read(v *core.View, number uint64) error {
 	id := u.Group()
 	g := x.groups[id]
 	if g == nil {
-		g = &failureGroup{id: id, workflow: u.Workflow, state: u.State, cause: u.cause(), errorType: digestOf(u.errorType)}
+		g = &failureGroup{id: id, workflow: u.Workflow, state: u.State, cause: u.cause(), errorType: digestOf(u.errorType), blamed: u.blamed}
 		x.groups[id] = g
 	}
 	if x.groupOf[number] == g {

@@ -100,7 +100,11 @@ func TestOneCauseOfFailuresMakesOneAlarm(t *testing.T) {
 func TestAStepThatKillsItsWorkerIsAnAlarmAtOnce(t *testing.T) {
 	t.Parallel()
 	o := setupIncident(t)
+	o.begin(&edriv1.StartRun{Id: "unblamed", Type: "order"})
+	o.mustStep("unblamed", failedRecord(workflows.ErrorWorkerLost, "the worker of step convert is gone"))
+	o.expectAlarm()
 	o.begin(&edriv1.StartRun{Id: "huge", Type: "order"})
+	o.mustStep("huge", ownRecord(workflows.KindStepFailed, `{"seq":1,"name":"convert","error":{"type":"edri.worker_lost"},"suspect":"blamed"}`))
 	o.mustStep("huge", failedRecord(workflows.ErrorWorkerLost, "the worker of step convert is gone"))
 	o.expectAlarm("The first is huge/", "step convert", "probably kills its worker")
 	o.must(dismissRun("huge"))

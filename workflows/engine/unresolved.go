@@ -27,6 +27,7 @@ type Unresolved struct {
 	Time     int64  // by the stamp; 0: its step is being retried
 
 	errorType string // of a pause: the class of its exception, or else its reason
+	blamed    bool   // its step probably kills its worker
 }
 
 // digest names texts without holding them, so an erasure need not reach it.
@@ -42,6 +43,9 @@ func (d digest) String() string { return hex.EncodeToString(d[:]) }
 // cause is the same for errors that differ only in ids and numbers.
 func (u *Unresolved) cause() digest {
 	text := gist.Of(u.Error)
+	if u.blamed {
+		text = "blamed " + text
+	}
 	return digestOf(u.errorType, text[:min(len(text), maxGistBytes)])
 }
 
@@ -96,6 +100,7 @@ func unresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 		o, err := outcomeOf(v, number)
 		if len(o.failure) > 0 {
 			u.errorType, u.Error = textIn(o.failure, "type"), cutText(errorText(o.failure))
+			u.blamed = u.errorType == workflows.ErrorWorkerLost && hasBlame(v, r)
 		}
 		return u, err
 	}
@@ -110,7 +115,24 @@ func unresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 	f, err := firstFailing(v, number)
 	u.Step, u.Error = f.Name, f.Error
 	u.errorType, _, _ = strings.Cut(f.Error, ": ")
+	u.blamed = u.errorType == workflows.ErrorWorkerLost && hasBlame(v, r)
 	return u, err
+}
+
+// hasBlame reports whether one of a run's last failures blames a step for the loss of its worker. Earlier
+// releases give the same error after ordinary crashes.
+func hasBlame(v *core.View, r *run) bool {
+	const maxRead = 100
+	records := v.Journal().Read(log.Query{
+		Stream: workflows.HistoryStream(string(r.id)), Types: []string{workflows.HistoryPrefix + workflows.KindStepFailed}, From: r.pin, Reverse: true,
+	})
+	defer records.Close()
+	for n := 0; n < maxRead && records.Next(); n++ {
+		if e, err := event.DecodeEvent(records.Record().Event); err == nil && textIn(e.Data, "suspect") == "blamed" {
+			return true
+		}
+	}
+	return false
 }
 
 // pauseEvent is what a history says about a pause.
