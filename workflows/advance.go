@@ -293,6 +293,9 @@ func failStep(rec *StepRecord, o *op, res *result) Command {
 	final := rec.Error.Final || slices.Contains(options.Retry.NonRetryable, rec.Error.Type)
 	switch {
 	case o.canceled:
+		rec.Blocks = res.pauses && rec.Error.refusesResultOf(o)
+	case again && res.suspect == suspectBlamed && o.suspicion.blames+1 >= maxBlames:
+		rec.Blocks = true
 	case again:
 		rec.RetryIn, rec.Heartbeat = wait.String(), res.heartbeat
 		return SetTimer{o.seq, wait}

@@ -162,6 +162,7 @@ func (c *foreignCode) end(do *foreign.Command) bool {
 	var result json.RawMessage
 	var err error
 	var next *continued
+	m.oversize.undoable = do.Undoable
 	switch do.Op {
 	case "return":
 		result, err = encode("result of workflow "+m.def.name, valueOf(do.Value))

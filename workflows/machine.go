@@ -266,6 +266,7 @@ func (m *machine) main() {
 	}
 	if err != nil && next == nil {
 		m.pauseBySignal(err)
+		m.pauseByOversize(err)
 		err = m.compensate(err)
 	} else if m.cancelled {
 		m.stopBranches()

@@ -10,7 +10,8 @@ import (
 )
 
 // A step whose result is too large has done its work, but the code takes it for failed and does not compensate it.
-// Code may catch that error. If the error leaves the workflow's function, the run is paused before it compensates:
+// Code may catch that error, and has done so if it answers with new work. Otherwise, if the error leaves the workflow's
+// function or comes while the run is ending, the run is paused before it compensates:
 //
 //   - If the step's failure is not committed yet, the step blocks the run, and can be retried or completed.
 //   - Otherwise the code halts, until new code catches the error or the run is canceled.
@@ -23,9 +24,10 @@ const maxDryTurns = 5000
 
 // oversize is what a machine knows about work that is done, and whose result was too large.
 type oversize struct {
-	results []oversizedResult
-	watched bool // in this call, an uncaught one halts the machine
-	cleanup bool // the code has begun to stop its branches
+	results  []oversizedResult
+	watched  bool // in this call, an uncaught one halts the machine
+	cleanup  bool // the code has begun to stop its branches
+	undoable bool // foreign code has ended with compensations
 
 	uncaught *oversizedResult
 	spent    bool // the code has run to another end, and the machine must be made anew
@@ -34,6 +36,11 @@ type oversize struct {
 type oversizedResult struct {
 	seq uint64 // 0: it is the function's own result
 	err *Error
+
+	fresh bool   // it has come in this call
+	late  bool   // the run's end had canceled the work
+	asked uint64 // the last op before it
+	undos int    // how many compensations Go code had then
 }
 
 // refusalDetails are the details of an error about a step's effects.
@@ -42,12 +49,19 @@ type refusalDetails struct {
 	Message string     `json:"message"`
 }
 
-func (e *Error) isTooLarge() bool {
-	if e.Type != ErrorInvalid && e.Type != ErrorRefused {
-		return e.Type == ErrorTooLarge
+// refusesResultOf reports whether edri has found the result of finished work too large. A step or a handler may
+// fail with the same type before it has done anything, and released SDKs differ from that only by their words.
+func (e *Error) refusesResultOf(o *op) bool {
+	if e.Type == ErrorInvalid || e.Type == ErrorRefused {
+		var details refusalDetails
+		return e.Decode(&details) == nil && details.Code == event.CodeTooLarge
 	}
-	var details refusalDetails
-	return e.Decode(&details) == nil && details.Code == event.CodeTooLarge
+	return e.Type == ErrorTooLarge && slices.ContainsFunc([]string{
+		"result of step " + o.name + ":",
+		"step " + o.name + " returns ",   // Python
+		"the step's result and effects ", // TypeScript
+		"the response is larger than a history can take",
+	}, func(words string) bool { return strings.HasPrefix(e.Message, words) })
 }
 
 // invalidEffects is the error of a step whose effects have failed a check.
@@ -59,18 +73,38 @@ func invalidEffects(which string, err error) *Error {
 	return e
 }
 
-// noteOversize takes the last error of some work; nil: it has none.
-func (m *machine) noteOversize(seq uint64, err *Error) {
-	if err != nil && err.isTooLarge() && !m.undoing {
-		m.oversize.results = append(m.oversize.results, oversizedResult{seq, err})
+// noteOversize takes the last error of a step or a request.
+func (m *machine) noteOversize(o *op, err *Error) {
+	if s := &m.oversize; err.refusesResultOf(o) && !m.undoing {
+		late := o.canceled && (m.cancelled || s.cleanup)
+		s.results = append(s.results, oversizedResult{seq: o.seq, err: err, fresh: true, late: late, asked: m.seq, undos: len(m.undo)})
 	}
 }
 
-// noteUnsentEnd takes the error of an end that comes too late for the compensations. An SDK does not say
-// whether it has any.
+// forgetCaught drops a result that the code has answered with work or a compensation. If the call has other
+// inputs, the answer may be to those.
+func (m *machine) forgetCaught() {
+	if c := &m.call; m.undoing || c.recorded+c.to-c.from != 1 {
+		return
+	}
+	m.oversize.results = slices.DeleteFunc(m.oversize.results, func(r oversizedResult) bool {
+		return r.fresh && (len(m.undo) > r.undos || m.hasWorkAfter(r.asked))
+	})
+}
+
+func (m *machine) hasWorkAfter(seq uint64) bool {
+	for _, o := range m.ops {
+		if o.seq > seq && o.kind != opTimer {
+			return true
+		}
+	}
+	return false
+}
+
+// noteUnsentEnd takes the error of an end that comes too late for the compensations.
 func (m *machine) noteUnsentEnd(err error) {
-	if len(m.undo) > 0 || m.code != nil && m.seq > 0 {
-		m.noteOversize(0, toError(err))
+	if e := toError(err); e != nil && e.Type == ErrorTooLarge && (len(m.undo) > 0 || m.oversize.undoable) {
+		m.oversize.results = append(m.oversize.results, oversizedResult{err: e})
 	}
 }
 
@@ -82,20 +116,59 @@ func (m *machine) ending() ending { return ending{m.oversize.cleanup, m.undoing,
 // haltIfOversized ends a call in which the function may have failed.
 func (m *machine) haltIfOversized(before ending) {
 	s := &m.oversize
-	if !s.watched || len(s.results) == 0 || m.halt != nil || m.cancelled || before.undoing || m.ending() == before {
+	if m.halt != nil {
 		return
 	}
-	dry := m.end == nil
+	goesOn, dry := m.ending() == before, m.end == nil
+	if goesOn {
+		m.forgetCaught()
+	}
+	for i := range s.results {
+		s.results[i].fresh = false
+	}
+	if !m.watchesOversize() || before.undoing || goesOn || dry && m.code == nil {
+		return
+	}
 	m.runDry()
-	s.uncaught = s.causeOf(m.end)
-	switch {
-	case s.uncaught != nil:
-		m.end = nil
-		m.fail(&fault{reason: string(event.CodeTooLarge), details: Note{Reason: s.uncaught.advice()}, err: s.uncaught.err})
-	case dry:
+	if m.end == nil { // the code does not tell its error
+		m.haltBy(&s.results[len(s.results)-1])
+	} else if cause := s.causeOf(m.end.Err); cause != nil {
+		m.haltBy(cause)
+	} else if dry {
 		s.spent = true
 		m.fail(&fault{})
 	}
+}
+
+// pauseByOversize takes the error of a Go function, before its compensations.
+func (m *machine) pauseByOversize(err error) {
+	m.forgetCaught()
+	if !m.watchesOversize() {
+		return
+	}
+	if cause := m.oversize.causeOf(toError(err)); cause != nil {
+		m.haltBy(cause)
+	}
+}
+
+func (m *machine) watchesOversize() bool {
+	return m.oversize.watched && len(m.oversize.results) > 0 && !m.cancelled
+}
+
+// haltBy halts the machine, whatever a dry run has come to.
+func (m *machine) haltBy(r *oversizedResult) {
+	m.oversize.uncaught, m.end, m.halt = r, nil, nil
+	m.fail(&fault{reason: string(event.CodeTooLarge), details: Note{Reason: r.advice()}, err: r.err})
+}
+
+// mustBlock reports whether the code would leave the work of a step as it is.
+func (m *machine) mustBlock(seq uint64) bool {
+	s := &m.oversize
+	if s.uncaught != nil && s.uncaught.seq == seq {
+		return true
+	}
+	succeeds := m.end != nil && m.end.Err == nil
+	return !succeeds && slices.ContainsFunc(s.results, func(r oversizedResult) bool { return r.late && r.seq == seq })
 }
 
 // runDry lets the code come to its end without any work.
@@ -111,12 +184,12 @@ func (m *machine) runDry() {
 }
 
 // causeOf returns the result by whose error the code has ended; nil: none. Go code may have wrapped it with %v.
-func (s *oversize) causeOf(end *End) *oversizedResult {
-	if end == nil || end.Err == nil {
+func (s *oversize) causeOf(err *Error) *oversizedResult {
+	if err == nil {
 		return nil
 	}
 	for _, r := range slices.Backward(s.results) {
-		if (end.Err.Type == r.err.Type || end.Err.Type == anonymous) && strings.Contains(end.Err.Message, r.err.Message) {
+		if (err.Type == r.err.Type || err.Type == anonymous) && strings.Contains(err.Message, r.err.Message) {
 			return &r
 		}
 	}
@@ -137,13 +210,13 @@ func (r *live) callWatched() {
 	r.m.oversize.watched = false
 }
 
-// callsAgain reports whether haltIfOversized has used up the machine, so that a new one gets the same inputs.
+// callsAgain reports whether the machine is used up or a step must block, so that a new machine gets the same inputs.
 func (r *live) callsAgain() bool {
 	s := &r.m.oversize
 	again := s.spent
 	r.caughtOversize = r.caughtOversize || s.spent
 	for _, p := range r.batch {
-		if res := p.result; s.uncaught != nil && res != nil && res.seq == s.uncaught.seq && res.err != nil && !res.pauses {
+		if res := p.result; res != nil && res.err != nil && !res.pauses && r.m.mustBlock(res.seq) {
 			res.pauses = true
 			again = true
 		}

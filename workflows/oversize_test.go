@@ -6,7 +6,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -73,9 +75,8 @@ func TestCodeThatCatchesATooLargeResultMayFailAndCompensate(t *testing.T) {
 	}, shop(func(ctx workflows.Context) error { return workflows.NewError("no report", s.buy(ctx).Error(), nil) }))
 }
 
-func TestATooLargeResultPausesItsRunAfterCleanupToo(t *testing.T) {
+func TestATooLargeResultPausesItsRunAfterAWaitToo(t *testing.T) {
 	var s reportShop
-	unlock := workflows.NewStep("unlock", add(1))
 	inWorld(t, func(w *world) {
 		w.start("shop", "r", nil)
 		for range 2 {
@@ -91,7 +92,7 @@ func TestATooLargeResultPausesItsRunAfterCleanupToo(t *testing.T) {
 		w.wait("r")
 		s.has(w.T, "pay release")
 	}, shop(func(ctx workflows.Context) error {
-		defer unlock.Do(ctx, 0)
+		defer workflows.Sleep(ctx, time.Second)
 		return s.buy(ctx)
 	}))
 }
@@ -118,6 +119,97 @@ func TestATooLargeInputOrOutputLosesNoCompensation(t *testing.T) {
 			}, workflows.Define("ends", 1, func(ctx workflows.Context, _ string) (string, error) {
 				workflows.Compensate(ctx, func(ctx workflows.Context) error { return bank.chargeAll(ctx, "refund") })
 				return end(ctx)
+			}))
+		})
+	}
+}
+
+func TestAStepsOwnTooLargeErrorFailsItsRun(t *testing.T) {
+	store := workflows.NewStep("store", func(context.Context, any) (int, error) {
+		return 0, workflows.Final(event.TooLarge("value in bytes", 2, 1))
+	})
+	inWorld(t, func(w *world) {
+		w.start("shop", "r", nil)
+		if r := w.wait("r"); r.Err == nil || r.Err.Type != workflows.ErrorTooLarge {
+			w.Errorf("the run is %s: %v", r.Status, r.Err)
+		}
+	}, shop(func(ctx workflows.Context) error {
+		_, err := store.Do(ctx, nil)
+		return err
+	}))
+}
+
+func TestCodeThatRefundsATooLargeResultMayReturnItsError(t *testing.T) {
+	for _, how := range []string{"step", "compensation"} {
+		t.Run(how, func(t *testing.T) {
+			var s reportShop
+			refund := func(ctx workflows.Context) error { return s.chargeAll(ctx, "refund") }
+			inWorld(t, func(w *world) {
+				w.start("shop", "r", nil)
+				<-time.After(time.Second)
+				w.crash() // a replay must judge alike
+				w.wait("r")
+				s.has(w.T, "pay refund release")
+			}, shop(func(ctx workflows.Context) error {
+				err := s.buy(ctx)
+				if how == "step" {
+					_ = refund(ctx)
+				} else {
+					workflows.Compensate(ctx, refund)
+				}
+				return err
+			}))
+		})
+	}
+}
+
+func TestATooLargeResultPausesARunWhoseCompensationWaits(t *testing.T) {
+	var s reportShop
+	inWorld(t, func(w *world) {
+		w.start("shop", "r", nil)
+		w.blockedBy("r")
+		s.has(w.T, "pay")
+	}, shop(func(ctx workflows.Context) error {
+		workflows.Compensate(ctx, func(ctx workflows.Context) error {
+			_, err := workflows.Signals[int](ctx, "approved").Receive(ctx)
+			return err
+		})
+		return s.buy(ctx)
+	}))
+}
+
+func TestATooLargeResultPausesARunThatIsEnding(t *testing.T) {
+	pay := workflows.NewStep("pay", func(ctx context.Context, _ any) (string, error) {
+		<-ctx.Done()
+		return payload(maxPayload + 1), nil
+	})
+	for name, want := range map[string]string{"canceled": "refund", "failed": "refund", "resumed": ""} {
+		t.Run(name, func(t *testing.T) {
+			var bank keyedBank
+			inWorld(t, func(w *world) {
+				w.start("shop", "r", nil)
+				<-time.After(time.Second)
+				if name != "failed" {
+					w.succeeds(w.Cancel("r", "not wanted"))
+				}
+				w.blockedBy("r")
+				if name == "resumed" {
+					w.succeeds(w.Resume("r"))
+				} else {
+					w.succeeds(w.CompleteStep(w.Context(), "r", "pay", 0, "receipt"))
+				}
+				w.wait("r")
+				bank.has(w.T, want)
+			}, shop(func(ctx workflows.Context) error {
+				workflows.Go(ctx, func(ctx workflows.Context) (string, error) {
+					receipt, err := pay.Do(ctx, nil)
+					if err == nil {
+						workflows.Compensate(ctx, func(ctx workflows.Context) error { return bank.chargeAll(ctx, "refund") })
+					}
+					return receipt, err
+				})
+				_ = workflows.Sleep(ctx, 10*time.Second)
+				return workflows.NewError("sold out", "", nil)
 			}))
 		})
 	}

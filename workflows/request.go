@@ -174,7 +174,7 @@ func problemOf(data []byte) *Error {
 func (m *machine) failRequest(o *op, err *Error) {
 	wait, again := o.request.options.Retry.again(o.attempt, err, func() float64 { return m.jitter(o) })
 	if !again || m.isLong() {
-		m.noteOversize(o.seq, err)
+		m.noteOversize(o, err)
 		o.resolve(nil, err)
 		return
 	}

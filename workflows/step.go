@@ -211,7 +211,7 @@ func (m *machine) applyStep(in input, r StepRecord) {
 	case r.Error == nil:
 		o.resolve(nil, &Error{Type: anonymous})
 	default:
-		m.noteOversize(o.seq, r.Error)
+		m.noteOversize(o, r.Error)
 		o.resolve(nil, r.Error)
 	}
 }

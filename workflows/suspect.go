@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"bytes"
 	"fmt"
 	"time"
 
@@ -14,7 +15,7 @@ import (
 //
 //	the suspect                      the loss
 //	was the worker's only step       is its failure, and its earlier losses count too
-//	ran beside steps without a loss  is its failure
+//	ran beside steps without a loss  is its failure, but uses no attempt
 //	ran beside steps with a loss     does not count
 //	waited for its turn              does not count
 //
@@ -33,6 +34,8 @@ const (
 
 const (
 	suspectLosses = 2
+	// maxBlames is how many blames in a row pause a run whose step has attempts left.
+	maxBlames = 10
 	// The wait of a blamed step doubles with each loss. Its retry policy would let it kill workers too often.
 	firstBlameWait   = time.Second
 	longestBlameWait = 10 * time.Minute
@@ -41,7 +44,8 @@ const (
 // suspicion is what a history says about the workers that a step has lost.
 type suspicion struct {
 	losses    int    // in a row, of attempts that may have begun
-	uncounted int    // attempts that were lost without blame
+	blames    int    // in a row
+	uncounted int    // attempts that were lost, perhaps by another step
 	state     string // the last StepRecord.Suspect of the attempt
 }
 
@@ -61,10 +65,13 @@ func (o *op) mayHaveBegun() bool {
 
 // countedAttempts returns how many attempts of its policy a step has used with this result.
 func (o *op) countedAttempts(res *result) int {
-	if res.suspect == suspectBlamed && o.suspicion.state == suspectAlone {
+	switch {
+	case res.suspect != suspectBlamed:
+		return max(1, o.attempt-o.suspicion.uncounted)
+	case o.suspicion.state == suspectAlone:
 		return o.attempt
 	}
-	return max(1, o.attempt-o.suspicion.uncounted)
+	return max(1, o.attempt-o.suspicion.uncounted-1)
 }
 
 // applySuspicion takes an event of the step, before that sets the attempt.
@@ -78,12 +85,18 @@ func (o *op) applySuspicion(kind string, r *StepRecord) {
 		s.uncounted -= o.attempt - r.Attempt
 		s.state = r.Suspect
 	case r.Suspect == suspectBlamed:
+		if s.state == suspectOnly {
+			s.uncounted++
+		}
 		s.losses++
+		s.blames++
 		s.state = ""
 	case r.Suspect != "":
 		s.state = r.Suspect
 	case kind != KindStepHeartbeat:
-		s.losses, s.state = 0, ""
+		s.losses, s.blames, s.state = 0, 0, ""
+	case o.step.options.Retry.Attempts == 0 && r.Heartbeat != nil && !bytes.Equal(r.Heartbeat, o.heartbeat):
+		s.blames = 0 // it makes progress
 	}
 }
 

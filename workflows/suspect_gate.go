@@ -12,6 +12,8 @@ const (
 	// firstTurnWait is how long a suspect waits for its turn before it begins anyway. Without a limit, two
 	// ordinary crashes would make all long steps run one after the other. It grows fourfold with each loss.
 	firstTurnWait = 30 * time.Second
+	// longestTurnWait limits that for a step without blame, whose workers may just be short-lived.
+	longestTurnWait = 32 * time.Minute
 	// headStart lets the steps with fewer losses begin first on a new worker.
 	headStart = time.Second
 	// longestRecordWait is how long a step waits for the record of a suspect.
@@ -91,7 +93,7 @@ func (t *task) takeSuspicion(o *op) {
 	if !t.r.triesSuspects() {
 		return
 	}
-	t.losses, t.suspect = o.suspicion.losses, o.isSuspect()
+	t.losses, t.suspect, t.blamed = o.suspicion.losses, o.isSuspect(), o.suspicion.blames > 0
 	if t.suspect && o.mayHaveBegun() { // on a worker that has given the run back
 		t.recordSuspect(suspectWaits)
 	}
@@ -103,6 +105,9 @@ func (t *task) turnWait() time.Duration {
 		return 0
 	}
 	wait := firstTurnWait << (2 * min(t.losses-suspectLosses, 6))
+	if !t.blamed {
+		wait = min(wait, longestTurnWait)
+	}
 	if total := t.step.options.ScheduleToClose; total > 0 {
 		wait = min(wait, t.asked.Add(total).Sub(t.r.h.clock.now())/2)
 	}
@@ -117,6 +122,8 @@ func (t *task) awaitTurn() bool {
 	limited, cancel := context.WithTimeout(t.ctx, t.turnWait())
 	defer cancel()
 	if t.losses > suspectLosses {
+		t.r.h.cfg.Logger.Warn("step keeps losing workers, and waits for its turn",
+			"run", t.r.run.ID, "step", t.step.name, "losses", t.losses, "limit", t.turnWait())
 		_ = timing.Sleep(limited, headStart) // the loop looks at both contexts
 	}
 	for !t.endsUnbegun() {

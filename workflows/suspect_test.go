@@ -31,6 +31,8 @@ func (c *converter) convert(ctx context.Context, file string) (int, error) {
 	switch {
 	case strings.HasSuffix(file, "slow"):
 		takes = 10 * time.Minute
+	case strings.HasSuffix(file, "endless"):
+		takes = 24 * time.Hour
 	case kills:
 		takes = time.Second / 2
 	}
@@ -204,5 +206,44 @@ func TestOrdinaryCrashesDelayLongStepsOnlyBriefly(t *testing.T) {
 		if took := time.Since(began); took.Round(time.Second) != 10*time.Minute+30*time.Second {
 			w.Errorf("the steps took %v", took)
 		}
+	})
+}
+
+func TestManyCrashesDelayLongStepsByHalfAnHourAtMost(t *testing.T) {
+	withConverter(t, withAttempts(0), []string{"a-endless", "b-endless"}, func(w *world, c *converter) {
+		for n := 1; n < 9; n++ {
+			c.supervise(w, 33*time.Minute)
+			if a, b := c.called("a-endless"), c.called("b-endless"); a != n || b != n {
+				w.Errorf("on %d workers, the steps began %d and %d times", n, a, b)
+			}
+			w.crash()
+		}
+	})
+}
+
+func TestNewCulpritsUseNoAttemptsOfASuspect(t *testing.T) {
+	withConverter(t, withAttempts(2), []string{"slow"}, func(w *world, c *converter) {
+		c.supervise(w, time.Minute)
+		w.crash()
+		for _, id := range []string{"huge1", "huge2", "huge3"} {
+			c.supervise(w, 2*time.Minute)
+			w.start("upload", id, nil)
+			<-c.kills
+			w.succeeds(w.Cancel(id, "bad upload"))
+			w.crash()
+		}
+		completed[int](w, "slow")
+	})
+}
+
+func TestAStepThatKeepsKillingItsWorkerPausesItsRun(t *testing.T) {
+	withConverter(t, withAttempts(0), []string{"huge"}, func(w *world, c *converter) {
+		c.supervise(w, 3*time.Hour)
+		if _, details := w.blockedBy("huge"); c.called("huge") != 12 || !strings.Contains(details, workflows.ErrorWorkerLost) {
+			w.Errorf("after %d attempts: %s", c.called("huge"), details)
+		}
+		c.mended = true
+		w.succeeds(w.Retry("huge"))
+		completed[int](w, "huge")
 	})
 }

@@ -60,6 +60,7 @@ type task struct {
 	// See suspect.go.
 	losses  int
 	suspect bool
+	blamed  bool
 
 	ctx    context.Context
 	cancel context.CancelCauseFunc

@@ -120,6 +120,7 @@ type Command struct {
 	ID       string          `json:"id"`
 	Seq      uint64          `json:"seq"`
 	TimedOut bool            `json:"timedOut"`
+	Undoable bool            `json:"undoable"`
 	Value    json.RawMessage `json:"value"`
 	Error    *Error          `json:"error"`
 	Message  string          `json:"message"`

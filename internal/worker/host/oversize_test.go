@@ -6,10 +6,11 @@ import (
 )
 
 func TestAnUncaughtTooLargeResultPausesBeforeTheCompensations(t *testing.T) {
-	const tooLarge = `"error":{"type":"edri.too_large","message":"9 MiB","final":true}`
-	for name, c := range map[string]struct{ fails, want string }{
-		"uncaught": {tooLarge, "started step.failed paused"},
-		"caught":   {`"error":{"type":"no report"}`, "started step.failed step.completed failed"},
+	const tooLarge = `"error":{"type":"edri.too_large","message":"step buy returns 9000000 bytes","final":true}`
+	for name, c := range map[string]struct{ ends, want string }{
+		"uncaught": {`"op":"fail",` + tooLarge, "started step.failed paused"},
+		"untold":   {`"op":"crash","message":"no such error was expected"`, "started step.failed paused"},
+		"caught":   {`"op":"fail","error":{"type":"no report"}`, "started step.failed step.completed failed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T, h *harness) {
@@ -18,24 +19,36 @@ func TestAnUncaughtTooLargeResultPausesBeforeTheCompensations(t *testing.T) {
 					f.get(f.begin(`"op":"step","name":"buy"`))
 					f.command(`"op":"undo"`)
 					f.get(f.begin(`"op":"step","name":"release"`))
-					f.command(`"op":"fail",%s`, c.fails)
+					f.command("%s", c.ends)
 				}})
 				h.start("r", "")
-				equal(t, strings.HasPrefix(h.paused(), "step failed"), name == "uncaught")
+				equal(t, strings.HasPrefix(h.paused(), "step failed"), name != "caught")
 				equal(t, h.kinds("r"), c.want)
 			})
 		})
 	}
 }
 
-func TestATooLargeOutputPausesARunThatHasWorked(t *testing.T) {
+func TestATooLargeOutputPausesARunWithCompensations(t *testing.T) {
 	inMemory(t, func(t *testing.T, h *harness) {
 		h.connect(script{step: echo, code: func(f *flow) {
 			f.get(f.begin(`"op":"step","name":"pay"`))
-			f.returns(`"%s"`, strings.Repeat("x", 1<<20))
+			f.command(`"op":"return","undoable":true,"value":"%s"`, strings.Repeat("x", 1<<20))
 		}})
 		h.start("r", "")
 		contains(t, h.paused(), "too_large", "result of workflow w", "pass a reference")
 		equal(t, h.kinds("r"), "started step.completed paused")
+	})
+}
+
+func TestATooLargeOutputFailsARunWithoutCompensations(t *testing.T) {
+	inMemory(t, func(t *testing.T, h *harness) {
+		h.connect(script{step: echo, code: func(f *flow) {
+			f.get(f.begin(`"op":"step","name":"read"`))
+			f.returns(`"%s"`, strings.Repeat("x", 1<<20))
+		}})
+		h.start("r", "")
+		h.paused()
+		equal(t, h.kinds("r"), "started step.completed failed")
 	})
 }

@@ -195,7 +195,8 @@ class Copy(Loop):
         try:
             arguments = code.arguments(self.start.get("input"), "input of workflow " + self.workflow.name)
             result = self.workflow._encode_result(await self.call(code.call, *arguments))
-            self._finish(f'{{"op":"return","value":{result}}}')
+            undoable = ',"undoable":true' if self.compensations else ""
+            self._finish(f'{{"op":"return","value":{result}{undoable}}}')
         except BaseException as error:
             if self.dropped:
                 raise
@@ -203,7 +204,8 @@ class Copy(Loop):
                 if isinstance(first := leaves(error)[0], ContinueAsNew):
                     same = first.version in (None, self.workflow.version)
                     value = encode_input(self.workflow, first.input) if same else first.input
-                    self._finish({"op": "continue", "value": value, **present(version=first.version)})
+                    fields = present(version=first.version, undoable=bool(self.compensations) or None)
+                    self._finish({"op": "continue", "value": value, **fields})
                 elif self._is_failure(error):
                     self.create_task(self._fail(first))  # a task of its own, which no cancel reaches
             except Exception as unsent:  # noqa: BLE001

@@ -19,7 +19,7 @@ export function programOf({ code, options, place }: Workflow): Program {
         Promise.resolve(result).then((value) => resolve({ op: "return", value }), reject);
       });
       if (copy.branches.runCanceled && copy.branches.needStop()) await copy.branches.stop();
-      return end;
+      return copy.compensations.length > 0 ? { ...end, undoable: true } : end;
     } catch (error) {
       const failure = failureOf(error);
       if (!failure) throw error;

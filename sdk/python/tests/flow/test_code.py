@@ -153,6 +153,17 @@ class Waits(Case):
         self.expect(self.player.signal("c", 2))
         self.expect(self.player.news(2), "take b", "take c", "return [1, 2]")
 
+    def test_an_end_says_whether_there_are_compensations(self):
+        async def code(how):
+            if "undo" in how:
+                flow.compensate(work, "undo")
+            if "continue" in how:
+                raise flow.ContinueAsNew("")
+
+        for how in "return", "continue", "return undo", "continue undo":
+            (end,) = self.play(code).start(how)
+            self.assertEqual((end["op"], "undoable" in end), (how.split()[0], "undo" in how))
+
     def test_an_uncaught_timeout_compensates_and_fails(self):
         async def code():
             flow.compensate(work, "first")
