@@ -19,7 +19,7 @@ func (d *durations) Observe(seconds float64) { d.count, d.sum = d.count+1, d.sum
 
 func TestCommitsOfAStreamAreTimedOnceWithoutAllocation(t *testing.T) {
 	var seen durations
-	c := &commitStream{service: &service{metrics: &metrics{streamed: &seen}}, inFlight: newInFlight(maxStreamCommits)}
+	c := &commitStream{service: &service{metrics: &metrics{streamed: &seen}}, limit: noAnswerLimit, inFlight: newInFlight(maxStreamCommits)}
 	arrived := time.Now().Add(-time.Hour)
 	allocations := testing.AllocsPerRun(99, func() {
 		c.done(identity{}, arrived, nil, nil)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -101,7 +102,13 @@ func testTooLargeAdvance(t *testing.T, settings map[string]string) {
 		}
 		return n, nil
 	}, workflows.StepOptions{Retry: workflows.Retry{Attempts: 2}})
-	wide := workflows.Define("wide", 1, func(ctx workflows.Context, n int) (int, error) { return emit.Do(ctx, n) })
+	wide := workflows.Define("wide", 1, func(ctx workflows.Context, n int) (string, error) {
+		_, err := emit.Do(ctx, n)
+		if refused, ok := errors.AsType[*workflows.Error](err); ok { // uncaught, it would pause the run
+			return refused.Type + ": " + refused.Message, nil
+		}
+		return "", err
+	})
 	var said warnings
 	ctx, c := workerAt(t, servertest.Node(t, settings), workflows.Config{Name: "w", Logger: said.logger()}, wide)
 	for _, n := range []string{"1", "3", "5", "12"} {
@@ -109,13 +116,12 @@ func testTooLargeAdvance(t *testing.T, settings map[string]string) {
 			t.Fatal(err)
 		}
 		o, err := c.WaitRun(ctx, client.RunID{ID: n})
+		fits, caught := n == "1" || n == "3" && settings == nil, string(o.Result)
 		switch {
-		case err != nil:
-			t.Fatal(n, err)
-		case (n == "1" || n == "3" && settings == nil) && o.Status != workflows.Completed:
-			t.Errorf("%s: %v %v", n, o.Status, o.Err)
-		case n != "1" && (n != "3" || settings != nil) && (o.Status != workflows.Failed || o.Err == nil || o.Err.Type != workflows.ErrorRefused || !strings.Contains(o.Err.Message, "commit in bytes")):
-			t.Errorf("%s: %v %v", n, o.Status, o.Err)
+		case err != nil || o.Status != workflows.Completed:
+			t.Fatal(n, err, o.Status, o.Err)
+		case fits && caught != `""`, !fits && !(strings.Contains(caught, workflows.ErrorRefused) && strings.Contains(caught, "commit in bytes")):
+			t.Errorf("%s: the code caught %s", n, caught)
 		}
 	}
 	if s := said.String(); s != "" {
