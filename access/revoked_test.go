@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -56,6 +57,7 @@ func TestNameOfARevokedKeyIsChecked(t *testing.T) {
 }
 
 func TestRevokedKeysHaveALimit(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	n := newNode(t)
 	var commits [][]byte

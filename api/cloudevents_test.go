@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/cehttp"
 )
 
@@ -139,6 +140,7 @@ func TestTimesMayBeInLowerCase(t *testing.T) {
 }
 
 func TestEncodedBodies(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := serve(t, Config{})
 	zipped := func(body string) string {
@@ -177,6 +179,7 @@ func TestEncodedBodies(t *testing.T) {
 }
 
 func TestBadPostsAreProblems(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := serve(t, Config{})
 	f.postEvent(mediaEvent, "?stream=s", ceEvent)
@@ -244,6 +247,7 @@ func lines(t *testing.T, body string) (all []event.Recorded) {
 }
 
 func TestGetEventsAsLines(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := serve(t, Config{})
 	f.fill(1200)

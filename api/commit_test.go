@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // http2Client speaks HTTP/2 without TLS, as bidirectional streams need.
@@ -89,6 +90,7 @@ func TestEveryRPCErrorIsTypedOverJSON(t *testing.T) {
 
 // Each code comes out of the client as it went into the handler, with its fields.
 func TestErrorsKeepTheirFieldsOverTheWire(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := serve(t, Config{})
 	for _, code := range event.Codes() {

@@ -14,10 +14,12 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Each code is provoked in each protocol. The table of docs/http.md must have the statuses that arrive.
 func TestEveryErrorCodeArrivesAsThePageSays(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	page, err := os.ReadFile("../docs/http.md")
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/sse"
 )
 
@@ -75,6 +76,7 @@ func (f *following) upTo(id string) string {
 func idOf(p event.Position) string { return fmt.Sprintf("%s-%d", testEpoch, p) }
 
 func TestServerSentEventsResumeAfterTheLastID(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	t.Run("by the handler", func(t *testing.T) { resumeAfterTheLastID(t, serve(t, Config{})) })
 	t.Run("parked", func(t *testing.T) { resumeAfterTheLastID(t, serve(t, Config{Lifetime: t.Context()})) })

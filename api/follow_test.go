@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/sse"
 )
 
@@ -27,6 +28,7 @@ func (n *viewCounter) View() *core.View {
 }
 
 func TestACommitDoesNotWakeTheTailsOfOtherStreams(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := serve(t, Config{})
 	node := &viewCounter{fakeNode: f.node}
@@ -57,6 +59,7 @@ func TestACommitDoesNotWakeTheTailsOfOtherStreams(t *testing.T) {
 
 // Sleep, progress and wake-ups race with appends here.
 func TestEachTailGetsItsEventsOnceAndInOrder(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, progress := range []time.Duration{time.Millisecond, time.Hour} { // with an hour, no timer makes up for a lost wake-up
 		f := serveSaying(t, Config{Lifetime: t.Context()}, progress)

@@ -11,10 +11,12 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Some clients, such as Python's urllib, send the whole body before they read the answer.
 func TestClientThatSendsALargeBodyFirstGetsTooLarge(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := serve(t, Config{})
 	body := make([]byte, 24<<20) // the limit, and more than the buffers of a connection

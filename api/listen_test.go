@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // oneConn is a listener that has one connection.
@@ -105,6 +107,7 @@ func slowServer(t *testing.T) (address string) {
 
 // Connections that say nothing, or not enough, are closed. Streams live on.
 func TestSlowConnectionsEndAndStreamsDoNot(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	address := slowServer(t)
 	protocols := new(http.Protocols)

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/sse"
 )
 
@@ -79,6 +80,7 @@ func (f *fixture) appendTo(stream, id string) {
 }
 
 func TestAParkedStreamFollowsUntilItsClientLeaves(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, protocol := range []string{"HTTP/1.1", "HTTP/1.0"} {
 		for _, dial := range []func(*fixture) net.Conn{(*fixture).dial, (*fixture).dialTLS} {
@@ -102,6 +104,7 @@ func TestAParkedStreamFollowsUntilItsClientLeaves(t *testing.T) {
 
 // The connection counts towards the node's limits, so it must not wait for a write that fails.
 func TestAParkedStreamEndsWithoutAWriteWhenItsClientLeaves(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := serveSaying(t, Config{Lifetime: t.Context()}, time.Hour)
 	for _, conn := range []net.Conn{f.dial(), f.dialTLS()} {
@@ -113,6 +116,7 @@ func TestAParkedStreamEndsWithoutAWriteWhenItsClientLeaves(t *testing.T) {
 }
 
 func TestAParkedStreamEndsWithItsReason(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, cause := range map[string]func(*fixture, *granted, context.CancelFunc){
 		"the token is revoked": func(_ *fixture, rights *granted, _ context.CancelFunc) { rights.forget("ann") },
@@ -139,6 +143,7 @@ func TestAParkedStreamEndsWithItsReason(t *testing.T) {
 }
 
 func TestAClientThatReadsNothingHoldsUpNobody(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	lifetime, stop := context.WithCancel(t.Context())
 	defer stop()

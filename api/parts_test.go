@@ -5,10 +5,12 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
 func TestLargeDeliveriesGoInSeveralFrames(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var message, sent []byte
 	for _, mib := range []int{5, 1, 1, 1, 1, 2, 5} {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -26,6 +27,7 @@ func (f dialingFollower) DialAPI(context.Context, string) (net.Conn, error) { re
 
 // Only a change that the leader may have got has an unknown outcome. Clients retry all other calls.
 func TestAChangeWhoseAnswerTheLeaderOwesHasAnUnknownOutcome(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const lost, stopping, unreachable, older = "the leader is lost", "the follower stops", "no connection", "an older leader"
 	for _, c := range []struct {

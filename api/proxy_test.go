@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/router"
 )
 
@@ -246,6 +247,7 @@ func TestACallThatComesToAnotherClusterIsNotServed(t *testing.T) {
 // The second request on a connection of HTTP/1.1 is served like the first, also if the
 // leader answered that.
 func TestACallToTheLeaderLeavesTheConnectionAsItWas(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	mux := http.NewServeMux()
 	mux.Handle(edriv1connect.SubscriptionsGetProcedure, connect.NewUnaryHandler(edriv1connect.SubscriptionsGetProcedure,

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/store"
 )
@@ -464,6 +465,7 @@ func (f *fixture) busy() {
 
 // Where others are so busy that the tail never waits long, its cursor goes on all the same.
 func TestTailSaysHowFarItLookedWhileOthersAreBusy(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := serveSaying(t, Config{}, 300*time.Millisecond)
 	f.fill(1)
@@ -688,6 +690,7 @@ func TestDamageThatAReadMeetsIsReported(t *testing.T) {
 // A handler that appends for each event it tails must not wait for itself: events that
 // a tail has not read yet may not take the connection's whole window.
 func TestASlowTailDoesNotHoldUpWrites(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := serve(t, Config{})
 	big := testEvent("")

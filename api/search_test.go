@@ -19,10 +19,12 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/log"
 )
 
 func TestASearchWithoutHitsSendsCursorsThatResumeIt(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := serve(t, Config{})
 	const events, paths = 6, 8

@@ -8,10 +8,12 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 )
 
 func TestRolesTokensAndRevokedKeysOfANode(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx := t.Context()
 	c, err := client.New(client.Config{Servers: []string{servertest.Node(t, nil)}})

@@ -89,6 +89,7 @@ func TestOversizedListsComeInPages(t *testing.T) {
 }
 
 func TestAnOversizedResultSaysThatItsCommitTookEffect(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := (&otherLimit{limit: lowestLimit}).connect(t, node(t))
 	_, err := c.Bucket("default").Put(ctx, "large", make([]byte, 60<<10), client.PutOptions{})
@@ -143,6 +144,7 @@ func TestAnOversizedGatherFailsAtOnce(t *testing.T) {
 }
 
 func TestOversizedEffectsFailOnlyTheirDelivery(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := new(otherLimit).connect(t, servertest.Node(t, map[string]string{"max-commit-bytes": "64KiB", "max-event-bytes": "32KiB"}))
 	refused, refuse := context.WithCancelCause(ctx)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestAppendTellsPositionAndRevision(t *testing.T) {
@@ -81,6 +82,7 @@ func TestEmptyCommitIsAnEmptySuccess(t *testing.T) {
 // Whatever a node does to single commits: acknowledged events are there once, failed ones
 // are not there.
 func TestFaultsLoseDoubleAndMisreportNothing(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -461,6 +463,7 @@ func TestWritesMoveToANewLeader(t *testing.T) {
 // Thousands of callers: all are served, in few frames, within the window of each
 // session.
 func TestManyCallersShareFramesAndSessions(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	cluster := newFakeCluster(t, 1)
 	c := cluster.client(t, Config{})

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server/servertest"
 )
@@ -94,6 +95,7 @@ func (c *counting) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func TestManyCallsShareAStream(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)
@@ -107,6 +109,7 @@ func TestManyCallsShareAStream(t *testing.T) {
 
 // A server of an earlier version has no such stream. Its callers notice nothing.
 func TestCallsGoByThemselvesWithoutAStream(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	node := servertest.Node(t, nil)
 	at, err := url.Parse(node)

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/client/clienttest"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/managers/managerstest"
 	"github.com/edri-io/edri/server/servertest"
@@ -21,6 +22,7 @@ func node(t *testing.T) string {
 }
 
 func TestClientIsAClusterForManagers(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	url := node(t)
 	managerstest.Run(t, func(t *testing.T) managerstest.Harness {
@@ -35,6 +37,7 @@ func TestClientIsAClusterForManagers(t *testing.T) {
 
 // A manager makes its subscription by Subscribe, and nobody looks at the result.
 func TestSubscribeLogsAFilterThatMaySelectNothing(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var log bytes.Buffer
 	c, err := client.New(client.Config{Servers: []string{node(t)}, Logger: slog.New(slog.NewTextHandler(&log, nil))})

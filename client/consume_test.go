@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -123,6 +124,7 @@ func TestEachEventIsHandledAndAcknowledgedOnce(t *testing.T) {
 
 // Whatever becomes of streams and settlements: each event has its effect once.
 func TestFaultsNeitherLoseNorDoubleEffects(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

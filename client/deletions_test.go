@@ -11,9 +11,11 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestDelayedEventsAreListedOverSeveralPages(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := emptyNode(t)
 	const count = 7

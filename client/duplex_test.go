@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -44,6 +45,7 @@ var streamUses = map[string]struct {
 // The client gives up a silent stream of each kind, but not while a frame may take any time and the
 // node knows a leader. No goroutine of a stream outlives the client.
 func TestSilentStreamsAreGivenUp(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for procedure, s := range streamUses {
 		t.Run(procedure[strings.LastIndex(procedure, "/")+1:], func(t *testing.T) {

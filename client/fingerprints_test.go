@@ -6,12 +6,14 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 )
 
 // Who looks for events in the history himself needs no window, and is told where he has
 // to look further.
 func TestAProducerMayKeepEventsUniqueInTheWholeHistory(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, err := client.New(client.Config{Servers: []string{servertest.Node(t, map[string]string{"dedup-window": "2"})}})
 	if err != nil {

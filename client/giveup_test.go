@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // holdingNode holds each call for a minute and then loses its connection, four times in all.
@@ -76,6 +77,7 @@ func TestALongWaitOutlivesBrokenConnections(t *testing.T) {
 
 // The time in which a client has nothing to send is no outage.
 func TestAnIdleClientForgetsItsLastBrokenConnection(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const giveUpAfter = 300 * time.Millisecond
 	cluster := newFakeCluster(t, 1)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -15,6 +16,7 @@ func order(data string) event.Event {
 }
 
 func TestCallsWithOneKeyHaveOneAnswer(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := emptyNode(t)
 	if err := c.Subscribe(ctx, event.Subscription{Name: "shop"}, managers.Start{First: true}); err != nil {
@@ -84,6 +86,7 @@ func TestCallsWithOneKeyHaveOneAnswer(t *testing.T) {
 }
 
 func TestACommitWithAKeySaysWhereTheFirstStands(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := emptyNode(t)
 	var first event.Position

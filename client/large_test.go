@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -50,6 +51,7 @@ func settleAllLarge(ctx context.Context, t *testing.T, c *client.Client, s manag
 }
 
 func TestManyLargeDeadLettersAreListed(t *testing.T) {
+	slow.Test(t)
 	ctx, c := clientForLarge(t)
 	for range manyLarge {
 		if _, err := c.Append(ctx, "large", event.ExpectAny, largeEvent()); err != nil {
@@ -70,6 +72,7 @@ func TestManyLargeDeadLettersAreListed(t *testing.T) {
 }
 
 func TestManyLargeSchedulesAreListed(t *testing.T) {
+	slow.Test(t)
 	ctx, c := clientForLarge(t)
 	const schedules = 300
 	start := &workflows.Start{Type: "report", Input: fmt.Appendf(nil, "%q", strings.Repeat("x", 60<<10))}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -157,6 +158,7 @@ func TestACallThatMustNotRepeatHasAnUnknownOutcomeAtALostNode(t *testing.T) {
 
 // A silent node keeps its requests while its cluster hears it. The client asks one question, and waits.
 func TestAMonitorNeitherPollsNorLeavesASlowNode(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	cluster, c, network := watchedCluster(t)
 	mustAppend(t, c, "s", "1")

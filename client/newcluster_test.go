@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/freeport"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server/servertest"
 	"github.com/edri-io/edri/workflows"
@@ -16,6 +17,7 @@ import (
 // A manager and a worker run on while their node is replaced by one without data, and
 // define their subscriptions and workflows again.
 func TestManagersAndWorkersDefineAgainInANewCluster(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	address, err := freeport.Address()
 	if err != nil {

@@ -6,11 +6,13 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 // Nothing is left of a run that is forgotten once retention has ended its events.
 func TestRetentionEndsStreamsOfRunsAltogether(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := emptyNode(t)
 	run, err := helloOf(1).Start(ctx, c, "all", workflows.StartOptions{ID: "h"})

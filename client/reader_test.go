@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // fill puts n events straight into the cluster.
@@ -95,6 +96,7 @@ func TestReadEndsWhereItWouldHaveEndedAtItsFirstNode(t *testing.T) {
 }
 
 func TestTailResumesWithoutLossOrRepeat(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	cluster := newFakeCluster(t, 2)
 	cluster.fill(t, 50)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -32,6 +33,7 @@ func wantCompacted(t *testing.T, what string, err error) {
 
 // Changes of keys and runs go at an age, orders stay, and so does all that a run still needs.
 func TestRulesOfRetentionSpareWhatRunsNeed(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := emptyNode(t)
 	keys := c.Bucket("default")
@@ -104,6 +106,7 @@ func TestRulesOfRetentionSpareWhatRunsNeed(t *testing.T) {
 
 // A rule by type alone may end some changes of a bucket and leave others: a watch says so too.
 func TestAWatchNoticesARuleByType(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := emptyNode(t)
 	keys := c.Bucket("default")

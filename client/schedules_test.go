@@ -7,12 +7,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 // A week that is made up for has seven runs, each for its day, one after the other. They have
 // one id here, so that a run of today waits for its turn between them.
 func TestBackfillRunsEachDay(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	first := time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)
 	tell := workflows.NewStep("tell", func(ctx context.Context, day time.Time) (struct{}, error) {

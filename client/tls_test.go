@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
 )
 
@@ -207,6 +208,7 @@ func TestWithoutTLSAClientOutlivesMembersThatItCannotCall(t *testing.T) {
 }
 
 func TestCertificatesChangeWhileAClientRuns(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	cluster, first, second := newFakeCluster(t, 1), newAuthority(t), newAuthority(t)
 	cluster.nodes[0].speak(t, first, false)
@@ -226,6 +228,7 @@ func TestCertificatesChangeWhileAClientRuns(t *testing.T) {
 
 // Who has a token needs the authority alone.
 func TestAFolderMayHaveTheAuthorityAlone(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	dir, first, second := t.TempDir(), newAuthority(t), newAuthority(t)
 	cluster := newFakeCluster(t, 1)

@@ -17,11 +17,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
 )
 
 // Each error says what to do, and that no call had an effect.
 func TestErrorsOfTLSSayWhatToDo(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ours, theirs := newAuthority(t), newAuthority(t)
 	folder := func(by *pki.Authority) Config {
@@ -96,6 +98,7 @@ func TestErrorsOfTLSSayWhatToDo(t *testing.T) {
 // Calls share a connection. Each learns why it was refused, also if another call's write
 // fails first. Otherwise a call that must not be repeated would end as outcome_unknown.
 func TestAllCallsOnARefusedConnectionLearnWhy(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ours, dir := newAuthority(t), t.TempDir()
 	writeFolder(t, dir, pki.Client, newAuthority(t), ours)

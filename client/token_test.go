@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
 )
 
@@ -156,6 +157,7 @@ func (p *panicking) RoundTrip(*http.Request) (_ *http.Response, err error) {
 }
 
 func TestATokenIsNeverShown(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var log bytes.Buffer
 	logger := slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -71,6 +72,7 @@ func (n *newerNode) Write(request []byte) (int, error) {
 }
 
 func TestSettingsOfANewerNodeAreSentBack(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)
@@ -106,6 +108,7 @@ func TestSettingsOfANewerNodeAreSentBack(t *testing.T) {
 }
 
 func TestSubscribeLogsTheSettingsThatItReplaces(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var log bytes.Buffer
 	c, err := client.New(client.Config{Servers: []string{node(t)}, Logger: slog.New(slog.NewTextHandler(&log, nil))})

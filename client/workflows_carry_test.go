@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -39,6 +40,7 @@ func keeper(rounds int) workflows.Defined {
 // Signals that a run has not received go on to the run that continues it, each signal once
 // and in its order, however many they are: more than a commit has, or a frame.
 func TestContinueAsNewCarriesMuchThatWasNotReceived(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const rounds = 2 // of going on with all that was not received
 	keep := keeper(rounds)
@@ -100,6 +102,7 @@ func TestContinueAsNewCarriesMuchThatWasNotReceived(t *testing.T) {
 
 // A worker that is lost while signals go ahead leaves nothing behind that comes twice.
 func TestContinueAsNewWhenItsWorkerIsLost(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	url := node(t)
 	ctx, c := workerAt(t, url, workflows.Config{Name: "other"}, workflows.Define("other", 1, func(workflows.Context, int) (int, error) { return 0, nil }))

@@ -7,12 +7,14 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 // A provider appends the event that a step asks for before the step has ended. The run finds it,
 // and then names the signal that it waits for.
 func TestARunFindsTheEventThatItsStepCauses(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	url := node(t)
 	provider, err := client.New(client.Config{Servers: []string{url}})

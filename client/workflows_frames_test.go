@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 	"github.com/edri-io/edri/workflows"
 )
@@ -42,6 +43,7 @@ func (w *warnings) logger() *slog.Logger {
 // Many runs' advances together may exceed one message: they go in several, and no session
 // breaks.
 func TestManyLargeAdvancesAtOnce(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	echo := workflows.Define("echo", 1, func(ctx workflows.Context, _ struct{}) (string, error) {
 		e, err := workflows.NextEvent(ctx, workflows.Match{Type: "order.paid"}).Get(ctx)
@@ -84,6 +86,7 @@ func TestManyLargeAdvancesAtOnce(t *testing.T) {
 // Effects too large for any message are refused at once, as the cluster would: their step
 // fails, and the session goes on.
 func TestAdvanceThatNoMessageHasRoomFor(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, settings := range map[string]map[string]string{
 		"default": nil, "lower limits": {"max-commit-bytes": "1MiB", "max-event-bytes": "950KiB"},
@@ -131,6 +134,7 @@ func testTooLargeAdvance(t *testing.T, settings map[string]string) {
 
 // Code may ask for more at once than a commit has room for: it goes in several advances.
 func TestManyLargeChildrenAtOnce(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const children = 12
 	length := workflows.Define("length", 1, func(ctx workflows.Context, in string) (int, error) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -29,6 +30,7 @@ var badValues = map[string]any{"NaN": math.NaN(), "channel": make(chan int), "ra
 
 // The sound run's step runs at most once, so it would not survive the end of the worker's stream.
 func TestABadValueOfOneGoRunLeavesTheOthersAlone(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	release := make(chan struct{})
 	bad := func(name string) (any, error) { return badValues[name], badErrors[name] }
@@ -83,6 +85,7 @@ func TestABadValueOfOneGoRunLeavesTheOthersAlone(t *testing.T) {
 }
 
 func TestANilPointerAsAHandlersErrorFailsOnlyItsDelivery(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := workflowClient(t)
 	ctx, stop := context.WithCancel(ctx)

@@ -10,12 +10,14 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 // A run's memo and attributes may leave no room for the input that it is to continue with.
 // The run does not hang, and its last step is not run again and again.
 func TestRunThatHasNoRoomToContinue(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const most = event.MaxDataBytes - 4096
 	var ran, size atomic.Int32
@@ -82,6 +84,7 @@ func TestRunThatHasNoRoomToContinue(t *testing.T) {
 // A payload for a run becomes a larger event of its history. Up to the limit it arrives;
 // beyond, the run's code or the sender gets an error. The run never hangs.
 func TestPayloadsAroundTheLimit(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const most = event.MaxDataBytes - 4096
 	text := func(n int) string { return strings.Repeat("x", n-2) } // n bytes of JSON
@@ -143,6 +146,7 @@ func TestPayloadsAroundTheLimit(t *testing.T) {
 // The effects of a step and the requests of the code after it may exceed one commit,
 // though neither is too large by itself.
 func TestLargeEffectsBesideALargeEnd(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const most = event.MaxDataBytes - 4096
 	var ran atomic.Int32

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -28,6 +29,7 @@ func startOf(id, how string) workflows.Start {
 }
 
 func TestReusePolicies(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := workerOf(t, ends)
 	for _, test := range []struct {
@@ -73,6 +75,7 @@ func TestReusePolicies(t *testing.T) {
 }
 
 func TestConflictPolicies(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := workerOf(t, ends)
 	start := func(conflict workflows.ConflictPolicy) (before, run client.RunID, started bool, err error) {
@@ -135,6 +138,7 @@ func TestPoliciesThatThereAreNot(t *testing.T) {
 // worker that has that one. Where no worker has ever had it the run is paused, and goes on when
 // one does.
 func TestContinueAsVersion(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	url := node(t)
 	type order struct{ Item string }

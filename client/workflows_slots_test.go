@@ -7,12 +7,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 // No worker with a free slot idles while runs wait behind the slot of another, in whatever order
 // they came. Runs that only wait for signals have no slot.
 func TestRunsGoWhereSlotsAreFree(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	began := make(chan string, 2)
 	release := map[string]chan struct{}{"long-0": make(chan struct{}), "long-1": make(chan struct{})}

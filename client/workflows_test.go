@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -96,6 +97,7 @@ func begin(t *testing.T, ctx context.Context, c *client.Client, id string, total
 }
 
 func TestListRunsGoesOverPages(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := workflowClient(t)
 	var want []string
@@ -131,6 +133,7 @@ func TestListRunsGoesOverPages(t *testing.T) {
 }
 
 func TestResetRunGoesOnFromAStep(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := workflowClient(t)
 	first := begin(t, ctx, c, "o-1", 1)
@@ -187,6 +190,7 @@ func TestResetRunGoesOnFromAStep(t *testing.T) {
 }
 
 func TestBatchDoesEachRunOnce(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := workflowClient(t)
 	for i := range 9 {
@@ -263,6 +267,7 @@ func TestBatchDoesEachRunOnce(t *testing.T) {
 // That no worker is there is the server's answer to a query: not that the time is over, which
 // the error says too. Where no server could be asked, it is not known.
 func TestAQueryWithoutAWorkerIsUnavailable(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, err := client.New(client.Config{Servers: []string{node(t)}})
 	if err != nil {
@@ -307,6 +312,7 @@ func TestAQueryWithoutAWorkerIsUnavailable(t *testing.T) {
 
 // Whoever waits for a run until a deadline hears of the run, and not that no server answers.
 func TestAWaitThatIsGivenUpSaysThatItIsForTheRun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := workflowClient(t)
 	run := begin(t, ctx, c, "o-1", 1)
@@ -323,6 +329,7 @@ func TestAWaitThatIsGivenUpSaysThatItIsForTheRun(t *testing.T) {
 }
 
 func TestRetryFailedRunRunsOnlyTheFailedStepAgain(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var taken, shipped atomic.Int32
 	take := workflows.NewStep("take", func(context.Context, string) (string, error) {

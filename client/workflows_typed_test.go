@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -54,6 +55,7 @@ func works(t *testing.T, c *client.Client, flows ...workflows.Defined) {
 
 // Several programs start runs at once, and their worker comes later.
 func TestTypedStartsWaitForTheFirstWorker(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := emptyNode(t)
 	if _, _, err := c.StartRun(ctx, workflows.Start{Type: "hello"}); event.CodeOf(err) != event.CodeNotFound {
@@ -82,6 +84,7 @@ func TestTypedStartsWaitForTheFirstWorker(t *testing.T) {
 }
 
 func TestATypedStartWhoseDefinitionTheClusterRefuses(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := emptyNode(t)
 	many := map[string]workflows.AttributeType{}
@@ -100,6 +103,7 @@ func TestATypedStartWhoseDefinitionTheClusterRefuses(t *testing.T) {
 // A program with a newer version starts the first run. Workers have the earlier one: they get the
 // run, and soon all that start.
 func TestANewerCallerDoesNotMoveRunsToCodeWithoutWorkers(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := emptyNode(t)
 	first, err := helloOf(2).Start(ctx, c, "first")
@@ -127,6 +131,7 @@ func TestANewerCallerDoesNotMoveRunsToCodeWithoutWorkers(t *testing.T) {
 }
 
 func TestTypedCallsToANode(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	approve := workflows.NewSignal[bool]("approve")
 	item := workflows.NewQuery[struct{}, string]("item")
@@ -178,6 +183,7 @@ func TestTypedCallsToANode(t *testing.T) {
 
 // Calls to a run that has no worker tell which run they waited for.
 func TestTypedCallsThatNoWorkerAnswers(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := emptyNode(t)
 	run, err := helloOf(1).Start(ctx, c, "all", workflows.StartOptions{ID: "h"})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // shortLog makes a node truncate its log to 64 entries.
@@ -28,6 +29,7 @@ func (c *archivedCluster) cutOff() uint64 {
 }
 
 func TestAllNodesKeepUnarchivedEntriesAlsoAfterARestart(t *testing.T) {
+	slow.Test(t)
 	withArchive(t, 3, func(c *archivedCluster) {
 		c.adjust = shortLog
 		c.begin()
@@ -54,6 +56,7 @@ func TestAllNodesKeepUnarchivedEntriesAlsoAfterARestart(t *testing.T) {
 }
 
 func TestALeaderFromASnapshotGetsUnarchivedEntriesFromAMember(t *testing.T) {
+	slow.Test(t)
 	withArchive(t, 3, func(c *archivedCluster) {
 		c.adjust = shortLog
 		c.begin()
@@ -77,6 +80,7 @@ func TestALeaderFromASnapshotGetsUnarchivedEntriesFromAMember(t *testing.T) {
 }
 
 func TestTheArchiveGetsAGapAndABaseIfEntriesCannotBeKept(t *testing.T) {
+	slow.Test(t)
 	for name, limit := range map[string]func(*consensus.Config){
 		"too many": func(cfg *consensus.Config) { cfg.Archive.HoldBytes = 64 << 10 },
 		"near the reserve": func(cfg *consensus.Config) {
@@ -110,6 +114,7 @@ func TestTheArchiveGetsAGapAndABaseIfEntriesCannotBeKept(t *testing.T) {
 }
 
 func TestAnErasureKeepsUnarchivedEntriesAndDoesNotFillTheLog(t *testing.T) {
+	slow.Test(t)
 	withArchive(t, 1, func(c *archivedCluster) {
 		var ahead atomic.Int64
 		c.adjust = func(_ string, cfg *consensus.Config) {

@@ -6,10 +6,12 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // The disks go back to a snapshot, and the cluster passes the archive's last index before it sees the archive.
 func TestAClusterWhoseDisksWereSetBackDoesNotContinueTheArchive(t *testing.T) {
+	slow.Test(t)
 	withArchive(t, 1, func(c *archivedCluster) {
 		c.begin()
 		c.endAll()

@@ -12,11 +12,13 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
 func TestAWriteIsArchivedWithinTheLagAndIdlenessWritesNothing(t *testing.T) {
+	slow.Test(t)
 	withArchive(t, 1, func(c *archivedCluster) {
 		c.begin()
 		for range 3 {
@@ -49,6 +51,7 @@ func TestALeaderThatStopsArchivesItsLastWrites(t *testing.T) {
 }
 
 func TestManyEntriesAreArchivedAtOnceInBoundedObjects(t *testing.T) {
+	slow.Test(t)
 	withArchive(t, 1, func(c *archivedCluster) {
 		c.segmentBytes = 64 << 20
 		c.adjust = func(_ string, cfg *consensus.Config) { cfg.Archive.Lag = time.Hour }
@@ -70,6 +73,7 @@ func TestManyEntriesAreArchivedAtOnceInBoundedObjects(t *testing.T) {
 }
 
 func TestWritesGoOnBesideAFailingArchive(t *testing.T) {
+	slow.Test(t)
 	for cause, fault := range map[string]objectstest.Fault{
 		"deadline exceeded": objectstest.Hangs, "no space": objectstest.Full,
 		"permission denied": objectstest.Refuses, "unavailable": objectstest.Away,
@@ -102,6 +106,7 @@ func TestWritesGoOnBesideAFailingArchive(t *testing.T) {
 }
 
 func TestTheNextLeaderFinishesTheArchiveAfterACrash(t *testing.T) {
+	slow.Test(t)
 	for name, hang := range map[string]func(*simBucket){
 		"before entries":       func(b *simBucket) { b.hangsPut.Store(archive.Entries) },
 		"within a segment":     func(b *simBucket) { b.hangsPut.Store(archive.Segment) },
@@ -197,6 +202,7 @@ func TestAHangingBaseOfTheArchiveDelaysNoBackupAndNoErasure(t *testing.T) {
 
 // The history has plain segments by then, which the leader packs and uploads in order.
 func TestTheArchiveBeginsWhenTheLastNodeIsUpgraded(t *testing.T) {
+	slow.Test(t)
 	withArchive(t, 3, func(c *archivedCluster) {
 		c.segmentBytes = 96 << 10
 		levels := map[string]uint32{"n1": feature.PackedSegments - 1, "n2": feature.Archive - 1}
@@ -261,6 +267,7 @@ func TestANodeWithAnotherArchiveOrNoneRaisesAnAlarm(t *testing.T) {
 }
 
 func TestAnEmptiedArchiveIsFilledAgain(t *testing.T) {
+	slow.Test(t)
 	withArchive(t, 1, func(c *archivedCluster) {
 		c.begin()
 		c.write(40)

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/log"
 )
@@ -37,6 +38,7 @@ func (c *simCluster) appendToRandomStreams(rng *rand.Rand, l *simLedger, commits
 }
 
 func TestAFollowerWithLittleMemoryAppliesNoFasterThanItFlushes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)
@@ -73,6 +75,7 @@ func TestAFollowerWithLittleMemoryAppliesNoFasterThanItFlushes(t *testing.T) {
 }
 
 func TestScatteredRowsWaitForMoreBeforeTheirFlush(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)
@@ -105,6 +108,7 @@ func TestScatteredRowsWaitForMoreBeforeTheirFlush(t *testing.T) {
 }
 
 func TestASegmentIsSealedWhileScatteredRowsWait(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)

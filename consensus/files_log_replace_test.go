@@ -91,6 +91,7 @@ func TestDamageInStateAndRaftLogForbidsToVoteAgain(t *testing.T) {
 }
 
 func TestReplacingTheRaftLogSurvivesACrashAtEveryStep(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	stride := 1
 	if slow.Shortened(t) {

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // staleTail returns a cluster of which n3 is down, and holds entries that a leader
@@ -82,6 +83,7 @@ func TestASnapshotEndsATailThatGoesBeyondIt(t *testing.T) {
 // A crash may leave the snapshot in force beside the tail. The next leader, whose log
 // begins at 1, sends entries and no snapshot.
 func TestAnInstallOverAStaleTailSurvivesACrashAtEveryStep(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	crashAtEveryStep(t, func(t *testing.T, n int) (reached bool) {
 		l := &simLedger{acked: map[string]event.Position{}}

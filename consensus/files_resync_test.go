@@ -15,6 +15,7 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/store"
 )
@@ -61,6 +62,7 @@ func cutFile(t *testing.T, path string) {
 }
 
 func TestDamagedStateIsFetchedUnderTheSameID(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const journal = "data-000001/journal/00000000000000000001.seg"
 	for name, damage := range map[string]func(t *testing.T, dir string){
@@ -223,6 +225,7 @@ func (c *simCluster) moveLeader() bool {
 // A crash at any step of a file operation leaves the damage known, and keeps the
 // damaged generation.
 func TestResyncSurvivesACrashAtEveryStep(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	crashAtEveryStep(t, crashResync)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
@@ -29,6 +30,7 @@ func (s *segmentFaults) Get(ctx context.Context, object string, offset, length i
 }
 
 func TestANodeFillsFromTheArchiveAndFallsBackToTheMembers(t *testing.T) {
+	slow.Test(t)
 	type fault = func(context.Context, []byte) error
 	fails := func(err error) fault { return func(context.Context, []byte) error { return err } }
 	changes := func(_ context.Context, data []byte) error {

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/log"
 )
 
@@ -152,6 +153,7 @@ func TestTransferGoesOnAfterARestartOfItsReceiver(t *testing.T) {
 // Segments staged before a restart may have been damaged since: they are fetched
 // again, and not installed.
 func TestDamagedStagedSegmentsAreFetchedAgain(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for what, harm := range map[string]func(path string) error{
 		"flipped": flipPages,
@@ -193,6 +195,7 @@ func TestDamagedStagedSegmentsAreFetchedAgain(t *testing.T) {
 // A segment that is damaged at one peer comes from another. One that no peer has sound
 // is never installed, and a missing one is waited for.
 func TestOnlySoundSegmentsAreInstalled(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for what, harm := range map[string]func(path string) error{
 		"damaged": flipPages,

@@ -104,6 +104,7 @@ func TestFollowerFarBehindInstallsASnapshot(t *testing.T) {
 // A receiver that dies at any step of a file operation, from its start over the
 // install to the flushes after it, comes back with the old state or the new one.
 func TestInstallSurvivesACrashAtEveryStep(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	crashAtEveryStep(t, crashInstall)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // ruled returns the position up to which the only rule of a node has ended events, and the
@@ -33,6 +34,7 @@ func (c *simCluster) ruled(name string) (through, left event.Position) {
 
 // A rule follows the events in steps, since each is a commit, and a backup has it.
 func TestARuleFollowsItsEventsInSteps(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)

@@ -11,12 +11,14 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // A node that is silent for so long on its way in that its change was given up asks
 // again when it is back, whether it went on running or not. It believes that it is a
 // member: that it was taken out again nobody could tell it.
 func TestNodeThatWasGivenUpAsksAgain(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	eachWay(t, func(t *testing.T, restart bool) {
 		c := onlyFirst(t, "n1", "n2", "n3")
@@ -29,6 +31,7 @@ func TestNodeThatWasGivenUpAsksAgain(t *testing.T) {
 
 // The same for the replacement of a wiped node, which was told of its peers only.
 func TestReplacementThatWasGivenUpAsksAgain(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	eachWay(t, func(t *testing.T, restart bool) {
 		l := &simLedger{acked: map[string]event.Position{}}

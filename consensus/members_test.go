@@ -97,6 +97,7 @@ func (c *simCluster) drop(name string) {
 }
 
 func TestNodesJoinOneAfterTheOtherAndLeave(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := onlyFirst(t, "n1")
@@ -463,6 +464,7 @@ func TestANodeThatMovedTellsItsNewURLAtOnce(t *testing.T) {
 // and others are killed, under load, and compares the histories with the acknowledged
 // events.
 func TestMembershipSimulation(t *testing.T) {
+	slow.Test(t)
 	seeds := max(*simSeeds/4, 1)
 	if slow.Shortened(t) {
 		seeds = 5

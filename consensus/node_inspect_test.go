@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/store"
 )
 
@@ -78,6 +79,7 @@ func TestInspectTellsAllAndChangesNothing(t *testing.T) {
 
 // A flip in a file is named with it, or lies where nothing is.
 func TestInspectNamesWhatIsDamaged(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		dir, _ := inspectable(t, false)

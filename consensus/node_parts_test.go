@@ -10,10 +10,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // A listing of the folder shows the parts, and the methods of a part are in its own files.
 func TestEachFileBelongsToOnePart(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	owners := []string{"node"}
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[Node]()) {

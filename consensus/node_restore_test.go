@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/consensus/backup"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 )
 
@@ -136,6 +137,7 @@ func TestRestoreBringsBackHistoryAndProducersUnderANewEpoch(t *testing.T) {
 // Whatever step of a restore a crash comes at: no node starts in the directory, or
 // it has everything.
 func TestHalfARestoreDoesNotStart(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := loneNode(t, 100)
@@ -202,6 +204,7 @@ func TestRestoreGoesIntoAnEmptyDirectoryOnly(t *testing.T) {
 
 // A backup since another has only the new segments; without the other it names it.
 func TestIncrementalBackupNeedsItsChain(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, session := loneNode(t, 120)
@@ -295,6 +298,7 @@ func TestBackupLeavesTheDisksReserve(t *testing.T) {
 // The nodes that join a restored one get all of it, and one of the old cluster that
 // meets the new one learns that it has no place there.
 func TestEmptyNodesJoinARestoredOne(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := loneNode(t, 100)

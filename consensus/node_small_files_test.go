@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/store"
 )
 
@@ -46,6 +47,7 @@ func flip(t *testing.T, path string, sound []byte, at int) {
 }
 
 func TestInspectNamesADamagedSmallFile(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(restoredDir(t), "n1")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // filesWith returns the files of all nodes in which a text stands.
@@ -44,6 +45,7 @@ func (c *simCluster) erased(position event.Position) bool {
 // A purged event leaves the journal's files soon after an erasure, and Raft's log within an hour,
 // though nobody writes. A node that was away when it was asked for does it later.
 func TestErasedEventsAreInNoFile(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)
@@ -111,6 +113,7 @@ func TestErasedEventsAreInNoFile(t *testing.T) {
 
 // A backup has its own copies of state and journal in the data directory while its reader is slow.
 func TestAnErasureWaitsForABackupThatBeganBefore(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)

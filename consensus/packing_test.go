@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // packed counts a node's segments, but for the last, and those of them that are packed.
@@ -35,6 +36,7 @@ func (c *simCluster) packed(name string) (packed, sealed int) {
 // While one node reads plain files only, no node packs any. Afterwards each packs what it has,
 // gives it to a node that has lost a segment, and puts it into backups.
 func TestSegmentsArePackedOnceEveryNodeReadsThem(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)
@@ -93,6 +95,7 @@ func TestSegmentsArePackedOnceEveryNodeReadsThem(t *testing.T) {
 
 // Older nodes ignore the folder of the summaries, so no node waits for a feature level.
 func TestEachNodeSummarizesItsSealedSegments(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // withAccess makes every node have rights, which it returns by the nodes' names: those of their
@@ -125,6 +126,7 @@ var _ consensus.Grants = (*access.Rights)(nil)
 // When a role was taken away, no commit follows that needed it, whichever node took the commit and
 // however far it had come.
 func TestNoCommitFollowsTheLossOfItsRight(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)

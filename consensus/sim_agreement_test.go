@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/coretest"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // wrongRegisters decides otherwise than its peers, once it is told to, for one
@@ -147,6 +148,7 @@ func TestANodeWhoseStateIsNotTheMajoritysStops(t *testing.T) {
 // them could ask it, and do not forget, nor when they are started again: the alarm is
 // over when it was removed.
 func TestTheAlarmOutlivesTheNodeThatDiffers(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, stops := diverge(t, []string{"n1", "n2", "n3"}, "n3", func(c *simCluster) {
@@ -234,6 +236,7 @@ func TestWithoutAMajorityADifferenceIsAnAlarmOnly(t *testing.T) {
 // Where segments end is decided in apply, so that it must not follow a node's own
 // configuration, which may change at a rolling restart.
 func TestNodesWithAnotherSegmentSizeDecideTheSame(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)

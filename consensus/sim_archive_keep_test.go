@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
 	"github.com/edri-io/edri/server"
 )
@@ -60,6 +61,7 @@ func (c *archivedCluster) kindsWith(text string) []archive.Kind {
 }
 
 func TestAfterAnErasureAndKeepNoObjectHasTheErasedText(t *testing.T) {
+	slow.Test(t)
 	const secret = "Zq7Kv2Xw9Jp4Ty6B"
 	withArchive(t, 3, func(c *archivedCluster) {
 		c.segmentBytes = 8 << 10
@@ -103,6 +105,7 @@ func (c *archivedCluster) stopRounds() {
 }
 
 func TestTheLeaderUploadsDamagedObjectsAgain(t *testing.T) {
+	slow.Test(t)
 	withArchive(t, 1, func(c *archivedCluster) {
 		c.beginWithSegments()
 		c.write(2)
@@ -130,6 +133,7 @@ func (c *archivedCluster) changeAByte(f archive.File) {
 }
 
 func TestACopyDeletesNothingUntilItResumes(t *testing.T) {
+	slow.Test(t)
 	withArchive(t, 1, func(c *archivedCluster) {
 		c.beginWithSegments()
 		r := &archivedCluster{simCluster: c.restoreTo(0), place: c.place, folder: c.folder, written: c.written}
@@ -168,6 +172,7 @@ func TestTheStatusAnswersWhileTheArchiveHangs(t *testing.T) {
 }
 
 func TestANewSiteNeverTakesTheArchiveOfItsSource(t *testing.T) {
+	slow.Test(t)
 	withArchive(t, 1, func(c *archivedCluster) {
 		c.beginWithSegments()
 		site := &archivedCluster{simCluster: newSimCluster(c.T), folder: c.folder}

@@ -20,6 +20,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
 	"github.com/edri-io/edri/internal/node/machines"
 	"github.com/edri-io/edri/server"
@@ -213,6 +214,7 @@ func (c *archivedCluster) expectArchived(gaps int) {
 // Leaders crash, are cut off and truncate their logs under load, while the bucket fails now and then.
 // Then all disks are lost.
 func TestTheArchiveRestoresToAnyPositionAfterCrashes(t *testing.T) {
+	slow.Test(t)
 	for i := range max(1, *simSeeds/12) {
 		seed := *simFirst + uint64(i)
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // wrongClock returns a clock that is wrong from some time on, in one of the ways
@@ -40,6 +41,7 @@ func wrongClock(rng *rand.Rand) (name string, clock func() time.Time) {
 // TestAWrongClockOnAMinorityDoesNotMoveTime runs clusters in which one node's
 // clock is wrong and every node leads in turn.
 func TestAWrongClockOnAMinorityDoesNotMoveTime(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -251,6 +251,7 @@ func (n *simNetwork) cutWay(from, to string) {
 // TestKeysAreLinearizableWhateverIsCut has a client at each node, which stays there when
 // that is cut off, and checks their answers against one order of all operations.
 func TestKeysAreLinearizableWhateverIsCut(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	seeds := uint64(4)
 	if slow.Shortened(t) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // outcomes are the answers to clients without a session, by event id.
@@ -34,6 +35,7 @@ func (o *outcomes) note(id string, err *event.Error) {
 // leadership, snapshots and, every other time, a rolling upgrade. A success stands in the
 // history once, and a failure never, unless it is outcome_unknown.
 func TestOutcomesWithoutASessionAreTrue(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	seeds := uint64(max(*simSeeds/100, 2))
 	for seed := range seeds {

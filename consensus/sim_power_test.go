@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 )
 
@@ -108,6 +109,7 @@ func (p *simPower) lose(name string, node *consensus.Node) error {
 // Without that follower nobody has the entries, and other ones take their place: nothing may
 // have been made of them.
 func TestPowerLossInTheMiddleOfALeadersSync(t *testing.T) {
+	slow.Test(t)
 	for seed := range uint64(10) {
 		synctest.Test(t, func(t *testing.T) {
 			c := newSimCluster(t)
@@ -150,6 +152,7 @@ func TestPowerLossInTheMiddleOfALeadersSync(t *testing.T) {
 // Nodes lose their power while a cluster grows from one to three, and right after a leader whose
 // disk is behind has handed over.
 func TestPowerLossWhileAClusterChanges(t *testing.T) {
+	slow.Test(t)
 	for seed := range uint64(6) {
 		synctest.Test(t, func(t *testing.T) { changeAmongPowerLosses(t, seed) })
 	}

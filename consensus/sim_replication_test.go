@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // A commit reaches a follower's readers with the next message of the leader. With
@@ -46,6 +47,7 @@ func TestIdleFollowersLearnOfACommitAtOnce(t *testing.T) {
 // Replication to one follower is stuck while its heartbeats go on: Raft says
 // nothing of it, and the cluster goes on with the other follower alone.
 func TestAFollowerThatOnlyAnswersHeartbeatsIsAnAlarm(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)
@@ -84,6 +86,7 @@ func TestAFollowerThatOnlyAnswersHeartbeatsIsAnAlarm(t *testing.T) {
 
 // A node on a busy disk stands still for that long. The followers wait longer, so the leader must too.
 func TestALeaderOutlastsShortPauses(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/log"
 )
 
@@ -21,6 +22,7 @@ import (
 // purges streams and erases their events, through partitions, crashes, restarts and installed snapshots. In the
 // end all nodes have the same bounds and the same history within.
 func TestRetentionInSimulation(t *testing.T) {
+	slow.Test(t)
 	seeds := max(*simSeeds/5, 5)
 	slots := make(chan struct{}, 4)
 	for i := range seeds {

@@ -42,6 +42,7 @@ func (c *simCluster) schedule(wrong string, clock func() time.Time) {
 // TestNoFireIsLostOrDoubledWhoeverLeads kills 200 leaders while schedules fire: each time
 // of each schedule has one event, or one change of a key, which is never early.
 func TestNoFireIsLostOrDoubledWhoeverLeads(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	kills := 200
 	if slow.Shortened(t) {

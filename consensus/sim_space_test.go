@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const (
@@ -154,6 +155,7 @@ func TestALeaderWithoutSpaceHandsOver(t *testing.T) {
 // The leader counts a follower as full. That gets its space back, and at the same moment the
 // leader's own disk fills up: two have space, so that no write is refused for want of it.
 func TestALeaderAsksWhoHasSpaceBeforeItRefuses(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // handOver asks a node to hand leadership over, as a stop or the removal of the leader does.
@@ -84,6 +85,7 @@ func TestALeaderThatCannotHandOverIsRemoved(t *testing.T) {
 
 // Should Raft refuse entries for ever all the same, the process ends and is started again.
 func TestALeaderThatCanNeverProposeStops(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/node/machines"
 	"github.com/edri-io/edri/router"
 )
@@ -71,6 +72,7 @@ func (c *simCluster) withMachines() map[string]*machines.Set {
 
 // A request and a run time out while the node of their callers is cut off.
 func TestASnapshotWakesThoseWhoWaitAtTheNode(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newSimCluster(t)

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // settled starts a cluster on a network that does not tell of ended processes.
@@ -144,6 +145,7 @@ func TestReadsAtFollowersGoOnWithTheNextLeader(t *testing.T) {
 
 // Raft alone needs up to three heartbeat timeouts. Any election may end in a tie, so the limit is for the median.
 func TestALostLeaderHasASuccessorWithinTwoTimeouts(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var took []time.Duration
 	for range 9 {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 )
 
@@ -86,6 +87,7 @@ func TestOneRefusedFollowerDeposesNoLeader(t *testing.T) {
 // Disks on which a vote takes longer than the election timeout elect leaders nevertheless. Raft
 // draws its timeouts at random, and any election may end in a tie. So the limits are for the median.
 func TestSlowDisksElectALeader(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		sync, within time.Duration

@@ -10,10 +10,12 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // A long history of which much is retained no more, so that files go.
 func TestRetentionAgreesWithModelThroughCrashes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) { agreesThroughCrashes(t, rt, drawLongScenario(rt)) })
 }

@@ -8,12 +8,14 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Producers, which never expire, are bounded too: a program that makes up a producer's
 // name for each run gets an error before it has filled every node's memory. Existing
 // producers still open, also after a restart.
 func TestSessionsAndProducersAreBounded(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	session := func(int) *edriv1.Op {
 		return &edriv1.Op{Op: &edriv1.Op_OpenSession{OpenSession: &edriv1.OpenSession{}}}

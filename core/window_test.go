@@ -58,6 +58,7 @@ func (k *known) add(t interface{ Fatal(...any) }, f event.Fingerprint) {
 }
 
 func TestWindowHoldsExactlyTheLastEvents(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, test := range []struct {
 		size  uint64
@@ -148,6 +149,7 @@ func TestWindowAgreesWithMap(t *testing.T) {
 
 // The window against a map, with many events: the index and the queue grow and shrink.
 func TestWindowAgreesWithMapWhileItGrows(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // answerAll answers the requests of a stream that are open, each a second after the last,
@@ -35,6 +36,7 @@ func (s *shop) last() event.Position {
 // A backfill makes up for each of its times, whatever the schedule does where its own times
 // overlap, and these go on.
 func TestBackfillLeavesOutNothing(t *testing.T) {
+	slow.Test(t)
 	days := []string{"2025-12-25T00:00:00", "2025-12-26T00:00:00", "2025-12-27T00:00:00", "2025-12-28T00:00:00", "2025-12-29T00:00:00", "2025-12-30T00:00:00", "2025-12-31T00:00:00"}
 	for _, policy := range []edriv1.ScheduleSpec_Overlap{
 		edriv1.ScheduleSpec_OVERLAP_UNSPECIFIED, edriv1.ScheduleSpec_BUFFER_ONE, edriv1.ScheduleSpec_BUFFER_ALL, edriv1.ScheduleSpec_CANCEL_OTHER,

@@ -216,6 +216,7 @@ func crontabField(r *rand.Rand, name string, lo, hi int) (text string, values []
 
 // An expression of a crontab fires when crontab(5) says, whichever way it is written.
 func TestCrontabsFireAsTheOracleSays(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	r := rand.New(rand.NewPCG(6, 1))
 	for range 3000 {
@@ -281,6 +282,7 @@ func generate(r *rand.Rand, zones []*time.Location) (o *oracle, after time.Time)
 
 // The expressions agree with the oracle; EDRI_SOAK makes a million cases of it.
 func TestExpressionsFireAsTheOracleSays(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	cases := 10_000
 	if slow.Shortened(t) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // A schedule fires every 10 s; the request of the first is answered after 35 s, the
@@ -152,6 +153,7 @@ func TestRunsOfKindsAreApart(t *testing.T) {
 
 // A pause holds waiting fires too, except those that a person asked for.
 func TestAPauseHoldsWhatWaits(t *testing.T) {
+	slow.Test(t)
 	bubbled(t, func(t *testing.T, s *shop) {
 		s.must(create("a", &edriv1.ScheduleSpec{Cron: "0 0 * * *", Overlap: edriv1.ScheduleSpec_BUFFER_ALL, Action: ask("asked", 30*24*time.Hour)}))
 		s.run(func() {

@@ -13,11 +13,13 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/inbox"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // The invariants of the package doc hold whatever clients and leaders do, right ones or
 // not, and however often the node restarts.
 func TestInvariantsHoldWhateverIsDone(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		dir, err := os.MkdirTemp("", "edri-cron-")

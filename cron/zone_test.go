@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // zoneDir is where these tests put zones of their own. Package time reads ZONEINFO once.
@@ -54,6 +55,7 @@ func setZone(t *testing.T, name, rules string) {
 // The rules of a zone change while a schedule waits: it fires at the new time, once, also if
 // that has just passed.
 func TestSchedulesFollowTheRulesOfTheirZone(t *testing.T) {
+	slow.Test(t)
 	for name, c := range map[string]struct {
 		rules   string
 		restart bool

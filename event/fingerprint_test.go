@@ -6,11 +6,14 @@ import (
 	"encoding/binary"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Bytes hashed in pieces must have the same hash as at once, for all sizes, and
 // whatever the pooled digest was used for before.
 func TestFingerprintOfEverySize(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	sized := func(b []byte, s string) []byte {
 		return append(binary.AppendUvarint(b, uint64(len(s))), s...)

@@ -9,9 +9,11 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestAMissingOrFullBucketIsTheSitesFault(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	file, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	if err != nil {

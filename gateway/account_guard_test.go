@@ -14,11 +14,13 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
 // All that asks the guard asks the accounts: allow, late answers, event streams, sockets and static files.
 func TestAccountsStandInForTheGuard(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	files := map[string]string{
 		"site.yaml": `
@@ -155,6 +157,7 @@ func TestALogoutWithoutASessionWritesNothing(t *testing.T) {
 }
 
 func TestALoginWarnsOfAnUnnamedProxy(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // cheapHash is the hash of "lètmein now", with few iterations.
@@ -33,6 +34,7 @@ routes:
 `
 
 func TestAccounts(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	files := map[string]string{
 		"site.yaml":       accountSite,

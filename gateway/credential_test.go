@@ -15,10 +15,12 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // A node refuses a revoked key in the TLS handshake, so no call gets the answer unauthenticated.
 func TestSocketsEndWhenTheGatewaysKeyIsRefused(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newTalk(t)
 	quiet := slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)

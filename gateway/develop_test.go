@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 )
 
@@ -29,6 +30,7 @@ done
 
 // Who writes a site sees its mistakes in the browser, and its types and workers follow each change.
 func TestASiteIsDeveloped(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "site.yaml"), `

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 )
 
@@ -30,6 +31,7 @@ func openSite(t *testing.T, o gateway.Options, files map[string]string) *shop {
 }
 
 func TestEveryReasonOfARefusedFormIsShown(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	pages := map[string]struct{ page, want string }{
 		"all":     {`{{range $k, $v := .Errors}}[{{$k}}]{{end}}({{.Problem}})`, "[&lt;b&gt;][count]()"},
@@ -56,6 +58,7 @@ func TestEveryReasonOfARefusedFormIsShown(t *testing.T) {
 }
 
 func TestANumberNamesOneStreamHoweverItIsTyped(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := openSite(t, gateway.Options{}, map[string]string{
 		"site.yaml":  `routes: {POST /: {notify: sent, stream: "seat/{n}"}, "POST /{n}": {notify: sent, stream: "seat/{n}"}}`,
@@ -77,6 +80,7 @@ func TestANumberNamesOneStreamHoweverItIsTyped(t *testing.T) {
 }
 
 func TestOnlyDevelopersSeeTheErrorsOfTemplates(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, develop := range []bool{false, true} {
 		s := openSite(t, gateway.Options{Develop: develop}, map[string]string{

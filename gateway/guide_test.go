@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 )
 
@@ -60,6 +61,7 @@ func (f fragments) take(t *testing.T, name string) string {
 
 // Each fragment becomes a part of a site, and does as the guide says.
 func TestFragmentsOfTheGuideWork(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f, s := readFragments(t, "gateway.md", "sh", "nginx"), openShop(t)
 	orders := &shop{cluster: s.cluster}

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // The parts of a site work together on a real cluster.
 func TestShop(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := openShop(t)
 	for name, test := range map[string]func(*testing.T, *shop){

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -107,6 +108,7 @@ func prefixes(t *testing.T, s *shop) {
 }
 
 func TestALateAnswerStaysUnderThePrefix(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := openSite(t, gateway.Options{}, map[string]string{"site.yaml": "routes: {POST /: {request: slow, wait: 1ms}}"})
 	a := s.do(t, "POST", "/", "a=b", "X-Forwarded-Prefix", "/shop", "Accept", "text/html")
@@ -151,6 +153,7 @@ func TestClientsOfATrustedProxyHaveTheirOwnRates(t *testing.T) {
 }
 
 func TestAnEventSourceOutlivesTheGuard(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const types = "set: s\ntypes: {session.check: {kind: request, recorded: false}}"
 	s := openSite(t, gateway.Options{}, map[string]string{

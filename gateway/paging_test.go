@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const pagedSite = `
@@ -27,6 +28,7 @@ routes:
 `
 
 func TestListsArePaged(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := openSite(t, gateway.Options{}, map[string]string{
 		"site.yaml":      pagedSite,

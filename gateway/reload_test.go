@@ -10,9 +10,11 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestChangesOfASiteAreServedOnceTheyAreGood(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	dir := t.TempDir()
 	page, routes := filepath.Join(dir, "pages/a.html"), filepath.Join(dir, "site.yaml")

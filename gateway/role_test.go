@@ -13,9 +13,11 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestAGatewayWithANarrowRoleUntilItsTokenIsRevoked(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s, ctx := newTalk(t), t.Context()
 	must := func(errs ...error) {

@@ -13,11 +13,13 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 )
 
 // Clients must take an answer in time, but a stream of events has no end.
 func TestStreamsOutliveTheTimeToSend(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, err := client.New(client.Config{Servers: []string{servertest.Node(t, nil)}})
 	if err != nil {

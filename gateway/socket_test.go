@@ -15,9 +15,11 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestSockets(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := openTalk(t)
 	for name, test := range map[string]func(*testing.T, *talk){

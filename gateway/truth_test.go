@@ -22,6 +22,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 )
 
@@ -29,6 +30,7 @@ import (
 // events change and a gateway is replaced. In the end each page shows the present state, and each client had
 // every event once and in order.
 func TestPagesAndEventsStayTrue(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const clients, boards, changes = 50, 5, 100
 	c, err := client.New(client.Config{Servers: []string{servertest.Node(t, nil)}})

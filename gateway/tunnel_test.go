@@ -15,6 +15,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
@@ -95,6 +96,7 @@ func (s *talk) sendPhoto(ctx context.Context, t *rawTunnel) error {
 }
 
 func TestTunnels(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := openTalk(t)
 	for name, test := range map[string]func(*testing.T, *talk){

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
@@ -101,6 +102,7 @@ func toldOf(name, media, content string) string {
 const anyBytes = "application/octet-stream"
 
 func TestUploads(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := openTalk(t)
 	for name, test := range map[string]func(*testing.T, *talk, *shop){

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // withCookies returns the headers of a browser that has the cookies of an answer.
@@ -61,6 +62,7 @@ routes:
 `
 
 func TestVisitorsGetTheSitesOwnWords(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var properties, texts []string
 	for name, c := range ruleCases {

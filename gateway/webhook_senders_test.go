@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const libraries = "../bin/.senders"
@@ -79,6 +80,7 @@ func payloads(t *testing.T) []string {
 }
 
 func TestWebhooksOfTheSendersLibrariesAreStoredOnceWithTheirBytes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const secret = "whsec_dGhlIGtleSBvZiB0aGlzIHRlc3QsIDMyIGJ5dGVzISE="
 	if _, err := os.Stat(libraries + "/node_modules"); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/webhook"
 	"github.com/edri-io/edri/server/servertest"
 )
@@ -89,6 +90,7 @@ func (s *shop) wantWebhooks(t *testing.T, want ...string) {
 }
 
 func TestAWebhookIsStoredOnceWithItsBytes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const body = "{\r\n  \"z\": \"<\\u00e4>\", \"z\": 1.0,\t\"type\": \"paid\"\n}\n"
 	largest := `"` + strings.Repeat("x", event.MaxDataBytes-2) + `"`
@@ -118,6 +120,7 @@ func TestAWebhookIsStoredOnceWithItsBytes(t *testing.T) {
 }
 
 func TestAWebhookWhoseKeyIsGoneIsStillKnownByItsEvent(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := openWebhooks(t, nil)[0]
 	g.setWebhookKeys(t, "key")

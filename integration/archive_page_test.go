@@ -11,12 +11,14 @@ import (
 	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/integration/outside"
 	"github.com/edri-io/edri/integration/workload"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const archivePage = "../docs/archive.md"
 
 // The chapters build on each other, so one cluster gets them all.
 func TestRehearsalsOfTheArchivePageRun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	chapters, err := guide.Read(archivePage)
 	must(t, err)
@@ -37,6 +39,7 @@ func TestRehearsalsOfTheArchivePageRun(t *testing.T) {
 
 // The nodes have the page's settings for a bucket. The server refuses their key for a while, and no node restarts.
 func TestABucketWhoseKeyChangesUnderLoadIsRestoredWhole(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	server, dir := outside.S3(t), t.TempDir()
 	settings := strings.NewReplacer("https://s3.example.org", server.URL, "s3://backups", "s3://"+server.Bucket).

@@ -16,12 +16,14 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/ledger"
 	"github.com/edri-io/edri/integration/workload"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Backups are taken of a follower under load, each but the first incremental; a
 // cluster that is restored from the last has the history up to its position, which is
 // at or behind all that was acknowledged before it began, and nothing else.
 func TestBackupUnderLoadIsRestoredWhole(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3, "--segment-bytes", "128KiB")
 	w, l := loadAtPace(t, c, 8, 4*time.Millisecond)
@@ -156,6 +158,7 @@ func cursorOf(t *testing.T, c *cluster.Cluster) string {
 
 // Damage anywhere in a backup is found, and nothing of it is restored.
 func TestDamagedBackupIsRefused(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 1)
 	writeMarked(t, c)

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // post sends one request in the API's JSON form, as curl would, and returns the
@@ -173,6 +174,7 @@ func unharmed(t *testing.T, n *cluster.Node, events uint64) {
 }
 
 func TestCommandLineRefusesBadInputWithItsExitCodes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 1)
 	url := c.URLs()[0]
@@ -218,6 +220,7 @@ func TestCommandLineRefusesBadInputWithItsExitCodes(t *testing.T) {
 }
 
 func TestRepeatedAppendIsADuplicateAndASuccess(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 1)
 	args := []string{"--output", "json", "events", "append", "--type", "t", "--source", "/s", "--id", "1", "--data", "same"}
@@ -247,6 +250,7 @@ func TestEmptyCommitIsAnEmptySuccess(t *testing.T) {
 }
 
 func TestReadAheadOfTheJournalWaitsToItsDeadline(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 1)
 	w, err := client.New(client.Config{Servers: c.URLs()})

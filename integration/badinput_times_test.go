@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // An impossible schedule or key is refused where it enters, by an error with a code that
 // names the field and the reason.
 func TestBadSchedulesAndKeysAreRefusedWithATypedError(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 1)
 	n := c.Nodes()[0]

@@ -11,11 +11,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // A follower that comes back under full load fetches sealed segments. Meanwhile the leader
 // is killed. Its successor's snapshot goes on with the staged segments.
 func TestCatchingUpGoesOnWhenTheLeaderIsKilled(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3, "--snapshot-log-bytes", "1MiB", "--trailing-log-bytes", "1MiB",
 		"--segment-bytes", "1MiB", "--catchup-rate", "4MiB")

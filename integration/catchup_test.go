@@ -12,11 +12,13 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/ledger"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // With a short log and small segments, a follower that was away finds the entries that it
 // lacks gone from the leader's log, and gets a snapshot with sealed segments.
 func TestFollowerThatWasLongAwayIsBroughtUpBySnapshot(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3, "--snapshot-log-bytes", "1MiB", "--trailing-log-bytes", "1MiB", "--segment-bytes", "1MiB")
 	ctx := within(t, 2*time.Minute)

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/ledger"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // wrongBy is how far the wrong clock is ahead; rightWithin how far a stamp may be from
@@ -21,6 +22,7 @@ const (
 )
 
 func TestAWrongClockIsAnAlarmAndStampsNothing(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := prepare(t, 3)
 	ctx := within(t, 2*time.Minute)

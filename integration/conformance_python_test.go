@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // pythonProgram returns the environment and the file of the suite's program.
@@ -30,6 +32,7 @@ func runtimes(t *testing.T, program, variable string, patterns ...string) []stri
 }
 
 func TestPythonConforms(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	env, file := pythonProgram(t)
 	conform(t, env, "python3", file)
@@ -40,6 +43,7 @@ func TestPythonConforms(t *testing.T) {
 }
 
 func TestRecordedHistoriesReplayOnEachPython(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	env, file := pythonProgram(t)
 	for _, python := range installedPythons(t) {
@@ -48,6 +52,7 @@ func TestRecordedHistoriesReplayOnEachPython(t *testing.T) {
 }
 
 func TestAPythonWorkerSurvivesKillsAndFreezes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	env, file := pythonProgram(t)
 	surviveFaults(t, 0, env, "python3", file)

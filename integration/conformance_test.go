@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // quickScenarios are played with cuts and kills in every test run. They have effects, a step that
@@ -83,6 +85,7 @@ func replayRecorded(t *testing.T, sdk string, env []string, program ...string) {
 }
 
 func TestGoConforms(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	conform(t, nil, filepath.Join(binaries, "conformer"))
 	replayRecorded(t, "go", nil, filepath.Join(binaries, "conformer"))
@@ -90,6 +93,7 @@ func TestGoConforms(t *testing.T) {
 
 // The suite itself must bite. Each program here is the right one, made wrong by a script around it.
 func TestTheSuiteFindsWrongPrograms(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, c := range []struct{ name, mode, only, script, want string }{
 		{"ends at once", "plain", "^echo$", `echo no luck; exit 3`, "no luck\nedri: the program ended with exit status 3"},

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const exitCorruption = 11
@@ -55,6 +56,7 @@ var damages = []struct {
 }
 
 func TestDamagedFilesStopTheNodeAndAreNeverServed(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 1)
 	n := c.Nodes()[0]

@@ -13,12 +13,14 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
 // A member that knows a follower alone is served by the leader, through it, and goes on
 // when another node leads.
 func TestAMemberOfAFollowerOutlivesTheLeader(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, time.Minute)
@@ -64,6 +66,7 @@ func TestAMemberOfAFollowerOutlivesTheLeader(t *testing.T) {
 // Who asked is killed, and the leader too: whoever attaches, at whatever node, gets the
 // response.
 func TestARequestOutlivesWhoAskedAndTheLeader(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, time.Minute)
@@ -129,6 +132,7 @@ const versioned = `workers:
 // Node by node the file gets a newer version of a worker, which selects more. Members of
 // the older one leave; each event is handled once, those of the new type included.
 func TestANewerVersionOfAWorkerTakesOver(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	pids, path := t.TempDir(), filepath.Join(t.TempDir(), "workers.yaml")
 	program, err := filepath.Abs(os.Args[0])

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -179,6 +180,7 @@ func subscribeCounter(t *testing.T, ctx context.Context, c *client.Client) {
 // Everything that takes part is killed at random: leader, followers, all nodes, members.
 // In the end each event has one effect, in the order of its key.
 func TestEachEventHasOneEffectWhoeverIsKilled(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rounds, batch := 6, 400
 	if soak() {
@@ -257,6 +259,7 @@ var deliveryFaults = []struct {
 // A member that was paused beyond its leases comes back when others have done its work:
 // its late messages have no effect.
 func TestAPausedMemberIsFenced(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, 2*time.Minute)

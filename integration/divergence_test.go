@@ -5,11 +5,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // One node executes a command otherwise than its peers, and stores the result with sound
 // checksums. See integration/trial.
 func TestANodeWhoseStateDiffersStopsAndIsReplaced(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	// A checkpoint in a second or so; in a second at most 16, or nodes could not
 	// find one that they have both kept.

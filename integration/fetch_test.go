@@ -10,10 +10,12 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // A consumer with nothing but JSON over HTTP/1.1 calls a follower. The leader dies while it has a delivery.
 func TestFetchedEventsTakeEffectOnceAndInOrderWhenTheLeaderDies(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, time.Minute)

@@ -18,11 +18,13 @@ import (
 
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/nginx"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // The site of 'edri gateway new' works behind nginx with its defaults, and under a path with the
 // directives of docs/gateway.md.
 func TestASiteWorksBehindNginx(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	nginx.Find(t)
 	c := start(t, 1)
@@ -63,6 +65,7 @@ func TestASiteWorksBehindNginx(t *testing.T) {
 
 // The site of 'edri gateway new --login' works under a path with the directives of docs/gateway.md.
 func TestALoginWorksBehindNginx(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	nginx.Find(t)
 	c := start(t, 1)

@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -26,6 +27,7 @@ import (
 // all nodes at once are killed. Each idempotency key has one order and one answer. Followers see each
 // order once and in order, and live pages show the last one.
 func TestOrdersOverHTTPHappenOnce(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, 2*time.Minute)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // The test of these pages uses only files that have a name.
@@ -65,6 +66,7 @@ func isHelpFor(help string, words []string) bool {
 // Commands that are named within the text, and so not run, exist at least, and have the
 // flags with which they are named.
 func TestCommandsThatTheGuideNamesExist(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var found [][]string
 	pages, err := filepath.Glob("../docs/*.md")
@@ -104,6 +106,7 @@ const systemdUnit = "../packaging/files/edri.service"
 
 // The unit's command line is valid, and systemd, if it is installed, has no objection to the unit.
 func TestSystemdUnitOfTheGuideIsValid(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	unit, err := os.ReadFile(systemdUnit)
 	must(t, err)

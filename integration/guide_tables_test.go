@@ -21,6 +21,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server"
 	"github.com/edri-io/edri/workflows"
@@ -29,6 +30,7 @@ import (
 // Every metric has a help text, and the guide names no metric that does not exist. Rows with a *
 // are for rare events: Raft's own sources must have them.
 func TestEveryMetricIsExplained(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	printed := printedMetrics(t)
 	for name, help := range printed {

@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const (
@@ -32,6 +33,7 @@ func operatorsPages(t *testing.T) []string {
 
 // Each chapter gets three new nodes, so it cannot depend on another.
 func TestCommandsOfTheOperationsGuideRun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	turns := make(chan struct{}, 3) // a few clusters at a time
 	for _, page := range operatorsPages(t) {
@@ -131,6 +133,7 @@ func scrapesOf(t *testing.T, config string) (commands []string) {
 
 // So do those of the pages for users, each with a node of its own.
 func TestCommandsOfTheUsersPagesRun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, page := range []string{"delivery", "event-sourcing", "gateway", "import", "keys", "push", "queues", "schedules", "types", "webhooks", "workflows"} {
 		t.Run(page, func(t *testing.T) {

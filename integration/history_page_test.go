@@ -7,11 +7,13 @@ import (
 
 	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/integration/outside"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const historyPage = "../docs/history.md"
 
 func TestCommandsOfTheHistoryPageRun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	chapters, err := guide.Read(historyPage)
 	must(t, err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/outside"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/base/timing"
 )
 
@@ -23,6 +24,7 @@ type recipes struct {
 }
 
 func TestRecipesOfTheHistoryPageStayExact(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	r := &recipes{T: t, dir: t.TempDir(), database: outside.Postgres(t)}
 	// With this window, the cluster does not hide a batch that the relay sends twice.

@@ -9,12 +9,14 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
 // A paused subscription holds retention back. After max_hold retention goes on, one event
 // names the lost events, and later ones are delivered.
 func TestPausedSubscriptionHoldsRetentionBackNoLongerThanItMay(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, 2*time.Minute)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const httpPage = "../docs/http.md"
@@ -57,6 +58,7 @@ func (e httpExample) shows(output string) bool {
 }
 
 func TestCommandsOfTheHTTPPageGetTheAnswersShown(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, tool := range []string{"jq", "openssl"} {
 		if _, err := exec.LookPath(tool); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/ledger"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // importFile writes a file of n events and tells a ledger of each.
@@ -66,6 +67,7 @@ func waitStored(t *testing.T, c *cluster.Cluster, n int) {
 }
 
 func TestInterruptedImportIsRunAgainWithoutAddingAnythingTwice(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	lines := 30_000
 	if soak() {
@@ -97,6 +99,7 @@ func TestInterruptedImportIsRunAgainWithoutAddingAnythingTwice(t *testing.T) {
 }
 
 func TestBadLinesOfAnImportAreReportedAndTheOthersStored(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 1)
 	path, l := importFile(t, 10)
@@ -138,6 +141,7 @@ func TestImportFromStandardInputNeedsAProducer(t *testing.T) {
 }
 
 func TestEmptyImportSucceeds(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 1)
 	if got := edri(t, c.URLs()[0], nil, "events", "import", "-", "--producer", "nothing"); got.code != 0 {

@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Each page runs in one shell, on other ports and without the network. make dist-check runs the
 // other chapters of docs/install.md.
 func TestFirstStepsRun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	root, err := filepath.Abs("..")
 	must(t, err)
@@ -68,6 +70,7 @@ func saves(b guide.Block) string {
 }
 
 func TestTheFirstWorkflowIsDeployed(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	typed := func(lines ...string) guide.Block { return guide.Block{Language: "sh", Lines: lines} }
 	program := chapterOf(t, "../docs/python-workflows.md", "Write one").Blocks[0]

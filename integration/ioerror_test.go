@@ -15,6 +15,7 @@ import (
 
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/workload"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault/trace"
 )
 
@@ -24,6 +25,7 @@ const exitStorage = 10
 // more. The node must stop at once, say so with its own exit code, and neither
 // acknowledge nor lose anything by it; it can start again from its disk.
 func TestNodeStopsWhenItsDiskFails(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	if runtime.GOOS != "linux" {
 		t.Skipf("system calls are made to fail on Linux, this is %s", runtime.GOOS)

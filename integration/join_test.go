@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/ledger"
 	"github.com/edri-io/edri/integration/workload"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // slowJoin are settings with which a node that joins needs a snapshot, whose sealed
@@ -21,6 +22,7 @@ var slowJoin = []string{
 // A leader that dies while a node fetches the history leaves the rest to the next
 // one, under load: the node becomes a voter, and the one that it replaces goes.
 func TestLeaderIsKilledWhileANodeJoins(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, args := range map[string][]string{"joins": nil, "replaces": {"--replace", "n2"}} {
 		t.Run(name, func(t *testing.T) {
@@ -52,6 +54,7 @@ func TestLeaderIsKilledWhileANodeJoins(t *testing.T) {
 // A restored node is alone until others have joined it. It is killed while the first
 // of them fetches the history, and who leads then while the second does.
 func TestLeaderIsKilledWhileNodesJoinARestoredOne(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 1, slowJoin...)
 	ctx := within(t, 2*time.Minute)

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // keyInput is a client's request for a key. Values are unique, so that a value stands for
@@ -226,6 +227,7 @@ func (w *twins) look(ctx context.Context, c *client.Client) {
 }
 
 func TestKeysAreLinearizableUnderFaults(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rounds := 4
 	if soak() {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/workload"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // underLoad disturbs three nodes while 16 writers append, and then checks the histories of
@@ -23,6 +24,7 @@ func underLoad(t *testing.T, patience time.Duration, disturb func(ctx context.Co
 }
 
 func TestNothingIsLostWhenAFollowerIsKilled(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	underLoad(t, 2*time.Minute, func(ctx context.Context, c *cluster.Cluster, w *workload.Writers) {
 		must(t, w.WaitFor(ctx, 500))
@@ -36,6 +38,7 @@ func TestNothingIsLostWhenAFollowerIsKilled(t *testing.T) {
 }
 
 func TestNothingIsLostWhenTheLeaderIsKilled(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	underLoad(t, 2*time.Minute, func(ctx context.Context, c *cluster.Cluster, w *workload.Writers) {
 		for range 2 {
@@ -53,6 +56,7 @@ func TestNothingIsLostWhenTheLeaderIsKilled(t *testing.T) {
 }
 
 func TestNothingIsLostWhenAllNodesAreKilled(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	underLoad(t, 2*time.Minute, func(ctx context.Context, c *cluster.Cluster, w *workload.Writers) {
 		for range 2 {
@@ -67,6 +71,7 @@ func TestNothingIsLostWhenAllNodesAreKilled(t *testing.T) {
 
 // A seeded campaign of every fault that the harness knows.
 func TestNothingIsLostUnderRandomFaults(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rounds := 4
 	if soak() {

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const limitedSite = `
@@ -132,6 +133,7 @@ const socketRequest = "GET /socket HTTP/1.1\r\nUpgrade: websocket\r\nConnection:
 	"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: MDEyMzQ1Njc4OWFiY2RlZg==\r\n"
 
 func TestConnectionsLeaveFilesForTheData(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	n := startLimited(t, "-n 256", "--segment-bytes", "64KiB")
 	for i := 1; i <= 10; i++ {
@@ -159,6 +161,7 @@ func TestConnectionsLeaveFilesForTheData(t *testing.T) {
 }
 
 func TestUploadsAndDownloadsLeaveFilesForTheData(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	n := startLimited(t, "-n 256")
 	ask := n.connect(n.site)
@@ -178,6 +181,7 @@ func TestUploadsAndDownloadsLeaveFilesForTheData(t *testing.T) {
 }
 
 func TestASiteLimitsEachClientOfAProxy(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	n := startLimited(t, "-n 1024", "--gateway-trusted-proxies", "127.0.0.1", "--gateway-max-connections", "40", "--gateway-max-connections-per-address", "3")
 	for _, c := range []struct {
@@ -200,6 +204,7 @@ func TestASiteLimitsEachClientOfAProxy(t *testing.T) {
 }
 
 func TestANodeRunsWithLittleAddressSpace(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	n := startLimited(t, "-v 4194304")
 	n.write(3)
@@ -216,6 +221,7 @@ func TestANodeRunsWithLittleAddressSpace(t *testing.T) {
 
 // The package's unit restarts a node after any signal, but not after the exit code 2.
 func TestACrashEndsWithASignal(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	n := startLimited(t, `-S -c "$(ulimit -H -c)"`)
 	must(t, n.process.Process.Signal(syscall.SIGSEGV))

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/line"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -24,6 +25,7 @@ const (
 // Three clusters share orders and requests through a switch, over a line that fails in each of its
 // ways, while leaders are killed. Each has three nodes.
 func TestEventsAndRequestsCrossASwitchOnceDespiteFaults(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	events, requests := 10_000, 160
 	if soak() {

@@ -13,9 +13,11 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/nginx"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestALinkWorksBehindNginx(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	nginx.Find(t)
 	hq, edge := newLinked(t, "hq", 1), newLinked(t, "edge", 1)
@@ -38,6 +40,7 @@ func TestALinkWorksBehindNginx(t *testing.T) {
 
 // Only a follower has the file, and its cluster lets nobody in without a credential.
 func TestAnyNodeDefinesTheLinksOfItsFileOrRaisesAnAlarm(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	hq, site := newLinked(t, "hq", 1), newLinked(t, "site", 3)
 	site.order(10)
@@ -63,6 +66,7 @@ func TestAnyNodeDefinesTheLinksOfItsFileOrRaisesAnAlarm(t *testing.T) {
 }
 
 func TestALeaderWithoutTheSecretSaysSoAndGoesOnWhenItComes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	hq, site := newLinked(t, "hq", 1), newLinked(t, "site", 3)
 	token := hq.do("tokens create site")
@@ -98,6 +102,7 @@ func TestALeaderWithoutTheSecretSaysSoAndGoesOnWhenItComes(t *testing.T) {
 // Each side in turn is restored to a backup from before both cursors. Its own later orders are lost
 // there, and stay at the other side.
 func TestALinkIsResumedAfterARestore(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, side := range []string{"edge", "hq"} {
 		t.Run(side, func(t *testing.T) {
@@ -143,6 +148,7 @@ func TestALinkIsResumedAfterARestore(t *testing.T) {
 }
 
 func TestARestoredCopyBesideItsOriginalDisturbsNoLink(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	hq := newLinked(t, "hq", 1)
 	file := linksFile(t, "{name: hq, to: '%s', send: order.*, receive: order.*}", hq.address())

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/linkfields"
 )
 
@@ -27,6 +28,7 @@ var (
 
 // The chapters that need one machine run one after the other, in one shell.
 func TestCommandsOfTheLinksPageRun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	chapters, err := guide.Read(linksPage)
 	must(t, err)
@@ -110,6 +112,7 @@ func TestTheHelpHasEverySettingOfALink(t *testing.T) {
 // trusts the switch's authority, so it types the command at the top of the page, as the switch does
 // after a crash.
 func TestSitesLinkToASwitchAcrossMachines(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	top := chapterOf(t, linksPage, "").Commands()
 	chapter := chapterOf(t, linksPage, acrossMachines)

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/line"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Users of NATS have reported the faults of this file with leaf nodes, mirrors and sources.
@@ -21,6 +22,7 @@ const bothWays = "--send order.* --receive order.*"
 
 // A leaf never catches up after it was offline: nats-server#6468, #7530, #4148.
 func TestAnEdgeNodeCatchesUpAfterEachKindOfOutage(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	hq := newLinked(t, "hq", 1)
 	wire, to := hq.line()
@@ -69,6 +71,7 @@ func TestAnEdgeNodeCatchesUpAfterEachKindOfOutage(t *testing.T) {
 // A leaf keeps a dead connection while its own clients are busy, or the hub refuses the next
 // connection while it still has the dead one: nats-server#3682, #1606.
 func TestALinkLeavesASilentConnection(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	hq, edge := newLinked(t, "hq", 1), newLinked(t, "edge", 1)
 	wire, to := hq.line()
@@ -89,6 +92,7 @@ func TestALinkLeavesASilentConnection(t *testing.T) {
 
 // A leaf on a slow line takes its busy connection for a dead one, again and again: nats-server#7615.
 func TestALinkGetsABacklogThroughASlowLine(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	hq, edge := newLinked(t, "hq", 1), newLinked(t, "edge", 1)
 	wire, to := hq.line()
@@ -111,6 +115,7 @@ func TestALinkGetsABacklogThroughASlowLine(t *testing.T) {
 // The source deletes events during an outage, because its own consumers are done with them:
 // nats-server#3207, #4109. Here retention wants to keep ten events.
 func TestRetentionKeepsTheEventsThatTheOtherSideLacks(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, flags := range map[string]string{"the source dials": "--send order.*", "the destination dials": "--receive order.*"} {
 		t.Run(name, func(t *testing.T) {
@@ -198,6 +203,7 @@ func checkGap(t *testing.T, source, target *linked) {
 
 // Clusters that are leaves of each other get events twice: nats-server#3191, #1585, #2694.
 func TestClustersThatLinkToEachOtherGetNoEventTwice(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	// In a ring the window must take the second copy.
 	a, b, c := linkedOf(t, "a", start(t, 1)), newLinked(t, "b", 1), linkedOf(t, "c", start(t, 1))
@@ -239,6 +245,7 @@ func TestClustersThatLinkToEachOtherGetNoEventTwice(t *testing.T) {
 
 // A source stalls in silence after its stream was made again: nats-server#6206.
 func TestAnotherClusterAtTheAddressIsRefused(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	hq, edge := newLinked(t, "hq", 1), newLinked(t, "edge", 1)
 	edge.link("hq", hq.address(), bothWays)

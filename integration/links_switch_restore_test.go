@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // The deduplication window has one event, so only the link can tell that Rome has an order already.
 func TestARestoredSwitchForwardsNoEventTwice(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	hub, berlin, rome := newLinked(t, "hub", 1), newLinked(t, "berlin", 1), newLinked(t, "rome", 1)
 	berlin.link("hub", hub.address(), "--send order.*")

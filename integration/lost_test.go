@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -27,6 +28,7 @@ func withoutPings(t *testing.T, servers ...string) *client.Client {
 
 // The frozen node keeps the clients' requests in its sockets, and finds them when it goes on.
 func TestClientsLeaveAFrozenNodeWithoutDoublesOrStaleReads(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	for round, frozen := range []func() *cluster.Node{

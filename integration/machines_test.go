@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const threeMachines = "Three machines"
@@ -19,6 +20,7 @@ var machines = []string{"n1", "n2", "n3"}
 // Then the cluster does some work, loses a node, and is repaired and restored by the commands of
 // the pages on these incidents.
 func TestThreeSecureNodesWorkOnThreeMachines(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	security := chapterOf(t, securityPage, threeSecureNodes)
 	production := chapterOf(t, productionPage, threeMachines)
@@ -81,6 +83,7 @@ func withItsActs(command string) (commands []string) {
 
 // A cluster that lets everybody in must not be put on a network by mistake.
 func TestAnOpenClusterLeavesItsMachineOnlyIfTold(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const node = "edri-server run --node-id n1 --data-dir /var/lib/edri --tls /etc/edri/tls " +
 		"--listen 10.0.0.1:7420 --raft-listen 10.0.0.1:7421 --peers n1=10.0.0.1:7421"

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/ledger"
 	"github.com/edri-io/edri/integration/workload"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // membershipPause is the longest that clients may wait for an acknowledgement while
@@ -20,6 +21,7 @@ const membershipPause = 2 * time.Second
 // From one node to three, to five, and back to three, among them the first, while
 // clients write.
 func TestClusterGrowsAndShrinksUnderLoad(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 1)
 	ctx := within(t, 2*time.Minute)
@@ -82,6 +84,7 @@ func waitVoters(t *testing.T, ctx context.Context, c *cluster.Cluster, want int)
 }
 
 func TestAllAddressesChangeAtOnce(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, 2*time.Minute)
@@ -114,6 +117,7 @@ func TestAllAddressesChangeAtOnce(t *testing.T) {
 // The disk of a follower is gone: it is refused, and one command later it comes
 // back by itself, while clients write and the leader is killed in between.
 func TestWipedNodeIsRefusedThenReplacedUnderLoad(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, 2*time.Minute)
@@ -152,6 +156,7 @@ func TestWipedNodeIsRefusedThenReplacedUnderLoad(t *testing.T) {
 // Changes that are asked for while another is under way wait for their turn: two
 // nodes join, one after the other, and one is removed.
 func TestChangesOfMembersWaitForEachOther(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, 2*time.Minute)

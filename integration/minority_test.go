@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -49,6 +50,7 @@ var callsThatNeedALeader = map[string]func(context.Context, *client.Client) erro
 
 // Two of three nodes refuse connections, so most tries end that way. The third knows the real reason.
 func TestWithoutAMajorityErrorsSayThatThereIsNoLeader(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, ctx := startMinority(t), within(t, time.Minute)
 	var calls sync.WaitGroup

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/guide"
 	"github.com/edri-io/edri/integration/nginx"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // startNginxOfThePage starts nginx with the server block of docs/http.md in front of a node, and returns its URL.
@@ -37,6 +38,7 @@ func startNginxOfThePage(t *testing.T, node *cluster.Node) string {
 
 // The node advertises nginx's address, so that no call goes around it.
 func TestCommandLineAndGoClientBehindNginx(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx := within(t, 2*time.Minute)
 	nodes := prepare(t, 1)
@@ -76,6 +78,7 @@ func TestCommandLineAndGoClientBehindNginx(t *testing.T) {
 }
 
 func TestCommandLineSaysWhatNginxLacks(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	free, err := cluster.FreeAddresses(2)
 	must(t, err)

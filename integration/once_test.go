@@ -7,12 +7,14 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
 // Two programs call with one key at two nodes at once, and the leader is killed before anybody answers:
 // there is one request, and both get its answer, as does whoever calls later.
 func TestAKeyHasOneAnswerAtAllNodes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, time.Minute)

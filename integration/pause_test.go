@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // The journal's last position is a register that only grows. A linearizable read
@@ -29,6 +30,7 @@ func (r *register) raise(p event.Position) {
 }
 
 func TestNoReadIsStaleWhileTheLeaderIsPaused(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rounds := 3
 	if soak() {

@@ -5,11 +5,14 @@ import (
 	"os/exec"
 	"testing"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Programs of the released version, with their tests, work with the packages of today. Do not
 // edit them: users have such programs.
 func TestReleasedProgramsWork(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	tests := exec.CommandContext(within(t, 5*time.Minute), "go", "test", "-vet=off", "./testdata/f55ea19/...")
 	tests.Env = append(os.Environ(), "CGO_ENABLED=0")

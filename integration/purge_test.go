@@ -10,12 +10,14 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // A stream is purged again and again under load, while the leader is killed. On every
 // node it begins where it was purged last, also on one that joins and on one that is
 // restored from a backup; no other stream lacks anything.
 func TestPurgeUnderKills(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3, "--snapshot-log-bytes", "1MiB", "--trailing-log-bytes", "1MiB", "--segment-bytes", "512KiB")
 	ctx := within(t, 2*time.Minute)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -36,6 +37,7 @@ func queuedFlows(*client.Client) []workflows.Defined {
 }
 
 func TestQueuesKeepTheirLimitsWhoeverIsKilled(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rounds, batch := 3, 30
 	if soak() {

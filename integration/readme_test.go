@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const tourPage = "../docs/tour.md"
@@ -16,6 +17,7 @@ const tourPage = "../docs/tour.md"
 // The tour runs as a person would type it, in a folder with the binaries
 // and the examples, except that the node listens on another port.
 func TestCommandsOfTheTourRun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	chapters, err := guide.Read(tourPage)
 	must(t, err)
@@ -78,6 +80,7 @@ func TestWorkflowOfTheReadmeRuns(t *testing.T) {
 
 // Five commands serve a page, whose order is packed in the end.
 func TestWebPageOfTheShopIsServed(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	chapters, err := guide.Read("../examples/shop/README.md")
 	must(t, err)

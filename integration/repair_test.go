@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/ledger"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // repairRounds is how often a file of one node is damaged.
@@ -32,6 +33,7 @@ func repairRounds() int {
 // comes back to service. (The state file is the snapshot, too; staged segments are damaged
 // in package consensus, TestDamagedStagedSegmentsAreFetchedAgain.)
 func TestDamageOfAMinorityIsRepaired(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3, "--segment-bytes", "64KiB", "--scrub-interval", "1s", "--scrub-rate", "64MiB",
 		"--snapshot-log-bytes", "1MiB", "--trailing-log-bytes", "1MiB")
@@ -283,6 +285,7 @@ func waitForHistory(t *testing.T, c *cluster.Cluster, events uint64) {
 // Those whom a node was told to join are long gone when its state is damaged, or it
 // is told of nobody any more: it remembers whom else to ask.
 func TestNodeIsRepairedWhenThoseItJoinedAreGone(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, 90*time.Second)

@@ -14,12 +14,14 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/ledger"
 	"github.com/edri-io/edri/integration/workload"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Retention goes on while nodes are killed, the leader and others in turn. The remaining
 // history begins at the same position everywhere, is whole, and nothing else takes space.
 // The same holds for a backup, and for a cluster that grows from the restored node.
 func TestRetentionUnderKills(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3, "--segment-bytes", "512KiB")
 	ctx := within(t, 2*time.Minute)
@@ -78,6 +80,7 @@ func TestRetentionUnderKills(t *testing.T) {
 // A follower was away until all that it lacks was ended: it is brought up by a
 // snapshot that begins where the history does.
 func TestFollowerComesBackAfterWhatItLacksWasEnded(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3, "--snapshot-log-bytes", "1MiB", "--trailing-log-bytes", "1MiB", "--segment-bytes", "1MiB")
 	ctx := within(t, 2*time.Minute)
@@ -102,6 +105,7 @@ func TestFollowerComesBackAfterWhatItLacksWasEnded(t *testing.T) {
 // A reader that is slower than retention is told which events it has missed: up to there
 // it has seen every event.
 func TestSlowTailIsToldOfWhatItMissed(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3, "--segment-bytes", "1MiB")
 	ctx := within(t, time.Minute)

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // statusOfRead returns the status of one read over HTTP, which nothing repeats.
@@ -38,6 +39,7 @@ func statusOf(t *testing.T, request *http.Request, token string) int {
 }
 
 func TestANewTokenWorksAtEveryNode(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, time.Minute)
@@ -55,6 +57,7 @@ func TestANewTokenWorksAtEveryNode(t *testing.T) {
 
 // The principal has a role already, so that only the single right is new to the follower.
 func TestANewRoleWorksAtEveryNode(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, time.Minute)
@@ -86,6 +89,7 @@ func TestANewRoleWorksAtEveryNode(t *testing.T) {
 
 // A node that was away has missed new and deleted tokens. A node that mends its state knows no tokens.
 func TestANodeWithoutTheCurrentRightsIsUnavailable(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, damaged := range map[string]bool{"it was away": false, "it mends its state": true} {
 		t.Run(name, func(t *testing.T) {
@@ -132,6 +136,7 @@ func TestANodeWithoutTheCurrentRightsIsUnavailable(t *testing.T) {
 }
 
 func TestChangesOfRightsWaitForANewCluster(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := prepare(t, 3)
 	ctx := within(t, time.Minute)

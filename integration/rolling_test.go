@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // rollingPause is the longest that clients may wait while all nodes are restarted
@@ -20,6 +21,7 @@ const rollingPause = 8 * time.Second
 // Every node is restarted, the leader among them, and no client sees any operation
 // fail: no append is refused or of unknown outcome, no read fails.
 func TestRollingRestartFailsNoOperation(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rounds := 1
 	if soak() {

@@ -7,11 +7,13 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Schedules fire in a cluster of processes whose leader is killed again and again: each
 // time has one event, or one change of a key, in its order.
 func TestEachTimeOfAScheduleFiresOnceWhoeverIsKilled(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	kills := 3
 	if soak() {

@@ -14,10 +14,12 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Both SDKs meet the same surroundings: proxies, other programs' data, an operator, and foreign certificates.
 func TestSDKSurroundings(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for language, install := range map[string]func(*testing.T) sdkDriver{"python": pythonDriver, "typescript": packedDriver} {
 		t.Run(language, func(t *testing.T) {

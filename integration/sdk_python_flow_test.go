@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/nginx"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // pythonSDK returns the path of a file of the Python SDK. Without Python, it skips the test.
@@ -64,6 +65,7 @@ func runFlowTests(t *testing.T, python string, env []string, modules ...string) 
 }
 
 func TestPythonWorkflowCodeActsAlikeOnEachVersion(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	env := pythonEnv(t)
 	for _, python := range installedPythons(t) {
@@ -72,22 +74,26 @@ func TestPythonWorkflowCodeActsAlikeOnEachVersion(t *testing.T) {
 }
 
 func TestPythonWorkflowsOnVirtualTime(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	runFlowTests(t, "python3", pythonEnv(t), "test_testing", "test_raised")
 }
 
 func TestPythonOptionsTakeOrRefuseEachType(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	runFlowTests(t, "python3", pythonEnv(t), "test_options")
 }
 
 func TestPythonWorkersInTheirSurroundings(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	env := pythonEnv(t)
 	runFlowTests(t, "python3", append(env, "EDRI_URL="+start(t, 1).URLs()[0]), "test_worker")
 }
 
 func TestPythonWorkflowsWithoutAsyncConform(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	env := pythonEnv(t)
 	verdicts, stderr, err := playSuite(t, env, []string{"--mode", "replay"}, "python3", pythonSDK(t, "tests", "conformance.py"), "--plain")
@@ -97,6 +103,7 @@ func TestPythonWorkflowsWithoutAsyncConform(t *testing.T) {
 }
 
 func TestPythonWorkflowsPageRuns(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	pythonSDK(t)
 	s, _ := checkOutSDK(t, "python")
@@ -144,6 +151,7 @@ func wantPythonRefusal(t *testing.T, worker *cluster.Process, reason string) {
 
 // A worker with TLS and the role worker chooses a follower. When that node is killed, a step that runs at most once goes on.
 func TestAPythonStepOutlivesItsHost(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	pythonSDK(t)
 	certs, own := filepath.Join(t.TempDir(), "certs"), t.TempDir()
@@ -195,6 +203,7 @@ func TestAPythonStepOutlivesItsHost(t *testing.T) {
 }
 
 func TestAPythonWorkerBehindNginx(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	nginx.Find(t)
 	pythonSDK(t)

@@ -9,6 +9,7 @@ import (
 )
 
 func TestPythonValuesArriveOrAreRefused(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	env := pythonEnv(t)
 	for _, python := range installedPythons(t) {
@@ -18,6 +19,7 @@ func TestPythonValuesArriveOrAreRefused(t *testing.T) {
 }
 
 func TestPythonValuesWithPydantic(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	env := append(pythonEnv(t), "EDRI_TEST_PYDANTIC=1")
 	installed, err := filepath.Abs("../bin/.otel/bin/python") // by 'make otel'

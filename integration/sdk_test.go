@@ -18,11 +18,13 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 // Each SDK is installed and used as its page says. Then its own tests run against three nodes.
 func TestSDK(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	t.Run("python", func(t *testing.T) {
 		t.Parallel()

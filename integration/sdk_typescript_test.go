@@ -18,10 +18,12 @@ import (
 
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/nginx"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Workers in TypeScript meet the conformance suite, virtual time, and the surroundings of real programs.
 func TestTypeScriptWorkers(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	skipUnless(t, "Node 20 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 20))")
 	s, dir := checkOutSDK(t, "typescript")

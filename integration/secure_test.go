@@ -14,11 +14,13 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/ledger"
 	"github.com/edri-io/edri/integration/workload"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // A cluster that runs without TLS moves to it by rolling restarts, gets another authority, and
 // goes back, all under load. No write is lost or doubled, and no client sees a call fail.
 func TestAClusterMovesToTLSAndBackUnderLoad(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, 3*time.Minute)

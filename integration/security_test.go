@@ -8,12 +8,14 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const securityPage = "../docs/security.md"
 
 // Each chapter of the page runs on three new nodes with certificates.
 func TestCommandsOfTheSecurityPageRun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	chapters, err := guide.Read(securityPage)
 	must(t, err)
@@ -45,6 +47,7 @@ const threeSecureNodes = "Three secure nodes"
 // The commands that start three nodes have the addresses of real machines. Where machines_test.go
 // cannot make these, the commands run as far as they can: certificates are made, settings are checked, and the flags of others are read.
 func TestCommandsForRealMachinesAreValid(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	commands := chapterOf(t, securityPage, threeSecureNodes).Commands()
 	if len(commands) < 3 {
@@ -76,6 +79,7 @@ func TestOpenIDSettingsOfTheSecurityPageAreValid(t *testing.T) {
 
 // The page tells all ready-made roles, and all kinds of objects.
 func TestSecurityPageHasEveryRoleAndObject(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	chapters, err := guide.Read(securityPage)
 	must(t, err)

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/ledger"
 	"github.com/edri-io/edri/integration/workload"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // smallDisks mounts a file system of its own for each node's data, or skips the
@@ -79,6 +80,7 @@ func fillUp(t *testing.T, n *cluster.Node) (free func()) {
 }
 
 func TestFullDisksRefuseWritesUntilThereIsSpace(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := prepare(t, 3, "--disk-reserve", "64MiB", "--segment-bytes", "1MiB")
 	smallDisks(t, c.Nodes(), 512)
@@ -141,6 +143,7 @@ func TestFullDisksRefuseWritesUntilThereIsSpace(t *testing.T) {
 // stops, the others go on; of two, nothing is written until there is space. Nothing
 // that was acknowledged is lost, and who stopped starts again.
 func TestNodesWithoutAnySpaceStopAndComeBack(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := prepare(t, 3, "--disk-reserve", "64MiB", "--segment-bytes", "1MiB", "--snapshot-log-bytes", "1MiB", "--trailing-log-bytes", "1MiB")
 	smallDisks(t, c.Nodes(), 512)
@@ -235,6 +238,7 @@ func (p prober) awaitAppend(t *testing.T, ctx context.Context, id string) {
 
 // Without small file systems: a reserve that no disk has.
 func TestReserveThatIsNotThereRefusesWrites(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 1, "--disk-reserve", "1024GiB")
 	ctx := within(t, 30*time.Second)

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/ledger"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -16,6 +17,7 @@ import (
 // A full disk is nobody's failure: work that a handler and a step did while nothing could
 // be written is committed once there is space, in the first attempt.
 func TestWorkWaitsForSpace(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const n = 5
 	c := prepare(t, 1, "--disk-reserve", "64MiB", "--segment-bytes", "1MiB")

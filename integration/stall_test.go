@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/workload"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault/trace"
 )
 
@@ -25,6 +26,7 @@ const (
 // on, so that nobody stands for election. It must end itself, be followed by
 // another, and neither lose nor double the writes that its clients had under way.
 func TestLeaderEndsWhenItsDiskStalls(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	if runtime.GOOS != "linux" {
 		t.Skipf("system calls are delayed on Linux, this is %s", runtime.GOOS)

@@ -3,9 +3,12 @@ package integration
 import (
 	"testing"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestLeaderStopsGracefullyAndHandsLeadershipOver(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, time.Minute)
@@ -37,6 +40,7 @@ func TestLeaderStopsGracefullyAndHandsLeadershipOver(t *testing.T) {
 }
 
 func TestWholeClusterStopsGracefullyAndComesBack(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, time.Minute)

@@ -26,6 +26,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/internal/base/abort"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -179,6 +180,7 @@ func (s rawStreams) worker(workflow string) []byte {
 // Every two-way stream behaves alike after a bad frame, a half-close and an abort, with a slow reader,
 // and when its node stops. None leaves a goroutine behind.
 func TestHowTwoWayStreamsEnd(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	if got, want := slices.Sorted(maps.Keys(streamCases)), slices.Sorted(maps.Keys(twoWayProcedures())); !slices.Equal(got, want) {
 		t.Fatalf("streamCases has %v, but the schema's two-way procedures are %v", got, want)

@@ -9,11 +9,13 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/ledger"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // A tail that follows all nodes goes on over any of them being killed: nothing is
 // left out and nothing comes twice.
 func TestTailFollowsOverKilledNodes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, 2*time.Minute)
@@ -65,6 +67,7 @@ func TestTailFollowsOverKilledNodes(t *testing.T) {
 
 // The node that a tail follows stands still. No connection breaks by that.
 func TestTailGoesOnWhenItsNodeStandsStill(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, time.Minute)

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 	"github.com/edri-io/edri/integration/collector"
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
@@ -66,6 +67,7 @@ func stopsWell(t *testing.T, c *cluster.Cluster) {
 }
 
 func TestBinariesObeyTheVariablesAndSendTheirLastSpans(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	received := startCollector(t)
 	env := slices.Concat(patientExport, []string{"OTEL_EXPORTER_OTLP_ENDPOINT=" + received.URL, "OTEL_BSP_SCHEDULE_DELAY=3600000"})
@@ -87,6 +89,7 @@ func TestBinariesObeyTheVariablesAndSendTheirLastSpans(t *testing.T) {
 }
 
 func TestANodeWorksAndStopsWhileItsCollectorIsSilent(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // never accepts
 	must(t, err)
@@ -138,6 +141,7 @@ func tracesPage(t *testing.T, page, language string) (commands []string, program
 }
 
 func TestCommandsOfTheTracesPageRun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	received, s := startCollector(t), newShell(t)
 	commands, _ := tracesPage(t, tracesGuide, "")
@@ -195,6 +199,7 @@ func tracesInSDK(t *testing.T, env, worker, client []string) {
 }
 
 func TestPythonMakesSpans(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	pythonMakesSpans(t, tracesGuide)
 }

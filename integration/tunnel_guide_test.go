@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func needsPython(t *testing.T) {
@@ -23,6 +24,7 @@ func needsPython(t *testing.T) {
 const exampleAnswer = "You asked: Why? I will have to think about that.\n"
 
 func TestCommandsOfTheTunnelsPageRun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	needsPython(t)
 	chapters, err := guide.Read("../docs/tunnels.md")
@@ -75,6 +77,7 @@ func tunnelTraffic(open, disturb string) []string {
 
 // The caller and the handler are on two hosts. Each has a token with only the right that the page names.
 func TestTunnelsWorkBetweenMachinesWithNarrowRoles(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const node = "serve edri-server run --node-id n1 --data-dir /var/lib/edri --tls /etc/edri/tls --listen 10.0.0.1:7420 " +
 		"--raft-listen 10.0.0.1:7421 --peers n1=10.0.0.1:7421,n2=10.0.0.2:7421,n3=10.0.0.3:7421"
@@ -113,6 +116,7 @@ func TestTunnelsWorkBetweenMachinesWithNarrowRoles(t *testing.T) {
 
 // The node advertises nginx's address, so that no call goes around it.
 func TestTunnelsWorkBehindNginx(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx := within(t, 2*time.Minute)
 	nodes := prepare(t, 1)

@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
@@ -101,6 +102,7 @@ func (k *talk) await(ctx context.Context, step int) error {
 // 200 tunnels carry messages while leaders, followers, gateways, handlers and all nodes at once are killed.
 // The handler of the live echoes stays: its death would break them, as promised.
 func TestTunnelsOutliveKills(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, 5*time.Minute)

@@ -11,12 +11,14 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/schema"
 )
 
 // The node's answers arrive at 50 kB a second. One large frame of HTTP/2 then takes longer than a client
 // waits for a sign of life, so the client must go on with small frames.
 func TestALargeMessageArrivesOverASlowNetwork(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx := within(t, 2*time.Minute)
 	nodes := prepare(t, 1)

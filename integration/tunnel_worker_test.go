@@ -20,6 +20,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
@@ -145,6 +146,7 @@ func (w *bridgedWorker) hasMade(want ...string) {
 }
 
 func TestProcessWorkersServeTunnels(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, err := client.New(client.Config{Servers: start(t, 1).URLs()})
 	must(t, err)
@@ -272,6 +274,7 @@ func workerTunnelsEndAlone(t *testing.T, c *client.Client) {
 
 // A request's files have local copies while the worker has the request.
 func TestProcessWorkersGetUploadedFiles(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	nodes := start(t, 1)
 	c, err := client.New(client.Config{Servers: nodes.URLs()})

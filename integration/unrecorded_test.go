@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -37,6 +38,7 @@ func double(ctx context.Context, c *client.Client, enough func()) error {
 // Requests that are not recorded are answered, each with its own answer, while the leader is killed, nodes
 // are restarted and members come and go. None of them enters the history.
 func TestUnrecordedRequestsAreAnsweredThroughFailures(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, 90*time.Second)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // level is the feature level of edri-server.
@@ -20,6 +21,7 @@ var nextLevel = fmt.Sprint(level + 1)
 // A version that is to come knows a command that edri-server does not, and every
 // node of it sends that all the time. See integration/trial.
 func TestRollingUpgradeNeverMeetsAnUnknownCommand(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, 90*time.Second)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -121,6 +122,7 @@ func (n *virtualNode) count(stream string) (count int) {
 const virtualDay = 24 * time.Hour
 
 func TestAMonthPassesOnVirtualTime(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	bill := workflows.NewStep("bill", func(ctx context.Context, _ int) (any, error) {
 		workflows.Effects(ctx).Emit("bills", "billed", nil)
@@ -155,6 +157,7 @@ func TestAMonthPassesOnVirtualTime(t *testing.T) {
 }
 
 func TestVirtualTimeSkipsNoScheduleAndNoRedelivery(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	n := newVirtualNode(t)
 	s := event.Subscription{Name: "ticks", Stream: "ticks", Backoff: []time.Duration{time.Hour}}
@@ -226,6 +229,7 @@ func TestVirtualTimeSaysWhyARunCannotEnd(t *testing.T) {
 
 // Time passes for every run, whoever started it, and a step holds time up only while its run lives.
 func TestVirtualTimePassesBesideAbandonedRunsAndSteps(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	began := make(chan struct{})
 	hang := workflows.NewStep("hang", func(ctx context.Context, _ any) (any, error) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -40,6 +41,7 @@ func expectNextPositions(t *testing.T, what string, r *client.Reader, want []eve
 }
 
 func TestAWhereHasNoGapAndNoRepeatWhenItsNodeIsKilled(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, 3*time.Minute)

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -98,6 +99,7 @@ func sequence(first, last int) (list []int) {
 // Whatever a worker of the configuration file does, and however often it is killed, the
 // node lives on and each event takes effect once; at the node's end no process is left.
 func TestANodeOutlivesItsWorkers(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, api, pids := startWithWorkers(t, 1)
 	ctx := within(t, time.Minute)
@@ -148,6 +150,7 @@ func TestANodeOutlivesItsWorkers(t *testing.T) {
 
 // A killed node takes its workers with it.
 func TestNoWorkerOutlivesAKilledNode(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
 		t.Skip("only Linux kills them")
@@ -201,6 +204,7 @@ func expectDead(t *testing.T, ctx context.Context, c *client.Client, name string
 // An event whose handler ends the node in which it runs is given up all the same, on one
 // node and on three, and holds up nothing but its key.
 func TestAnEventThatKillsItsNodeIsGivenUp(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
@@ -264,6 +268,7 @@ func nurse(t *testing.T, ctx context.Context, c *cluster.Cluster) (deaths int) {
 // An event that kills the process of its member, again and again, is given up; those that
 // were with the same member each time are not.
 func TestAnEventThatKillsItsMemberSparesThoseBesideIt(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 1)
 	ctx := within(t, time.Minute)

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -102,6 +103,7 @@ func (f *flowTest) oneEffect(run client.RunID) {
 type takes map[string]string
 
 func TestAWorkerKilledInAStepCountsAnAttempt(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := newFlowTest(t, 1)
 	first := f.worker("first", "slow")
@@ -117,6 +119,7 @@ func TestAWorkerKilledInAStepCountsAnAttempt(t *testing.T) {
 
 // Between the end of a step and the commit of its result, nobody is there to commit it.
 func TestALeaderOrAllNodesKilledBetweenStepAndJournal(t *testing.T) {
+	slow.Test(t)
 	for name, kill := range map[string]func(f *flowTest){
 		"leader":    func(f *flowTest) { must(f.T, leader(f.T, f.c).Kill()) },
 		"all nodes": func(f *flowTest) { must(f.T, f.c.KillAll()) },
@@ -144,6 +147,7 @@ func TestALeaderOrAllNodesKilledBetweenStepAndJournal(t *testing.T) {
 // A worker that stands still for longer than its session comes back in the middle of a
 // step that another has done.
 func TestTwoWorkersHaveARunAfterAPause(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := newFlowTest(t, 1)
 	first := f.worker("first", "slow")
@@ -164,6 +168,7 @@ func TestTwoWorkersHaveARunAfterAPause(t *testing.T) {
 }
 
 func TestRunsStayWithTheWorkersOfTheirVersion(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := newFlowTest(t, 1)
 	old := f.worker("old", "v1")
@@ -193,6 +198,7 @@ func TestRunsStayWithTheWorkersOfTheirVersion(t *testing.T) {
 // has its run paused with the reason. The node, the worker and other runs live on, and
 // the run does once the code is mended.
 func TestBrokenCodePausesItsRunAlone(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := newFlowTest(t, 1)
 	broken := f.worker("broken", "broken")
@@ -225,6 +231,7 @@ func TestBrokenCodePausesItsRunAlone(t *testing.T) {
 }
 
 func TestBadInputToRunsIsATypedError(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := newFlowTest(t, 1)
 	f.worker("w", "strict")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -52,6 +53,7 @@ var flowFaults = []struct {
 // Leader, followers, all nodes and workers are killed at random, and workers stand still
 // beyond their sessions. In the end each run has its result and each effect once.
 func TestEachRunEndsAndHasItsEffectsOnceWhoeverIsKilled(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rounds, batch := len(flowFaults), 84 // 500 runs
 	if soak() {

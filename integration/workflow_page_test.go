@@ -9,11 +9,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/integration/guide"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 // The page's commands for retry and complete need a run in trouble, so each gets one here.
 func TestCommandsThatRepairARunWork(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	chapters, err := guide.Read("../docs/workflows-operating.md")
 	must(t, err)

@@ -9,11 +9,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 // A run that was started is known to whoever waits for it, also at a node that is behind.
 func TestARunIsWaitedForAtANodeThatIsBehind(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := start(t, 3)
 	ctx := within(t, time.Minute)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -25,6 +26,7 @@ func tallyFlows(*client.Client) []workflows.Defined {
 }
 
 func TestEachUpdateCountsOnceWhileRunsContinueAndLeadersDie(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	f := newFlowTest(t, 3)
 	f.worker("w", "tally")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/store"
 )
@@ -170,6 +171,7 @@ func cleanPlay(t *testing.T, pieces int, packs bool) (first, second int, digests
 }
 
 func TestACrashAtAnyStepLosesNothingThatTheStateHas(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, pieces := range []int{1, allPieces} {
 		crashAtEveryStep(t, pieces, false)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/store"
 )
 
@@ -76,6 +77,7 @@ func (p *play) requireRightOrCorrupt(t *testing.T, name string) (found bool) {
 }
 
 func TestABitThatFlippedIsFoundOrDoesNotMatter(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, packs := range []bool{false, true} {
 		t.Run(fmt.Sprintf("packs %t", packs), func(t *testing.T) {
@@ -122,6 +124,7 @@ func flipBits(t *testing.T, packs bool) {
 // A damaged branch page sends a search for a name to a leaf where it cannot be.
 // Opening a file finds that; here the damage comes while the file is open.
 func TestABranchPageThatChangesHidesNoName(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	dir, n := t.TempDir(), newNode(0)
 	j := mustOpen(t, dir, Mark{}, Config{RunBytes: 1})

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/store"
 )
@@ -181,6 +182,7 @@ func TestErasedFilesAreTheSameHoweverEventsWent(t *testing.T) {
 }
 
 func TestACrashWhileErasingLeavesWholeFiles(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, purges := purgedPlay(t)
 	steps := fault.Record()

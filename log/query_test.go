@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // longJournal has lists of many rows, in a sealed segment, in runs, in signatures
@@ -40,6 +41,7 @@ func longJournal(t testing.TB) (*Journal, []Record) {
 }
 
 func TestLongListsEqualAModel(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	j, all := longJournal(t)
 	s := j.current.Load()

@@ -6,11 +6,13 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/store"
 )
 
 // The segments of a long history are checked after the start, or by their first reader.
 func TestTheRestIsCheckedLater(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	dir := t.TempDir()
 	n := newNode(64 << 10)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/store"
 )
@@ -214,6 +215,7 @@ func (p *play) retaining(seam fault.Seam, first *event.Position) (err error) {
 }
 
 func TestACrashAtAnyStepOfRetentionLosesNothingFromFirstOn(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	clean, first := newPlay(t), event.Position(0)
 	record := fault.Record()

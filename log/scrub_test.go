@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/store"
 )
 
@@ -30,6 +31,7 @@ func scrubAll(t *testing.T, j *Journal, pace store.Pace) (found []error) {
 
 // A scrub may pass over a bit in a page that nothing uses, which no reader sees.
 func TestScrubFindsEveryFlipThatAReaderCouldMeet(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, packs := range []bool{false, true} {
 		t.Run(fmt.Sprintf("packs %t", packs), func(t *testing.T) {

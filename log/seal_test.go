@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // rolled returns a journal of two segments of which the first is complete and not
@@ -70,6 +71,7 @@ func TestASegmentIsReadWhileItIsSealedInPieces(t *testing.T) {
 }
 
 func TestALongListIsSealedWithoutStandingInMemory(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	n := newNode(4 << 20)
 	j := mustOpen(t, t.TempDir(), Mark{}, Config{RunBytes: 1 << 20})

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault/trace"
 	"github.com/edri-io/edri/store"
 )
@@ -84,6 +85,7 @@ func requireTrace(t *testing.T) {
 // synced, before the new file is made; that has its name durably before records go to
 // it; they are synced before the flush returns; and then the old one is sealed.
 func TestOrderOfSyncsOfARoll(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	requireTrace(t)
 	p := &play{history: tracedHistory(), dir: filepath.Join(t.TempDir(), "journal"), cfg: Config{RunBytes: 700}}
@@ -115,6 +117,7 @@ func TestOrderOfSyncsOfARoll(t *testing.T) {
 // changes files, or makes the call fail once: inside bbolt's commits too, which
 // the seam does not reach.
 func TestAnyFailedSystemCallLosesNothing(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	requireTrace(t)
 	for call, atLeast := range map[string]int{

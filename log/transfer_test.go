@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/store"
 )
 
@@ -107,6 +108,7 @@ func TestOnlyASealedSegmentOfTheDigestIsOpened(t *testing.T) {
 }
 
 func TestDamageOfACopyIsFoundOrDoesNotMatter(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	j := sealedJournal(t)
 	s := j.Segments()[0]

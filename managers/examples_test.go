@@ -8,12 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	_ "github.com/edri-io/edri/internal/base/uncached"
 	"github.com/edri-io/edri/managers"
 )
 
 // The workers of examples/workers do the same, in the languages that this machine has.
 func TestExampleWorkers(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		command []string

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/managers/managerstest"
 )
@@ -178,6 +179,7 @@ func alive(pid int) bool {
 }
 
 func TestAWorkerProcessThatMisbehavesIsEnded(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for mode, want := range map[string]string{
 		"dies":            "ended with exit status 3; its last words: out of paper",
@@ -263,6 +265,7 @@ func TestKillEndsRunWithAllThatItsProcessesStarted(t *testing.T) {
 }
 
 func TestAnEventThatKillsItsProcessAloneMakesNoOtherWait(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	o := open(t, "dies", 1, managers.Config{Subscription: event.Subscription{MaxDeliver: 6}}, managers.Process{})
 	o.reasons()
@@ -277,6 +280,7 @@ var daemonLine = regexp.MustCompile(`line="daemon (\d+)"`)
 // A child that has left the group of a process cannot be ended with it, but must not keep the
 // events of the process either.
 func TestAProcessThatLeftTheGroupHoldsNothingUp(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	o := open(t, "leaves a daemon", 1, managers.Config{Subscription: event.Subscription{MaxDeliver: 1}}, managers.Process{})
 	t.Cleanup(func() {
@@ -303,6 +307,7 @@ func TestAProcessIsStartedAgainSoonerIfItWasOfUse(t *testing.T) {
 }
 
 func TestNoEventIsTriedWhileNoWorkerProcessIsReady(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		mode, command, want string
@@ -338,6 +343,7 @@ func TestTheMemberLeavesWhenItsLastProcessIsGone(t *testing.T) {
 
 // Heartbeats that nobody reads so fast fill the pipe, and their writer waits.
 func TestAWorkerProcessThatFloodsHeartbeatsIsSlowedDown(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	o := open(t, "beats without end", 1, managers.Config{}, managers.Process{})
 	o.until("its answer is read behind them", func() bool { return len(o.out()) == 1 })
@@ -349,6 +355,7 @@ func TestAWorkerProcessThatFloodsHeartbeatsIsSlowedDown(t *testing.T) {
 }
 
 func TestAWorkerProcessAnswers(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	// Those that end behind their answer may take an attempt of the next event along.
 	for mode, count := range map[string]int{"echoes": 3, "beats": 2, "answers and dies": 1, "answers twice": 1} {
@@ -412,6 +419,7 @@ func TestAWorkerProcessHasSeveralDeliveries(t *testing.T) {
 
 // Whatever a poison takes along at its first attempts, from its third on it dies alone.
 func TestAnEventThatKillsItsProcessSparesThoseBesideIt(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, instances := range []int{1, 3} {
 		t.Run(fmt.Sprint(instances, " instances"), func(t *testing.T) {

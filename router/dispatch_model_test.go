@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/log"
 )
 
@@ -52,6 +53,7 @@ const worldName = "s"
 // dead letter, and those of one key in their order. Where dead letters hold their keys back, that
 // is so with those that are redriven too.
 func TestWhateverHappensEachEventIsSettledOnce(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		dir, err := os.MkdirTemp("", "edri-router-")

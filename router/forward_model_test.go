@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/forward"
 )
 
@@ -45,6 +46,7 @@ type transfer struct {
 }
 
 func TestWhateverHappensARequestHasOneEffectInAllClusters(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		dir, err := os.MkdirTemp("", "edri-router-")

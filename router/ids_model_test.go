@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // work is a piece of work as the model knows it.
@@ -44,6 +45,7 @@ type idModel struct {
 }
 
 func TestTheSameWorkHasTheSameIDAndOtherWorkAnother(t *testing.T) {
+	slow.Test(t)
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			keys, works := map[work]string{}, map[string]work{}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -120,6 +121,7 @@ func TestToContinueLetsTheHeldEventsGo(t *testing.T) {
 }
 
 func TestMuchThatIsHeldBackIsAnAlarm(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newStage(t)
 	config := keeping()
@@ -150,6 +152,7 @@ func TestMuchThatIsHeldBackIsAnAlarm(t *testing.T) {
 }
 
 func TestLongHeldEventsAreAnAlarm(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newStage(t)
 	config := keeping()

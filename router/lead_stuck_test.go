@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // alarm returns the alarm of a subscription, "" if there is none.
@@ -38,6 +39,7 @@ func patient(typ string) *edriv1.SubscriptionConfig {
 }
 
 func TestABacklogWithoutMembersIsAnAlarm(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newStage(t)
 	s.subscribe("s", patient("a"))
@@ -66,6 +68,7 @@ func TestABacklogWithoutMembersIsAnAlarm(t *testing.T) {
 }
 
 func TestAStuckKeyIsNamedAndAnAlarmEndsWithSteadyProgress(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newStage(t)
 	s.subscribe("s", patient("a"))
@@ -115,6 +118,7 @@ func TestAStuckKeyIsNamedAndAnAlarmEndsWithSteadyProgress(t *testing.T) {
 }
 
 func TestManyStuckSubscriptionsAreCounted(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newStage(t)
 	for n := range maxStuckTold + 3 {
@@ -130,6 +134,7 @@ func TestManyStuckSubscriptionsAreCounted(t *testing.T) {
 
 // A push to a receiver that never answers is such a member.
 func TestFirstAttemptsThatFinishNothingAreAnAlarm(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newStage(t)
 	config := patient("a")
@@ -152,6 +157,7 @@ func TestFirstAttemptsThatFinishNothingAreAnAlarm(t *testing.T) {
 }
 
 func TestTheAlarmOfAStuckPushTellsOfItsTarget(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newStage(t)
 	config := patient("a")

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -243,6 +244,7 @@ func (g *guest) handle(m *Member, p event.Position) {
 // Members come, settle and go, while the leader hands out, is asked how it is, and leads
 // anew: each event is acknowledged once.
 func TestMembersComeAndGoBesideTheLeader(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p := newPost(t)
 	stopped := make(chan struct{})

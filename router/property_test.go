@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -30,6 +31,7 @@ var playNames = []string{"a", "b"}
 // generation is exactly one of done, pending and dead, nothing is left over, and
 // retention stops exactly where something is needed.
 func TestMachineDoesWhatTheModelSays(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		dir, err := os.MkdirTemp("", "edri-router-")

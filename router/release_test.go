@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -89,6 +90,7 @@ func TestWhatIsLostIsSettled(t *testing.T) {
 
 // A generation whose pin lags behind the events that it needs loses nothing.
 func TestReleaseLosesNothingThatIsNotNeeded(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := newHall(t)
 	h.publish(3000)

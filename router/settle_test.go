@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
@@ -226,6 +227,7 @@ func TestRowsOfWhatIsDoneAreTrimmed(t *testing.T) {
 
 // One operation trims a part only: those after it trim the rest.
 func TestTrimmingIsSpreadOverOperations(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := newHall(t)
 	h.publish(1)

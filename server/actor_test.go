@@ -8,11 +8,13 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/poison"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
 // Whoever takes a role away looks for the things that its holder has made.
 func TestSubscriptionsAndSchedulesNameWhoGaveThemTheirSettings(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.bind("ann", access.Worker)
@@ -43,6 +45,7 @@ func TestSubscriptionsAndSchedulesNameWhoGaveThemTheirSettings(t *testing.T) {
 
 // The leader reads a subscription's backlog ahead, and keeps the records after their reader has moved on.
 func TestDeliveriesOfABacklogNameTheirOwnActors(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	poison.Enable()
 	g := newGate(t)

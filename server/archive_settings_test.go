@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestMistakesInTheArchivesSettingsAreNamed(t *testing.T) {
@@ -33,6 +35,7 @@ func TestMistakesInTheArchivesSettingsAreNamed(t *testing.T) {
 }
 
 func TestANodeStartsWithoutItsArchivesFolderAndMetricsTell(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	cfg := single(t)
 	cfg.Archive = filepath.Join(t.TempDir(), "mount")

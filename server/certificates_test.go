@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
 )
 
@@ -102,6 +103,7 @@ func (r running) awaitReady(t *testing.T) {
 }
 
 func TestANodeWithCertificatesServesOnlyTheirHolders(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	certs := newCertified(t)
 	cfg := single(t)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
@@ -54,6 +55,7 @@ func (a checkedAppend) commit(n *linked) checkedOutcome {
 
 // In each round, three nodes check each other's streams in a circle. So one commit at least must hold, and one must fail.
 func TestRacingStreamChecksAreLinearizable(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	nodes := clusterOfThree(t)
 	for _, n := range nodes {

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Tests of a member's stream without the Go client: a peer that has misunderstood the
@@ -191,6 +192,7 @@ func (p *peer) ends() string {
 }
 
 func TestAStreamThatIsNoMembersIsRefused(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	d := newDesk(t)
 	d.subscribe("s", &edriv1.SubscriptionConfig{})
@@ -228,6 +230,7 @@ func TestAStreamThatIsNoMembersIsRefused(t *testing.T) {
 
 // A token settles its own event alone, and only who has a delivery extends it.
 func TestTokensOfAStreamSettleWhatTheyAreOf(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	d := newDesk(t)
 	d.subscribe("s", &edriv1.SubscriptionConfig{})
@@ -282,6 +285,7 @@ func TestTokensOfAStreamSettleWhatTheyAreOf(t *testing.T) {
 
 // No more is delivered than was asked for; an ack asks for nothing.
 func TestAStreamGetsWhatItAsksFor(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	d := newDesk(t)
 	d.subscribe("s", &edriv1.SubscriptionConfig{})
@@ -313,6 +317,7 @@ func TestAStreamGetsWhatItAsksFor(t *testing.T) {
 // A peer that asks for much and reads nothing loses its unanswered deliveries to the
 // others, and neither they nor the end of the node wait for it.
 func TestAStreamThatIsNotReadHoldsNobodyUp(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	d := newDesk(t)
 	d.subscribe("s", &edriv1.SubscriptionConfig{AckWait: int64(time.Second), MaxDeliver: 100, Backoff: []int64{int64(time.Millisecond)}})
@@ -347,6 +352,7 @@ func TestAStreamThatIsNotReadHoldsNobodyUp(t *testing.T) {
 
 // A leader is ready a moment before its loops have begun.
 func TestANewLeaderTakesAMemberBeforeItsRouterHasBegun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	begin := make(chan struct{})
 	d := deskAt(t, startWith(t, single(t), Options{Tune: func(c *consensus.Config) {

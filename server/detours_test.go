@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -55,6 +56,7 @@ func newVault(t *testing.T) *gate {
 }
 
 func TestNoWayLeadsRoundTheRights(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newVault(t)
 	for _, detour := range []struct {

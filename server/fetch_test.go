@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestFetchesAreHeldToBoundsAndRights(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.bind("ann", access.Worker)

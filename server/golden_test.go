@@ -17,6 +17,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -85,6 +86,7 @@ func backupIsRestored(t *testing.T, dir string) {
 
 // Nothing ends the runs of a copy that is paused: who waits for one is told so.
 func TestWaitersOfAPausedCopyAreToldWhy(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	cfg := single(t)
 	file := filepath.Join(t.TempDir(), "backup.edri")

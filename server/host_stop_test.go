@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/managers"
 )
@@ -40,6 +41,7 @@ func hostBusyTunnel(ctx context.Context, t *testing.T, n running) {
 }
 
 func TestANodeThatHostsABusyTunnelStopsInTime(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()

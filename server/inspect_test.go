@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
@@ -72,6 +73,7 @@ func storyText(ctx context.Context, c *client.Client, p event.Position) (string,
 }
 
 func TestAStoryFollowsDeliveriesRunsAndRequests(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	await(g.ctx, t, "the first interval of the rates", func() bool {
@@ -190,6 +192,7 @@ func TestRatesKeepAnHourAndLeaveOutTimesWithoutReadiness(t *testing.T) {
 }
 
 func TestCallersLearnWhoTheyAre(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.bind("nobody")
@@ -209,6 +212,7 @@ func TestCallersLearnWhoTheyAre(t *testing.T) {
 }
 
 func TestAPendingEventIsRetriedNowOrSkipped(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.fine(g.admin.Subscribe(g.ctx, event.Subscription{Name: "s", Stream: "a", OrderingKey: event.OrderByStream, Backoff: []time.Duration{time.Hour}}, managers.Start{}))
@@ -263,6 +267,7 @@ func TestAPendingEventIsRetriedNowOrSkipped(t *testing.T) {
 }
 
 func TestAStoryBeginsAtAScheduleAndCrossesALink(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	site, hub := newLinked(t, single(t)), newLinked(t, single(t))
 	site.link("hub", hub, client.LinkConfig{Send: []string{"day.ended"}, Receive: []string{"done"}})

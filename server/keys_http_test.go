@@ -8,12 +8,15 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // curl finds a request of a transcript: procedure, body, and the least that the answer has.
 var curl = regexp.MustCompile(`(?m)^curl -s http://127\.0\.0\.1:7420(/edri\.v1\.\w+/\w+) -H 'content-type: application/json' \\\n  -d '(.*)'\n# (.*)$`)
 
 func TestHTTPCallsGetTheirAnswers(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, transcript := range []string{"keys", "workflows"} {
 		t.Run(transcript, func(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -48,6 +49,7 @@ func codeIs(t *testing.T, what string, err error, want event.Code) {
 }
 
 func TestKeysOfANode(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, ctx := withKeys(t)
 	info := must[client.BucketInfo](t)(c.CreateBucket(ctx, "b", client.BucketConfig{History: 3}))
@@ -92,6 +94,7 @@ func TestKeysOfANode(t *testing.T) {
 }
 
 func TestBadKeysAreRefusedByName(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, ctx := withKeys(t)
 	b := c.Bucket("default")
@@ -121,6 +124,7 @@ func TestBadKeysAreRefusedByName(t *testing.T) {
 
 // Only the keys append events that look like the change of a key.
 func TestNobodyElseAppendsToTheStreamsOfKeys(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, ctx := withKeys(t)
 	must[event.Position](t)(c.Bucket("default").Put(ctx, "k", []byte("v"), client.PutOptions{}))
@@ -144,6 +148,7 @@ func TestNobodyElseAppendsToTheStreamsOfKeys(t *testing.T) {
 
 // All of a commit, keys beside events, or nothing.
 func TestKeysChangeTogetherWithEvents(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, ctx := withKeys(t)
 	e := event.Event{ID: "1", Source: "/test", Type: "test"}
@@ -174,6 +179,7 @@ func TestKeysChangeTogetherWithEvents(t *testing.T) {
 
 // A watch is told whole commits in their order, from wherever it goes on.
 func TestAWatchTellsWholeCommits(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, ctx := withKeys(t)
 	b := c.Bucket("default")
@@ -249,6 +255,7 @@ func TestAWatchSaysWhereHistoryIsGone(t *testing.T) {
 }
 
 func TestExpiryIsTold(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, ctx := withKeys(t)
 	b := c.Bucket("default")
@@ -270,6 +277,7 @@ func TestExpiryIsTold(t *testing.T) {
 
 // The cursor of a watch that tells nothing goes on while others are busy.
 func TestAWatchSaysHowFarItIsWhileOthersAreBusy(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, ctx := withKeys(t)
 	b := c.Bucket("default")
@@ -301,6 +309,7 @@ func TestAWatchSaysHowFarItIsWhileOthersAreBusy(t *testing.T) {
 
 // A worker of any language reads keys, and changes them in the commit of its ack.
 func TestAProcessWorkerReadsAndChangesKeys(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, ctx := withKeys(t)
 	must[event.Position](t)(c.Bucket("default").Put(ctx, "rate", []byte("7"), client.PutOptions{}))
@@ -354,6 +363,7 @@ read -r stop
 
 // A node that stops ends the streams of its readers, and is not held back by them.
 func TestReadersDoNotHoldTheirNodeBack(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := start(t, single(t))
 	c := must[*client.Client](t)(client.New(client.Config{Servers: []string{s.URL()}}))

@@ -7,10 +7,12 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // A long key and a deleted bucket have no subject by which a watch could be found.
 func TestEachChangeWakesItsWatches(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, ctx := withKeys(t)
 	must[client.BucketInfo](t)(c.CreateBucket(ctx, "b", client.BucketConfig{}))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // limited makes a token whose principal may do much, but not at once.
@@ -21,6 +22,7 @@ func (g *gate) limited(name string, limit client.RoleLimit) {
 }
 
 func TestARoleAtItsLimitIsOverloaded(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.limited("slow", client.RoleLimit{Requests: 1})
@@ -64,6 +66,7 @@ func TestARoleAtItsLimitIsOverloaded(t *testing.T) {
 // The client needs no help to keep to a limit, be it of requests or of bytes, also where all goes
 // over one long stream.
 func TestTheClientKeepsToTheLimitOfItsRole(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	for name, c := range map[string]struct {

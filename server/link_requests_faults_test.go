@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/integration/line"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // clusterOfThree returns the nodes of one cluster. The client of each node follows the leader.
@@ -39,6 +40,7 @@ func clusterOfThree(t *testing.T) (nodes []*linked) {
 // A shop of three nodes reaches two sites through a switch, and one of them directly too. All lines fail by
 // turns, the switch starts again, and the shop loses its leader.
 func TestUnderFaultsEachRequestHasOneEffectInAllClusters(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	seed, rounds := uint64(1), 16
 	if os.Getenv("EDRI_SOAK") != "" {

@@ -10,10 +10,12 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/line"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
 func TestALateResponseCrossesALink(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := clusters(t, 2)
 	shop, bank := c[0], c[1]
@@ -88,6 +90,7 @@ func (n *linked) responseEffectIDs(bank *linked, requests ...string) map[string]
 }
 
 func TestAResponseOverALinkKeepsItsEffectIDsAfterARestore(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := clusters(t, 2)
 	shop, bank := c[0], c[1]

@@ -7,10 +7,12 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
 func TestASwitchDeletesTheSubscriptionOfARemovedSite(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := clusters(t, 2)
 	hub, paris := c[0], c[1]
@@ -31,6 +33,7 @@ func TestASwitchDeletesTheSubscriptionOfARemovedSite(t *testing.T) {
 }
 
 func TestASwitchDeletesTheSubscriptionOfASiteThatIsGoneForGood(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := clusters(t, 2)
 	hub, paris := c[0], c[1]
@@ -44,6 +47,7 @@ func TestASwitchDeletesTheSubscriptionOfASiteThatIsGoneForGood(t *testing.T) {
 }
 
 func TestALinkLeavesAProgramsSubscriptionAlone(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := clusters(t, 2)
 	site, hub := c[0], c[1]
@@ -67,6 +71,7 @@ func TestALinkLeavesAProgramsSubscriptionAlone(t *testing.T) {
 
 // A side is put back to a backup that it made while the handler worked, or before the request came.
 func TestARequestHasOneEffectAfterARestoreInItsMiddle(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, when := range []string{"asking side", "answering side", "answering side, before the request"} {
 		t.Run(when, func(t *testing.T) {

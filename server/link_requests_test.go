@@ -13,11 +13,13 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/line"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/forward"
 	"github.com/edri-io/edri/managers"
 )
 
 func TestARequestCrossesALink(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	bothWays(t, stock, func(t *testing.T, asking, answering *linked, link func() (*linked, string)) {
 		dials, subscription := link()
@@ -81,6 +83,7 @@ func TestARequestCrossesALink(t *testing.T) {
 }
 
 func TestSitesShareTheRequestsOfASwitch(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := clusters(t, 4)
 	hub, shop, paris, rome := c[0], c[1], c[2], c[3]
@@ -130,6 +133,7 @@ func TestSitesShareTheRequestsOfASwitch(t *testing.T) {
 }
 
 func TestASiteReceivesTheTypesThatItsSubscriptionsName(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := clusters(t, 4)
 	hub, office, paris, rome := c[0], c[1], c[2], c[3]
@@ -165,6 +169,7 @@ func TestASiteReceivesTheTypesThatItsSubscriptionsName(t *testing.T) {
 }
 
 func TestRequestsDoNotGoRound(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, connect := range map[string]func(c []*linked){
 		"each other": func(c []*linked) {
@@ -209,6 +214,7 @@ func TestRequestsDoNotGoRound(t *testing.T) {
 }
 
 func TestASiteThatIsCutOffKeepsItsRequests(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := clusters(t, 3)
 	hub, paris, rome := c[0], c[1], c[2]
@@ -254,6 +260,7 @@ func TestASiteThatIsCutOffKeepsItsRequests(t *testing.T) {
 }
 
 func TestForwardedRequestsNeedTheRightsOfBothEnds(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := clusters(t, 2)
 	site, hub := c[0], c[1]
@@ -317,6 +324,7 @@ func TestForwardedRequestsNeedTheRightsOfBothEnds(t *testing.T) {
 
 // The demand of a site reaches a switch behind its own, outlasts a restart there, and goes again.
 func TestARequestPassesTwoSwitches(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, far := clusters(t, 3), newLinked(t, fixed(t))
 	near, paris, shop := c[0], c[1], c[2]

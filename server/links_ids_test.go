@@ -5,10 +5,12 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
 func TestCopiesWithCountedIDsAreKnownByTheirFirstCluster(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	north, south, hq := newLinked(t, single(t)), newLinked(t, single(t)), newLinked(t, single(t))
 	bill := func(n *linked, id, typ, data string) {

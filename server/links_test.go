@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
 	"github.com/edri-io/edri/managers"
 )
@@ -145,6 +146,7 @@ func (n *linked) secret(name, text string) {
 var anyType = []string{"*"}
 
 func TestALinkCopiesTheChosenEventsBothWays(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	site, hub := newLinked(t, single(t)), newLinked(t, single(t))
 	site.put("eu/1:order.placed:a0")
@@ -202,6 +204,7 @@ func TestALinkCopiesTheChosenEventsBothWays(t *testing.T) {
 }
 
 func TestTwoClustersHaveOneLink(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	a, b := newLinked(t, single(t)), newLinked(t, single(t))
 	a.link("b", b, client.LinkConfig{Send: anyType})
@@ -248,6 +251,7 @@ func TestBadLinksAreRefused(t *testing.T) {
 }
 
 func TestARingCopiesAnEventOnceToEachCluster(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	a, b, c := newLinked(t, single(t)), newLinked(t, single(t)), newLinked(t, single(t))
 	for from, to := range map[*linked]*linked{a: b, b: c, c: a} {
@@ -268,6 +272,7 @@ func TestARingCopiesAnEventOnceToEachCluster(t *testing.T) {
 }
 
 func TestARefusedEventStopsTheLinkUntilItIsSkipped(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, sends := range map[string]bool{"sent": true, "received": false} {
 		t.Run(name, func(t *testing.T) {
@@ -314,6 +319,7 @@ func TestARefusedEventStopsTheLinkUntilItIsSkipped(t *testing.T) {
 }
 
 func TestALinkNeedsItsSecretsAndRights(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	certs, cfg := newCertified(t), single(t)
 	cfg.TLS = certs.node("n1")
@@ -376,6 +382,7 @@ func TestALinkNeedsItsSecretsAndRights(t *testing.T) {
 }
 
 func TestALinkSaysThatTheOtherSideKnowsNoLinks(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	old := httptest.NewUnstartedServer(http.NotFoundHandler())
 	old.Config.Protocols = new(http.Protocols)
@@ -407,6 +414,7 @@ func restored(t *testing.T, backup, listen string) *linked {
 }
 
 func TestALinkGoesOnAfterRestores(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	site, hub := newLinked(t, single(t)), newLinked(t, fixed(t))
 	id := site.link("hub", hub, client.LinkConfig{Send: anyType, Receive: anyType}).Cluster

@@ -15,6 +15,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc/oidctest"
 
 	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestHoldersOfOpenIDTokensHaveTheirRoles(t *testing.T) {
@@ -59,6 +60,7 @@ func TestHoldersOfOpenIDTokensHaveTheirRoles(t *testing.T) {
 
 // A node that joins while the issuer is down must not tell callers that their tokens are wrong.
 func TestANodeWithoutTheIssuersKeysIsUnavailable(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	down := httptest.NewServer(http.NotFoundHandler())
 	defer down.Close()

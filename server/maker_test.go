@@ -5,9 +5,11 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestAMakersClientHasTheMakersCurrentRights(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.bind("maker", access.Reader, access.Writer)

@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/client/clienttest"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/managers/managerstest"
 )
@@ -35,6 +36,7 @@ func clientOf(t *testing.T, s running) *client.Client {
 }
 
 func TestServersOwnClientIsAClusterForManagers(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := start(t, single(t))
 	managerstest.Run(t, func(t *testing.T) managerstest.Harness { return clienttest.Harness(clientOf(t, s)) })
@@ -117,6 +119,7 @@ while :; do sleep 1; done
 
 // The patience of a stop is much shorter than that of a manager.
 func TestAStopLeavesNothingOfAWorkerThatHangs(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	if runtime.GOOS == "windows" {
 		t.Skip("needs sh")
@@ -198,6 +201,7 @@ func await(ctx context.Context, t *testing.T, what string, holds func() bool) {
 
 // A manager that cannot run is no reason for the node to end.
 func TestAManagerThatIsWrongDoesNotEndTheNode(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var wrong []*managers.Manager
 	empty, err := managers.New("no-handler", managers.Config{})
@@ -258,6 +262,7 @@ func (l *lines) Handle(ctx context.Context, r slog.Record) error {
 
 // Without TLS a node's own client has no credential but the node's socket.
 func TestTheServersOwnClientWorksInAClosedCluster(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	cfg := single(t)
 	cfg.DataDir = shortDir(t)

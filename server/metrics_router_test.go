@@ -11,11 +11,13 @@ import (
 
 	"github.com/edri-io/edri/client/clienttest"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
 // The metrics of the leader show a manager's work.
 func TestMetricsTellWhatIsDelivered(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	m, err := managers.New("clerk", managers.Config{
 		Subscription: event.Subscription{MaxDeliver: 2, Backoff: []time.Duration{time.Millisecond}},

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
 	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/managers"
@@ -22,6 +23,7 @@ import (
 )
 
 func TestAlarmsShowRunsOnlyToTheirReaders(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	pay := workflows.NewStep("pay", func(context.Context, int) (int, error) {
@@ -48,6 +50,7 @@ func TestAlarmsShowRunsOnlyToTheirReaders(t *testing.T) {
 }
 
 func TestTheRoleLinkHoldsEventsNoLongerThanTheDefault(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.bind("site", access.Link)
@@ -65,6 +68,7 @@ func TestTheRoleLinkHoldsEventsNoLongerThanTheDefault(t *testing.T) {
 }
 
 func TestARevokedKeyEndsItsSocketsAndTunnels(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	certs, cfg := newCertified(t), single(t)
 	cfg.TLS = certs.node("n1")

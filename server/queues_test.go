@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
@@ -57,6 +58,7 @@ func (g *gate) unread(id string) uint64 {
 }
 
 func TestNarrowRolesWithQueuesAndSignals(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newSecureGate(t)
 	g.do(access.Admin, `{"defineWorkflow":{"name":"mine","version":1}}`, `{"defineWorkflow":{"name":"payroll","version":1}}`,
@@ -146,6 +148,7 @@ done
 `
 
 func TestHandlersStartAndSignalRunsAndDelayEvents(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	if runtime.GOOS == "windows" {
 		t.Skip("needs sh")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // role gives a new token a role of its own. Each grant is "VERB,VERB OBJECT NAME,NAME".
@@ -63,6 +64,7 @@ const (
 
 // An operation needs the right to each thing that it finds, not only to the names in its request.
 func TestOperationsNeedTheRightsToWhatTheyFind(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.do(access.Admin, `{"defineWorkflow":{"name":"mine","version":1}}`, `{"defineWorkflow":{"name":"payroll","version":1}}`)

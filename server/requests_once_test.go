@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -69,6 +70,7 @@ func atHomeAndOverALink(t *testing.T, test func(t *testing.T, shop, bank *linked
 }
 
 func TestALateAnswerToARunsRequestHasOneEffect(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	atHomeAndOverALink(t, func(t *testing.T, shop, bank *linked) {
 		begun, goOn := bank.handlesLate()
@@ -88,6 +90,7 @@ func TestALateAnswerToARunsRequestHasOneEffect(t *testing.T) {
 }
 
 func TestARetriedRunGetsTheLateAnswerToItsRequest(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	atHomeAndOverALink(t, func(t *testing.T, shop, bank *linked) {
 		begun, goOn := bank.handlesLate()
@@ -115,6 +118,7 @@ func TestARetriedRunGetsTheLateAnswerToItsRequest(t *testing.T) {
 }
 
 func TestAnIdempotencyKeyCrossesALink(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := clusters(t, 2)
 	shop, hq := c[0], c[1]
@@ -147,6 +151,7 @@ func TestAnIdempotencyKeyCrossesALink(t *testing.T) {
 }
 
 func TestRequestsFollowThePrefixesOfALink(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for subscription, config := range map[string]client.LinkConfig{"edri.ask.l": {Ask: stock}, "edri.answer.stock.*": {Answer: stock}} {
 		t.Run(subscription, func(t *testing.T) {
@@ -207,6 +212,7 @@ func TestPurgingARequestTakesItsResponseAndReason(t *testing.T) {
 }
 
 func TestARequestsIDNeverNamesAnotherAfterARestore(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	n := newLinked(t, fixed(t))
 	c := must[*client.Client](t)(client.New(client.Config{Servers: []string{n.URL()}}))

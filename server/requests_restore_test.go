@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -43,6 +44,7 @@ func (n *linked) lastEffectID(key, eventID string, price int) string {
 }
 
 func TestAKeyRepeatedAfterARestoreGivesLaterHandlersTheSameIDs(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	n := newLinked(t, single(t))
 	n.put("s:t:1")

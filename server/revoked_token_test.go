@@ -13,10 +13,12 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Whoever has a lost token has commits under way, which were checked before it was deleted.
 func TestADeletedTokenIsWorthlessWithinASecond(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	if err := g.admin.SetRole(g.ctx, client.Role{Name: "lost", Grants: []client.Grant{

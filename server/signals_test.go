@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -76,6 +77,7 @@ func resultOf[T any](ctx context.Context, t *testing.T, c *client.Client, run cl
 
 // A run receives each signal that was acknowledged, however close its end is.
 func TestNoAcknowledgedSignalIsLost(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := working(t, workflows.Define("drain", 1, func(ctx workflows.Context, _ struct{}) (int, error) {
 		if _, err := workflows.Signals[int](ctx, "n").Receive(ctx); err != nil {
@@ -111,6 +113,7 @@ func TestNoAcknowledgedSignalIsLost(t *testing.T) {
 
 // A signal that goes with the start of a run is there when the code is called first.
 func TestSignalsOfStartsAreReceived(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c := working(t, workflows.Define("drain", 1, func(ctx workflows.Context, _ struct{}) (int, error) { return drain(ctx, 0) }))
 	began(ctx, t, c, workflows.Start{ID: "first", Type: "drain"})
@@ -147,6 +150,7 @@ func TestSignalsOfStartsAreReceived(t *testing.T) {
 // With the result of a step the code sees the signals that the step sent, and a query sees
 // those that were sent before it.
 func TestSignalsComeBeforeWhatFollowsThem(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var c *client.Client
 	ready := make(chan struct{})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/silence"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // neverAnswersPings makes one request by HTTP/2, with a header of this name. The channel closes with the connection.
@@ -29,6 +30,7 @@ func neverAnswersPings(t *testing.T, address, header string) (net.Conn, <-chan s
 }
 
 func TestANodeCountsBytesAsLifeAndWaitsLongerForALink(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	address := must[*url.URL](t)(url.Parse(start(t, single(t)).URL())).Host
 	_, link := neverAnswersPings(t, address, silence.LinkHeader)

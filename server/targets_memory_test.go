@@ -12,9 +12,11 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestSilentReceiversShareTheMemoryOfPushes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const pushes, events, eventBytes = 3, 20, 100_000
 	cfg := pushing(t)

@@ -9,10 +9,12 @@ import (
 
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
 func TestAPushSendsItsHeadersThroughTheProxy(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	direct, r := newReceiver(t), newReceiver(t)
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {

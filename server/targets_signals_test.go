@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -129,6 +130,7 @@ func (c *carts) shows(id client.RunID, want ...string) {
 }
 
 func TestASignalShowsAsTakenOnlyWhenTheCodeHasReadIt(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := newCarts(t)
 	c.add(1)
@@ -141,6 +143,7 @@ func TestASignalShowsAsTakenOnlyWhenTheCodeHasReadIt(t *testing.T) {
 }
 
 func TestUnreadSignalsOfEventsGoToTheNextRun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, test := range map[string]func(c *carts, first client.RunID){
 		"completed": func(c *carts, first client.RunID) {

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -107,6 +108,7 @@ func (g *gate) awaitDead(name string, reasons ...string) {
 }
 
 func TestAPushActsWithTheCurrentRightsOfItsMaker(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g, r := newGateOf(t, pushing(t)), newReceiver(t)
 	s := ofType("bills", "order.placed", event.Target{Push: r.URL + "/bills", Secret: "bills.key"})
@@ -210,6 +212,7 @@ func TestAConfigWithoutATargetKeepsIt(t *testing.T) {
 }
 
 func TestGonePausesAPushAndSoDoesARestore(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g, r := newGateOf(t, pushing(t)), newReceiver(t)
 	s := ofType("bills", "order.placed", event.Target{Push: r.URL})
@@ -258,6 +261,7 @@ func TestGonePausesAPushAndSoDoesARestore(t *testing.T) {
 }
 
 func TestAnEventThatAlwaysGets503HoldsOnlyItsKey(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g, r := newGateOf(t, pushing(t)), newReceiver(t)
 	picky := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
@@ -298,6 +302,7 @@ func TestAReceiverAnswersRecordedAndUnrecordedRequests(t *testing.T) {
 }
 
 func TestANodeWithoutPushAllowDoesNotPushToItsOwnMachine(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g, r := newGate(t), newReceiver(t)
 	g.subscribe(access.Admin, ofType("bills", "order.placed", event.Target{Push: r.URL}))
@@ -310,6 +315,7 @@ func TestANodeWithoutPushAllowDoesNotPushToItsOwnMachine(t *testing.T) {
 }
 
 func TestEventsStartAndSignalRunsOnceAndInOrder(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	type step struct {
 		ID any `json:"id"`
@@ -375,6 +381,7 @@ func TestEventsStartAndSignalRunsOnceAndInOrder(t *testing.T) {
 
 // A node that lags may still have the member of a subscription whose name another one has taken.
 func TestAMemberLeavesTheEventsOfAnotherGenerationAlone(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.subscribe(access.Admin, event.Subscription{Name: "a", Stream: "orders"})

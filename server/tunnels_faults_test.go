@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -35,6 +36,7 @@ func clientAt(t *testing.T, n running) *client.Client {
 
 // Three of five nodes stop. The caller and the handler are at the other two.
 func TestALiveTunnelFlowsWithoutALeader(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var nodes []running
 	for _, cfg := range peerConfigs(t, 5) {
@@ -69,6 +71,7 @@ func TestALiveTunnelFlowsWithoutALeader(t *testing.T) {
 }
 
 func TestTunnelsPassBetweenTheNodesOfAClosedCluster(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	configs := peerConfigs(t, 3)
 	second, third := start(t, configs[1]), start(t, configs[2])
@@ -82,6 +85,7 @@ func TestTunnelsPassBetweenTheNodesOfAClosedCluster(t *testing.T) {
 
 // TestRevokedEnd in package tunnels measures how soon the other end learns it.
 func TestARevokedTokenEndsItsTunnels(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.bind("reader", access.Reader)

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
@@ -26,6 +27,7 @@ var keptTunnel = client.TunnelOptions{Kept: true}
 func (n *linked) tunneler() tunneler { return tunneler{n.T, n.ctx, n.Client, n.Client} }
 
 func TestARegisteredTypeDecidesWhetherATunnelIsKept(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	u := tunneler{t, g.ctx, g.admin, g.admin}
@@ -49,6 +51,7 @@ func TestARegisteredTypeDecidesWhetherATunnelIsKept(t *testing.T) {
 }
 
 func TestAKeptTunnelEndsAtItsLimit(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	u := newLinked(t, single(t)).tunneler()
 	c := u.open(u.serve(func(_ context.Context, h *textHandler) error {
@@ -97,6 +100,7 @@ func TestAHandlerGreetsOnce(t *testing.T) {
 }
 
 func TestAKeptTunnelGoesOnAfterARestore(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	original := newLinked(t, fixed(t))
 	u, typ := original.tunneler(), newTunnelType[string, string]()
@@ -131,6 +135,7 @@ func (i *installs) Write(p []byte) (int, error) {
 }
 
 func TestAKeptTunnelGoesOnAtANodeThatNeededASnapshot(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	configs := peerConfigs(t, 3)
 	for i := range configs {
@@ -159,6 +164,7 @@ func TestAKeptTunnelGoesOnAtANodeThatNeededASnapshot(t *testing.T) {
 }
 
 func TestOnlyAdministratorsReadTheFramesOfOthers(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.bind("other", access.Reader, access.Writer, access.Worker)
@@ -210,6 +216,7 @@ func TestOnlyAdministratorsReadTheFramesOfOthers(t *testing.T) {
 
 // The caller has detached, so no node has a session with its token.
 func TestARevokedTokenEndsTheTunnelOfAnAbsentCaller(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.bind("caller", access.Writer)
@@ -233,6 +240,7 @@ func TestARevokedTokenEndsTheTunnelOfAnAbsentCaller(t *testing.T) {
 
 // The second tunnel uses up all its attempts before the first is idle.
 func TestAnAbandonedTunnelGivesUpItsSlotAndGoesOnLater(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	u, typ := newLinked(t, single(t)).tunneler(), newTunnelType[string, string]()
 	serveTunnels(u, typ, managers.Config{Tunnels: 1}, func(_ context.Context, h *textHandler) error {

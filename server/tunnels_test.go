@@ -14,11 +14,13 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
 
 func TestTunnels(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, _ := withKeys(t)
 	ctx := t.Context()

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const paid = "set: shop\ntypes: {order.paid: {data: {type: object, required: [amount]}}}\nclosed: [order.]"
@@ -51,6 +52,7 @@ func TestNoWayLeadsRoundTheTypes(t *testing.T) {
 // Clients append while the type comes. Behind it stands no event that it refuses, and no client is told
 // to repeat anything.
 func TestNoEventFollowsTheTypeThatRefusesIt(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	c := g.as(access.Admin)

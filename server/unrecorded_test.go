@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
@@ -69,6 +70,7 @@ func (g *gate) answer(c *client.Client, n int, h func(context.Context, article) 
 }
 
 func TestUnrecordedRequestsLeaveNoTrace(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g, c := newCounter(t)
 	if _, err := client.Call(g.ctx, c, askPrice, article{"tea"}); event.CodeOf(err) != event.CodeNoResponder {
@@ -136,6 +138,7 @@ func TestUnrecordedRequestsLeaveNoTrace(t *testing.T) {
 
 // A member that goes with a request in hand is replaced by another.
 func TestAnotherMemberAnswersForOneThatIsGone(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g, c := newCounter(t)
 	asked := make(chan struct{}, 2)

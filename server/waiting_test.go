@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // loseRights are the ways in which a token with the role worker loses it.
@@ -66,6 +67,7 @@ func (g *gate) waitingCalls(as string) (answers func() map[string]string) {
 var lostRights = regexp.MustCompile(`unauthenticated|denied|caller have changed`)
 
 func TestCallsThatWaitEndWithTheRightsOfTheirCaller(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for how, lose := range loseRights {
 		for _, dataComes := range []bool{false, true} {

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 )
@@ -64,6 +65,7 @@ var kindOf = map[protoreflect.Name]string{
 
 // Who may have an operation executed needs the rights of those within it too.
 func TestOperationsWithinOthersNeedTheirOwnRights(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.endedRun()

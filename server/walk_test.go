@@ -21,6 +21,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // allowed has the rights of the ready-made roles. Each role has those of the roles before it, too. Lines
@@ -315,6 +316,7 @@ func (g *gate) want(may []string, role, what, code, answer string) {
 
 // Whatever is added to the schema, to the operations or to the paths needs a place in the table.
 func TestEachRoleMayDoWhatTheTableSays(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	may := walked(t)

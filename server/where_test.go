@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
 )
@@ -42,6 +43,7 @@ var whereTable = []struct{ where, want string }{
 }
 
 func TestAWhereSelectsTheSameEventsEverywhere(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGateOf(t, pushing(t))
 	appendAll := func(events []event.Event) {
@@ -192,6 +194,7 @@ func (s *seenIDs) awaitLast(g *gate) (ids string) {
 }
 
 func TestAWhereRevealsNothingAboutHiddenEvents(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	g := newGate(t)
 	g.role("ann", "read streams open", "define,read subscriptions *", "append streams dead/*")

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -42,6 +43,7 @@ workers:
 `
 
 func TestWorkersAreReadFromTheFile(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	e, err := Load(sources(t, workersFile, nil, nil))
 	if err != nil {

@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 // A version is deployed beside the one before, and withdrawn while a run waits for it.
 func TestADeployIsWithdrawn(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := clientOf(t, start(t, single(t)))
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -129,6 +130,7 @@ func TestAHistoryIsPurgedAfterItsRunAlone(t *testing.T) {
 
 // The worker that goes on with a step gets the last details of the one before.
 func TestDetailsOfHeartbeatsGoToTheNextWorker(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c := clientOf(t, start(t, single(t)))
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
@@ -188,6 +190,7 @@ func TestDetailsOfHeartbeatsGoToTheNextWorker(t *testing.T) {
 
 // The metrics of the leader show the work of runs.
 func TestMetricsTellOfRuns(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := start(t, single(t))
 	c := clientOf(t, s)

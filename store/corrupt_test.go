@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // campaign returns how often to try: few times in a normal run, all under
@@ -155,6 +157,7 @@ func places(size, pageSize int64, each int) (offsets []int64) {
 }
 
 func TestFlippedBitIsNoticedOrWithoutEffect(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	path, want := writeDamageable(t)
 	info, err := os.Stat(path)
@@ -217,6 +220,7 @@ func usedSize(t *testing.T, path string) (size int64) {
 // TestGarbageIsNoticedOrWithoutEffect overwrites whole stretches, also with
 // bytes from other parts of the file, as a misdirected write does.
 func TestGarbageIsNoticedOrWithoutEffect(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	path, want := writeDamageable(t)
 	sound := readFile(t, path)
@@ -280,6 +284,7 @@ func TestTruncatedFileIsRefused(t *testing.T) {
 // TestDamageUnderAnOpenDatabase changes pages that are mapped, after the check
 // at open.
 func TestDamageUnderAnOpenDatabase(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	path, want := writeDamageable(t)
 	pages := pagesInUse(t, path)
@@ -407,6 +412,7 @@ func TestDamagedRowIsNamed(t *testing.T) {
 // TestDamagedFreelistIsRefused: bbolt would write over pages in use, and
 // nothing would show it before.
 func TestDamagedFreelistIsRefused(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	path, _ := writeDamageable(t)
 	var first, size int64

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/internal/fault/trace"
 )
@@ -114,6 +115,7 @@ func TestFailedFlushFailsEveryLaterCall(t *testing.T) {
 // TestCrashAtEverySystemCall kills a process before each of its calls that
 // change files: inside bbolt's commits too, which the seam cannot reach.
 func TestCrashAtEverySystemCall(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	forEverySystemCall(t, true)
 }
@@ -121,6 +123,7 @@ func TestCrashAtEverySystemCall(t *testing.T) {
 // TestFailureOfEverySystemCall makes each of them return EIO once. The process
 // must end with a storage error, whatever call it was.
 func TestFailureOfEverySystemCall(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	forEverySystemCall(t, false)
 }

@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault/trace"
 )
 
@@ -19,6 +20,7 @@ var update = flag.Bool("update", false, "rewrite the golden files in testdata")
 // synced before the flush is acknowledged, a new file is synced before it gets its
 // name, and the name before the file is used.
 func TestOrderOfWritesAndSyncs(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	if runtime.GOOS != "linux" {
 		t.Skipf("golden traces are of Linux, this is %s", runtime.GOOS)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault/trace"
 )
 
@@ -21,6 +22,7 @@ import (
 // at sectors; of the renames since the directory's last sync any prefix. The database
 // must open with the last acknowledged flush, or the one under way.
 func TestPowerLossAtEverySystemCall(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	if err := trace.Available(); err != nil {
 		t.Skipf("needs a working strace (%v): apt-get install strace", err)
@@ -162,6 +164,7 @@ func apply1(data []byte, c trace.Call, rnd *rand.Rand) []byte {
 }
 
 func TestDiskModelKeepsWhatWasSynced(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	d := newDisk("/d")
 	write := func(off int64, b string) trace.Call {

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"go.etcd.io/bbolt"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // fillRandom makes a bbolt file through many commits that put and delete rows
@@ -76,6 +78,7 @@ func fillRandom(t *testing.T, path string, options *bbolt.Options, seed uint64) 
 }
 
 func TestCheckBoltAcceptsWhatBboltWrites(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for seed := range uint64(10) {
 		for _, noFreelistSync := range []bool{false, true} {
@@ -155,6 +158,7 @@ func (f *countingFile) ReadAt(p []byte, offset int64) (int, error) {
 
 // A journal of a long history opens many files, whose rows fill several pages each.
 func TestOpeningToReadLeavesRowsUnread(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const rows = 5000
 	path := filepath.Join(t.TempDir(), "long.seg")

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 )
 
@@ -151,6 +152,7 @@ func TestWipeSparesPagesThatFlushesHaveTaken(t *testing.T) {
 }
 
 func TestWipeGoesOnAfterACrashAtEveryStep(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	source := openTest(t)
 	putSecrets(t, source)

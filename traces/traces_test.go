@@ -21,6 +21,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
 	"github.com/edri-io/edri/integration/collector"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/server/servertest"
@@ -151,6 +152,7 @@ func post(h http.Handler, from, path string, headers ...string) int {
 }
 
 func TestOneTraceGoesFromTheGatewayOverALinkToTheStepsOfARun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, shop, hq := patient(t), node(t), node(t)
 	_, err := shop.CreateLink(ctx, "hq", client.LinkConfig{To: hq.Servers(), As: "shop", Send: []string{"order.placed"}}, managers.Start{First: true})
@@ -341,6 +343,7 @@ func TestAnotherTraceDoesNotMakeARepeatNew(t *testing.T) {
 }
 
 func TestOnlyTrustedCallersOfAGatewayChooseTheirTrace(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := site(t, node(t), "POST /visit: {notify: visit.made}", gateway.Options{TrustedProxies: "192.0.2.1"})
 	for i, caller := range []struct {
@@ -370,6 +373,7 @@ func TestOnlyTrustedCallersOfAGatewayChooseTheirTrace(t *testing.T) {
 }
 
 func TestNodesPassATraceFromAHeaderToPushesRunsAndOtherClusters(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, c, far := patient(t), node(t), node(t)
 	pushed := make(chan string, 100)
@@ -403,6 +407,7 @@ func TestNodesPassATraceFromAHeaderToPushesRunsAndOtherClusters(t *testing.T) {
 }
 
 func TestATraceFromAHeaderNeverMakesACommitTooLarge(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, url := patient(t), servertest.Node(t, map[string]string{"max-commit-bytes": "4KiB", "max-event-bytes": "1KiB"})
 	c, err := client.New(client.Config{Servers: []string{url}})

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -23,6 +24,7 @@ func failsBeside(branch func(workflows.Context) error) workflows.Defined {
 }
 
 func TestAnEndlessBranchDoesNotHoldAFailedRun(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for takes, scope := range map[time.Duration]func(workflows.Context) workflows.Context{
 		2 * time.Second:  func(ctx workflows.Context) workflows.Context { return ctx },
@@ -98,6 +100,7 @@ func TestARetryContinuesTheBranchesThatAFailureHasStopped(t *testing.T) {
 }
 
 func TestACancelEndsRunsThatContinueAsNew(t *testing.T) {
+	slow.Test(t)
 	again := workflows.Define("again", 1, func(ctx workflows.Context, ignores bool) (int, error) {
 		if err := workflows.Sleep(ctx, time.Millisecond); err != nil && !ignores {
 			return 0, err

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -146,6 +147,7 @@ func withoutCatchInChildren(p *tripPart, inChild bool) {
 }
 
 func TestACancelAtAnyPointUndoesEachBookingOnce(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	seeds := uint64(50)
 	if os.Getenv("EDRI_SOAK") != "" {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -37,6 +38,7 @@ var keeper = workflows.Define("keeper", 1, func(ctx workflows.Context, again boo
 // Signals that are too many for the end go ahead of it, each once and in their order,
 // whatever becomes of the worker or the answer between. Those that come in between follow.
 func TestSignalsGoAheadOfAContinuation(t *testing.T) {
+	slow.Test(t)
 	const signals, size = 40, 60 << 10
 	for name, fate := range map[string]func(nth int) workflowstest.Fate{
 		"nothing happens":  func(int) (f workflowstest.Fate) { return f },
@@ -118,6 +120,7 @@ func carried(list []workflows.Signal) (n int) {
 
 // A few go with the end, in one commit.
 func TestFewSignalsGoWithTheEnd(t *testing.T) {
+	slow.Test(t)
 	inWorld(t, func(w *world) {
 		w.OnAdvance(func(a *workflows.Advance) (f workflowstest.Fate) {
 			if len(a.Carry) > 0 {
@@ -174,6 +177,7 @@ func TestAdvancesTellWhatWasNotReceived(t *testing.T) {
 // as there is room beside its input.
 // Some of them come with the first event, and others behind it.
 func TestAllSignalsAreThereAtTheBegin(t *testing.T) {
+	slow.Test(t)
 	const signals, size = 40, 30 << 10
 	for _, input := range []int{10, maxPayload - 32<<10 - size*3, maxPayload - 32<<10} {
 		flow := workflows.Define("counts", 1, func(ctx workflows.Context, in string) (int, error) {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
 )
@@ -238,6 +239,7 @@ func TestAnotherStepInThePlaceOfARecordedOneGetsAnotherEffectID(t *testing.T) {
 }
 
 func TestTheEffectIDsOfManyStepsSurviveADeploy(t *testing.T) {
+	slow.Test(t)
 	const steps = 1200 // more than one event records
 	var bank keyedBank
 	code := func(what string) []workflows.Defined {
@@ -331,6 +333,7 @@ func TestAFirstStepKeepsItsEffectIDBetweenOlderAndNewerWorkers(t *testing.T) {
 
 // Each program charges a few buyers, often the same, through steps and children. Then its cause comes again.
 func TestCrashesNeverChangeAnEffectID(t *testing.T) {
+	slow.Test(t)
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))

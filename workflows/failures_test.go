@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -93,6 +94,7 @@ func TestARetryRunsOnlyFailedStepsAgain(t *testing.T) {
 }
 
 func TestARetryIsRefusedWhereTheCodeDidMoreThanEnd(t *testing.T) {
+	slow.Test(t)
 	var made calls
 	pay := workflows.NewStep("pay", func(context.Context, string) (string, error) {
 		made.add("pay")

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -178,6 +179,7 @@ func TestAForeignGoroutineIsFound(t *testing.T) {
 }
 
 func TestEvictionGetsNothingDone(t *testing.T) {
+	slow.Test(t)
 	var deferred atomic.Int32
 	undo := workflows.NewStep("undo", add(1))
 	flow := workflows.Define("evicted", 1, func(ctx workflows.Context, n int) (int, error) {
@@ -744,6 +746,7 @@ func TestADivergenceBlocksTheRunAndCommitsNothing(t *testing.T) {
 
 // The code may ask for more operations at once than a commit takes.
 func TestManyCommandsAreSeveralAdvances(t *testing.T) {
+	slow.Test(t)
 	flow := workflows.Define("timers", 1, func(ctx workflows.Context, _ struct{}) (int, error) {
 		var timers []workflows.Awaitable
 		for range 1900 {

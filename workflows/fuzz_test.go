@@ -3,11 +3,13 @@ package workflows_test
 import (
 	"testing"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 // Whatever a history says, a replay of it ends, and reports an error or none.
 func FuzzHistory(f *testing.F) {
+	slow.Test(f)
 	for _, kind := range []string{
 		workflows.KindStarted, workflows.KindSignal, workflows.KindUpdate, workflows.KindTimerFired,
 		workflows.KindResponse, workflows.KindRequestExpired, workflows.KindEvent, workflows.KindChildCompleted,

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -160,6 +161,7 @@ func counting(end int, began func(told int), options ...workflows.StepOptions) w
 
 // A lost worker costs the last ten seconds of a step, and a fiftieth of its time.
 func TestDetailsOutliveTheWorker(t *testing.T) {
+	slow.Test(t)
 	for after, events := range map[time.Duration]int{
 		8 * time.Second: 0, 9500 * time.Millisecond: 0, 25 * time.Second: 2, 10 * time.Minute: 40, 24 * time.Hour: 260,
 	} {

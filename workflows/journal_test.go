@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -130,6 +131,7 @@ func (s upgradedSession) Receive() ([]workflows.Message, error) {
 // A worker may be upgraded before the nodes. Operations that these do not know would block the
 // run.
 func TestARunWaitsForTheUpgradeThatItNeeds(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := &upgraded{Cluster: workflowstest.NewCluster()}

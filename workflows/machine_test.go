@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -68,6 +69,7 @@ func TestLateEntriesArePassedOver(t *testing.T) {
 
 // The same inputs make the same records, whatever maps and goroutines do.
 func TestTheSameInputsMakeTheSameRecords(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	play := func() string {
 		m := begun(t, func(ctx Context) error {

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -278,6 +279,7 @@ const (
 )
 
 func TestCrashesDoNotChangeWhatWorkflowsDo(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		ids := 0

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -112,6 +113,7 @@ func (d *diary) flow(w func() *world) workflows.Defined {
 
 // Signals come at any moment, also while nobody works, and workers are away for any time.
 func TestOutagesLoseNeitherSignalsNorTime(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		script := rapid.SliceOfN(rapid.SampledFrom([]string{doDrain, doStep, doSleep, doWait, doUntil}), 1, 8).Draw(rt, "script")

@@ -14,6 +14,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -95,6 +96,7 @@ func TestEachAttemptNeedsAPermit(t *testing.T) {
 
 // The run sleeps after its steps, so that its end cannot hide a permit that a step has kept.
 func TestCrashesNeitherExceedALimitNorLeakAPermit(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		options := inQueue(workflows.Limits{AtOnce: 2, Rate: rapid.IntRange(0, 3).Draw(rt, "rate")})
@@ -184,6 +186,7 @@ func inBubble(t *testing.T, old bool, flow workflows.Defined, f func(*world)) {
 }
 
 func TestGrantsThatPiledUpWithoutAWorkerAreNotUsedAtOnce(t *testing.T) {
+	slow.Test(t)
 	var b bank
 	options := inQueue(workflows.Limits{Rate: 5})
 	options.Retry.Attempts = 1
@@ -236,6 +239,7 @@ func TestAStepGainsAndLosesItsQueueWhileRunsAreUnderWay(t *testing.T) {
 }
 
 func TestARunWithPermitsCanBeResetToEachOfItsRevisions(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, attempts := range []int{0, 1} {
 		for n, last := 1, false; !last && !t.Failed(); n++ {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -69,6 +70,7 @@ var kept = workflows.Define("kept", 1, func(ctx workflows.Context, _ struct{}) (
 })
 
 func TestARunCanBeResetToEachOfItsRevisions(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for n := 1; ; n++ {
 		last := false

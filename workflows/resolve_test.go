@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -48,6 +49,7 @@ func newHanging(options workflows.StepOptions) *hanging {
 }
 
 func TestAPersonCompletesAStepThatRuns(t *testing.T) {
+	slow.Test(t)
 	for name, in := range map[string]func(*testing.T, func(*world), ...workflows.Defined){"rules 2": inWorld, "rules 1": inOldWorld} {
 		t.Run(name, func(t *testing.T) {
 			h := newHanging(workflows.StepOptions{})
@@ -233,6 +235,7 @@ func TestARetryForgetsAnErrorThatAPersonGave(t *testing.T) {
 
 // A reset may cut the history before and after what a person gave.
 func TestARunWithStepsThatAPersonCompletedCanBeReset(t *testing.T) {
+	slow.Test(t)
 	hang := workflows.NewStep("hang", func(ctx context.Context, _ int) (int, error) {
 		<-ctx.Done()
 		return 0, ctx.Err()

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -284,6 +285,7 @@ func retryJob(w *world, deeds []*deed, books map[string]int) {
 }
 
 func TestARetriedRunEndsLikeOneWithASlowStep(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	first, end := uint64(450), uint64(550)
 	if os.Getenv("EDRI_SOAK") != "" {

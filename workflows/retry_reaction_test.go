@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -83,6 +84,7 @@ func TestARetryGoesBackBeforeACleanupThatIsNamed(t *testing.T) {
 }
 
 func TestARetriedLoopGetsEachEventThatCameMeanwhile(t *testing.T) {
+	slow.Test(t)
 	for _, loop := range []string{"plain", "with a step", "with a timeout", "of other types"} {
 		t.Run(loop, func(t *testing.T) {
 			s := newMendable()

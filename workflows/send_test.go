@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -49,6 +50,7 @@ var talks = workflows.Define("talks", 1, func(ctx workflows.Context, _ struct{})
 })
 
 func TestRunsTalkToRunsOnceWhereverTheWorkerDies(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, fate := range []workflowstest.Fate{{LoseBefore: true}, {LoseAfter: true}, {LoseAnswer: true}} {
 		for at := range 8 {
@@ -113,6 +115,7 @@ func TestWhatCannotBeSentIsAnErrorOfTheCode(t *testing.T) {
 }
 
 func TestTheCodeDoesNotOvertakeTheEffectsOfAStep(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	starts := workflows.NewStep("starts", func(ctx context.Context, id string) (string, error) {
 		workflows.Effects(ctx).Start("listens", id, "started")

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -112,6 +113,7 @@ func withAttempts(n int) workflows.StepOptions {
 }
 
 func TestAStepThatKillsItsWorkerFailsAlone(t *testing.T) {
+	slow.Test(t)
 	queued := withAttempts(2)
 	queued.Queue = workflows.NewQueue("files", workflows.Limits{AtOnce: 10})
 	for name, test := range map[string]struct {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -23,6 +24,7 @@ const maxPayload = event.MaxDataBytes - 4096
 // The memo goes along to the run that continues: where there is no room for the input
 // beside it the run fails, as it does where there is none for the input alone.
 func TestContinueAsNewWithoutRoomFailsTheRun(t *testing.T) {
+	slow.Test(t)
 	flow := workflows.Define("grows", 1, func(ctx workflows.Context, in string) (int, error) {
 		switch len(in) {
 		case 0:

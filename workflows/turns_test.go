@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -43,6 +44,7 @@ var wide = workflows.Define("wide", 1, func(ctx workflows.Context, n int) (strin
 })
 
 func TestStepsBeyondTheBoundWaitForTheirTurn(t *testing.T) {
+	slow.Test(t)
 	inWorld(t, func(w *world) {
 		advances := 0
 		w.OnAdvance(func(*workflows.Advance) (f workflowstest.Fate) {
@@ -69,6 +71,7 @@ func TestStepsBeyondTheBoundWaitForTheirTurn(t *testing.T) {
 }
 
 func TestStepsThatWaitAreCanceledWithTheirContext(t *testing.T) {
+	slow.Test(t)
 	inWorld(t, func(w *world) {
 		w.start("impatient", "r", 0)
 		if got, want := completed[string](w, "r"), "0 done, 3000 canceled, then 2"; got != want {
@@ -105,6 +108,7 @@ var hangs = workflows.NewStep("hangs", func(ctx context.Context, _ int) (int, er
 // A run that began by the rule of before, 2,000 steps at a time and an error for the next, goes
 // on by it.
 func TestARunKeepsTheRuleForStepsThatItBeganBy(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	code := workflows.Define("many", 1, func(ctx workflows.Context, n int) (failed int, err error) {
 		var all []*workflows.Future[int]
@@ -152,6 +156,7 @@ func upTo(ctx workflows.Context, events int) {
 }
 
 func TestALongRunIsToldInTimeToContinueAsNew(t *testing.T) {
+	slow.Test(t)
 	inWorld(t, func(w *world) {
 		w.start("long", "r", 45_000)
 		if got := completed[string](w, "r"); got != "continued" {
@@ -174,6 +179,7 @@ func TestALongRunIsToldInTimeToContinueAsNew(t *testing.T) {
 }
 
 func TestAStepThatFailsForEverDoesNotFillTheHistory(t *testing.T) {
+	slow.Test(t)
 	tries := 0
 	inWorld(t, func(w *world) {
 		w.start("stubborn", "r", 0)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -52,6 +53,7 @@ func (w *world) startLabeling(of string) {
 }
 
 func TestAHistoryThatNewCodeCannotDecodePausesTheRun(t *testing.T) {
+	slow.Test(t)
 	for _, name := range []string{
 		"step", "child", "signal", "update", "input", "step ignored", "child ignored", "signal ignored",
 		"step uncounted", "child uncounted", "update uncounted", "input uncounted",
@@ -89,6 +91,7 @@ func TestAHistoryThatNewCodeCannotDecodePausesTheRun(t *testing.T) {
 }
 
 func TestAValueThatTheRunNeverDecodedFailsAgainInAReplay(t *testing.T) {
+	slow.Test(t)
 	for name, wrap := range map[string]func(workflows.Cluster) workflows.Cluster{"counted": nil, "uncounted": asLevelOne} {
 		for _, of := range []string{"child", "signal"} {
 			t.Run(of+" "+name, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
@@ -94,6 +95,7 @@ func TestUpdatesBehindAContinuationGoOnInTheirOrder(t *testing.T) {
 }
 
 func TestEachUpdateCountsOnceAcrossRunsAndFaults(t *testing.T) {
+	slow.Test(t)
 	step := workflows.NewStep("work", func(context.Context, struct{}) (struct{}, error) {
 		time.Sleep(time.Millisecond)
 		return struct{}{}, nil
@@ -165,6 +167,7 @@ func TestAnUpdateBehindTheDrainFailsIfNoRunFollows(t *testing.T) {
 }
 
 func TestTheGuidesTillCountsEachSale(t *testing.T) {
+	slow.Test(t)
 	inWorld(t, func(w *world) {
 		w.start("till", "r", 0)
 		var sales sync.WaitGroup

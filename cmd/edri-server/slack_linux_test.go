@@ -11,9 +11,12 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestAllThreadsOfANodeHaveOneTimerSlack(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const chosen = 70 * time.Microsecond
 	for given, want := range map[time.Duration]time.Duration{usualSlack: nodeSlack, chosen: chosen} {

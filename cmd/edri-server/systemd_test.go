@@ -17,9 +17,11 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/internal/base/freeport"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestTheStartEndsWhenTheNodeIsReadyOrWaitsForItsPeers(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	type phase struct {
 		condition
@@ -85,6 +87,7 @@ func TestTheStartEndsWhenTheNodeIsReadyOrWaitsForItsPeers(t *testing.T) {
 }
 
 func TestANodeTellsSystemdThatItIsReadyAndThatItStops(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	must := func(err error) {
 		t.Helper()

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/server"
 )
@@ -48,6 +49,7 @@ func TestARestoreOutlastsBrokenDownloads(t *testing.T) {
 }
 
 func TestVerifyComparesTheArchiveWithTheCluster(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	end, problems := time.Unix(100, 0), []string{"the bucket is full"}
 	for name, test := range map[string]struct {
@@ -70,6 +72,7 @@ func TestVerifyComparesTheArchiveWithTheCluster(t *testing.T) {
 }
 
 func TestAPrintedTimeIsATargetWithinReach(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	from := time.Unix(100, 5)
 	for _, to := range []time.Time{from, from.Add(time.Second)} {

@@ -6,10 +6,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // The measurements take minutes, so the commands are only read.
 func TestBenchCommandsOfThePerformancePageAreValid(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/performance.md")
 	if err != nil {

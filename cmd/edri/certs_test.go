@@ -7,10 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
 )
 
 func TestAnExpiredCertificateIsAnError(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	created := time.Now().Add(-pki.Life - time.Hour)
 	authority, err := pki.NewAuthority(created)

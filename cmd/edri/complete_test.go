@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 	"github.com/edri-io/edri/workflows"
 )
@@ -50,6 +51,7 @@ func nodeWithNames(t *testing.T) (url string) {
 
 // The test finds the names in the usage lines and flags by itself, so it also covers new commands.
 func TestEveryNameIsCompleted(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	url := nodeWithNames(t)
 	checked := 0

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 )
 
@@ -70,6 +71,7 @@ func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 // However often a file is changed, interrupted and imported again, under whatever names,
 // each of its events is there once, though the window forgets most of them.
 func TestEveryVersionOfAFileAddsWhatIsMissing(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const window = 300
 	url := servertest.Node(t, map[string]string{"dedup-window": fmt.Sprint(window)})

@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/internal/format/archive"
 	"github.com/edri-io/edri/internal/format/feature"
@@ -68,6 +69,7 @@ func (r *restorable) expectWork() {
 }
 
 func TestARestoreToATimeUndoesMistakes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	r, place := emptyMachine(t), t.TempDir()
 	r.settings = map[string]string{"archive": place, "archive-lag": "100ms", "segment-bytes": "64KiB"}

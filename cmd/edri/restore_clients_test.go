@@ -11,10 +11,12 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
 func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
+	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
 	booked := event.Event{Source: "/bank", Type: "booked", Subject: "account"}
 	// The same writes get the same revisions in both epochs.
@@ -99,6 +101,7 @@ func TestARevisionFromBeforeARestoreIsRefusedUntilItIsSeenAnew(t *testing.T) {
 }
 
 func TestEarlierRevisionsAllowNoLaterOneAfterARestore(t *testing.T) {
+	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
 	booked := event.Event{Source: "/bank", Type: "booked"}
 	r.says(exitOK, "subscriptions create billing --type order")
@@ -129,6 +132,7 @@ func TestEarlierRevisionsAllowNoLaterOneAfterARestore(t *testing.T) {
 }
 
 func TestCursorsAndWaitsEndAtARestore(t *testing.T) {
+	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
 	r.startRuns("a", "b", "c")
 	r.says(exitOK, "subscriptions create billing --type order")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/base/freeport"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server"
 	"github.com/edri-io/edri/workflows"
 )
@@ -150,6 +151,7 @@ func (r *restorable) startRuns(ids ...string) {
 }
 
 func TestARestoreAndTheStatusNameAllThatWaitsUntilAPersonDecides(t *testing.T) {
+	slow.Test(t)
 	r, hq := newRestorable(t), emptyMachine(t)
 	hq.start(t.TempDir())
 	for _, name := range []string{"bills", "mails"} {
@@ -169,6 +171,7 @@ func TestARestoreAndTheStatusNameAllThatWaitsUntilAPersonDecides(t *testing.T) {
 }
 
 func TestAnOriginalAndItsCopyFailTheCheck(t *testing.T) {
+	slow.Test(t)
 	original, copied := newRestorable(t), emptyMachine(t)
 	copied.restore(original.backup())
 	original.awaits(exitOK, "cluster status --check")
@@ -179,6 +182,7 @@ func TestAnOriginalAndItsCopyFailTheCheck(t *testing.T) {
 }
 
 func TestANewSiteIsAnotherClusterAndHasNoOpenRuns(t *testing.T) {
+	slow.Test(t)
 	r, clone := newRestorable(t), emptyMachine(t)
 	r.startRuns("order-7")
 	dir := t.TempDir()
@@ -192,6 +196,7 @@ func TestANewSiteIsAnotherClusterAndHasNoOpenRuns(t *testing.T) {
 }
 
 func TestAnImportAcrossARestoreNamesTheLostLines(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	lines := func(first, last int) (text string) {
 		for i := first; i <= last; i++ {

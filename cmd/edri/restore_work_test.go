@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/gateway"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
 )
@@ -34,6 +35,7 @@ func (r *restorable) manage(register func(*managers.Manager)) (stop func()) {
 }
 
 func TestAKeptTunnelsCommitsKeepTheirIDsAfterARestore(t *testing.T) {
+	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
 	const talk = schema.Tunnel[string, string]("talk")
 	r.says(exitOK, "subscriptions create billing --type talk")
@@ -78,6 +80,7 @@ func TestAKeptTunnelsCommitsKeepTheirIDsAfterARestore(t *testing.T) {
 }
 
 func TestAfterARestoreOnlyTheSenderAttachesByABarePosition(t *testing.T) {
+	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
 	as := func(name string) *client.Client {
 		r.says(exitOK, "roles bind token/"+name+" admin")
@@ -121,6 +124,7 @@ func (b beforeAttach) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func TestAGatewayGivesNoOtherPersonsAnswerAfterARestore(t *testing.T) {
+	slow.Test(t)
 	r, ctx := newRestorable(t), t.Context()
 	r.says(exitOK, "subscriptions create billing --type ask")
 	backup := r.backup()

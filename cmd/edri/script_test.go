@@ -19,6 +19,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/edri-io/edri/internal/base/freeport"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server"
 	"github.com/edri-io/edri/workflows"
 )
@@ -39,8 +40,12 @@ func TestMain(m *testing.M) {
 // node of its own, whose URL is in EDRI_URL.
 func TestScripts(t *testing.T) {
 	t.Parallel()
+	files := sure(filepath.Glob("testdata/script/*.txtar"))
+	if slow.Shortened(t) {
+		files = []string{"testdata/script/append_read.txtar", "testdata/script/kv.txtar", "testdata/script/workflow.txtar"}
+	}
 	testscript.Run(t, testscript.Params{
-		Dir: filepath.Join("testdata", "script"),
+		Files: files,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"mask": mask, "code": code, "codeuntil": codeUntil, "says": says, "until": until, "define": defineWorkflow, "workflows": workflowWorker, "checkhistories": checkHistories, "securenode": secureNode,
 			"everylist": everyList, "inraftlogonly": inRaftLogOnly, "parkall": parkAll, "archivingnode": archivingNode,

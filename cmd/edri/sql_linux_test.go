@@ -12,10 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 )
 
 func TestAReadModelStaysExactUnderKills(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	url := servertest.Node(t, nil)
 	edri := func(args ...string) string {
@@ -63,6 +65,7 @@ func TestAReadModelStaysExactUnderKills(t *testing.T) {
 }
 
 func TestThePromptHasHistoryProgressAndCancellation(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	url := servertest.Node(t, nil)
 	dir := t.TempDir()

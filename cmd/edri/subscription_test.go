@@ -16,6 +16,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/server"
 	"github.com/edri-io/edri/server/servertest"
@@ -68,6 +69,7 @@ func edri(t *testing.T, args ...string) string {
 
 // Whoever adds a field to api and client only in one direction, or not at all, fails here.
 func TestEveryFieldOfASubscriptionIsSetByItsFlagAndShown(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	url := servertest.Node(t, nil)
 	c, err := client.New(client.Config{Servers: []string{url}})
@@ -107,6 +109,7 @@ func TestEveryFieldOfASubscriptionIsSetByItsFlagAndShown(t *testing.T) {
 }
 
 func TestEveryFieldOfASubscriptionIsReadFromANodesFile(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	want := event.Subscription{Name: "orders"}
 	file := "node-id: n1\ndata-dir: n1\npeers: n1=127.0.0.1:7421\nworkers:\n- name: orders\n  filter: {}\n  command: [x]\n"
@@ -135,6 +138,7 @@ func TestEveryFieldOfASubscriptionIsReadFromANodesFile(t *testing.T) {
 
 // The help describes each field. The guide names it, and may add its default.
 func TestTheGuideDescribesEveryFieldOfASubscription(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "delivery.md"))
 	if err != nil {

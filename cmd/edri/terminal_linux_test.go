@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // openTerminal returns the two ends of a real terminal. The caller closes them.
@@ -44,6 +46,7 @@ func onScreen(t *testing.T, f func(screen io.Writer)) string {
 }
 
 func TestStoredTextCannotControlATerminal(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	url, stop, err := startNode(t.TempDir(), nil)
 	if err != nil {
@@ -73,6 +76,7 @@ func TestStoredTextCannotControlATerminal(t *testing.T) {
 }
 
 func TestCharactersMayComeInPieces(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	got := onScreen(t, func(screen io.Writer) {
 		w, flush := forPeople(screen)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // inUTF16 is text as Windows programs write it.
@@ -17,6 +19,7 @@ func inUTF16(order binary.AppendByteOrder, text string) string {
 }
 
 func TestTypedData(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const object = `{"total":7,"currency":"€","by":"🙂"}`
 	for name, c := range map[string]struct{ data, declared, want, typ, refused string }{

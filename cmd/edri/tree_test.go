@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func commandTree() *cobra.Command {
@@ -28,6 +30,7 @@ func typeLine(t *testing.T, url, line string) (code int, stdout, stderr string) 
 }
 
 func TestListAndDescribeWorkInEveryGroup(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	walk(commandTree(), func(cmd *cobra.Command) {
 		for end, alias := range map[string]string{
@@ -45,6 +48,7 @@ func TestListAndDescribeWorkInEveryGroup(t *testing.T) {
 }
 
 func TestEveryMistypedCommandAndFlagIsSuggested(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	nowhere := "unix:" + t.TempDir() + "/none"
 	suggests := func(line, want string) {

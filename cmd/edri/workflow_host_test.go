@@ -16,11 +16,13 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 // The host runs with an administrator's certificate, which no worker may gain from.
 func TestAHostOutsideTheNodesPassesOnlyTheWorkersTokenOn(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
 )
@@ -179,6 +180,7 @@ func checkHistories(ts *testscript.TestScript, neg bool, args []string) {
 
 // After an interruption it is known of which runs nothing was done.
 func TestBatchTellsWhatWasNotTried(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	url, stop, err := startNode(t.TempDir(), nil)
 	if err != nil {
@@ -221,6 +223,7 @@ func TestBatchTellsWhatWasNotTried(t *testing.T) {
 
 // The timeline draws all of a history, also the events that no script reaches.
 func TestTimeline(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	begin := timelineBegin
 	r := client.Run{

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/store"
 )
@@ -145,6 +146,7 @@ func TestBackupIsReadAsItWasWritten(t *testing.T) {
 
 // A flip of any byte is found, and of a part's it is said which.
 func TestEveryFlipIsFound(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	d := makeData(t)
 	whole := d.write(t, ancestor(1, "").ID, nil)

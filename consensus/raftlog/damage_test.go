@@ -110,6 +110,7 @@ func campaign(t *testing.T, n int) int {
 }
 
 func TestFlippedBitInAnyFileIsNoticedOrHarmless(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, d := range damageDirs(t) {
 		t.Run(name, func(t *testing.T) {
@@ -142,6 +143,7 @@ func TestFlippedBitInAnyFileIsNoticedOrHarmless(t *testing.T) {
 }
 
 func TestShortenedOrMissingFileIsNoticed(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, d := range damageDirs(t) {
 		t.Run(name, func(t *testing.T) {

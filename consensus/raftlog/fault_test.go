@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 )
 
@@ -102,6 +103,7 @@ func (a *acked) check(t *testing.T, dir, what string) {
 }
 
 func TestFailureAtEveryStepEndsTheNodeAndLosesNothing(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, kind := range []struct {
 		name string

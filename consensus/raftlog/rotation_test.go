@@ -10,11 +10,14 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // The log against a model: raft-wal's segments, rotations and both kinds of deletes
 // in every order, with restarts.
 func TestLogAgainstAModel(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for seed := range uint64(campaign(t, 10)) {
 		rnd := rand.New(rand.NewPCG(seed, 9))

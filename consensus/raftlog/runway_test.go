@@ -1,6 +1,10 @@
 package raftlog
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
+)
 
 func TestOnlySmallBatchesGetZerosAhead(t *testing.T) {
 	t.Parallel()
@@ -31,6 +35,7 @@ func TestOnlySmallBatchesGetZerosAhead(t *testing.T) {
 }
 
 func TestZerosAheadLeaveEntriesWhole(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	dir, cfg := t.TempDir(), Config{SegmentBytes: 3 * runwayBytes}
 	const entries, bytes = 50, 30_000

@@ -9,11 +9,14 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Whatever is damaged, what is salvaged is right, ends where the log ended, and
 // begins at the entry after the state's last or before; or nothing is.
 func TestSalvageIsRightOrRefused(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, d := range damageDirs(t) {
 		t.Run(name, func(t *testing.T) {

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // segmentBytes builds a segment file as raft-wal writes it: whole batches of entries
@@ -55,6 +57,7 @@ func inspect(b []byte, info types.SegmentInfo) (last uint64, torn bool, err erro
 }
 
 func TestEveryFlippedBitOfATailIsNoticedOrHarmless(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, batches := range map[string][][]int{
 		"small batches":     {{100, 30}, {0}, {60, 61, 62}, {200}},
@@ -96,6 +99,7 @@ func TestEveryFlippedBitOfATailIsNoticedOrHarmless(t *testing.T) {
 // A torn batch is one of which any lines are missing; the line in which the batch
 // before it ends is written or not as a whole.
 func TestEveryTornLastBatchIsDropped(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rnd := rand.New(rand.NewPCG(1, 2))
 	for round := range 2000 {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 )
 
@@ -90,6 +91,7 @@ func TestSpareSegmentGrowsInPiecesWhileTheTailFills(t *testing.T) {
 
 // The rotation comes when some pieces are missing, and a piece may fail before or after its sync.
 func TestRotationNeverTakesAnIncompleteSpare(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const segmentBytes = 4 * sparePieceBytes
 	for failAt := range 7 {

@@ -5,9 +5,12 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestEveryByteOfTheStableStoreIsWatched(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	dir := t.TempDir()
 	fatal := func(err error) error { return err }

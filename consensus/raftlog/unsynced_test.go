@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/fault"
 )
 
@@ -60,6 +61,7 @@ func (d *disk) lose(t *testing.T, dir string, rnd *rand.Rand) string {
 
 // After a loss of power the log has every entry that was durable, and goes on without a gap.
 func TestPowerLossAmongUnsyncedBatches(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const size = 700
 	most := uint64(0)

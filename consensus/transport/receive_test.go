@@ -13,6 +13,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func installRequest(size int64) *raft.InstallSnapshotRequest {
@@ -170,6 +172,7 @@ func callBytes(t *testing.T, call func(p *Port, target string)) []byte {
 // A snapshot may hold anything, also bytes that look like calls. Raft's transport goes on
 // reading after it answered an error, and would take the rest of the stream for them.
 func TestWhatIsLeftOfARefusedSnapshotIsNotTakenForCalls(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	calls := bytes.Repeat(callBytes(t, func(p *Port, target string) { _ = vote(p, target) }), 1000)
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/pki"
 )
 
@@ -75,6 +76,7 @@ func echo(from raft.ServerID, _ byte, payload []byte, reply func([]byte)) {
 }
 
 func TestNodesMeetOverTLSByTheirNames(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	a, other := newAuthority(t), newAuthority(t)
 	hello := func(from raft.ServerID, own []byte) ([]byte, error) { return append([]byte(from+":"), own...), nil }
@@ -182,6 +184,7 @@ func TestARefusedNodeMayIntroduceItself(t *testing.T) {
 
 // A connection that is open when its key is revoked ends, on either side.
 func TestARevokedKeyEndsItsConnections(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	a := newAuthority(t)
 	for _, side := range []string{"server", "client"} {

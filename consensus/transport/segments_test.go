@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // memoryFile is a segment in memory.
@@ -92,6 +94,7 @@ func TestASegmentThatIsNotThereIsAClearError(t *testing.T) {
 
 // Each byte that changes on the way is noticed, wherever it stands.
 func TestASegmentDamagedOnItsWayIsNoticed(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newSegments(64)
 	p := openPort(t, Config{Segments: s.open})

@@ -5,9 +5,11 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestCachedAnswersEndWithAChange(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newSite(t, Config{})
 	ctx := testContext(t)
@@ -70,6 +72,7 @@ func TestCachedAnswersEndWithAChange(t *testing.T) {
 }
 
 func TestAFullCacheForgetsTheLeastUsed(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newSite(t, Config{})
 	at := s.append("orders", 1, 1)

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // The resumes that users of other event streams have reported as broken.
 func TestClientsGoOnAfterTheirLastEvent(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newSite(t, Config{Memory: 100 * entryBytes})
 	orders := s.url + "/?stream=orders"
@@ -69,6 +71,7 @@ func (r *reader) beginning() string {
 }
 
 func TestClientsThatCannotGoOnGetAReset(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newSite(t, Config{})
 	now := s.append("orders", 1, 5)
@@ -94,6 +97,7 @@ func TestClientsThatCannotGoOnGetAReset(t *testing.T) {
 }
 
 func TestCompactedPlacesLeadToAReset(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newSite(t, Config{Memory: 1})
 	first := s.append("orders", 1, 1)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/freeport"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 )
 
@@ -21,6 +22,7 @@ import (
 // event once and in order. The memory is so small that many resumes read the journal, and one hub has to
 // follow more and more streams.
 func TestNobodyMissesOrDoublesAnEvent(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const clients, events = 20, 3000
 	a := newSite(t, Config{Memory: 50 * entryBytes, Beat: 5 * time.Millisecond})
@@ -61,6 +63,7 @@ func TestNobodyMissesOrDoublesAnEvent(t *testing.T) {
 }
 
 func TestASlowClientDelaysNobody(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newSite(t, Config{})
 	slow, quick := follow(t, s.url+"/?stream=orders", ""), follow(t, s.url+"/?stream=orders", "")
@@ -131,6 +134,7 @@ func (s *site) awaitRooms(want int) {
 }
 
 func TestConnectionsEnd(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	s := newSite(t, Config{Beat: 10 * time.Millisecond})
 	s.append("others", 1, 1) // waits for the node; a hub that lags would send an order to the clients below
@@ -162,6 +166,7 @@ func TestConnectionsEnd(t *testing.T) {
 }
 
 func TestAClientOutlivesARestartOfTheNode(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	settings := map[string]string{"data-dir": t.TempDir() + "/node", "listen": freeAddress(t), "raft-listen": freeAddress(t)}
 	settings["peers"] = "n1=" + settings["raft-listen"]

@@ -4,9 +4,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestOnlyAnImageThatHasTheCommandCopiesKeys(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const copier = `"initContainers": [{"name": "copy", "image": "edri:0.1.0"}]`
 	const waits, failed, done = `{"waiting": {}}`, `{"terminated": {"exitCode": 2}}`, `{"terminated": {"exitCode": 0}}`

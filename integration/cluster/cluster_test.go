@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const fakeExitCode = 7
@@ -157,6 +159,7 @@ func TestTerminateReturnsTheExitCode(t *testing.T) {
 }
 
 func TestPausedNodeDoesNotAnswerUntilResumed(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	c, ctx := startFake(t), deadline(t)
 	n := c.Nodes()[1]

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // blocks are the blocks of the README, or of one page under docs/, that have the same kind, see kindOf.
@@ -129,6 +131,7 @@ func kindOf(b Block) string {
 
 // A test runs each block from its page, or the block is a part of a Go test or of an example.
 func TestEveryCommandAndProgramOfTheDocsHasATest(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	sources := readFiles(t, repository, ".go")
 	maps.DeleteFunc(sources, func(name, _ string) bool {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 var repository = os.DirFS("../..")
@@ -80,6 +82,7 @@ func brokenLinks(t *testing.T, fsys fs.FS) (broken []string) {
 }
 
 func TestLinksAndAnchorsResolve(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, link := range brokenLinks(t, repository) {
 		t.Errorf("%s does not exist", link)
@@ -100,6 +103,7 @@ func TestBrokenLinksAreFound(t *testing.T) {
 var decisionNumber = regexp.MustCompile(`(?:ADR |adr/)0*(\d+)`)
 
 func TestCitedDecisionsExistAndAllAreListed(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	texts := readFiles(t, repository, ".md", ".go", ".proto")
 	exists := map[string]bool{}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/internal/base/release"
+	"github.com/edri-io/edri/internal/base/slow"
 	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
@@ -25,6 +26,7 @@ echo {} >package.json
 `
 
 func TestNPMCIWorksOnAnotherPlatformAfterTheDocumentedInstall(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	if _, err := exec.LookPath("npm"); err != nil {
 		t.Skipf("needs npm (%v): micromamba install nodejs", err)

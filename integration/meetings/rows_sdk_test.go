@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	_ "github.com/edri-io/edri/internal/base/uncached"
 	"github.com/edri-io/edri/managers"
 )
@@ -84,6 +85,7 @@ func inScratch(program string, args ...string) error {
 // Two linked sites run the same Python program. One is restored, and a run is retried there. The bank
 // has each piece once, and the other site has each receipt once.
 func TestTwoLinkedSitesKeepTheBooksRight(t *testing.T) {
+	slow.Test(t)
 	meet(t, runsInPython(), column{"linked", func(shop *site) {
 		other := shop.newSite(shop.level)
 		both := []string{booked}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
@@ -33,7 +34,11 @@ func TestMain(m *testing.M) {
 }
 
 func TestTable(t *testing.T) {
+	short := slow.Shortened(t)
 	for _, r := range rows() {
+		if short && r.name != "deliveries" {
+			continue
+		}
 		for _, c := range append(slices.Clone(columns), upgrade, lastUpgrade) {
 			t.Run(r.name+"/"+c.name, func(t *testing.T) {
 				if why := r.senseless[c.name]; why != "" {

@@ -9,10 +9,12 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 func TestEveryOutcomeOfGoTestIsReported(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	dir := t.TempDir()
 	err := os.CopyFS(dir, fstest.MapFS{
@@ -65,6 +67,7 @@ Time: 0s
 }
 
 func TestTheSecondRunHasTheTestsThatWereSkippedOrShortened(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	dir := t.TempDir()
 	err := os.CopyFS(dir, fstest.MapFS{

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
@@ -33,6 +34,7 @@ func TestPackagesThatStartProgramsAreNotCached(t *testing.T) {
 }
 
 func TestUncachedKeepsResultsOutOfTheCache(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var out []byte
 	for range 2 {

@@ -6,11 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // A new program needs one command before it builds: go get of the module. The modules come from
 // the module cache, where building this test has put them.
 func TestGoGetOfTheModuleIsEnoughToBuildAProgram(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	root, err := filepath.Abs(".")
 	if err != nil {

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // goFileName matches a file such as core/apply.go, or a pattern such as router/lead*.go.
@@ -16,6 +18,7 @@ var goFileName = regexp.MustCompile(`[\w./*-]*[\w*]\.go\b(?:\.\w+)?`)
 
 // A name starts at the root or at the folder of the file that has it.
 func TestFilesThatDocsAndCommentsNameExist(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	count := 0
 	err := filepath.WalkDir(".", func(file string, d fs.DirEntry, err error) error {

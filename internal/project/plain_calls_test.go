@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // sharedPackages pass values between packages that they cannot import, which invites the type any.
@@ -16,6 +18,7 @@ var sharedPackages = []string{"foreign", "hosted", "frames"}
 
 // A reader must be able to follow each call between packages by "go to definition".
 func TestPackagesMeetThroughTypedCalls(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	fset := token.NewFileSet()
 	var forHosts []string

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/node/machines"
 )
 
@@ -79,6 +80,7 @@ func TestApplyIsPure(t *testing.T) {
 
 // Each file with "bad" in its name breaks a rule.
 func TestImpureCodeIsFound(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const clock, core = `import "time"; `, `import "` + module + `/core"; `
 	added := map[string]string{

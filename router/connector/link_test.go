@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
 )
@@ -143,6 +144,7 @@ func TestStretchesWithoutAMatchMoveTheCursor(t *testing.T) {
 }
 
 func TestManyPositionsMoveTheCursorAtOnce(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	inWorld(t, func(t *testing.T, w *world) {
 		site := w.open("site", nil)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/router/links"
 )
@@ -100,6 +101,7 @@ var faults = map[string]fault{
 }
 
 func TestTheCopySurvivesEachFaultAtEachStep(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rounds := 2
 	if os.Getenv("EDRI_SOAK") != "" {

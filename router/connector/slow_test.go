@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/internal/base/silence"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/base/timing"
 )
 
@@ -190,6 +191,7 @@ func TestALargeEventCrossesASlowLineWithLosses(t *testing.T) {
 }
 
 func TestABacklogCrossesASlowLineThatKeepsBreaking(t *testing.T) {
+	slow.Test(t)
 	eachSlowWay(t, 30, func(_ *testing.T, _ *slowLine, from, to *cluster) {
 		ids := from.putNoise(200, 850)
 		time.Sleep(90 * time.Second)

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/frames"
 	"github.com/edri-io/edri/router"
@@ -71,6 +72,7 @@ func TestASuspendedTunnelGetsASlotThatNobodyNeeds(t *testing.T) {
 }
 
 func TestASuspendedTunnelEndsAfterAnHour(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	withPair(t, keptConfig, func(p *pair) {
 		p.displace()

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // pet returns an alternative that its property kind tells apart.
@@ -111,6 +113,7 @@ func TestHiddenBreaksAreFound(t *testing.T) {
 }
 
 func TestLargeUnionsAreCompared(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	union := func(word string, n int, properties string) *Type {
 		var b strings.Builder

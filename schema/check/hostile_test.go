@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // soon is far more than any check or compilation may take, also on a busy machine with the race
@@ -28,6 +29,7 @@ func nest(before, value, after string, n int) []byte {
 }
 
 func TestChecksThatDoubleWithEachLevelEnd(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const again = `{"properties":{"a":{"$ref":"#/schemas/X"}}}`
 	for name, c := range map[string]struct{ schema, named string }{
@@ -64,6 +66,7 @@ func TestDeepDataIsRefused(t *testing.T) {
 }
 
 func TestLargeDataIsChecked(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	order := `{"id":"order-1","price":12.5,"paid":true},`
 	p := compileText(t, `{"items":{"properties":{"id":{"pattern":"^order-[0-9]+$"},"price":{"minimum":0},"paid":{"type":"boolean"}}}}`, "")
@@ -111,6 +114,7 @@ func TestLargeSchemasAreRefused(t *testing.T) {
 }
 
 func TestTypesThatShareLargeSchemasAreRefused(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var b strings.Builder
 	b.WriteString("set: a\ntypes:\n")
@@ -146,6 +150,7 @@ func TestSchemasThatHandAValueOnTooOftenAreRefused(t *testing.T) {
 }
 
 func TestLargePatternsOverLongTextsEnd(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p := compileText(t, `{"pattern":"(a|b){1,100}(a|b){1,100}(a|b){1,100}c"}`, "")
 	within(t, func() {
@@ -182,6 +187,7 @@ func TestManyChecksRunAtATime(t *testing.T) {
 
 // With a comparison for each value of the enum, the scanner would take minutes and the library too many steps.
 func TestLongEnumsAreSearchedInConstantTime(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	var b strings.Builder
 	for i := range 20_000 {
@@ -206,6 +212,7 @@ func TestLongEnumsAreSearchedInConstantTime(t *testing.T) {
 
 // Each definition refers to the next one twice, so there are 2^n ways to the last.
 func TestReferencesThatDoubleEnd(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	doubling := func(form, last string) string {
 		var b strings.Builder

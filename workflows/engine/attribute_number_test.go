@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
@@ -41,6 +42,7 @@ func (p *plant) idsOrCode(filter string) string {
 }
 
 func TestWholeNumbersAreExact(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const ids = "abcdefghijklm"
 	rising := strings.Fields(`-9223372036854775808 -9223372036854775807 0.1 9007199254740992 9007199254740993 999999999999999999 1000000000000000000

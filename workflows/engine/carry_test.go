@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -65,6 +66,7 @@ func TestSignalsGoAheadOfTheEnd(t *testing.T) {
 
 // If a run does not continue with the signals that went ahead, they are void and are removed.
 func TestWhatWentAheadIsVoid(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, end := range map[string]func(p *plant){
 		"completed":  func(p *plant) { p.mustStep("o-1", completeRecord("1")) },
@@ -106,6 +108,7 @@ func TestWhatWentAheadIsVoid(t *testing.T) {
 }
 
 func TestCarryIsChecked(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
@@ -149,6 +152,7 @@ func TestCarryIsChecked(t *testing.T) {
 // The signals that the code has not received are limited: one too many is refused. Signals that
 // go on are not.
 func TestSignalsThatAreNotReceivedAreBounded(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	unreceived := func(signals, bytes uint64) {
@@ -206,6 +210,7 @@ func (p *plant) mailBytes(id string) uint64 {
 
 // A worker is not sent all entries of a run at once, and gets each.
 func TestManyEntriesGoToTheWorkerInParts(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	o := setupOffice(t)
 	a := o.join("a", 1)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -91,6 +92,7 @@ func TestParentKeepsChildrenThatGoOn(t *testing.T) {
 }
 
 func TestChildrenAreClosedAsTheirParentSaid(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for what, end := range map[string]func(p *plant){
 		"terminated": func(p *plant) { p.must(terminateRun("p", "")) },
@@ -140,6 +142,7 @@ func (p *plant) count(kind byte) int {
 }
 
 func TestManyChildrenAreClosedOverSeveralEntries(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "p", Type: "order"})

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 )
@@ -56,6 +57,7 @@ func TestAPersonsResultIsAnEntry(t *testing.T) {
 // A worker's own result is late once a person has given another, also of a worker that has asked for
 // all entries before.
 func TestAnAdvanceWithALateResultIsRefused(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	p.raw(core.FeatureCommit(3, 0))

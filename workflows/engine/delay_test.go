@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -48,6 +49,7 @@ func TestDelayedRunIsCanceledAtOnce(t *testing.T) {
 // It hears so of a child in the advance that cancels it, and may end by the same: its code has
 // not missed the entries that this advance causes.
 func TestDelayedChildIsCanceledAtOnce(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	cancel := ownRecord(workflows.KindChildCanceled, `{"seq":1}`)
 	cancel.Do = &edriv1.RunRecord_CancelChild{CancelChild: &edriv1.CancelChildRun{Seq: 1, Reason: "enough"}}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
 )
@@ -95,6 +96,7 @@ func TestContinueAsAnUnknownVersion(t *testing.T) {
 }
 
 func TestContinueWithManySignals(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
@@ -271,6 +273,7 @@ func TestAdvanceThatIsRepeated(t *testing.T) {
 
 // The memo and attributes that a run takes along leave room for an input of 956 KiB.
 func TestRunContinuesWithAllThatItMayTakeAlong(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	text := func(n int) string { return `"` + strings.Repeat("x", n-2) + `"` }
@@ -311,6 +314,7 @@ func TestRunContinuesWithAllThatItMayTakeAlong(t *testing.T) {
 
 // A run of before may have a memo without a limit. It is not stuck where it continues.
 func TestRunWithTooLargeAMemoCanContinue(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	text := func(n int) string { return `"` + strings.Repeat("x", n-2) + `"` }

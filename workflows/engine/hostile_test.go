@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -32,6 +33,7 @@ func TestEventsOfOthersDoNotStandInTheWayOfAHistory(t *testing.T) {
 }
 
 func TestNamesOfWorkflows(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, want := range map[string]event.Code{
 		"order": "", "ns/order.v1": "", "größe": "", `a "name" with <spaces> % [x] #1?`: "",
@@ -64,6 +66,7 @@ func TestNamesOfWorkflows(t *testing.T) {
 
 // An accepted payload can be recorded: in the history, in another's, and at the end.
 func TestPayloadsAsLargeAsTheyMayBe(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	names := strings.Repeat(`"`, 255)
@@ -173,6 +176,7 @@ func TestSequenceNumbersAreUsedOnceAtATime(t *testing.T) {
 
 // The most that a run can be made to hold does not stand in the way of its end.
 func TestTerminateAlwaysWorks(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, now := setup(t)
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
@@ -228,6 +232,7 @@ func TestTerminateAlwaysWorks(t *testing.T) {
 }
 
 func TestMailIsBoundedInBytes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
@@ -243,6 +248,7 @@ func TestMailIsBoundedInBytes(t *testing.T) {
 
 // A history that is full ends, and nothing else.
 func TestFullHistory(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, now := setup(t)
 	for _, id := range []string{"a", "b", "c"} {

@@ -17,10 +17,12 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Apply must not depend on the version of the library by which a node was built.
 func TestEngineDoesNotImportEncodingJSON(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	files, err := filepath.Glob("*.go")
 	if err != nil || len(files) == 0 {
@@ -54,6 +56,7 @@ var jsonTexts = []string{
 // FuzzReader holds the reader to encoding/json, as of the version of Go that it took over
 // from. Where a later one differs, the reader stays as it is.
 func FuzzReader(f *testing.F) {
+	slow.Test(f)
 	for _, text := range jsonTexts {
 		for _, pointer := range []string{"/a", "/a/b", "/0/1/0", "/\ufffd", "/", "/A", "/+1", "/a/00", "/-1"} {
 			f.Add([]byte(text), pointer)

@@ -10,10 +10,12 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // Runs change while they are counted, and a piece's view may show entries whose notes have not come yet.
 func TestCountsAgreeWithTheRows(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		p := openPlant(rt, t.TempDir(), func() int64 { return start2026 })

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
@@ -94,6 +95,7 @@ func (o *crowdedOffice) serveOne(s *Session) (id string, losses int) {
 }
 
 func TestWaitingRunsTakeBoundedMemoryAndKeepTheirOrder(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	o := setupCrowdedOffice(t)
 	o.pass(unattendedLong + judgeEvery)
@@ -113,6 +115,7 @@ func TestWaitingRunsTakeBoundedMemoryAndKeepTheirOrder(t *testing.T) {
 }
 
 func TestANewLeaderNotesALossOnlyForOverflowThatAWorkerMayHaveHad(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	o := setupCrowdedOffice(t)
 	o.startNext(time.Minute)
@@ -135,6 +138,7 @@ func TestANewLeaderNotesALossOnlyForOverflowThatAWorkerMayHaveHad(t *testing.T) 
 }
 
 func TestAnOverflowMovesToAnotherVersion(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, byHand := range []bool{false, true} {
 		o := setupCrowdedOffice(t)
@@ -161,6 +165,7 @@ func TestAnOverflowMovesToAnotherVersion(t *testing.T) {
 }
 
 func TestNoRunIsLeftInAnOverflow(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for seed, rules := range []uint32{replayrules.Newest, replayrules.AllInputs} {
 		o := setupCrowdedOffice(t)

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -525,6 +526,7 @@ func TestRunWhoseHistoryWasPurgedIsGivenOut(t *testing.T) {
 
 // Workers come and go at random while runs are started and worked on, and all of them end.
 func TestWorkersComeAndGo(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p := openPlant(t, t.TempDir(), func() int64 { return time.Now().UnixNano() })
 	t.Cleanup(func() { _ = p.core.Close() })

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
@@ -191,6 +192,7 @@ func TestAFailedChildCountsOnlyIfItsParentHasEnded(t *testing.T) {
 }
 
 func TestTheIndexOfFailuresAgreesWithTheRows(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		now := int64(start2026)
@@ -276,6 +278,7 @@ func (o *office) repairRounds(rounds int, repair repairFunc) string {
 }
 
 func TestABulkRepairOutlivesItsLeaderAndTakesEachRunOnce(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	o := setupIncident(t)
 	for i := range 300 {

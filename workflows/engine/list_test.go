@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -223,6 +224,7 @@ func (p *plant) listAll(t failer, filter string, limit, most int) (numbers []uin
 }
 
 func TestListFindsWhatAFilterSays(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, all := listedPlant(t)
 	v := p.core.View()
@@ -260,6 +262,7 @@ func TestListFindsWhatAFilterSays(t *testing.T) {
 }
 
 func TestOldestFirstAndCountsFollowAFilter(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, all := listedPlant(t)
 	v := p.core.View()
@@ -301,6 +304,7 @@ func TestOldestFirstAndCountsFollowAFilter(t *testing.T) {
 }
 
 func TestListGoesAlongARangeFromItsEnd(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, all := listedPlant(t)
 	got, pages := p.listAll(t, `total >= 1`, 3, maxLooked)
@@ -322,6 +326,7 @@ func TestListGoesAlongARangeFromItsEnd(t *testing.T) {
 }
 
 func TestListLooksAtNoMoreThanItMay(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, all := listedPlant(t)
 	// Nothing matches: pages are empty, and go on.
@@ -349,6 +354,7 @@ func TestListLooksAtNoMoreThanItMay(t *testing.T) {
 }
 
 func TestListCursorBelongsToItsFilter(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := listedPlant(t)
 	v := p.core.View()
@@ -376,6 +382,7 @@ func TestListCursorBelongsToItsFilter(t *testing.T) {
 
 // A filter that says how long ago selects less with each page.
 func TestListGoesOnWhileTimePasses(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := listedPlant(t)
 	v := p.core.View()

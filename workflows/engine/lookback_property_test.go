@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 )
@@ -18,6 +19,7 @@ import (
 // Whatever is appended while leaders look, and however late and often they propose their
 // findings: each wait has the first event of its type behind its position.
 func TestWaitsHaveTheFirstEventBehindTheirPosition(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	dir := t.TempDir()
 	plays := 0

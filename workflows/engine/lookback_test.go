@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -76,6 +77,7 @@ func (o *lookbackScene) got() string {
 }
 
 func TestRunsWaitForEventsFromBefore(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		before, during, after []string // the leader looks
@@ -183,6 +185,7 @@ func TestWaitForEventsThatAreGoneFails(t *testing.T) {
 
 // The leader does not look through all of a long journal at once.
 func TestLookingFarBackIsDoneInParts(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	o := setupLookbackScene(t)
 	o.looks()

@@ -10,12 +10,14 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
 
 // The event reaches a run in its own commit, by a timer, and by the leader's search.
 func TestAnAwaitedEventHasItsRevisionAndStamp(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, level := range []uint32{feature.AwaitedStamps - 1, feature.AwaitedStamps} {
 		o := setupLookbackScene(t)

@@ -8,10 +8,12 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 func TestWaitsForEvents(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	with := func(change func(*edriv1.CloudEvent)) *edriv1.CloudEvent {
 		e := cloudEvent("e", "news", "", `{"order":{"id":"7","n":1.50,"paid":true,"none":null},"a/b":["x","y~"],"":"empty"}`)
@@ -170,6 +172,7 @@ func TestParentWaitsForItsChildsEvents(t *testing.T) {
 }
 
 func TestManyRunsWaitForOneEvent(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	const n = 1500
@@ -207,6 +210,7 @@ func TestManyRunsWaitForOneEvent(t *testing.T) {
 
 // The bytes that one event puts into inboxes in one transaction are limited.
 func TestLargeEventReachesManyRunsOverSeveralEntries(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	for i := range 40 {
@@ -231,6 +235,7 @@ func TestLargeEventReachesManyRunsOverSeveralEntries(t *testing.T) {
 
 // However many names a type is waited for by.
 func TestTypeIsWaitedForByManyNames(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	for i := range 3 {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -54,6 +55,7 @@ func (p *plant) lastOf(id string) (kind string, data []byte) {
 // An awaited event may be as large as an event may be, and with the JSON around it is more
 // than an event of a history can have: then the wait says which it was.
 func TestAwaitedEventsAroundTheLimit(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	for i, size := range append(aroundLimit, event.MaxDataBytes+100) {
@@ -93,6 +95,7 @@ func TestAwaitedEventsAroundTheLimit(t *testing.T) {
 
 // So may a response: the request fails with a problem that says so.
 func TestResponsesAroundTheLimit(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	for i, size := range aroundLimit {
@@ -123,6 +126,7 @@ func TestResponsesAroundTheLimit(t *testing.T) {
 // Too large signals and updates are refused where they enter, so that accepted ones fit into
 // every event of a history that may hold them.
 func TestSignalsAndUpdatesAroundTheLimit(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	for i, size := range aroundLimit {
@@ -148,6 +152,7 @@ func TestSignalsAndUpdatesAroundTheLimit(t *testing.T) {
 
 // A result goes into the history of the run, and of its parent.
 func TestResultsAroundTheLimit(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	for i, size := range aroundLimit {

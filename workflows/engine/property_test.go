@@ -14,12 +14,14 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 // At every step the runs are as the model says and the rows as doc.go says. When all are
 // terminated and deleted nothing is left but definitions.
 func TestMachineDoesWhatTheModelSays(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		dir, err := os.MkdirTemp("", "et-engine-")

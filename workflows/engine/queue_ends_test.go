@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -129,6 +130,7 @@ func TestEachWayToStartKeepsThePriority(t *testing.T) {
 }
 
 func TestABacklogInOneQueueDoesNotHoldUpAnother(t *testing.T) {
+	slow.Test(t)
 	p, _ := queued(t, nil)
 	p.must(pauseQueueOf("imports", true))
 	p.manyImports(2*maxTurns, func(i int) string { return fmt.Sprint("big-", i) })

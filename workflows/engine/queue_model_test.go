@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows"
@@ -45,6 +46,7 @@ var (
 const modelWeight = 2
 
 func TestQueuesKeepTheirPromises(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	root := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {

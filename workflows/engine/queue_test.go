@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
@@ -159,6 +160,7 @@ func TestPrioritiesComeFirstThenKeysInTurnByTheirWeights(t *testing.T) {
 }
 
 func TestBesideALongBacklogAnotherKeyGetsTheNextPermit(t *testing.T) {
+	slow.Test(t)
 	p, _ := queued(t, &limits{AtOnce: n32(1)})
 	p.manyImports(backlog(), func(i int) string { return fmt.Sprint("big-", i) })
 	for i := range 3 {
@@ -182,6 +184,7 @@ func TestNewKeysDoNotStarveAnOldOne(t *testing.T) {
 }
 
 func TestChangedLimitsReachAllKeysAndTakeNoPermitAway(t *testing.T) {
+	slow.Test(t)
 	const keys = 3*maxTurns + 1
 	p, _ := queued(t, &limits{AtOncePerKey: n32(1)})
 	p.manyImports(3*keys, func(i int) string { return fmt.Sprintf("k%d-%d", i%keys, i/keys) })
@@ -199,6 +202,7 @@ func TestChangedLimitsReachAllKeysAndTakeNoPermitAway(t *testing.T) {
 }
 
 func TestARateIsNeverExceededAndNearlyReachedByLateTimers(t *testing.T) {
+	slow.Test(t)
 	p, now := queued(t, &limits{Rate: n32(100)})
 	p.manyImports(1000, func(i int) string { return fmt.Sprintf("k%d-%d", i%7, i) })
 	var granted []uint64 // by each hundredth of a second

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -144,6 +145,7 @@ func TestResetIsRefused(t *testing.T) {
 
 // However much the run has not consumed goes along, from its own rows.
 func TestResetTakesMuchThatWasNotConsumed(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
@@ -172,6 +174,7 @@ func TestResetTakesMuchThatWasNotConsumed(t *testing.T) {
 // The signals that were taken are in the commit of the reset, which is refused if they are too
 // many.
 func TestResetWithTooManySignals(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		signals, size int

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/coretest"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -159,6 +160,7 @@ func TestScheduledRunWaitsForTheCanceledOne(t *testing.T) {
 
 // A chain is one run, also when runs that it has gone through are forgotten.
 func TestScheduledRunReachesAChainWithGaps(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		count  uint64 // of ended runs that are kept

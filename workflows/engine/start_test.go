@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 func TestStartMeetsTheRunsOfItsID(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const (
 		always, ifFailed, never = edriv1.StartRun_ALWAYS, edriv1.StartRun_IF_FAILED, edriv1.StartRun_NEVER

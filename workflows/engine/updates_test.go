@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 )
@@ -37,6 +38,7 @@ func (p *plant) takeUpdates(id string, from, to int) {
 
 // A run that has taken all the updates that it may takes no more, and forgets none.
 func TestUpdatesAreBounded(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	first := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
@@ -63,6 +65,7 @@ func TestUpdatesAreBounded(t *testing.T) {
 
 // Unread updates go on to the next run, and count there.
 func TestUpdatesThatGoOnCount(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
@@ -78,6 +81,7 @@ func TestUpdatesThatGoOnCount(t *testing.T) {
 }
 
 func TestAnswersAreBoundedInBytes(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
@@ -117,6 +121,7 @@ func earlierLayout(r *run, version byte) []byte {
 
 // Runs whose rows are of the first version go on, and their updates are counted.
 func TestUpdatesOfEarlierRunsAreCounted(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	p, now := setup(t)
 	before := func(id string) {

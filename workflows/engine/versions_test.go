@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 )
@@ -230,6 +231,7 @@ func TestAPersonSetsTheVersionOfNewRuns(t *testing.T) {
 }
 
 func TestMoveRuns(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	o := setupVersions(t)
 	for i := range 2*maxMoved + 1 {

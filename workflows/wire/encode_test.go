@@ -8,12 +8,14 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 // Frames are small enough for the worker to read, also with the many entries of one run.
 // These come in their order, the assignment first.
 func TestFramesToAWorkerAreBounded(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	entries := func(from, n, size int) (list []workflows.Entry) {
 		for i := range n {

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
 )
@@ -218,6 +219,7 @@ func TestRandomChainsGiveExactlyTheirCausesAndConsequences(t *testing.T) {
 }
 
 func TestAStoryOf100000EventsKeepsTheNearest(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := newHistory(t, t.TempDir())
 	defer h.journal.Close()

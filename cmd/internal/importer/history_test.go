@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // fakeHistory has events, and a window that finds the last of them.
@@ -55,6 +56,7 @@ func lineOf(source, id string, t time.Time) line {
 // Whatever the window, the history and the pace of others: an event that is older than
 // the window when a batch is executed was read before the batch was sent.
 func TestEveryEventIsInTheWindowOrWasRead(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, window := range []uint64{1, 100, 300, 5000, 16_383, 16_384, 40_000} {
 		f := &fakeHistory{window: window}
@@ -90,6 +92,7 @@ func TestEveryEventIsInTheWindowOrWasRead(t *testing.T) {
 // An import into a cluster that nobody else uses reads the events that were there before,
 // and none of its own.
 func TestAnImportDoesNotReadItsOwnEvents(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, before := range []int{0, 5000} {
 		f := &fakeHistory{window: 20_000}

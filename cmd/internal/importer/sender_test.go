@@ -16,6 +16,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 var errInterrupted = errors.New("interrupted")
@@ -237,6 +238,7 @@ func (c *fakeCluster) check(t *testing.T, except ...uint64) {
 }
 
 func TestImportStoresEveryLineOnceWhateverHappensAtAnyBatch(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	text, bad := manyLines(1500)
 	for at := range 7 {
@@ -342,6 +344,7 @@ func TestRefusedLinesSpoilNoOthers(t *testing.T) {
 }
 
 func TestTwoImportsAtOnceStoreEveryLineOnce(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	text, _ := manyLines(20_000)
 	c := newFakeCluster(t, text)
@@ -393,6 +396,7 @@ func TestStrictImportStoresNothingBehindABadLine(t *testing.T) {
 }
 
 func TestLinesAreCutAsTheyAreWritten(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	long := strings.Repeat("x", maxUnitBytes)
 	for name, test := range map[string]struct {
@@ -497,6 +501,7 @@ func TestBatchThatAnotherImportHasBegunIsNotBad(t *testing.T) {
 }
 
 func TestImportInterruptedWhileItReadsIsNotFinished(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	text, _ := manyLines(3000)
 	for range 50 { // the end of reading and the signal race

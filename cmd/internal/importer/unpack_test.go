@@ -7,10 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 func TestOutputOfRealCompressorsIsRead(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	text, _ := manyLines(3000)
 	for _, line := range []string{"gzip", "pigz -i -b 32", "bgzip", "zstd", "zstd --long=31", "zstd --no-check --rsyncable", "pzstd -p 2"} {

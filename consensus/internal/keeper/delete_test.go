@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
 func TestAfterEachDeletionEveryTimeWithinKeepRestores(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -150,6 +152,7 @@ func TestErasedEventsAreGoneWhenTheReportSays(t *testing.T) {
 }
 
 func TestAClockThatJumpsDeletesNothingEarly(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, test := range []struct {
 		by             time.Duration

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
@@ -17,6 +18,7 @@ var harms = map[string]func(w *world, object string){
 }
 
 func TestALossIsToldWithinADayAndMended(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, harm := range harms {
 		for _, kind := range []archive.Kind{archive.Entries, archive.Segment, archive.Base} {
@@ -119,6 +121,7 @@ func TestARoundEndsThoughNoLeaderLastsForIt(t *testing.T) {
 }
 
 func TestAListOfManyPagesIsOneRange(t *testing.T) {
+	slow.Test(t)
 	w := newWorld(t)
 	c := w.newCluster(day)
 	for range pageObjects + 1 {

@@ -11,9 +11,11 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestHashesAreThoseOfOtherPrograms(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const byPython = "pbkdf2_sha256$1000$seasalt$5YiHwF1rNiJ4xu4PaMv7Ug593iwwyqua8DKgA0GELbE=" // hashlib.pbkdf2_hmac
 	if !matches("lètmein now", byPython) || matches("letmein now", byPython) {

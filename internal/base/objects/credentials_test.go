@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
 	"github.com/edri-io/edri/internal/base/secrets"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func write(t *testing.T, path, text string) {
@@ -69,6 +70,7 @@ func TestEachCallReadsTheSecret(t *testing.T) {
 }
 
 func TestASecretNamesAPrivateAuthority(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	server := httptest.NewTLSServer(http.HandlerFunc(tellSigner))
 	defer server.Close()
@@ -82,6 +84,7 @@ func TestASecretNamesAPrivateAuthority(t *testing.T) {
 
 // The mock's keys have already ended, so each call must ask again.
 func TestARoleIsAskedForAndRenewed(t *testing.T) {
+	slow.Test(t)
 	var asked atomic.Int32
 	mux := http.NewServeMux()
 	mux.HandleFunc("/archive/", tellSigner)

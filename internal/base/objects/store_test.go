@@ -17,6 +17,7 @@ import (
 
 	"github.com/edri-io/edri/integration/outside"
 	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/base/slow"
 	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
@@ -36,6 +37,7 @@ func TestFolder(t *testing.T) {
 }
 
 func TestBucket(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	testServer(t, outside.S3(t))
 }
@@ -151,6 +153,7 @@ func testStore(t *testing.T, place string, cfg objects.S3Config) {
 }
 
 func TestAPutIsPlainAndAnOutageIsMarked(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPut || r.ContentLength != 3 || r.Header.Get("Content-MD5") == "" || len(r.Header.Get("X-Amz-Content-Sha256")) != 64 {

@@ -8,9 +8,11 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestASearchByActorFindsHitsThatAreFarApart(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	writer := h.as("writer")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -56,6 +57,7 @@ func (h *harness) showRunningRepair(workflow string) uint64 {
 }
 
 func TestARunningBulkRepairShowsItsProgressAndAStopButton(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.payWith(1, findPostcode)

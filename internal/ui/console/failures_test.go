@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/console"
 	"github.com/edri-io/edri/workflows"
 )
@@ -55,6 +56,7 @@ func (h *harness) pressOn(path, action, title string) {
 }
 
 func TestAnIncidentIsSeenAndRepaired(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	oncall, operator := h.as("oncall"), h.token("operator")
@@ -101,6 +103,7 @@ func TestAnIncidentIsSeenAndRepaired(t *testing.T) {
 func findPostcode(context.Context, int) (int, error) { panic("no postcode") }
 
 func TestAFailingStepIsInTheStoryAndShowsItsStack(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.payWith(1, findPostcode)
@@ -128,6 +131,7 @@ func (e tracedError) Format(s fmt.State, _ rune) {
 }
 
 func TestAStepShowsTheStackThatItsErrorCarries(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.payWith(1, func(context.Context, int) (int, error) {
@@ -147,6 +151,7 @@ func (t withoutRepairs) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func TestFailuresOfAnOlderNodeAreListedAndRetried(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	transport := &http.Transport{Protocols: new(http.Protocols)}

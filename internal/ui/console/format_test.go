@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/base/slow"
 	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
@@ -43,6 +44,7 @@ func TestFailuresCountForTheBadgeOfRuns(t *testing.T) {
 }
 
 func TestAShellReadsTheWordsOfACommandUnchanged(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for _, word := range []string{"", "--data", "a b", "it's", "$HOME `id` *", "two\nlines\r\t1", `back\n`, "\u202eabc'\\", "\xff1", "שלום"} {
 		line := shell.Words("printf", "[%s]", word)

@@ -7,10 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 func TestAnAlarmLinksToItsPage(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.payWith(1, func(context.Context, int) (int, error) { return 0, workflows.Final(errors.New("declined")) })

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // lastChange returns the commit time of the last event of a bucket, once a call has succeeded.
@@ -45,6 +46,7 @@ func (h *harness) expectPast(bucket, key string, at time.Time, want string) {
 }
 
 func TestAKeysPageShowsItsValueAtAnyTime(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	for _, c := range []struct {
@@ -83,6 +85,7 @@ func TestAKeysPageShowsItsValueAtAnyTime(t *testing.T) {
 }
 
 func TestAKeysDeletedOrHiddenPastIsUnknown(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	apple := h.setKey("default", "k", "apple")

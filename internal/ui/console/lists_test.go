@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/console/consoletest"
 	"github.com/edri-io/edri/workflows"
 )
@@ -54,6 +55,7 @@ func TestRunsHaveARangeAnOrderAndCountsThatFollow(t *testing.T) {
 }
 
 func TestEventsHideThoseOfEdriUntilAsked(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.append("s", "order.placed", "{}")
@@ -102,6 +104,7 @@ func TestKeysHaveARangeAnOrderAndACountThatFollows(t *testing.T) {
 }
 
 func TestALongListSaysHowFarItsCountAndOrderGo(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	var writers sync.WaitGroup
@@ -177,6 +180,7 @@ func followQueueAndWorkers(h *harness) {
 }
 
 func TestStreamsWorkflowsAndPrincipalsHaveARangeAndAnOrder(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	var stamps []string

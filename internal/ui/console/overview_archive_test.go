@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/console"
 	"github.com/edri-io/edri/server/servertest"
 )
 
 func TestTheOverviewSaysUpToWhenARestoreIsPossible(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	dir := t.TempDir()
 	h := &harness{t: t, node: servertest.Node(t, map[string]string{"archive": dir}), header: http.Header{}}

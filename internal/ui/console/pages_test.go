@@ -15,6 +15,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/console"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/workflows"
@@ -31,6 +32,7 @@ func (h *harness) attribute(r reply, pattern string) string {
 }
 
 func TestEachFilterSelectsItsEvents(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.append("other", "noise", "{}")
@@ -62,6 +64,7 @@ func TestEachFilterSelectsItsEvents(t *testing.T) {
 }
 
 func TestCopiedCurlCommandsWork(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip("needs curl: apt-get install curl")
@@ -84,6 +87,7 @@ func TestCopiedCurlCommandsWork(t *testing.T) {
 }
 
 func TestListsGoOnByCursor(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	var appends []client.Op
@@ -116,6 +120,7 @@ func TestListsGoOnByCursor(t *testing.T) {
 }
 
 func TestAStreamsLinkWorksWithAnyName(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	for i, name := range []string{"#football", `a\b`, "a/../b//c", "me@x.example", "50%2F+ &x=1?", " padded "} {
@@ -128,6 +133,7 @@ func TestAStreamsLinkWorksWithAnyName(t *testing.T) {
 }
 
 func TestPurgeNeedsTheNameAndDeletedEventsSaySo(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	first := h.append("order/1", "placed", "{}")
@@ -157,6 +163,7 @@ func TestPurgeNeedsTheNameAndDeletedEventsSaySo(t *testing.T) {
 }
 
 func TestRepeatsOfAClickGetTheFirstAnswer(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.expect(h.do("events.append", "stream", "s", "type", "t", "data", "{", "once", "click"), http.StatusBadRequest, "not JSON")
@@ -173,6 +180,7 @@ func TestRepeatsOfAClickGetTheFirstAnswer(t *testing.T) {
 }
 
 func TestALargeEventMakesASmallPage(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	n := event.MaxDataBytes - 16
@@ -195,6 +203,7 @@ func TestALargeEventMakesASmallPage(t *testing.T) {
 }
 
 func TestDataIsShownAsWritten(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	position := h.append("s", "t", `{"z":12345678901234567890,"a":["https://a.example/x","javascript:alert(1)","data:text/html,x","\u202e\u001b<b>"],"z":null}`)
@@ -210,6 +219,7 @@ func TestDataIsShownAsWritten(t *testing.T) {
 }
 
 func TestOneBoxFindsThings(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.append("order/1", "placed", "{}")
@@ -234,6 +244,7 @@ func TestOneBoxFindsThings(t *testing.T) {
 }
 
 func TestOverviewLeadsToThePlaceOfAnAlarm(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.expect(h.await("", "All is well"), http.StatusOK, "leader", "No events yet")
@@ -260,6 +271,7 @@ func TestOverviewLeadsToThePlaceOfAnAlarm(t *testing.T) {
 }
 
 func TestARoleIsOfferedOnlyWhatItMayDo(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.append("order/1", "placed", "{}")

@@ -6,11 +6,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/console"
 	"github.com/edri-io/edri/workflows"
 )
 
 func TestAddressesFollowTheBrowsersPath(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	const data = `a href="/console/x"`

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/console"
 	"github.com/edri-io/edri/internal/ui/console/consoletest"
 	"github.com/edri-io/edri/server/servertest"
@@ -43,6 +44,7 @@ var last = []string{"pending.skip", "dead.dismiss", "dead.redrive-all", "subscri
 
 // Test 4 of the console: for each ready-made role, every link leads to a page, and every button succeeds.
 func TestWhatAPageOffersSucceeds(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	// A role that changes the scene comes last in its group. The number is of its kinds of actions, at least.
 	for _, group := range [][]struct {

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 func TestARunShowsRecordedAndChangedInputs(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	wire := workflows.NewStep("wire", func(context.Context, string) (string, error) { return "booked", nil }, workflows.StepOptions{RecordInput: true})
@@ -35,6 +37,7 @@ func TestARunShowsRecordedAndChangedInputs(t *testing.T) {
 }
 
 func TestARecordedInputSharesTheRightsAndTheEndOfItsHistory(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const secret = "account-17"
 	h := open(t)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/base/release"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/console/consoletest"
 	"github.com/edri-io/edri/workflows"
 )
@@ -39,6 +40,7 @@ func checkRunMenus(h *harness) {
 }
 
 func TestARunShowsItsQueueItsTrueEffectIDAndWhoRetriedIt(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	oncall := h.as("oncall")

@@ -9,10 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
 func TestDialogsListWhatARetryOrResetRepeats(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	wire := workflows.NewStep("wire", func(ctx context.Context, _ string) (string, error) {
@@ -40,6 +42,7 @@ func TestDialogsListWhatARetryOrResetRepeats(t *testing.T) {
 }
 
 func TestADialogConfirmsTheRetryOfAChildThatCleanedUp(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	mail := workflows.NewStep("mail", func(context.Context, string) (string, error) { return "", errors.New("no mail") },

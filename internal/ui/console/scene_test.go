@@ -16,6 +16,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/console"
 	"github.com/edri-io/edri/internal/ui/console/consoletest"
 	"github.com/edri-io/edri/managers"
@@ -41,6 +42,7 @@ func TestEmptyPagesNameTheCommandThatFillsThem(t *testing.T) {
 }
 
 func TestPagesShowTheScene(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	scene := consoletest.Fill(t, h.client, servertest.Node(t, nil))
@@ -213,6 +215,7 @@ func (h *harness) countRows(path, row string) (n int) {
 }
 
 func TestLongListsHavePagesAndActionsReachAll(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const n = 120
 	h, ctx := open(t), t.Context()
@@ -257,6 +260,7 @@ func TestLongListsHavePagesAndActionsReachAll(t *testing.T) {
 
 // Other consoles have failed on such ids, have shown the latest run of an id for all its runs, and have rounded numbers.
 func TestEachRunHasItsOwnPage(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.must(h.client.Define(t.Context(), workflows.Definition{Name: "w", Version: 1}))
@@ -278,6 +282,7 @@ func TestEachRunHasItsOwnPage(t *testing.T) {
 }
 
 func TestAnEditKeepsTheExpiryAndNeverShowsHalfAValue(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h, ctx := open(t), t.Context()
 	_, err := h.client.CreateBucket(ctx, "b", client.BucketConfig{History: 1000, TTL: time.Hour})

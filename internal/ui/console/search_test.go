@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/console"
 	"github.com/edri-io/edri/managers"
 )
@@ -45,6 +46,7 @@ func (h *harness) withShortRounds() *harness {
 }
 
 func TestWhereSelectsRowsCountsAndDownloads(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.importOrders(180)
@@ -72,6 +74,7 @@ func TestWhereSelectsRowsCountsAndDownloads(t *testing.T) {
 }
 
 func TestAMistakeInASearchHasItsPlaceAndAHint(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	for _, c := range []struct{ field, text, want string }{
@@ -91,6 +94,7 @@ func TestAMistakeInASearchHasItsPlaceAndAHint(t *testing.T) {
 }
 
 func TestTheChartCountsByOwnTimeAndByGroup(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.importOrders(20 * 24)
@@ -110,6 +114,7 @@ func TestTheChartCountsByOwnTimeAndByGroup(t *testing.T) {
 }
 
 func TestTheRoundsOfASearchAddUp(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.importOrders(4500)
@@ -137,6 +142,7 @@ func TestTheRoundsOfASearchAddUp(t *testing.T) {
 }
 
 func TestAKeptSearchForgetsDeletedEvents(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t).withShortRounds()
 	h.importOrders(2500)

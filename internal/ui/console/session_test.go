@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/console"
 )
 
@@ -48,6 +49,7 @@ func (h *harness) needsBothHalves() {
 }
 
 func TestAPrivateConsoleAdmitsOneBrowser(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.append("secret", "secret.type", "{}")
@@ -66,6 +68,7 @@ func TestAPrivateConsoleAdmitsOneBrowser(t *testing.T) {
 }
 
 func TestASessionLastsAsLongAsItsToken(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	h.append("secret", "secret.type", "{}")
@@ -132,6 +135,7 @@ func TestOffLoopbackALoginNeedsHTTPSAndLongTokensFit(t *testing.T) {
 }
 
 func TestOtherPagesCannotActOrFrame(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	for _, from := range []http.Header{{"Sec-Fetch-Site": {"cross-site"}}, {"Sec-Fetch-Site": {"same-site"}}, {"Origin": {"http://127.0.0.1:8080"}}} {

@@ -8,10 +8,12 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/managers"
 )
 
 func TestTheEventPageTellsTheStory(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h := open(t)
 	page := func(p event.Position) string { return fmt.Sprint("event?position=", p) }

@@ -9,12 +9,14 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/console/consoletest"
 	"github.com/edri-io/edri/server/servertest"
 	"github.com/edri-io/edri/workflows"
 )
 
 func TestDifferentDataLooksDifferent(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h, seen := open(t), map[string]string{}
 	for _, data := range []string{
@@ -41,6 +43,7 @@ func TestDifferentDataLooksDifferent(t *testing.T) {
 }
 
 func TestOfferedCommandsTakeNoNameForAFlag(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h, form := open(t), formOf()
 	for _, name := range strings.Fields("name key run type stream id principal") {
@@ -52,6 +55,7 @@ func TestOfferedCommandsTakeNoNameForAFlag(t *testing.T) {
 }
 
 func TestPagesNamePeopleAndSayWhatIsHidden(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h, ctx := open(t), t.Context()
 	bob := h.as("oncall")

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestAlarmsLeadToTheirPlaces(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for text, want := range map[string][3]string{
 		`subscription "a b" has been stuck since 2026-01-01T00:00:00Z: events wait from position 1 on; it has no members`: {"subscription", "a b", "edri subscriptions show 'a b'"},

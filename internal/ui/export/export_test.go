@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/origin"
 )
 
@@ -16,6 +17,7 @@ func (l lake) awaitFirst(p event.Position) {
 }
 
 func TestALaterRunGoesBeyondToAndUntil(t *testing.T) {
+	slow.Test(t)
 	l := setup(t)
 	l.wantExport(Config{}, nil)
 	l.append("order/1", 3, 1)
@@ -30,6 +32,7 @@ func TestALaterRunGoesBeyondToAndUntil(t *testing.T) {
 }
 
 func TestRetentionMakesAGap(t *testing.T) {
+	slow.Test(t)
 	l := setup(t)
 	l.append("order/1", 1, 1)
 	l.wantExport(Config{}, nil)
@@ -51,6 +54,7 @@ func TestRetentionMakesAGap(t *testing.T) {
 }
 
 func TestOnlyAPurgeAheadOfABegunExportIsAGap(t *testing.T) {
+	slow.Test(t)
 	l := setup(t)
 	orders := Config{Query: client.Query{StreamPrefix: "order/"}}
 	for _, stream := range []string{"order/1", "order/2", "order/3", "order/4", "user/1", "order/5"} {
@@ -71,6 +75,7 @@ func TestOnlyAPurgeAheadOfABegunExportIsAGap(t *testing.T) {
 }
 
 func TestAFollowerHoldsRetentionBackWhileItIsDown(t *testing.T) {
+	slow.Test(t)
 	l := setup(t)
 	cfg := Config{Query: client.Query{Stream: "order/1"}}
 	l.append("order/1", 1, 1)
@@ -96,6 +101,7 @@ func TestAFollowerHoldsRetentionBackWhileItIsDown(t *testing.T) {
 }
 
 func TestAnInterruptedFollowerEndsItsFile(t *testing.T) {
+	slow.Test(t)
 	l := setup(t)
 	l.wantExport(Config{}, nil)
 	l.append("order/1", 2, 1)
@@ -130,6 +136,7 @@ func TestOnlyTheAuditOfTheHoldWaitsForMidnight(t *testing.T) {
 }
 
 func TestOtherRightsToReadStopAnExport(t *testing.T) {
+	slow.Test(t)
 	open := setup(t)
 	as := func(name string) lake {
 		check(open.BindRole(open.ctx, "token/"+name, name))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // smallFiles ends a file after each large event, so its ranges differ from the default's.
@@ -16,6 +17,7 @@ var smallFiles = Config{FileBytes: 1, Query: client.Query{To: 2}}
 
 // The call during which a run dies is lost at first, and arrives after the next run.
 func TestEachEventIsInOneFileAfterAKillAtAnyPoint(t *testing.T) {
+	slow.Test(t)
 	l := setup(t)
 	l.append("order/1", 1, batchBytes)
 	l.append("order/1", 2, 1)
@@ -52,6 +54,7 @@ func TestEachEventIsInOneFileAfterAKillAtAnyPoint(t *testing.T) {
 
 // The store overwrites without a condition, like the servers that ignore If-None-Match.
 func TestASecondExportTakesOverAtAnyPoint(t *testing.T) {
+	slow.Test(t)
 	l := setup(t)
 	l.append("order/1", 1, batchBytes)
 	l.append("order/1", 2, 1)
@@ -81,6 +84,7 @@ func TestASecondExportTakesOverAtAnyPoint(t *testing.T) {
 }
 
 func TestAFollowerOutlastsAnOutageAndAMistakeButNotASecondExport(t *testing.T) {
+	slow.Test(t)
 	l := setup(t)
 	l.append("order/1", 1, 1)
 	uploads := 0
@@ -103,6 +107,7 @@ func TestAFollowerOutlastsAnOutageAndAMistakeButNotASecondExport(t *testing.T) {
 }
 
 func TestChangesToTheDestinationAreNoticed(t *testing.T) {
+	slow.Test(t)
 	l := setup(t)
 	l.append("order/1", 2, batchBytes)
 	l.wantExport(smallFiles, nil)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/outside"
+	"github.com/edri-io/edri/internal/base/slow"
 	_ "github.com/edri-io/edri/internal/base/uncached"
 	"github.com/edri-io/edri/internal/format/eventrow"
 )
@@ -50,6 +51,7 @@ func selectOdd(micros, from string) string {
 }
 
 func TestDuckDBReadsTheFiles(t *testing.T) {
+	slow.Test(t)
 	duckdb := outside.Program(t, "duckdb")
 	files := "'" + oddEvents(t).dir + "/*/*.parquet'"
 	query := "select column_name from (describe from " + files + "); " + selectOdd("epoch_us", files)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/eventrow"
 	"github.com/edri-io/edri/server/servertest"
 )
@@ -110,6 +111,7 @@ func (f *fixture) wantMistake(script, at, text string) {
 }
 
 func TestEventsHaveTheColumnsOfAnExport(t *testing.T) {
+	slow.Test(t)
 	f := setup(t, Config{})
 	f.want("select name from pragma_table_info('events')", eventrow.Names...)
 	f.want("select count(*), :last from events", "0 0")
@@ -127,6 +129,7 @@ func TestAllReadsEndAtOnePosition(t *testing.T) {
 }
 
 func TestMistakesHaveAPlaceAndAHint(t *testing.T) {
+	slow.Test(t)
 	f := setup(t, Config{})
 	f.add("a", "t", `{"total":7,"a":{"b":1}}`)
 	for _, c := range [][3]string{

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/freeport"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server"
 	"github.com/edri-io/edri/server/servertest"
 )
@@ -27,6 +28,7 @@ func model(typ string) string {
 func withFile(t *testing.T) Config { return Config{Path: filepath.Join(t.TempDir(), "a b?%+#.db")} }
 
 func TestAScriptIsOnePrivateTransaction(t *testing.T) {
+	slow.Test(t)
 	cfg := withFile(t)
 	f := setup(t, cfg)
 	f.add("a", "paid", "1")
@@ -52,6 +54,7 @@ func TestAScriptIsOnePrivateTransaction(t *testing.T) {
 }
 
 func TestOnlyTheLossOfUnseenEventsStopsAReadModel(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for name, remove := range map[string]func(*fixture){
 		"purge": func(f *fixture) { must(f.client.PurgeStreams(f.t.Context(), "old")) },
@@ -101,6 +104,7 @@ func TestOnlyTheLossOfUnseenEventsStopsAReadModel(t *testing.T) {
 }
 
 func TestAFileGoesOnOnlyIfARestoreHasKeptItsEvents(t *testing.T) {
+	slow.Test(t)
 	kept, lost := withFile(t), withFile(t)
 	f := setup(t, kept)
 	f.add("a", "paid", "1")
@@ -126,6 +130,7 @@ func TestAFileGoesOnOnlyIfARestoreHasKeptItsEvents(t *testing.T) {
 }
 
 func TestAFailedReadFailsTheStatement(t *testing.T) {
+	slow.Test(t)
 	f := setup(t, Config{})
 	f.fill()
 	for _, table := range []string{"events", "keys", "runs"} {

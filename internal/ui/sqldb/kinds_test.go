@@ -1,8 +1,13 @@
 package sqldb
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
+)
 
 func TestValuesOfDifferentKindsAreNotComparedInSilence(t *testing.T) {
+	slow.Test(t)
 	f := setup(t, Config{})
 	f.add("a", "t", `{"n":7,"price":"19.99","ok":true,"due":"2026-03-01T09:00:00Z","a":{"b":1},"none":null}`)
 	const count = "select count(*) from events e where "
@@ -41,6 +46,7 @@ func TestValuesOfDifferentKindsAreNotComparedInSilence(t *testing.T) {
 }
 
 func TestAveragesProductsAndElementsAreNotRoundedInSilence(t *testing.T) {
+	slow.Test(t)
 	f := setup(t, Config{})
 	f.add("a", "t", `{"prices":[19.99,1.1],"id":9007199254740993,"text":"\"123456789012345678901"}`)
 	const prices = " from events, json_each(data, '$.prices')"

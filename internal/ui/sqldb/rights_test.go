@@ -8,9 +8,11 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func TestOtherRightsToReadStopAReadModel(t *testing.T) {
+	slow.Test(t)
 	f := setup(t, withFile(t))
 	ctx := t.Context()
 	as := func(name string) *client.Client {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -34,6 +35,7 @@ func (f *fixture) fill() {
 }
 
 func TestTheNodeSelectsTheRows(t *testing.T) {
+	slow.Test(t)
 	f := setup(t, Config{})
 	f.fill()
 	for from, want := range map[string]int64{
@@ -82,6 +84,7 @@ func (g generator) condition(columns []string, depth int) string {
 }
 
 func TestRandomStatementsGiveTheRowsOfPlainTables(t *testing.T) {
+	slow.Test(t)
 	f := setup(t, Config{})
 	f.fill()
 	f.want(`create table copy_events as select * from events; create table copy_keys as select * from keys;

@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/workflows"
 )
@@ -28,6 +29,7 @@ func (h *harness) kept() int64 {
 }
 
 func TestGarbageEndsItsConnectionWithTheReason(t *testing.T) {
+	slow.Test(t)
 	const hello = `{"hello":{"protocol":1,` + workflowW + "}}\n"
 	for want, lines := range map[string]string{
 		"hello must come first":            `{"ping":{}}`,
@@ -77,6 +79,7 @@ func TestAConnectionWithoutAHelloEnds(t *testing.T) {
 }
 
 func TestAWorkerThatAnswersNothingGetsFewRunsAndLosesThem(t *testing.T) {
+	slow.Test(t)
 	inMemory(t, func(t *testing.T, h *harness) {
 		idle := h.connect(script{})
 		for i := range 300 {
@@ -93,6 +96,7 @@ func TestAWorkerThatAnswersNothingGetsFewRunsAndLosesThem(t *testing.T) {
 }
 
 func TestADebuggerMayHoldAWorker(t *testing.T) {
+	slow.Test(t)
 	inMemory(t, func(t *testing.T, h *harness) {
 		s := h.connect(script{mute: true})
 		h.start("r", "")
@@ -121,6 +125,7 @@ func TestAWorkerThatDoesNotReadLosesItsConnection(t *testing.T) {
 }
 
 func TestAFloodOfPingsIsReadSlowly(t *testing.T) {
+	slow.Test(t)
 	inMemory(t, func(t *testing.T, h *harness) {
 		s := h.connect(script{})
 		began := time.Now()
@@ -150,6 +155,7 @@ func TestARunThatKeepsTooMuchIsPaused(t *testing.T) {
 }
 
 func TestAWorkerOverHalfItsBudgetGetsNoNewRuns(t *testing.T) {
+	slow.Test(t)
 	inMemory(t, func(t *testing.T, h *harness) {
 		h.host.SetLimits(2*mebibyte, 1<<30)
 		h.must(h.Define(t.Context(), workflows.Definition{Name: "w", Version: 1}))
@@ -177,6 +183,7 @@ func TestAWorkerOverHalfItsBudgetGetsNoNewRuns(t *testing.T) {
 }
 
 func TestIdleRunsLeaveAFullWorker(t *testing.T) {
+	slow.Test(t)
 	inMemory(t, func(t *testing.T, h *harness) {
 		h.host.SetLimits(4*mebibyte, 1<<30)
 		h.connect(script{code: func(f *flow) { f.returns("%s", f.receive("end")) }})
@@ -193,6 +200,7 @@ func TestIdleRunsLeaveAFullWorker(t *testing.T) {
 }
 
 func TestAWorkerOverItsBudgetLosesOnlyItsOwnConnection(t *testing.T) {
+	slow.Test(t)
 	for name, limits := range map[string][2]int64{"its own": {4 * mebibyte, 1 << 30}, "its share": {1 << 30, 4 * mebibyte}} {
 		t.Run(name, func(t *testing.T) {
 			inMemory(t, func(t *testing.T, h *harness) {

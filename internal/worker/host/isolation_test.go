@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/workflowstest"
 )
 
 func TestAHugeTurnPausesOnlyItsRun(t *testing.T) {
+	slow.Test(t)
 	for name, c := range map[string]struct {
 		command string
 		lines   int

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/integration/nginx"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/schema"
@@ -134,6 +135,7 @@ func (n *node) first(stream string) event.Recorded {
 }
 
 func TestAWebPageCannotBecomeAWorker(t *testing.T) {
+	slow.Test(t)
 	n := newNode(t)
 	for _, origin := range []string{"https://evil.example", n.url, "null"} {
 		_, status := n.upgrade("Origin", origin)
@@ -147,6 +149,7 @@ func TestAWebPageCannotBecomeAWorker(t *testing.T) {
 }
 
 func TestTheHostHasOnlyTheRightsOfItsWorker(t *testing.T) {
+	slow.Test(t)
 	n := newNode(t)
 	n.subscribe("secret")
 	admin, err := n.CreateToken(n.ctx, "admin", time.Time{})
@@ -197,6 +200,7 @@ func TestTheHostHasOnlyTheRightsOfItsWorker(t *testing.T) {
 // The end of a request once overtook the abort of its stream. The leader took it for a graceful stop, and
 // gave the run to another worker without counting the attempt.
 func TestANodeNeverTakesALostWorkerForOneThatHasStopped(t *testing.T) {
+	slow.Test(t)
 	n := newNode(t)
 	const workers = 20
 	hello := func(i int) string { return fmt.Sprintf(`"workflows":[{"name":"w%d","version":1}]`, i) }
@@ -220,6 +224,7 @@ func TestANodeNeverTakesALostWorkerForOneThatHasStopped(t *testing.T) {
 }
 
 func TestHandlersShareTheSocketWithWorkflows(t *testing.T) {
+	slow.Test(t)
 	n := newNode(t)
 	n.subscribe("order", "slow")
 	s := n.connect(script{
@@ -263,6 +268,7 @@ func TestHandlersShareTheSocketWithWorkflows(t *testing.T) {
 }
 
 func TestDeliveriesEndWithTheirConnectionOrSubscription(t *testing.T) {
+	slow.Test(t)
 	n := newNode(t)
 	n.subscribe("order")
 	hello := `"subscriptions":[{"name":"order"}]`
@@ -280,6 +286,7 @@ func TestDeliveriesEndWithTheirConnectionOrSubscription(t *testing.T) {
 }
 
 func TestUnrecordedRequestsAndTunnelsUseTheSocket(t *testing.T) {
+	slow.Test(t)
 	n := newNode(t)
 	n.must(n.ApplyTypes(n.ctx, []byte("set: shop\ntypes:\n  price: {kind: request, recorded: false}"), client.ApplyTypesOptions{}))
 	n.subscribe("price", "chat")
@@ -318,6 +325,7 @@ func TestUnrecordedRequestsAndTunnelsUseTheSocket(t *testing.T) {
 }
 
 func TestAWorkerConnectsThroughNginx(t *testing.T) {
+	slow.Test(t)
 	nginx.Find(t)
 	n := newNode(t)
 	page, err := os.ReadFile("../../../docs/workflows-operating.md")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -85,6 +86,7 @@ func TestABadAnswerFailsOnlyItsQuery(t *testing.T) {
 }
 
 func TestABadSettlementFailsOnlyItsDelivery(t *testing.T) {
+	slow.Test(t)
 	n := newNode(t)
 	n.subscribe("order", "chat")
 	s := n.connect(script{hello: `"subscriptions":[{"name":"order"},{"name":"chat","tunnels":1}]`})

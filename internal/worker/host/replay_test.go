@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 const roundTrip = 2 * time.Millisecond
@@ -28,6 +29,7 @@ func (h *harness) replays(id string, code func(*flow)) (answer string, trips, co
 }
 
 func TestAReplayDoesNotWaitForEachTurn(t *testing.T) {
+	slow.Test(t)
 	inMemory(t, func(t *testing.T, h *harness) {
 		code := func(f *flow) {
 			for i := range 4500 { // more than go ahead at a time
@@ -133,6 +135,7 @@ func TestAWrongGuessCostsOnlyTime(t *testing.T) {
 }
 
 func TestALargeHistoryIsReplayedInParts(t *testing.T) {
+	slow.Test(t)
 	inMemory(t, func(t *testing.T, h *harness) {
 		code := func(f *flow) {
 			bytes := 0

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -72,6 +73,7 @@ func TestStepsAreRetriedWithTheirHeartbeatsAndCommitTheirEffects(t *testing.T) {
 }
 
 func TestOperationsEndAsInGo(t *testing.T) {
+	slow.Test(t)
 	large := strings.Repeat("x", 1<<20)
 	for name, c := range map[string]struct{ command, result, want string }{
 		"final error":       {`"op":"step","name":"s"`, `"error":{"type":"no","final":true}`, `"no"`},

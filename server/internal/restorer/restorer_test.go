@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
+	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
@@ -81,6 +82,7 @@ func withEachDamage(t *testing.T, pick func(*history) archive.File, test func(h 
 }
 
 func TestDamagedEntriesEndTheReachUntilTheNextBase(t *testing.T) {
+	slow.Test(t)
 	withEachDamage(t, func(h *history) archive.File { return h.entries[2] }, func(h *history, _ string) {
 		h.refuses(Target{Position: 25}, "last position within reach is 24 ")
 		h.refuses(Target{Time: time.Unix(12, 0)}, "last position within reach is 24 ")
@@ -97,6 +99,7 @@ func TestDamagedEntriesEndTheReachUntilTheNextBase(t *testing.T) {
 }
 
 func TestARestoreFallsBackToAnOlderBase(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	for kind, pick := range map[string]func(*history) archive.File{
 		"base":    func(h *history) archive.File { return h.bases[1] },

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
 )
 
 // beginStreams adds an entry that begins streams with long, random names.
@@ -52,6 +53,7 @@ func TestAReplayWithLittleMemoryFlushesScatteredRowsEarly(t *testing.T) {
 }
 
 func TestAReplayWithLittleMemoryFlushesWithinAnObject(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	h, rng := newHistory(t, 1), rand.New(rand.NewPCG(1, 1))
 	h.beginStreams(rng, 2000)
