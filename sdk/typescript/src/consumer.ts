@@ -5,8 +5,8 @@
 
 import { setImmediate as nextRound, setTimeout as sleep } from "node:timers/promises";
 import { Batcher } from "./batcher.js";
-import { givesUp, handle, reasonOf } from "./effects.js";
-import { EdriError, hasCode, NoToken, Retry } from "./errors.js";
+import { failure, handle } from "./effects.js";
+import { EdriError, hasCode, NoToken } from "./errors.js";
 import { carryInStarts, traceOf } from "./traces.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Handler } from "./types.js";
@@ -144,13 +144,4 @@ export class Consumer<T> {
     let timer = setTimeout(renew, everyMs);
     return () => (clearTimeout(timer), done?.abort());
   }
-}
-
-function failure(error: unknown): Message {
-  const delayMs = error instanceof Retry ? error.delayMs : NaN;
-  return {
-    verb: givesUp(error) ? "PARK" : "NAK",
-    reason: reasonOf(error),
-    delay: Number.isFinite(delayMs * 1e6) ? nanoseconds(Math.max(0, delayMs)) : undefined,
-  };
 }

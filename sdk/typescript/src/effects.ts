@@ -9,7 +9,7 @@ import { checked } from "./rules.js";
 import { processing } from "./traces.js";
 import type { Attributes, Delivery, Effect, Handler, NewEvent, Recorded, Reply } from "./types.js";
 import { isUnsendable, refusing } from "./unsendable.js";
-import { copyAttributes, encodeEvent, encodeOp, type Message, problemType } from "./wire.js";
+import { copyAttributes, encodeEvent, encodeOp, type Message, nanoseconds, problemType } from "./wire.js";
 
 const maxReasonLength = 8 << 10;
 
@@ -46,6 +46,16 @@ export function reasonOf(error: unknown): string {
   return describe(error)
     .slice(0, maxReasonLength)
     .replace(/\p{Surrogate}/gu, "\uFFFD");
+}
+
+/** Returns the settlement for a handler's error. */
+export function failure(error: unknown): Message {
+  const delayMs = error instanceof Retry ? error.delayMs : NaN;
+  return {
+    verb: givesUp(error) ? "PARK" : "NAK",
+    reason: reasonOf(error),
+    delay: Number.isFinite(delayMs * 1e6) ? nanoseconds(Math.max(0, delayMs)) : undefined,
+  };
 }
 
 /** Encodes the effects of one delivery. Their events get stable ids, and name their cause. */
