@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
 
 	"github.com/edri-io/edri/core"
@@ -19,6 +20,9 @@ import (
 
 // maxOldFilters is how many old filters a generation keeps. One more replaces the oldest.
 const maxOldFilters = 16
+
+// anyProgram stands for programs that the leader cannot know. It sorts last, and counts only for wantedFor.
+const anyProgram uint64 = math.MaxUint64
 
 // getOldFilters returns the old filters of a generation, the oldest first.
 func getOldFilters(tx *core.Tx, generation uint64) ([]oldFilter, error) {

@@ -3,7 +3,6 @@ package router
 import (
 	"fmt"
 	"hash/fnv"
-	"math"
 	"reflect"
 	"slices"
 
@@ -17,8 +16,6 @@ import (
 const (
 	// fetchers stands for all programs that fetch. They have no names, so they count only for wantedFor.
 	fetchers = 0
-	// anyProgram stands for programs that the leader cannot know. It sorts last, and also counts only for wantedFor.
-	anyProgram uint64 = math.MaxUint64
 	// maxPrograms is how many programs the row of an old filter names.
 	maxPrograms = 1000
 )

@@ -75,7 +75,8 @@ func invalidEffects(which string, err error) *Error {
 
 // noteOversize takes the last error of a step or a request.
 func (m *machine) noteOversize(o *op, err *Error) {
-	if s := &m.oversize; err.refusesResultOf(o) && !m.undoing {
+	s := &m.oversize
+	if err.refusesResultOf(o) && !m.undoing {
 		late := o.canceled && (m.cancelled || s.cleanup)
 		s.results = append(s.results, oversizedResult{seq: o.seq, err: err, fresh: true, late: late, asked: m.seq, undos: len(m.undo)})
 	}
