@@ -61,7 +61,8 @@ func skipUnless(t *testing.T, need, program string, args ...string) {
 	}
 }
 
-var pythonSkip = regexp.MustCompile(`(?m)^(\w+) .* skipped '(.*)'$`)
+// pythonSkip matches a skip that names its remedy. The others belong to tests that another interpreter runs.
+var pythonSkip = regexp.MustCompile(`(?m)^(\w+) .* skipped '(.*(?:install|make).*)'$`)
 
 // logPythonSkips passes the skipped tests in the output of unittest -v on to the summary of make test-all.
 func logPythonSkips(t *testing.T, out []byte) {
