@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/internal/format/feature"
@@ -178,17 +177,27 @@ func (h *host) giveBack(g *GiveBack) {
 	}
 	h.mu.Unlock()
 	slices.SortFunc(runs, func(a, b *live) int { return cmp.Compare(a.run.Number, b.run.Number) })
-	var given atomic.Int64
-	for _, r := range runs {
-		r.post(func() {
-			for _, t := range r.tasks {
-				if !t.isMovable() {
-					return
-				}
+	releaseInOrder(runs, g.Most)
+}
+
+// releaseInOrder releases up to most runs. Each run decides in its own turn, and then asks the next run.
+func releaseInOrder(runs []*live, most int) {
+	if len(runs) == 0 || most <= 0 {
+		return
+	}
+	r := runs[0]
+	skip := func() { releaseInOrder(runs[1:], most) }
+	release := func() {
+		for _, t := range r.tasks {
+			if !t.isMovable() {
+				skip()
+				return
 			}
-			if given.Add(1) <= int64(g.Most) {
-				r.drain()
-			}
-		})
+		}
+		r.drain()
+		releaseInOrder(runs[1:], most-1)
+	}
+	if !r.postOr(release, skip) {
+		skip()
 	}
 }

@@ -173,6 +173,7 @@ func TestWorkerTellsAndGivesBackWhatWaitsForASlot(t *testing.T) {
 			within, cancel := context.WithTimeout(ctx, time.Hour)
 			r, err := c.Wait(within, id)
 			cancel()
+			synctest.Wait() // for the steps of the other runs, which write calls
 			if err != nil || r.Status != workflows.Completed || calls[id] != want {
 				t.Errorf("run %s is %s, %v, %v; its steps were called %d times, want %d", id, r.Status, r.Err, err, calls[id], want)
 			}
