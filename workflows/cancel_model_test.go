@@ -147,9 +147,11 @@ func withoutCatchInChildren(p *tripPart, inChild bool) {
 }
 
 func TestACancelAtAnyPointUndoesEachBookingOnce(t *testing.T) {
-	slow.Test(t)
 	t.Parallel()
 	seeds := uint64(50)
+	if slow.Shortened(t) {
+		seeds = 5
+	}
 	if os.Getenv("EDRI_SOAK") != "" {
 		seeds = 1000
 	}
