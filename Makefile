@@ -89,11 +89,11 @@ CONCURRENT := ./consensus/... ./client ./server ./api ./workflows/... ./router/.
               ./core ./cron ./timers ./internal/frames ./internal/format/duplex ./internal/node/... ./internal/worker/...
 
 .PHONY: test
-test: ## Run the short tests of every package (about 3 minutes on two cores; needs only Go)
+test: ## Run the short tests of every package (some minutes; needs only Go)
 	@$(SUITE) -short $(PARALLEL) -timeout 15m ./event $(PACKAGES)
 
 .PHONY: test-all
-test-all: ## Run all tests, also of the SDKs and the nested modules (about 25 minutes on two cores)
+test-all: ## Run all tests, also of the SDKs and the nested modules (about 30 minutes on two cores)
 	@$(SUITE) $(PARALLEL) -timeout 45m $(PACKAGES)
 
 .PHONY: axe
@@ -117,7 +117,7 @@ outside: ## Install PostgreSQL, DuckDB, jq, Helm and MinIO, with which make test
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.outside --override-channels --channel conda-forge $(OUTSIDE)
 
 .PHONY: race
-race: ## Run all tests with the race detector (over an hour on two cores; needs a C compiler)
+race: ## Run all tests with the race detector (long; needs a C compiler)
 	@CGO_ENABLED=1 $(SUITE) -race -timeout 2h $(PACKAGES)
 
 .PHONY: race-short
