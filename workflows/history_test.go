@@ -18,10 +18,9 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-var update = flag.Bool("update", false, "record the histories in testdata/histories/rules2 anew")
+var recordInto = flag.String("record", "", "record histories into this folder of testdata/histories")
 
-// historyFolder has histories of the first release, which nothing writes again, and in a folder of
-// their own those of rules 2.
+// historyFolder has histories of the first release, and a folder for each later recording. Nothing writes them again.
 const historyFolder = "testdata/histories"
 
 // everything asks for all that there is to ask for.
@@ -33,7 +32,7 @@ var everything = workflows.Define("everything", 1, func(ctx workflows.Context, i
 		sum += n
 		return sum, err
 	}, nil)
-	workflows.Upsert(ctx, map[string]any{"in": in})
+	workflows.Upsert(ctx, map[string]any{"input": in})
 	once := workflows.NewStep("once", add(1), workflows.StepOptions{Retry: workflows.Retry{Attempts: 1}})
 	flaky := workflows.NewStep("flaky", func(ctx context.Context, n int) (int, error) {
 		if workflows.Attempt(ctx) == 1 {
@@ -75,7 +74,7 @@ var everything = workflows.Define("everything", 1, func(ctx workflows.Context, i
 		return "", err
 	}
 	return word + workflows.NewID(ctx), workflows.Await(ctx, func() bool { return sum > 0 })
-})
+}, workflows.Options{Attributes: map[string]workflows.AttributeType{"input": "string"}})
 
 var waits = workflows.Define("waits", 1, func(ctx workflows.Context, _ struct{}) (int, error) {
 	workflows.Compensate(ctx, func(ctx workflows.Context) error { return workflows.Sleep(ctx, time.Second) })
@@ -159,12 +158,14 @@ func readHistory(t *testing.T, file string) (flow string, history []event.Record
 // A change of this package that a history of the past diverges from breaks the runs of
 // users.
 func TestRecordedHistoriesReplay(t *testing.T) {
-	if *update {
-		t.Run("record", recordHistories)
+	fresh := t.TempDir()
+	if *recordInto != "" {
+		fresh = filepath.Join(historyFolder, *recordInto)
 	}
+	t.Run("record", func(t *testing.T) { recordHistories(t, fresh) })
 	files, err := filepath.Glob(filepath.Join(historyFolder, "*.jsonl"))
-	newer, err2 := filepath.Glob(filepath.Join(historyFolder, "rules2", "*.jsonl"))
-	if err := errors.Join(err, err2); err != nil || len(files) < 9 || len(newer) < 10 {
+	newer, err2 := filepath.Glob(filepath.Join(historyFolder, "*", "*.jsonl"))
+	if err := errors.Join(err, err2); err != nil || len(files) < 9 || len(newer) < 20 {
 		t.Fatalf("%d and %d histories, %v", len(files), len(newer), err)
 	}
 	files = append(files, newer...)
@@ -199,8 +200,7 @@ func TestRecordedHistoriesReplay(t *testing.T) {
 	}
 }
 
-func recordHistories(t *testing.T) {
-	folder := filepath.Join(historyFolder, "rules2")
+func recordHistories(t *testing.T, folder string) {
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		t.Fatal(err)
 	}
