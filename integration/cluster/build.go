@@ -8,20 +8,26 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/edri-io/edri/internal/base/slow"
 	_ "github.com/edri-io/edri/internal/base/uncached" // for all tests that use this package
 )
 
-// programs are the folders of the binaries that tests run.
-var programs = []string{
-	"./cmd/edri", "./cmd/edri-server", "./integration/trial", "./sdk/conformance/conformer", "./examples/bank", "./examples/hello",
+// commands are the folders of edri's own binaries.
+var commands = []string{"./cmd/edri", "./cmd/edri-server"}
+
+// extras are the folders of the binaries that only slow tests run.
+var extras = []string{
+	"./integration/trial", "./sdk/conformance/conformer", "./examples/bank", "./examples/hello",
 	"./examples/queues", "./examples/invoices", "./examples/orders", "./examples/shop", "./examples/tickets",
 }
 
 // Build compiles edri-server, edri, trial, conformer and the examples into dir, for Config.Binaries. It works
 // from any folder of the module and of its nested modules. It leaves out the debugger's tables, which are slow to link.
+// Under go test -short it compiles only edri-server and edri.
 //
 // Go caches no binaries, but it does not link one that is in its place and current. So Build keeps copies in bin/.test.
 func Build(ctx context.Context, dir string) error {
@@ -30,20 +36,24 @@ func Build(ctx context.Context, dir string) error {
 		return fmt.Errorf("find the module's root: %w", err)
 	}
 	root := strings.TrimSpace(string(out))
+	programs := commands
+	if !slow.Skipped() {
+		programs = slices.Concat(commands, extras)
+	}
 	kept := filepath.Join(root, "bin", ".test")
-	copyPrograms(kept, dir)
+	copyPrograms(programs, kept, dir)
 	cmd := exec.CommandContext(ctx, "go", append([]string{"build", "-ldflags=-w", "-o", dir + string(filepath.Separator)}, programs...)...)
 	cmd.Dir = root
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build binaries: %w\n%s", err, out)
 	}
-	copyPrograms(dir, kept)
+	copyPrograms(programs, dir, kept)
 	return nil
 }
 
 // copyPrograms copies the binaries that differ, each whole or not at all. A failure only costs the time to link one again.
-func copyPrograms(from, to string) {
+func copyPrograms(programs []string, from, to string) {
 	if os.MkdirAll(to, 0o755) != nil {
 		return
 	}

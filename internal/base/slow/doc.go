@@ -17,7 +17,7 @@ type TB interface {
 // Test skips the test under go test -short.
 func Test(t TB) {
 	t.Helper()
-	if short() {
+	if Skipped() {
 		t.Skip("slow: run make test-all")
 	}
 }
@@ -26,13 +26,14 @@ func Test(t TB) {
 // whole test later.
 func Shortened(t TB) bool {
 	t.Helper()
-	if short() {
+	if Skipped() {
 		t.Log("left out: more cases run in make test-all")
 	}
-	return short()
+	return Skipped()
 }
 
-func short() bool {
+// Skipped reports whether slow tests are skipped, so that a TestMain need not prepare them. Flags must be parsed.
+func Skipped() bool {
 	f := flag.Lookup("test.short")
 	return f != nil && f.Value.String() == "true"
 }
