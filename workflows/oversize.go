@@ -10,8 +10,8 @@ import (
 )
 
 // A step whose result is too large has done its work, but the code takes it for failed and does not compensate it.
-// Code may catch that error, and has done so if it answers with new work. Otherwise, if the error leaves the workflow's
-// function or comes while the run is ending, the run is paused before it compensates:
+// If that error leaves the workflow's function, or gets no answer while the run is ending, the run is paused before it
+// compensates. A step on the error's way out proves no refund, since it may stand in a finally or a defer.
 //
 //   - If the step's failure is not committed yet, the step blocks the run, and can be retried or completed.
 //   - Otherwise the code halts, until new code catches the error or the run is canceled.
@@ -41,6 +41,8 @@ type oversizedResult struct {
 	late  bool   // the run's end had canceled the work
 	asked uint64 // the last op before it
 	undos int    // how many compensations Go code had then
+
+	answered bool // the code has asked for work in the same call
 }
 
 // refusalDetails are the details of an error about a step's effects.
@@ -82,15 +84,19 @@ func (m *machine) noteOversize(o *op, err *Error) {
 	}
 }
 
-// forgetCaught drops a result that the code has answered with work or a compensation. If the call has other
-// inputs, the answer may be to those.
-func (m *machine) forgetCaught() {
+// noteAnswers marks a result that the code has answered with work, and drops one that has got a compensation.
+// If the call has other inputs, the answer may be to those.
+func (m *machine) noteAnswers() {
 	if c := &m.call; m.undoing || c.recorded+c.to-c.from != 1 {
 		return
 	}
-	m.oversize.results = slices.DeleteFunc(m.oversize.results, func(r oversizedResult) bool {
-		return r.fresh && (len(m.undo) > r.undos || m.hasWorkAfter(r.asked))
-	})
+	s := &m.oversize
+	s.results = slices.DeleteFunc(s.results, func(r oversizedResult) bool { return r.fresh && len(m.undo) > r.undos })
+	for i, r := range s.results {
+		if r.fresh && m.hasWorkAfter(r.asked) {
+			s.results[i].answered = true
+		}
+	}
 }
 
 func (m *machine) hasWorkAfter(seq uint64) bool {
@@ -122,7 +128,7 @@ func (m *machine) haltIfOversized(before ending) {
 	}
 	goesOn, dry := m.ending() == before, m.end == nil
 	if goesOn {
-		m.forgetCaught()
+		m.noteAnswers()
 	}
 	for i := range s.results {
 		s.results[i].fresh = false
@@ -131,9 +137,11 @@ func (m *machine) haltIfOversized(before ending) {
 		return
 	}
 	m.runDry()
-	if m.end == nil { // the code does not tell its error
-		m.haltBy(&s.results[len(s.results)-1])
-	} else if cause := s.causeOf(m.end.Err); cause != nil {
+	cause := s.lastUnanswered() // if the code does not tell its error
+	if m.end != nil {
+		cause = s.causeOf(m.end.Err)
+	}
+	if cause != nil {
 		m.haltBy(cause)
 	} else if dry {
 		s.spent = true
@@ -143,7 +151,7 @@ func (m *machine) haltIfOversized(before ending) {
 
 // pauseByOversize takes the error of a Go function, before its compensations.
 func (m *machine) pauseByOversize(err error) {
-	m.forgetCaught()
+	m.noteAnswers()
 	if !m.watchesOversize() {
 		return
 	}
@@ -169,7 +177,7 @@ func (m *machine) mustBlock(seq uint64) bool {
 		return true
 	}
 	succeeds := m.end != nil && m.end.Err == nil
-	return !succeeds && slices.ContainsFunc(s.results, func(r oversizedResult) bool { return r.late && r.seq == seq })
+	return !succeeds && slices.ContainsFunc(s.results, func(r oversizedResult) bool { return r.late && !r.answered && r.seq == seq })
 }
 
 // runDry lets the code come to its end without any work.
@@ -182,6 +190,15 @@ func (m *machine) runDry() {
 		}
 		m.turn()
 	}
+}
+
+func (s *oversize) lastUnanswered() *oversizedResult {
+	for _, r := range slices.Backward(s.results) {
+		if !r.answered {
+			return &r
+		}
+	}
+	return nil
 }
 
 // causeOf returns the result by whose error the code has ended; nil: none. Go code may have wrapped it with %v.
@@ -201,7 +218,7 @@ func (r *oversizedResult) advice() string {
 	if r.seq == 0 {
 		return r.err.Message + "; store the value elsewhere, and pass a reference"
 	}
-	return fmt.Sprintf("%s; the work is done, and a failure of the run would not undo it: catch %s in the workflow, or cancel and resume the run", r.err.Message, r.err.Type)
+	return fmt.Sprintf("%s; the work is done, and a failure of the run would not undo it: catch %s in the workflow and do not raise it again, or cancel and resume the run", r.err.Message, r.err.Type)
 }
 
 // callWatched calls the code with the inputs of an advance.
