@@ -28,6 +28,8 @@ const (
 	maxGrace         = time.Hour
 )
 
+var errLongLine = event.Errorf(event.CodeTooLarge, "a value is so large that its line has more than %d bytes", maxLine)
+
 // message is a line of an SDK. One field is set.
 type message struct {
 	Hello  *hello          `json:"hello"`
@@ -85,6 +87,9 @@ type hostBye struct {
 
 // decode reads a line. The message does not share its memory.
 func decode(line []byte) (m message, err error) {
+	if len(line) > maxLine {
+		return m, errLongLine
+	}
 	switch kind := kindOf(line); string(kind) {
 	case "ack", "commit":
 		return message{forMembers: true}, foreign.CheckItems(line, 3) // the effects

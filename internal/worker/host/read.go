@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/pace"
@@ -13,6 +14,8 @@ import (
 
 const (
 	maxLine = 8 << 20
+	// lineTail is how much is kept of the end of a longer line.
+	lineTail = 64
 	// Nothing else bounds the lines that answer nothing, such as pings. They are read at idleRate bytes a
 	// second, and each counts as idleBytes at least.
 	idleRate  = 16 << 20
@@ -24,10 +27,11 @@ type lines struct {
 	c    *conn
 	in   *bufio.Reader
 	long []byte
+	idle *pace.Pace
 }
 
 func newLines(c *conn) *lines {
-	l := &lines{c: c}
+	l := &lines{c: c, idle: pace.New(c.life, idleRate, nil)}
 	l.in = bufio.NewReaderSize(l, 16<<10)
 	return l
 }
@@ -43,6 +47,7 @@ func (l *lines) Read(p []byte) (int, error) {
 }
 
 // next returns a line without its newline. It is valid until the next call.
+// A line above maxLine loses its middle, and stays above maxLine.
 func (l *lines) next() ([]byte, error) {
 	l.c.keep(-len(l.long))
 	l.long = nil
@@ -53,11 +58,14 @@ func (l *lines) next() ([]byte, error) {
 			return piece[:len(piece)-1], nil
 		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
 			return nil, event.Errorf(event.CodeUnavailable, "the connection has ended: %v", err)
-		case len(l.long)+len(piece) > maxLine+1:
-			return nil, invalid("a line has more than %d bytes", maxLine)
 		}
+		before := len(l.long)
 		l.long = append(l.long, piece...)
-		l.c.keep(len(piece))
+		if tail := len(l.long) - lineTail; tail > maxLine {
+			l.long = slices.Delete(l.long, maxLine, tail)
+			_ = l.idle.Wait(len(piece)) // the loop sees the connection's end
+		}
+		l.c.keep(len(l.long) - before)
 		if err == nil {
 			return l.long[:len(l.long)-1], nil
 		}
@@ -96,7 +104,6 @@ func (c *conn) greet(lines *lines) error {
 
 // read takes the lines after the hello, and returns why there are no more.
 func (c *conn) read(lines *lines) error {
-	idle := pace.New(c.life, idleRate, nil)
 	for {
 		line, err := lines.next()
 		if err != nil {
@@ -109,7 +116,7 @@ func (c *conn) read(lines *lines) error {
 			}
 		}
 		if !answers {
-			_ = idle.Wait(max(len(line), idleBytes)) // the next read tells of the end
+			_ = lines.idle.Wait(max(len(line), idleBytes)) // the next read tells of the end
 		}
 	}
 }

@@ -19,7 +19,7 @@ import (
 func (c *conn) refuse(line []byte, why error) (answers bool, err error) {
 	kind, fields := string(kindOf(line)), fieldsOf(line)
 	address := fields["id"]
-	if kind == "did" {
+	if kind == "did" || kind == "crash" {
 		address = fields["copy"]
 	}
 	var id uint64
@@ -34,7 +34,10 @@ func (c *conn) refuse(line []byte, why error) (answers bool, err error) {
 		}
 		// A turn reads the command, and a look the error.
 		crash := []foreign.Command{{Op: "crash", Message: failure.Message}}
-		return c.did(&foreign.Did{Copy: id, Do: crash, Error: failure, More: string(fields["more"]) == "true", Bytes: commandBytes})
+		more := string(fields["more"]) == "true" || bytes.HasSuffix(line, []byte(`],"more":true}}`))
+		return c.did(&foreign.Did{Copy: id, Do: crash, Error: failure, More: more, Bytes: commandBytes})
+	case "crash":
+		return c.did(&foreign.Did{Copy: id, Stuck: &foreign.Crash{Copy: id, Message: failure.Message}, Bytes: commandBytes})
 	case "result": // the function has run, and may have had effects
 		return c.result(&foreign.Result{ID: id, Error: failure, Pause: true}, len(failure.Message)), nil
 	case "beat":

@@ -70,6 +70,33 @@ func TestABadResultPausesOnlyItsRun(t *testing.T) {
 	})
 }
 
+func TestALongLinePausesOnlyItsRun(t *testing.T) {
+	slow.Test(t)
+	for kind, lines := range map[string]string{
+		"did":    `{"did":{"copy":%d,"do":[{"op":"step","name":"s","value":["%s",[1]]}],"more":true}}` + "\n" + `{"did":{"copy":%[1]d}}`,
+		"crash":  `{"crash":{"copy":%d,"message":"%s"}}`,
+		"result": `{"result":{"id":%d,"error":{"type":"%s"}}}`,
+	} {
+		t.Run(kind, func(t *testing.T) {
+			inMemory(t, func(t *testing.T, h *harness) {
+				s := h.connect(script{})
+				h.start("odd", "")
+				id := s.next("turn").Copy
+				if kind == "result" {
+					s.say(`{"did":{"copy":%d,"do":[{"op":"step","name":"s"}]}}`, id)
+					id = s.next("step").ID
+				}
+				s.say(lines, id, strings.Repeat("x", 9<<20))
+				contains(t, s.next("log").line, `"run":"odd"`)
+				contains(t, h.paused(), "too_large")
+				h.start("sound", "")
+				s.say(`{"did":{"copy":%d,"do":[{"op":"return","value":1}]}}`, s.next("turn").Copy)
+				h.returns("sound", "1")
+			})
+		})
+	}
+}
+
 func TestABadAnswerFailsOnlyItsQuery(t *testing.T) {
 	inMemory(t, func(t *testing.T, h *harness) {
 		s := h.connect(script{})
@@ -92,7 +119,8 @@ func TestABadSettlementFailsOnlyItsDelivery(t *testing.T) {
 	s := n.connect(script{hello: `"subscriptions":[{"name":"order"},{"name":"chat","tunnels":1}]`})
 	for want, line := range map[string]string{
 		"put.key has a wrong value (number): pass a string": `{"ack":{"id":%d,"put":[{"key":7}]}}`,
-		"more than 10000 items":                             `{"ack":{"id":%d,"ops":[` + strings.Repeat("{},", 10_000) + `{}]}}`,
+		"too_large":             `{"park":{"id":%d,"reason":"` + strings.Repeat("x", 9<<20) + `"}}`,
+		"more than 10000 items": `{"ack":{"id":%d,"ops":[` + strings.Repeat("{},", 10_000) + `{}]}}`,
 	} {
 		n.must(n.Append(n.ctx, "in", event.ExpectAny, event.Event{Type: "order", Source: "/test"}))
 		s.say(line, s.next("deliver").ID)

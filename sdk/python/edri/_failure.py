@@ -9,7 +9,7 @@ from ._json import to_json
 from ._values import Message
 
 MAX_VALUE_BYTES = 2 << 20
-"""The host refuses values from 1 MiB on. Far larger values must not reach it, since they would end the connection."""
+"""The host refuses values from 1 MiB on. Far larger values would pause the run, or end an older host's connection."""
 
 RECORDED = "_edri_failure"
 """The attribute in which a declared exception keeps its Failure, since its own fields may have the same names."""
