@@ -75,10 +75,11 @@ func (d *dispatcher) reloadChanges(v *core.View, q *queue) error {
 		c.passed = max(c.passed, q.matched)
 		c.counted = c.passed
 		earlier := d.changes[q][:slices.Index(d.changes[q], c)]
-		c.programs = q.programsBefore(c, earlier)
-		if len(c.programs) > 0 {
+		var connected int
+		c.programs, connected = q.programsBefore(c, earlier)
+		if connected > 0 {
 			d.logger.Warn("a program's start changed the filter of a subscription while members with the earlier filter run",
-				"subscription", q.Config.Name, "members", len(c.programs), "by", q.Actor)
+				"subscription", q.Config.Name, "members", connected, "by", q.Actor)
 		}
 		if q.mayLackPrograms(c, earlier) {
 			c.programs = append(c.programs, anyProgram)

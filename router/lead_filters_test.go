@@ -294,3 +294,15 @@ func TestTheAlarmLeavesOutWhatAReturnedFilterDelivers(t *testing.T) {
 	s.start(paidOrRefunded)
 	s.wantAlarm("skips up to 2 events that its earlier filter selected, from position 1 to 2;")
 }
+
+func TestAMemberThatWasCutOffAtTheChangeStillWantsItsFilter(t *testing.T) {
+	t.Parallel()
+	s := newDeploy(t)
+	s.program("new").Leave(false)
+	s.start(of("paid"))
+	s.program("old")
+	s.append("refunded")
+	s.wantAlarm("")
+	s.program("new")
+	s.wantAlarm("skips 1 event ")
+}

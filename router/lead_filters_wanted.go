@@ -10,15 +10,30 @@ import (
 )
 
 // Members do not say which filter they want. The leader concludes that one wants the filter from before
-// another program's start if it was a member then, or if it handles a type that only the old filter names.
-// If such a program may not have joined yet, each member counts for a while.
+// another program's start if it was a member then or had lost its connection, or if it handles a type that only the
+// old filter names. If such a program may not have joined yet, each member counts for a while.
 
 const (
 	// fetchers stands for all programs that fetch. They have no names, so they count only for wantedFor.
 	fetchers = 0
 	// maxPrograms is how many programs the row of an old filter names.
 	maxPrograms = 1000
+	// maxAbsent is how many programs a queue remembers after they have lost their connections.
+	maxAbsent = 64
 )
+
+// absentProgram may connect again without a start, and then still has its filter.
+type absentProgram struct {
+	program     uint64
+	joinedAfter int64
+}
+
+func (q *queue) noteAbsent(m *Member) {
+	a := absentProgram{m.program, m.joinedAfter}
+	if m.hasInstance && !slices.Contains(q.absent, a) {
+		q.absent = append(q.absent[max(0, len(q.absent)+1-maxAbsent):], a)
+	}
+}
 
 // programOf returns a number that stays the same when a member connects again, also to another leader.
 func programOf(j *Join) uint64 {
@@ -42,19 +57,25 @@ func (d *dispatcher) unseenChange(q *queue) (int64, error) {
 	return rows[len(rows)-1].stamp, nil
 }
 
-// programsBefore returns the programs that were members before a start changed the filter.
-func (q *queue) programsBefore(c *filterChange, earlier []*filterChange) (programs []uint64) {
+// programsBefore returns the programs that were members before a start changed the filter, and how many still are.
+func (q *queue) programsBefore(c *filterChange, earlier []*filterChange) (programs []uint64, connected int) {
 	if !c.byStart || !q.Config.Target.IsZero() { // the nodes follow each definition
-		return nil
+		return nil, 0
 	}
 	for m := range q.consumers {
 		if m.joinedAfter < c.stamp && !q.hasFilterOf(m.program, earlier) {
 			programs = append(programs, m.program)
 		}
 	}
+	connected = len(programs)
+	for _, a := range q.absent {
+		if a.joinedAfter < c.stamp && !q.hasFilterOf(a.program, earlier) {
+			programs = append(programs, a.program)
+		}
+	}
 	slices.Sort(programs)
 	programs = slices.Compact(programs)
-	return programs[:min(len(programs), maxPrograms)]
+	return programs[:min(len(programs), maxPrograms)], connected
 }
 
 // hasFilterOf reports whether earlier changes show that a program began with the present filter.

@@ -72,6 +72,7 @@ type Member struct {
 	cluster     event.Epoch     // to which it takes requests, if its queue forwards them
 	program     uint64          // see programOf
 	joinedAfter int64           // see unseenChange
+	hasInstance bool            // so its program gets another number at a restart
 
 	// Guarded by the dispatcher's mu, which is locked before mu.
 	queue    *queue
@@ -110,6 +111,7 @@ func (d *dispatcher) join(j Join, program uint64) (*Member, error) {
 		return nil, err
 	}
 	m.queue, m.program, m.joinedAfter = q, program, change
+	m.hasInstance = j.Instance != ""
 	if change == 0 {
 		q.lastJoin = d.node.Now()
 	}
@@ -257,6 +259,7 @@ func (m *Member) leave(graceful bool) {
 		d.release(q, m)
 	} else {
 		d.orphan(q, m)
+		q.noteAbsent(m)
 	}
 }
 

@@ -28,6 +28,7 @@ type queue struct {
 	// Members of the previous leader may come back until rejoinUntil. lastJoin is when a member last
 	// joined while no change of filter was under way. See mayLackPrograms.
 	rejoinUntil, lastJoin int64
+	absent                []absentProgram // the oldest first
 
 	committed, proposed, matched event.Position
 	// live: everything up to the dispatcher's live was looked at. Then matched is
