@@ -11,6 +11,8 @@ import typing
 from collections import abc
 from typing import Annotated, Any, NamedTuple, TypeVar, Union, get_args, get_origin
 
+from ._late_imports import class_hints
+
 if sys.version_info >= (3, 14):
     import annotationlib
 
@@ -84,11 +86,11 @@ def is_row(cls: type) -> bool:
 def _annotations(cls: Any) -> dict[str, Any]:
     try:
         names = {**getattr(sys.modules.get(cls.__module__), "__dict__", {}), cls.__name__: cls}
-        found = typing.get_type_hints(cls, localns={cls.__name__: cls}, include_extras=True)
+        found = class_hints(cls)
         return {name: _evaluate(hint, names) for name, hint in found.items()}
-    except (NameError, TypeError) as error:
+    except (NameError, TypeError, ImportError) as error:
         raise TypeError(
-            f"read the annotations of {cls.__qualname__}: {error}; define their classes at the top of a module"
+            f"read the annotations of {cls.__qualname__}: {error}; define or import their classes at the top of a module"
         ) from error
 
 

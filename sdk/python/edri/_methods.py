@@ -63,14 +63,22 @@ class Receiver:
 
 def _are_alike(a: object, b: object) -> bool:
     """Equal fields count only if they are frozen. Otherwise one run could change them under another's attempt."""
-    state = _state(a)
-    if type(a) is not type(b) or state is None:
+    state, other = _state(a), _state(b)
+    if type(a) is not type(b) or state is None or other is None or state.keys() != other.keys():
         return False
     is_frozen = getattr(getattr(a, "__dataclass_params__", None), "frozen", False)
-    return (is_frozen or not state) and state == _state(b)
+    return (is_frozen or not state) and all(_is_same_value(value, other[name]) for name, value in state.items())
 
 
-def _state(instance: object) -> object:
+def _is_same_value(a: object, b: object) -> bool:
+    """Two empty lists are equal, and so are 1 and True, but a method can tell them apart."""
+    try:
+        return a is b or (hash(a) == hash(b) and a == b and repr(a) == repr(b))
+    except TypeError:
+        return False
+
+
+def _state(instance: object) -> dict[str, object] | None:
     """Returns None for a subclass of dict, or of a class with slots, which has its state outside __dict__."""
     bases = type(instance).__mro__[:-1]
     has_more = any(vars(cls).get("__slots__") or cls.__module__ == "builtins" for cls in bases)

@@ -6,10 +6,17 @@ import unittest
 from contextlib import asynccontextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 import edri
 from edri import flow
 from playing import Player, brief
+
+if TYPE_CHECKING:
+    import decimal  # noqa: TC004
+    from collections.abc import Sequence
+
+    from only_stubs import Row
 
 MARK = "version edri.generators"
 PAID = {
@@ -244,6 +251,36 @@ class Declarations(Case):
             await Printer(room).show()
 
         self.assertEqual([self.start(code, room) for room in "aab"], [["show"], ["show"], ["crash"]])
+
+    def test_frozen_instances_with_their_own_lists_are_two(self):
+        @dataclass(frozen=True)
+        class Printer:
+            pages: list
+
+            @self.app.step()
+            def show(self) -> None: ...
+
+        async def code():
+            await Printer([]).show()
+
+        self.assertEqual([self.start(code), self.start(code)], [["show"], ["crash"]])
+
+    def test_a_field_gets_the_class_that_only_type_checkers_import(self):
+        @dataclass
+        class Order:
+            prices: "Sequence[decimal.Decimal]"
+            if sys.version_info >= (3, 14):
+                tax: decimal.Decimal = 0
+
+        @dataclass
+        class Table:
+            row: "Row"
+
+        async def code(order: Order):
+            return repr(order.prices)
+
+        self.assertEqual(self.start(code, {"prices": ["1.50"]}), ["return [Decimal('1.50')]"])
+        self.assertRaisesRegex(TypeError, "Table.*only_stubs", edri._typed.from_plain, {"row": 1}, Table)
 
     def test_a_handler_or_workflow_needs_its_instance(self):
         for declare in self.app.workflow(), self.app.handler("h", types=["t"]), self.app.tunnel("t", types=["t"]):
