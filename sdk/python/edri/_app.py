@@ -34,6 +34,7 @@ from ._members import Members, await_members
 from ._options import checked
 from ._parts import Part
 from ._raised import checked_classes
+from ._seconds import Seconds, in_seconds
 from ._servers import TLS, Server, Token, find_servers
 from ._signals import stopping_on_signals
 from ._transport import logger
@@ -89,9 +90,10 @@ class App(Handlers):
         token: Token | None = None,
         steps: int = 100,
         runs: int = 1000,
-        grace: float = 5,
-        stuck_after: float = 10,
+        grace: Seconds = 5,
+        stuck_after: Seconds = 10,
     ) -> None:
+        grace, stuck_after = in_seconds(grace), in_seconds(stuck_after)
         if min(steps, runs, grace, stuck_after) <= 0:
             raise ValueError("steps, runs, grace and stuck_after must be above 0")
         super().__init__()
@@ -110,22 +112,23 @@ class App(Handlers):
         at_once_per_key: int | None = None,
         rate: int | None = None,
         rate_per_key: int | None = None,
-        per: float | None = None,
+        per: Seconds | None = None,
         max_waiting: int | None = None,
-        alarm_after: float | None = None,
+        alarm_after: Seconds | None = None,
     ) -> Queue:
         """Declares a queue for steps or workflows. Its first use creates it; these limits never change it later."""
+        per, alarm_after = in_seconds(per), in_seconds(alarm_after)
         return Queue(name, at_once, at_once_per_key, rate, rate_per_key, per, max_waiting, alarm_after)
 
     def step(
         self,
         name: str = "",
         *,
-        timeout: float | None = None,
-        total_timeout: float | None = None,
-        slot_timeout: float | None = None,
-        queue_timeout: float | None = None,
-        heartbeat: float | None = None,
+        timeout: Seconds | None = None,
+        total_timeout: Seconds | None = None,
+        slot_timeout: Seconds | None = None,
+        queue_timeout: Seconds | None = None,
+        heartbeat: Seconds | None = None,
         retry: RetryPolicy | None = None,
         queue: Queue | None = None,
         priority: int | None = None,
@@ -160,7 +163,7 @@ class App(Handlers):
         version: int = 1,
         description: str = "",
         attributes: Mapping[str, _AttributeType] | None = None,
-        retention: float | None = None,
+        retention: Seconds | None = None,
         retention_count: int | None = None,
         crash_fails: bool = False,
         queue: Queue | None = None,

@@ -25,6 +25,7 @@ from ._effects import Handler
 from ._errors import Error
 from ._options import checked
 from ._runners import Code, is_async, runner_for
+from ._seconds import Seconds, in_seconds
 from ._servers import TLS, Token, find_servers
 from ._transport import Transport, Tries, decode_error
 from ._values import AnyEvent, Message, as_event, encode_event, nanoseconds
@@ -49,9 +50,9 @@ class AsyncClient(Calls):
         tls: TLS | None = None,
         token: Token | None = None,
         source: str = "/python",
-        timeout: float = 30,
+        timeout: Seconds = 30,
     ) -> None:
-        super().__init__(Transport(find_servers(servers, tls, token), timeout, OnLoop()), source)
+        super().__init__(Transport(find_servers(servers, tls, token), in_seconds(timeout), OnLoop()), source)
         self._batcher = PerLoop(self._new_batcher)
 
     async def __aenter__(self) -> AsyncClient:  # noqa: PYI034 (Python 3.9 lacks Self)
@@ -66,7 +67,7 @@ class AsyncClient(Calls):
         handler: Handler,
         *,
         concurrency: int = 1,
-        timeout: float = 30,
+        timeout: Seconds = 30,
         stop: asyncio.Event | threading.Event | None = None,
     ) -> None:
         """Calls the handler for up to concurrency events at a time, until stop is set or the call is canceled.
@@ -76,12 +77,12 @@ class AsyncClient(Calls):
         runner = runner_for(Code(subscription, handler), is_async(handler), concurrency, daemon=True)
         try:
             runner.start()
-            await Consumer(self._transport, runner, concurrency, timeout, (stop or threading.Event()).is_set).run()
+            await Consumer(self._transport, runner, concurrency, in_seconds(timeout), (stop or threading.Event()).is_set).run()
         finally:
             runner.close()
 
     async def open_tunnel(
-        self, event: AnyEvent, *, stream: str = "", key: str = "", kept: bool = False, timeout: float | None = 30
+        self, event: AnyEvent, *, stream: str = "", key: str = "", kept: bool = False, timeout: Seconds | None = 30
     ) -> AsyncTunnel:
         """Opens a tunnel with an event. It returns before a handler attaches, which must be within timeout.
 
@@ -105,7 +106,7 @@ class AsyncClient(Calls):
         return [decode_error(result["error"]) if "error" in result else result for result in done["results"]]
 
 
-def opening(event: AnyEvent, source: str, stream: str, kept: bool, timeout: float | None) -> Message:
+def opening(event: AnyEvent, source: str, stream: str, kept: bool, timeout: Seconds | None) -> Message:
     first = as_event(event)
     first = replace(first, attributes={**first.attributes, "edrikind": "tunnel"})
     return {"event": encode_event(first, source), "stream": stream, "kept": kept, "timeout": nanoseconds(timeout)}

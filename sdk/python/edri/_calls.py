@@ -14,6 +14,7 @@ from ._json import to_json
 from ._ops import Append, Appended, AppendLater, CancelLater, Op, encode_op
 from ._options import checked
 from ._reader import read_batches, read_events
+from ._seconds import Seconds, in_seconds
 from ._sessions import Sessions
 from ._transport import Transport, Tries, encode
 from ._types import Types, definition, type_name, type_names
@@ -96,12 +97,12 @@ class EventCalls(Base):
         return Appended(int(done["position"]), int(done.get("revision", 0)), done.get("duplicate", False))
 
     async def append_later(
-        self, stream: str, event: AnyEvent, *, at: datetime | None = None, delay: float | None = None
+        self, stream: str, event: AnyEvent, *, at: datetime | None = None, delay: Seconds | None = None
     ) -> str:
         """Appends an event at a time, or after a delay. Returns the event's id, for cancel_later."""
         named = as_event(event)
         named = replace(named, id=named.id or str(uuid.uuid4()))
-        await self._execute(AppendLater(stream, named, at, delay))
+        await self._execute(AppendLater(stream, named, at, in_seconds(delay)))
         return named.id
 
     async def cancel_later(self, id: str, *, source: str = "") -> bool:
@@ -186,7 +187,7 @@ class EventCalls(Base):
         return read_batches(self._transport, {**query, "follow": True}, None, cursor or "")
 
     async def call(
-        self, event: AnyEvent, *, stream: str = "", timeout: float = 30, idempotency_key: str = ""
+        self, event: AnyEvent, *, stream: str = "", timeout: Seconds = 30, idempotency_key: str = ""
     ) -> Recorded:
         """Sends a request and returns its response. Raises Problem for a negative answer.
 
@@ -199,9 +200,10 @@ class EventCalls(Base):
         with span.current():
             return await self._call(_traces.with_trace(encoded, span.trace), stream, timeout, idempotency_key)
 
-    async def _call(self, encoded: Message, stream: str, timeout: float, idempotency_key: str) -> Recorded:
+    async def _call(self, encoded: Message, stream: str, timeout: Seconds, idempotency_key: str) -> Recorded:
         once = {"key": idempotency_key} if idempotency_key else None
         request = {"stream": stream, "event": encoded, "timeout": nanoseconds(timeout), "once": once}
+        timeout = in_seconds(timeout)
         outcome = await self._transport.ask("Requests/Call", request, Tries(timeout + self._transport.timeout), timeout)
         if not outcome.get("responses"):
             raise TimeoutError(f"request {encoded['type']} had no response within {timeout} s")

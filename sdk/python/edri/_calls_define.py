@@ -11,6 +11,7 @@ from ._calls import Base
 from ._errors import Error
 from ._ops import Append, Delete, Put, Start, encode_op, encode_start
 from ._options import checked
+from ._seconds import Seconds, in_seconds
 from ._subscribe import Selection, Target, subscribe, target_settings
 from ._transport import Tries, logger
 from ._types import Types, type_names, type_of
@@ -33,9 +34,9 @@ class DefiningCalls(Base):
         stream_prefix: str = "",
         start: Literal["first", "now"] | int | datetime = "first",
         ordering_key: str = "",
-        ack_wait: float | None = None,
+        ack_wait: Seconds | None = None,
         max_deliver: int | None = None,
-        backoff: Sequence[float] = (),
+        backoff: Sequence[Seconds] = (),
         target: Target | None = None,
         filter: Mapping[str, Any] | None = None,
         where: str | None = None,
@@ -45,7 +46,7 @@ class DefiningCalls(Base):
         priority: int | None = None,
         on_dead: Literal["continue", "hold"] | None = None,
         dead_letter_stream: str | None = None,
-        max_hold_age: float | None = None,
+        max_hold_age: Seconds | None = None,
         max_hold_bytes: int | None = None,
         description: str | None = None,
         version: int | None = None,
@@ -98,12 +99,12 @@ class DefiningCalls(Base):
                 )
         return await self._remove({"deleteSubscription": {"name": name}})
 
-    async def wait_handled(self, subscription: str, position: int = 0, *, timeout: float = 30) -> list[int]:
+    async def wait_handled(self, subscription: str, position: int = 0, *, timeout: Seconds = 30) -> list[int]:
         """Waits until a subscription has handled its events up to a position, by default all so far.
 
         Returns the positions of dead letters among them, and of events that these hold back; at most 100 of each.
         """
-        tries = Tries(timeout)
+        tries = Tries(in_seconds(timeout))
         while True:
             wait = max(0.001, min(_WAIT_SECONDS, tries.left()))
             request = {"name": subscription, "position": position, "wait": nanoseconds(wait)}
@@ -125,19 +126,19 @@ class DefiningCalls(Base):
         action: Append | Start | Put | Delete,
         *,
         cron: str = "",
-        every: float | None = None,
+        every: Seconds | None = None,
         at: datetime | None = None,
         zone: str | None = None,
         exclude_dates: Sequence[str] | None = None,
         exclude_cron: Sequence[str] | None = None,
-        jitter: float | None = None,
+        jitter: Seconds | None = None,
         start: datetime | None = None,
         end: datetime | None = None,
         limit: int | None = None,
         overlap: Literal["skip", "buffer_one", "buffer_all", "cancel_other", "allow"] | None = None,
         catch_up: Literal["none", "last", "all"] | None = None,
         catch_up_cap: int | None = None,
-        catch_up_window: float | None = None,
+        catch_up_window: Seconds | None = None,
         description: str | None = None,
     ) -> None:
         """Creates a schedule, or changes it. Give one of cron, every and at. An option that is left out stays."""

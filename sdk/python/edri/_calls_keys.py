@@ -14,6 +14,7 @@ from ._errors import Error
 from ._http import envelope, take_envelope
 from ._ops import Delete, Put
 from ._options import checked
+from ._seconds import Seconds, in_seconds
 from ._transport import Attempt, Tries, encode, error_in
 from ._values import Entry, Message, decode_entry, nanoseconds
 
@@ -49,10 +50,10 @@ class KeyCalls(Base):
             request["after"] = page["keys"][-1]["key"]
 
     async def put(
-        self, key: str, value: Any, *, bucket: str = "default", expected: int | None = None, ttl: float | None = None
+        self, key: str, value: Any, *, bucket: str = "default", expected: int | None = None, ttl: Seconds | None = None
     ) -> int:
         """Sets a key and returns its new revision. See Put."""
-        return int((await self._execute(Put(key, value, bucket, expected, ttl)))["keyChanged"]["revision"])
+        return int((await self._execute(Put(key, value, bucket, expected, in_seconds(ttl))))["keyChanged"]["revision"])
 
     async def delete(self, key: str, *, bucket: str = "default", expected: int | None = None) -> bool:
         """Deletes a key and reports whether it existed."""
@@ -91,10 +92,10 @@ class KeyCalls(Base):
         name: str,
         *,
         history: int | None = None,
-        ttl: float | None = None,
+        ttl: Seconds | None = None,
         max_value_bytes: int | None = None,
         max_keys: int | None = None,
-        keep_deleted: float | None = None,
+        keep_deleted: Seconds | None = None,
     ) -> None:
         """Creates a bucket, or changes these settings of it. A setting that is left out stays."""
         named = {

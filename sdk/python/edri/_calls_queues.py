@@ -8,6 +8,7 @@ from datetime import datetime
 
 from ._calls import Base
 from ._options import checked
+from ._seconds import Seconds
 from ._values import Message, decode_time, nanoseconds
 
 _LIMITS = {
@@ -58,9 +59,9 @@ class QueueCalls(Base):
         at_once_per_key: int | None = None,
         rate: int | None = None,
         rate_per_key: int | None = None,
-        per: float | None = None,
+        per: Seconds | None = None,
         max_waiting: int | None = None,
-        alarm_after: float | None = None,
+        alarm_after: Seconds | None = None,
     ) -> None:
         """Creates a queue, or changes these limits. A limit that is left out stays, and 0 removes one."""
         limits: Message = {"atOnce": at_once, "atOncePerKey": at_once_per_key, "rate": rate, "ratePerKey": rate_per_key}

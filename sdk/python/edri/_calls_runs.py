@@ -15,6 +15,7 @@ from ._errors import Error, Failure, RunFailed
 from ._json import from_json, to_json
 from ._ops import Cancel, Conflict, Reuse, Signal, Start, Terminate, encode_op, encode_run
 from ._options import checked
+from ._seconds import Seconds, in_seconds
 from ._transport import Tries
 from ._typed import from_plain
 from ._values import Message, Result, Run, decode_time, nanoseconds
@@ -66,8 +67,8 @@ class RunCalls(Base):
         version: int = 0,
         reuse: Reuse = "always",
         conflict: Conflict = "fail",
-        delay: float | None = None,
-        timeout: float | None = None,
+        delay: Seconds | None = None,
+        timeout: Seconds | None = None,
         attributes: Mapping[str, Any] | None = None,
         memo: Any = None,
         correlation: str = "",
@@ -83,8 +84,8 @@ class RunCalls(Base):
             version,
             reuse,
             conflict,
-            delay,
-            timeout,
+            in_seconds(delay),
+            in_seconds(timeout),
             attributes,
             memo,
             correlation,
@@ -116,9 +117,9 @@ class RunCalls(Base):
         """Sends a signal to a run, or to the last run with an id."""
         await self._execute(Signal(run, name, input))
 
-    async def wait(self, run: Run[Result] | str, *, timeout: float | None = None) -> Result:
+    async def wait(self, run: Run[Result] | str, *, timeout: Seconds | None = None) -> Result:
         """Returns the result of a run, or raises RunFailed. After TimeoutError the run goes on."""
-        deadline = math.inf if timeout is None else time.monotonic() + timeout
+        deadline = math.inf if timeout is None else time.monotonic() + in_seconds(timeout)
         request = encode_run(run)
         while True:
             wait = max(0.001, min(_WAIT_SECONDS, deadline - time.monotonic()))

@@ -13,6 +13,7 @@ from ._effects import Handler
 from ._io import Blocking, finish, iterate
 from ._options import checked
 from ._runners import Code, is_async, runner_for
+from ._seconds import Seconds, in_seconds
 from ._servers import TLS, Token, find_servers
 from ._transport import Transport
 from ._values import AnyEvent, Result, Run
@@ -67,9 +68,9 @@ class Client:
         tls: TLS | None = None,
         token: Token | None = None,
         source: str = "/python",
-        timeout: float = 30,
+        timeout: Seconds = 30,
     ) -> None:
-        self._transport = Transport(find_servers(servers, tls, token), timeout, Blocking())
+        self._transport = Transport(find_servers(servers, tls, token), in_seconds(timeout), Blocking())
         self._calls = Calls(self._transport, source)
         self._source = source
 
@@ -145,7 +146,7 @@ class Client:
     describe_queue = _call(Calls.describe_queue)
     queues = _call(Calls.queues)
 
-    def wait(self, run: Run[Result] | str, *, timeout: float | None = None) -> Result:
+    def wait(self, run: Run[Result] | str, *, timeout: Seconds | None = None) -> Result:
         """Returns the result of a run, or raises RunFailed. After TimeoutError the run goes on."""
         return finish(self._calls.wait(run, timeout=timeout))  # _call would lose the type of the result
 
@@ -155,7 +156,7 @@ class Client:
         handler: Handler,
         *,
         concurrency: int = 1,
-        timeout: float = 30,
+        timeout: Seconds = 30,
         stop: threading.Event | None = None,
     ) -> None:
         """Calls the handler for up to concurrency events at a time, until stop is set, Ctrl-C or SIGTERM.
@@ -166,10 +167,10 @@ class Client:
         """
         daemon = threading.current_thread().daemon
         runner = runner_for(Code(subscription, handler), is_async(handler), concurrency, daemon)
-        consume(self._transport, runner, concurrency, timeout, stop or threading.Event())
+        consume(self._transport, runner, concurrency, in_seconds(timeout), stop or threading.Event())
 
     def open_tunnel(
-        self, event: AnyEvent, *, stream: str = "", key: str = "", kept: bool = False, timeout: float | None = 30
+        self, event: AnyEvent, *, stream: str = "", key: str = "", kept: bool = False, timeout: Seconds | None = 30
     ) -> Tunnel:
         """Opens a tunnel with an event. See AsyncClient.open_tunnel."""
         return Tunnel(self._transport, opening(event, self._source, stream, kept, timeout), key, 0)

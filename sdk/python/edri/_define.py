@@ -22,6 +22,7 @@ from ._mismatch import Unsendable
 from ._options import checked
 from ._raised import Classes, Origin
 from ._replay import report_undecoded
+from ._seconds import Seconds, in_seconds
 from ._typed import from_plain, hints
 from ._values import Message, nanoseconds
 
@@ -56,6 +57,19 @@ class RetryPolicy:
     """Types of failures. An exception's type is the name of its own class, not of a base class."""
     pause: bool = False
     """When a step has no attempt left, pause the run instead of raising the failure."""
+
+    if TYPE_CHECKING:  # the fields hold seconds
+
+        def __init__(
+            self,
+            attempts: int | None = None,
+            initial: Seconds = 1,
+            factor: float = 2,
+            max: Seconds | None = None,
+            jitter: float = 0.2,
+            non_retryable: Sequence[str | type[Exception]] = (),
+            pause: bool = False,
+        ) -> None: ...
 
     def __post_init__(self) -> None:
         if self.attempts is not None and self.attempts < 1:
@@ -94,8 +108,8 @@ def encode_queue(queue: Queue | None) -> Message | None:
     return {"name": queue.name, **queue._counts(), **times}
 
 
-def milliseconds(seconds: float | None) -> float | None:
-    return None if seconds is None else round(seconds * 1000, 3)
+def milliseconds(seconds: Seconds | None) -> float | None:
+    return None if seconds is None else round(in_seconds(seconds) * 1000, 3)
 
 
 def present(**fields: Any) -> Message:
@@ -125,17 +139,17 @@ def encode_retry(retry: RetryPolicy | None) -> Message | None:
     )
 
 
-def either_name(slot_timeout: float | None, queue_timeout: float | None) -> float | None:
+def either_name(slot_timeout: Seconds | None, queue_timeout: Seconds | None) -> Seconds | None:
     if slot_timeout is not None and queue_timeout is not None:
         raise TypeError("slot_timeout and queue_timeout are the same option: give only slot_timeout")
     return queue_timeout if slot_timeout is None else slot_timeout
 
 
 def step_options(
-    timeout: float | None, total: float | None, slot: float | None, heartbeat: float | None, retry: RetryPolicy | None
+    timeout: Seconds | None, total: Seconds | None, slot: Seconds | None, heartbeat: Seconds | None, retry: RetryPolicy | None
 ) -> Message:
     limits = {"timeoutMs": timeout, "totalMs": total, "waitMs": slot, "heartbeatMs": heartbeat}
-    if any(limit is not None and limit <= 0 for limit in limits.values()):
+    if any(limit is not None and in_seconds(limit) <= 0 for limit in limits.values()):
         raise ValueError("a step's timeouts must be above 0, or None for no limit")
     return present(retry=encode_retry(retry), **{name: milliseconds(limit) for name, limit in limits.items()})
 
@@ -266,11 +280,11 @@ class Step(_Generic[P, Out]):
     def with_(
         self,
         *,
-        timeout: float | None = None,
-        total_timeout: float | None = None,
-        slot_timeout: float | None = None,
-        queue_timeout: float | None = None,
-        heartbeat: float | None = None,
+        timeout: Seconds | None = None,
+        total_timeout: Seconds | None = None,
+        slot_timeout: Seconds | None = None,
+        queue_timeout: Seconds | None = None,
+        heartbeat: Seconds | None = None,
         retry: RetryPolicy | None = None,
         queue: Queue | None = None,
         key: str = "",

@@ -17,6 +17,7 @@ from ._json import to_json
 from ._mismatch import Unsendable, refusal_in, refusing
 from ._ops import CheckStream, Op, Respond, Start, encode_op
 from ._options import checked
+from ._seconds import Seconds
 from ._values import PROBLEM_TYPE, Event, Message, Recorded, encode_event, nanoseconds
 
 _MAX_REASON_BYTES = 8 << 10
@@ -49,7 +50,7 @@ class Reject(Exception):
 class Retry(Exception):
     """Raised by a handler: deliver the event again after this delay, instead of the backoff."""
 
-    def __init__(self, reason: object, delay: float | None) -> None:
+    def __init__(self, reason: object, delay: Seconds | None) -> None:
         super().__init__(reason)
         self.delay: Any = delay
 

@@ -7,18 +7,19 @@ from typing import Any
 
 from ._futures import Operation, TaskLoop, WaitTimeout
 from ._reader import decode_structured
+from ._seconds import Seconds, in_seconds
 from ._values import Message, Recorded
 
 
 class EventWait(Operation[Recorded]):
     """With a timeout it has a timer too. The first of the two to end cancels the other."""
 
-    def __init__(self, loop: TaskLoop, command: Message, timeout: float | None) -> None:
+    def __init__(self, loop: TaskLoop, command: Message, timeout: Seconds | None) -> None:
         super().__init__(loop, command, decode_structured)
         self._timer: asyncio.TimerHandle | None = None
         if timeout is not None:
             error = WaitTimeout(f"no event {command['name']} came within {timeout} s")
-            self._timer = loop.call_later(timeout, EventWait.set_exception, self, error)
+            self._timer = loop.call_later(in_seconds(timeout), EventWait.set_exception, self, error)
 
     def set_exception(self, exception: type | BaseException, /) -> None:
         if self._number in self._loop.operations:

@@ -17,6 +17,7 @@ from ._cleanup import CHANGE, GRACE_MS, Lines, cleanup_depth, is_cleanup, joined
 from ._handoff import block_on
 from ._options import checked
 from ._raised import UNNAMED, Origin
+from ._seconds import Seconds, in_seconds
 from ._turns import Command, TurnLoop
 from ._values import Message
 from ._watches import Watches
@@ -93,9 +94,9 @@ class Future(_Future[T]):
         return self._number
 
     @checked
-    def get(self, timeout: float | None = None) -> T:
+    def get(self, timeout: Seconds | None = None) -> T:
         """Waits for the result. After the timeout it cancels the future, as asyncio.wait_for does."""
-        return block_on(lambda: self if timeout is None else asyncio.wait_for(self, timeout))
+        return block_on(lambda: self if timeout is None else asyncio.wait_for(self, in_seconds(timeout)))
 
     # create_task returns the future itself, so it has these methods of tasks and coroutines.
 
@@ -144,9 +145,9 @@ class Task(asyncio.Task[T]):
         return self._number
 
     @checked
-    def get(self, timeout: float | None = None) -> T:
+    def get(self, timeout: Seconds | None = None) -> T:
         """See Future.get."""
-        return block_on(lambda: self if timeout is None else asyncio.wait_for(self, timeout))
+        return block_on(lambda: self if timeout is None else asyncio.wait_for(self, in_seconds(timeout)))
 
     def cancel(self, msg: Any = None) -> bool:
         if self._level[0] is not self._fut_waiter:
@@ -308,13 +309,13 @@ class Watch(Future[T]):
     """
 
     def __init__(
-        self, loop: TaskLoop, holds: Callable[[], object], take: Callable[[], T], timeout: float | None, signal: str = ""
+        self, loop: TaskLoop, holds: Callable[[], object], take: Callable[[], T], timeout: Seconds | None, signal: str = ""
     ) -> None:
         loop.check_playing()
         super().__init__(loop=loop)
         loop.watched += 1
         self._number, self._signal = loop.watched, signal
-        self._holds, self._take, self._timeout = holds, take, timeout
+        self._holds, self._take, self._timeout = holds, take, in_seconds(timeout)
         self._timer: asyncio.TimerHandle | None = None
         if timeout is not None and not holds():
             self._set_timer()

@@ -12,6 +12,7 @@ from ._hints import UNIONS, hints, signature, split
 from ._methods import needing_instance
 from ._options import checked
 from ._runners import is_async
+from ._seconds import Seconds, in_seconds
 from ._served import HandlerTunnel
 from ._typed import converter, from_plain
 from ._types import Types, is_event_class, type_name, type_names
@@ -32,9 +33,9 @@ class Settings(TypedDict, total=False):
     stream_prefix: str
     start: Literal["first", "now"] | int | datetime
     ordering_key: str
-    ack_wait: float
+    ack_wait: Seconds
     max_deliver: int
-    backoff: Sequence[float]
+    backoff: Sequence[Seconds]
     filter: Mapping[str, Any]
     where: str
     stream: str
@@ -43,7 +44,7 @@ class Settings(TypedDict, total=False):
     priority: int
     on_dead: Literal["continue", "hold"]
     dead_letter_stream: str
-    max_hold_age: float
+    max_hold_age: Seconds
     max_hold_bytes: int
     description: str
     version: int
@@ -122,7 +123,7 @@ class Handlers:
         *,
         concurrency: int = 1,
         processes: int = 0,
-        timeout: float = 30,
+        timeout: Seconds = 30,
         **settings: Unpack[Settings],
     ) -> Callable[[F], F]:
         """Makes a function the handler of a subscription, which the App creates or updates when it starts.
@@ -135,7 +136,7 @@ class Handlers:
         timeout:     how long an attempt may take. Then an async function is canceled, and a process is killed.
         settings:    the options of Client.subscribe.
         """
-        if concurrency < 1 or processes < 0 or timeout <= 0:
+        if concurrency < 1 or processes < 0 or in_seconds(timeout) <= 0:
             raise ValueError("concurrency and timeout must be above 0, and processes must not be negative")
         if processes and concurrency != 1:
             raise ValueError("give either concurrency or processes: each process has one event at a time")
@@ -146,7 +147,7 @@ class Handlers:
                 call, selecting = _bind(function, Delivery, settings)
             count = processes or concurrency
             self._handlers[subscription] = Declared(
-                subscription, selecting, call, is_async(function), count, timeout, processes
+                subscription, selecting, call, is_async(function), count, in_seconds(timeout), processes
             )
             return function
 

@@ -43,6 +43,7 @@ def checked(target: F) -> F:
 
 class _Option:
     def __init__(self, call: str, name: str, annotation: str, default: Any) -> None:
+        annotation = annotation.replace("Seconds", "float")
         kind = annotation.removesuffix(" | None")
         self.rule, self.exact, self.default = rule_of(call, name, kind), _EXACT.get(kind), default
         self._name, self._title, self._kind = name, f"{name} of {call}", kind

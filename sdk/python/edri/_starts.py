@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any, Protocol, TypedDict
 
 from ._ops import Conflict, Reuse
+from ._seconds import Seconds
 from ._values import Result
 
 
@@ -20,8 +21,8 @@ class StartOptions(TypedDict, total=False):
     version: int
     reuse: Reuse
     conflict: Conflict
-    delay: float | None
-    timeout: float | None
+    delay: Seconds | None
+    timeout: Seconds | None
     attributes: Mapping[str, Any] | None
     memo: Any
     correlation: str

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Generic, Literal, Protocol, Typ
 
 from ._json import from_json, to_json
 from ._options import checked
+from ._seconds import Seconds, in_seconds
 from ._typed import from_plain
 from ._types import type_name, type_of
 
@@ -135,9 +136,9 @@ def decode_time(stamp: str | int) -> datetime:
     return _EPOCH + timedelta(microseconds=int(stamp) // 1000)
 
 
-def nanoseconds(seconds: float | None) -> str | None:
+def nanoseconds(seconds: Seconds | None) -> str | None:
     # A tiny time must not become 0, which means "never" or "the default".
-    return None if seconds is None else str(round(seconds * 1e9) or int(seconds > 0))
+    return None if seconds is None else str(round(in_seconds(seconds) * 1e9) or int(in_seconds(seconds) > 0))
 
 
 @lru_cache(maxsize=256)

@@ -31,6 +31,7 @@ from ._ops import Conflict, Reuse
 from ._options import checked
 from ._raised import Origin
 from ._replay import condition_holds
+from ._seconds import Seconds
 from ._types import type_name
 from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
 
@@ -179,24 +180,24 @@ def without_cancel() -> Iterator[None]:
 
 
 @checked
-def sleep(seconds: float) -> Future[None]:
+def sleep(seconds: Seconds) -> Future[None]:
     """Starts a durable timer. In a workflow, asyncio.sleep does the same."""
     return Operation(_copy("sleep"), {"op": "timer", "ms": milliseconds(max(0, seconds))}, lambda _: None)
 
 
 @checked
-def until(condition: Callable[[], object], *, timeout: float | None = None) -> Future[None]:
+def until(condition: Callable[[], object], *, timeout: Seconds | None = None) -> Future[None]:
     """Waits until a plain function of the code's variables is true. Raises TimeoutError after the timeout."""
     copy = _copy("until")
     return Watch(copy, partial(condition_holds, copy, condition), lambda: None, timeout)
 
 
 @overload
-def receive(name: str, cls: type[T], *, timeout: float | None = None) -> Future[T]: ...
+def receive(name: str, cls: type[T], *, timeout: Seconds | None = None) -> Future[T]: ...
 @overload
-def receive(name: str, cls: Any = Any, *, timeout: float | None = None) -> Future[Any]: ...
+def receive(name: str, cls: Any = Any, *, timeout: Seconds | None = None) -> Future[Any]: ...
 @checked
-def receive(name: str, cls: Any = Any, *, timeout: float | None = None) -> Future[Any]:
+def receive(name: str, cls: Any = Any, *, timeout: Seconds | None = None) -> Future[Any]:
     """Waits for the next signal with this name, and returns its input. Raises TimeoutError after the timeout.
 
     It takes a signal only while the code waits for it, so a lost race or a canceled wait loses none.
@@ -290,8 +291,8 @@ def child(
     on_close: Literal["terminate", "cancel", "abandon"] = "terminate",
     reuse: Reuse = "always",
     conflict: Literal["fail", "terminate"] = "fail",
-    delay: float | None = None,
-    timeout: float | None = None,
+    delay: Seconds | None = None,
+    timeout: Seconds | None = None,
     attributes: Mapping[str, Any] | None = None,
     memo: Any = None,
     priority: int | None = None,
@@ -313,8 +314,8 @@ def spawn(
     id: str = "",
     reuse: Reuse = "always",
     conflict: Conflict = "fail",
-    delay: float | None = None,
-    timeout: float | None = None,
+    delay: Seconds | None = None,
+    timeout: Seconds | None = None,
     attributes: Mapping[str, Any] | None = None,
     memo: Any = None,
     priority: int | None = None,
@@ -354,7 +355,7 @@ def request(
     returns: type[T] | None = None,
     stream: str = "",
     subject: str = "",
-    timeout: float | None = 30,
+    timeout: Seconds | None = 30,
     retry: RetryPolicy | None = None,
 ) -> Future[T]:
     """Sends a request to a handler, and returns the data of its response as an instance of returns.
@@ -375,7 +376,7 @@ def next_event(
     stream_prefix: str = "",
     filter: Mapping[str, Any] | None = None,
     after: int = 0,
-    timeout: float | None = None,
+    timeout: Seconds | None = None,
 ) -> Future[Recorded]:
     """Waits for an event. match has the values that it must have, by attribute or JSON pointer.
 

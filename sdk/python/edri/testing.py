@@ -21,6 +21,7 @@ from ._client import Client
 from ._define import Step, Workflow, milliseconds
 from ._errors import Error
 from ._options import checked
+from ._seconds import Seconds, in_seconds
 from ._servers import Server
 from ._values import Message, Run, decode_time
 
@@ -46,9 +47,9 @@ class Cluster:
     url: str
 
     def __init__(
-        self, app: App, *, steps: Mapping[Step[..., Any], Callable[..., Any]] | None = None, timeout: float = 60
+        self, app: App, *, steps: Mapping[Step[..., Any], Callable[..., Any]] | None = None, timeout: Seconds = 60
     ) -> None:
-        self._app, self._steps, self._timeout = app, steps or {}, timeout
+        self._app, self._steps, self._timeout = app, steps or {}, in_seconds(timeout)
 
     def __enter__(self) -> Cluster:  # noqa: PYI034
         with ExitStack() as stack:
@@ -66,9 +67,9 @@ class Cluster:
         """Waits until all work rests, and returns the cluster's time."""
         return self._pass_time({})
 
-    def sleep(self, seconds: float) -> None:
+    def sleep(self, seconds: Seconds) -> None:
         """Lets time pass, timer by timer. Returns when all work that was due is done."""
-        self._pass_time({"ms": round(seconds * 1000)})
+        self._pass_time({"ms": round(in_seconds(seconds) * 1000)})
 
     def result(self, run: Run[Out]) -> Out:
         """Lets time pass until a run has ended. Returns its result, or raises RunFailed.

@@ -1,6 +1,6 @@
 """Type checkers must report exactly the lines that end in "refused". This file is not run."""
 
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Optional
 
 import edri
@@ -9,7 +9,7 @@ from edri import flow
 app = edri.App()
 
 
-@app.step()
+@app.step(timeout=timedelta(minutes=1), retry=edri.RetryPolicy(initial=timedelta(seconds=2)))
 def refund(order: str, cents: int = 0) -> None: ...
 
 
@@ -33,6 +33,8 @@ async def research(topic: str) -> int:
     flow.compensate(refund, 7)  # refused
     flow.compensate(refund)  # refused
     flow.compensate(refund, "o-1", euros=7)  # refused
+    await flow.sleep(timedelta(days=1))
+    await flow.sleep("1d")  # refused
     await flow.child(tidy, 7)
     await flow.child(tidy, "all")  # refused
     await flow.spawn(tidy, "all")  # refused
@@ -60,6 +62,6 @@ def blocking(client: edri.Client) -> int:
 
 
 async def concurrent(client: edri.AsyncClient) -> int:
-    await client.start(ping, id="p")
+    await client.start(ping, id="p", delay=timedelta(hours=1))
     await client.start(research, 7)  # refused
     return await client.wait(await client.start(research, "tea"))

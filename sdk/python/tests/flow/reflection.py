@@ -20,7 +20,14 @@ DATA = re.compile(r"(Any|object|In|P\.\w+|(builtins\.)?type\[T\]|Op|Append \| .*
 # These only pass their arguments on, or belong to asyncio.
 PASSING_ON = {"execute", "Event.of", "Task.cancel"}
 
-ALIASES = {"Types": "str Sequence[str]", "Expected": "int None", "TLS": "str", "Token": "str Callable", "Handler": "Callable"}
+ALIASES = {
+    "Types": "str Sequence[str]",
+    "Expected": "int None",
+    "TLS": "str",
+    "Token": "str Callable",
+    "Handler": "Callable",
+    "Seconds": "float",
+}
 SAMPLES = {
     "Sequence": (),
     "Callable": lambda: True,
