@@ -126,7 +126,7 @@ func (page releasedPage) read(t *testing.T, tree string) (commands, excerpts []s
 // hasFastAPI reports a skipped test if the answer is no.
 func hasFastAPI(t *testing.T) (found bool) {
 	t.Run("web service", func(t *testing.T) {
-		skipUnless(t, "FastAPI (pip install fastapi uvicorn) and Python", "python3", "-c", "import fastapi, uvicorn")
+		skipUnless(t, "Python with fastapi and uvicorn", "python3", "-c", "import fastapi, uvicorn")
 		found = true
 	})
 	return found
