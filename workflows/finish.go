@@ -64,7 +64,7 @@ func (m *machine) compensate(err error) error {
 // undoAll stops the branches and calls the compensations, until no new ones are registered.
 func (m *machine) undoAll() (failed []error) {
 	m.stopBranches()
-	m.noteAnswers()
+	m.forgetCaught()
 	for len(m.undo) > 0 && (!m.undoing || m.adopts(replayrules.ChangeCleanup)) {
 		if !m.undoing {
 			m.undoing, m.beforeUndo = true, m.seq

@@ -10,8 +10,8 @@ import (
 )
 
 // A step whose result is too large has done its work, but the code takes it for failed and does not compensate it.
-// If that error leaves the workflow's function, or gets no answer while the run is ending, the run is paused before it
-// compensates. A step on the error's way out proves no refund, since it may stand in a finally or a defer.
+// Code may catch that error, and has done so if it answers with new work. Otherwise, if the error leaves the workflow's
+// function or comes while the run is ending, the run is paused before it compensates:
 //
 //   - If the step's failure is not committed yet, the step blocks the run, and can be retried or completed.
 //   - Otherwise the code halts, until new code catches the error or the run is canceled.
@@ -41,8 +41,6 @@ type oversizedResult struct {
 	late  bool   // the run's end had canceled the work
 	asked uint64 // the last op before it
 	undos int    // how many compensations Go code had then
-
-	answered bool // the code has asked for work in the same call
 }
 
 // refusalDetails are the details of an error about a step's effects.
@@ -84,19 +82,15 @@ func (m *machine) noteOversize(o *op, err *Error) {
 	}
 }
 
-// noteAnswers marks a result that the code has answered with work, and drops one that has got a compensation.
-// If the call has other inputs, the answer may be to those.
-func (m *machine) noteAnswers() {
+// forgetCaught drops a result that the code has answered with work or a compensation. If the call has other
+// inputs, the answer may be to those.
+func (m *machine) forgetCaught() {
 	if c := &m.call; m.undoing || c.recorded+c.to-c.from != 1 {
 		return
 	}
-	s := &m.oversize
-	s.results = slices.DeleteFunc(s.results, func(r oversizedResult) bool { return r.fresh && len(m.undo) > r.undos })
-	for i, r := range s.results {
-		if r.fresh && m.hasWorkAfter(r.asked) {
-			s.results[i].answered = true
-		}
-	}
+	m.oversize.results = slices.DeleteFunc(m.oversize.results, func(r oversizedResult) bool {
+		return r.fresh && (len(m.undo) > r.undos || m.hasWorkAfter(r.asked))
+	})
 }
 
 func (m *machine) hasWorkAfter(seq uint64) bool {
@@ -128,7 +122,7 @@ func (m *machine) haltIfOversized(before ending) {
 	}
 	goesOn, dry := m.ending() == before, m.end == nil
 	if goesOn {
-		m.noteAnswers()
+		m.forgetCaught()
 	}
 	for i := range s.results {
 		s.results[i].fresh = false
@@ -137,11 +131,9 @@ func (m *machine) haltIfOversized(before ending) {
 		return
 	}
 	m.runDry()
-	cause := s.lastUnanswered() // if the code does not tell its error
-	if m.end != nil {
-		cause = s.causeOf(m.end.Err)
-	}
-	if cause != nil {
+	if m.end == nil { // the code does not tell its error
+		m.haltBy(&s.results[len(s.results)-1])
+	} else if cause := s.causeOf(m.end.Err); cause != nil {
 		m.haltBy(cause)
 	} else if dry {
 		s.spent = true
@@ -151,7 +143,7 @@ func (m *machine) haltIfOversized(before ending) {
 
 // pauseByOversize takes the error of a Go function, before its compensations.
 func (m *machine) pauseByOversize(err error) {
-	m.noteAnswers()
+	m.forgetCaught()
 	if !m.watchesOversize() {
 		return
 	}
@@ -177,7 +169,7 @@ func (m *machine) mustBlock(seq uint64) bool {
 		return true
 	}
 	succeeds := m.end != nil && m.end.Err == nil
-	return !succeeds && slices.ContainsFunc(s.results, func(r oversizedResult) bool { return r.late && !r.answered && r.seq == seq })
+	return !succeeds && slices.ContainsFunc(s.results, func(r oversizedResult) bool { return r.late && r.seq == seq })
 }
 
 // runDry lets the code come to its end without any work.
@@ -190,15 +182,6 @@ func (m *machine) runDry() {
 		}
 		m.turn()
 	}
-}
-
-func (s *oversize) lastUnanswered() *oversizedResult {
-	for _, r := range slices.Backward(s.results) {
-		if !r.answered {
-			return &r
-		}
-	}
-	return nil
 }
 
 // causeOf returns the result by whose error the code has ended; nil: none. Go code may have wrapped it with %v.
@@ -218,7 +201,7 @@ func (r *oversizedResult) advice() string {
 	if r.seq == 0 {
 		return r.err.Message + "; store the value elsewhere, and pass a reference"
 	}
-	return fmt.Sprintf("%s; the work is done, and a failure of the run would not undo it: catch %s in the workflow and do not raise it again, or cancel and resume the run", r.err.Message, r.err.Type)
+	return fmt.Sprintf("%s; the work is done, and a failure of the run would not undo it: catch %s in the workflow, or cancel and resume the run", r.err.Message, r.err.Type)
 }
 
 // callWatched calls the code with the inputs of an advance.

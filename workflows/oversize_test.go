@@ -97,23 +97,6 @@ func TestATooLargeResultPausesItsRunAfterAWaitToo(t *testing.T) {
 	}))
 }
 
-func TestADeferredStepDoesNotCatchATooLargeResult(t *testing.T) {
-	var s reportShop
-	inWorld(t, func(w *world) {
-		w.start("shop", "r", nil)
-		for range 2 { // a replay must judge alike
-			if reason, details := w.blockedBy("r"); reason != "too_large" {
-				w.Fatalf("%s: %s", reason, details)
-			}
-			s.has(w.T, "pay unlock")
-			w.succeeds(w.Resume("r"))
-		}
-	}, shop(func(ctx workflows.Context) error {
-		defer s.chargeAll(ctx, "unlock")
-		return s.buy(ctx)
-	}))
-}
-
 func TestATooLargeInputOrOutputLosesNoCompensation(t *testing.T) {
 	large := payload(maxPayload + 1)
 	for name, end := range map[string]func(workflows.Context) (string, error){
@@ -156,7 +139,7 @@ func TestAStepsOwnTooLargeErrorFailsItsRun(t *testing.T) {
 	}))
 }
 
-func TestCodeThatRefundsATooLargeResultMayFail(t *testing.T) {
+func TestCodeThatRefundsATooLargeResultMayReturnItsError(t *testing.T) {
 	for _, how := range []string{"step", "compensation"} {
 		t.Run(how, func(t *testing.T) {
 			var s reportShop
@@ -171,9 +154,9 @@ func TestCodeThatRefundsATooLargeResultMayFail(t *testing.T) {
 				err := s.buy(ctx)
 				if how == "step" {
 					_ = refund(ctx)
-					return workflows.NewError("no report", err.Error(), nil)
+				} else {
+					workflows.Compensate(ctx, refund)
 				}
-				workflows.Compensate(ctx, refund)
 				return err
 			}))
 		})

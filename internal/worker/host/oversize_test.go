@@ -5,9 +5,8 @@ import (
 	"testing"
 )
 
-const tooLarge = `"error":{"type":"edri.too_large","message":"step buy returns 9000000 bytes","final":true}`
-
 func TestAnUncaughtTooLargeResultPausesBeforeTheCompensations(t *testing.T) {
+	const tooLarge = `"error":{"type":"edri.too_large","message":"step buy returns 9000000 bytes","final":true}`
 	for name, c := range map[string]struct{ ends, want string }{
 		"uncaught": {`"op":"fail",` + tooLarge, "started step.failed paused"},
 		"untold":   {`"op":"crash","message":"no such error was expected"`, "started step.failed paused"},
@@ -28,20 +27,6 @@ func TestAnUncaughtTooLargeResultPausesBeforeTheCompensations(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestAStepInFinallyDoesNotCatchATooLargeResult(t *testing.T) {
-	inMemory(t, func(t *testing.T, h *harness) {
-		results := map[string]string{"buy": tooLarge, "unlock": `"value":1`}
-		h.connect(script{step: func(b body) string { return results[b.Name] }, code: func(f *flow) {
-			f.get(f.begin(`"op":"step","name":"buy"`))
-			f.get(f.begin(`"op":"step","name":"unlock"`))
-			f.command(`"op":"fail",%s`, tooLarge)
-		}})
-		h.start("r", "")
-		contains(t, h.paused(), "too_large", "step buy")
-		equal(t, h.kinds("r"), "started step.failed step.completed paused")
-	})
 }
 
 func TestATooLargeOutputPausesARunWithCompensations(t *testing.T) {
