@@ -76,7 +76,7 @@ func TestPythonWorkflowCodeActsAlikeOnEachVersion(t *testing.T) {
 func TestPythonWorkflowsOnVirtualTime(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	runFlowTests(t, "python3", pythonEnv(t), "test_testing", "test_raised")
+	runFlowTests(t, "python3", pythonEnv(t), "test_testing", "test_raised", "test_mistakes")
 }
 
 func TestPythonOptionsTakeOrRefuseEachType(t *testing.T) {

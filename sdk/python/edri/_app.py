@@ -34,6 +34,7 @@ from ._members import Members, await_members
 from ._options import checked
 from ._parts import Part
 from ._raised import checked_classes
+from ._runners import run_until_stopped
 from ._seconds import Seconds, in_seconds
 from ._servers import TLS, Server, Token, find_servers
 from ._signals import stopping_on_signals
@@ -330,7 +331,7 @@ def _check_name(name: object, decorator: str) -> None:
 def _run_loop(loop: asyncio.AbstractEventLoop) -> None:
     """Runs until the loop is stopped, and then lets the remaining tasks unwind."""
     asyncio.set_event_loop(loop)
-    loop.run_forever()
+    run_until_stopped(loop)
     tasks = asyncio.all_tasks(loop)
     for task in tasks:
         task.cancel()

@@ -164,6 +164,17 @@ class Attempt:
         self._finish(f'"error":{error},"pause":{pause}'.encode())
 
     def _fail(self, error: BaseException) -> None:
+        try:
+            result = self._encode_error(error)
+        except Exception as unreadable:  # noqa: BLE001 (without a result, the run would wait for ever)
+            message = f"{describe(error)} (reading this exception raised {type(unreadable).__name__}: {describe(unreadable)})"
+            final = isinstance(error, self._raises)
+            with suppress(Exception):
+                final = final or (isinstance(error, Failure) and error.final)
+            result = self._encode_error(Failure(type(error).__name__, message, final=final).with_traceback(error.__traceback__))
+        self._finish(result)
+
+    def _encode_error(self, error: BaseException) -> bytes:
         stack = describe(stack_of_error(error))
         if isinstance(error, self._raises):
             error = as_failure(error)
@@ -175,7 +186,7 @@ class Attempt:
             error = Failure("CancelledError", "a task that the step awaited was canceled")  # so it is retried
         if not isinstance(error, (Failure, asyncio.CancelledError)):  # the host logs each failure, but has no traceback
             logger.warning("step %s of run %s: attempt %d raised", self._name, self.run, self.number, exc_info=error)
-        self._finish(f'"error":{to_json(encode_failure(error))},"stack":{to_json(stack)}{pause}'.encode())
+        return f'"error":{to_json(encode_failure(error))},"stack":{to_json(stack)}{pause}'.encode()
 
     def _finish(self, result: bytes) -> None:
         with self._lock:

@@ -15,7 +15,7 @@ from typing import Any, TypeVar
 from ._async_client import open_tunnel
 from ._asyncio import OnLoop
 from ._consumer import Consumer
-from ._runners import Runner
+from ._runners import Runner, run_until_stopped
 from ._transport import Transport
 from ._values import Message
 
@@ -28,7 +28,7 @@ class _Background:
         self.transport.current = blocking.current
         self.transport.epochs = blocking.epochs
         self._loop = asyncio.new_event_loop()
-        self._thread = threading.Thread(target=self._loop.run_forever, name=name, daemon=True)
+        self._thread = threading.Thread(target=run_until_stopped, args=(self._loop,), name=name, daemon=True)
         self._thread.start()
 
     def begin(self, work: Coroutine[Any, Any, T]) -> Future[T]:

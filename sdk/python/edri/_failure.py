@@ -44,7 +44,7 @@ def encode_failure(error: BaseException) -> Message:
             if len(to_json(error.details).encode()) > MAX_VALUE_BYTES:
                 raise ValueError("they exceed 1 MiB")
             encoded["details"] = error.details
-        except (TypeError, ValueError) as bad:
+        except Exception as bad:  # noqa: BLE001 (a property may raise anything)
             encoded["message"] += f" (without its details: {describe(bad)})"
     return encoded
 

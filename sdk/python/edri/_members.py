@@ -185,6 +185,7 @@ class Members(Part):
             logger.warning("delivery %s: attempt %d failed", delivery.effect_id, delivery.attempt, exc_info=True)
             line = _failure_line(id, error)
         except (SystemExit, KeyboardInterrupt) as error:
+            logger.warning("delivery %s: its handler stops the worker", delivery.effect_id, exc_info=True)
             self._wire.fail(error)
             return
         if not delivery.lost.is_set():

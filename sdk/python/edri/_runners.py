@@ -15,6 +15,7 @@ from . import _traces
 from ._asyncio import complete
 from ._effects import Delivery, Effects
 from ._errors import Problem
+from ._transport import logger
 from ._values import Message
 
 
@@ -23,6 +24,18 @@ def is_async(function: Any) -> bool:
         function = function.func
     candidates = function, type(function).__call__
     return any(inspect.iscoroutinefunction(f) or inspect.isasyncgenfunction(f) for f in candidates)
+
+
+def run_until_stopped(loop: asyncio.AbstractEventLoop) -> None:
+    """Is run_forever for a loop on a thread of the SDK.
+
+    asyncio leaves the loop if a task calls sys.exit. That would end only this thread, and all other tasks would hang.
+    """
+    while True:
+        try:
+            return loop.run_forever()
+        except (SystemExit, KeyboardInterrupt) as error:
+            logger.warning("a task or callback raised %r, which reaches only the code that awaits it", error)
 
 
 @dataclass(frozen=True)

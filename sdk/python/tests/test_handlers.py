@@ -1,3 +1,4 @@
+import asyncio
 import itertools
 import os
 import sys
@@ -43,6 +44,16 @@ class Handlers(Case):
     def test_an_exit_in_a_handler_ends_the_consumer(self):
         with self.assertRaises(SystemExit):
             self.client.consume(self.name, lambda d: sys.exit(3))
+
+    def test_an_exit_in_a_task_of_a_handler_ends_the_consumer(self):
+        async def leave():
+            sys.exit(3)
+
+        async def handle(_):
+            await asyncio.gather(leave())
+
+        with self.assertRaises(SystemExit):
+            self.client.consume(self.name, handle)
 
     def test_a_timeout_is_logged(self):
         with self.assertLogs("edri") as logs:
