@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import type { Client } from "./client.js";
 import { describe, Failure } from "./errors.js";
 import { canceled, encodeFailure, encodeValue } from "./failures.js";
+import { placeOf } from "./guards.js";
 import { toJSON } from "./json.js";
 import { type Link, maxLineBytes } from "./link.js";
 import { stackOf } from "./stacks.js";
@@ -121,8 +122,8 @@ export class Attempts {
       get signal() {
         return kept.controller.signal;
       },
-      commit(...effects: Write[]) {
-        if (kept.ended !== undefined) throw new Error(`step ${name} has returned: its effects cannot be committed`);
+      commit: (...effects: Write[]) => {
+        if (kept.ended !== undefined) return this.#warnOfLateCommit(name, runId);
         writes.add(effects);
         mayHaveEffects = true;
       },
@@ -143,23 +144,40 @@ export class Attempts {
       if (refused) throw new Failure("edri.invalid", refused, { final: true });
       kept.result = succeeded(value, effects);
     } catch (thrown) {
-      const options = this.#steps.get(name)?.options;
-      let error = asFailure(thrown, options?.throws ?? [], (text) => this.warn(text, thrown));
-      const cannotPass = !(error instanceof Failure) && isUnsendable(error);
-      if (cannotPass) error = new Failure("edri.invalid", `step ${name}: ${describe(error)}`, { final: true });
-      const { aborted, reason } = kept.controller.signal;
-      const gaveUp = aborted && error instanceof Error && error.name === "AbortError";
-      const expected = gaveUp || (error instanceof Failure && !error.type.startsWith("edri.")) || error === reason;
-      if (!expected) this.warn(`edri: step ${name} of run ${runId}: attempt ${number} failed`, error);
-      kept.result = failed(gaveUp ? reason : error, stackOf(thrown));
-      // The code would not compensate a step that has failed, and expects no failure of a step with unlimited attempts.
-      const isRefused = hasReturned && error instanceof Failure && error.type === "edri.invalid";
-      const maxAttempts = message.maxAttempts ?? options?.retry?.attempts; // an older host sends no limit
-      if ((isRefused && mayHaveEffects) || (cannotPass && !maxAttempts)) kept.result += ',"pause":true';
+      try {
+        this.#fail(kept, message, thrown, hasReturned && mayHaveEffects);
+      } catch {
+        // A getter of the error has thrown, or the program's logger.
+        kept.result ??= failed(thrown instanceof Failure ? thrown : describe(thrown));
+      }
     }
     kept.ended = performance.now();
     if (kept.beatTimer !== undefined) this.#beat(kept);
     this.#report(kept);
+  }
+
+  /** Sets the result of a failed attempt. hasWorked says that its function has returned, and may have had effects. */
+  #fail(kept: Kept, message: Message, thrown: unknown, hasWorked: boolean): void {
+    const { name, attempt: number, run: runId } = message;
+    const options = this.#steps.get(name)?.options;
+    let error = asFailure(thrown, options?.throws ?? [], (text) => this.warn(text, thrown));
+    const cannotPass = !(error instanceof Failure) && isUnsendable(error);
+    if (cannotPass) error = new Failure("edri.invalid", `step ${name}: ${describe(error)}`, { final: true });
+    const { aborted, reason } = kept.controller.signal;
+    const gaveUp = aborted && error instanceof Error && error.name === "AbortError";
+    const expected = gaveUp || (error instanceof Failure && !String(error.type).startsWith("edri.")) || error === reason;
+    kept.result = failed(gaveUp ? reason : error, stackOf(thrown));
+    // The code would not compensate a step that has failed, and expects no failure of a step with unlimited attempts.
+    const isRefused = error instanceof Failure && error.type === "edri.invalid";
+    const maxAttempts = message.maxAttempts ?? options?.retry?.attempts; // an older host sends no limit
+    if ((isRefused && hasWorked) || (cannotPass && !maxAttempts)) kept.result += ',"pause":true';
+    if (!expected) this.warn(`edri: step ${name} of run ${runId}: attempt ${number} failed`, error);
+  }
+
+  /** Does not throw: nothing awaits the caller, so Node would exit with all other steps. */
+  #warnOfLateCommit(step: string, run: string): void {
+    const error = new Error(`step ${step} of run ${run} has ended, so these effects are lost: await this code in the step`);
+    this.warn(`edri: ${placeOf(error)}: ${error.message}`, error);
   }
 
   /** Sends the last heartbeat. It needs no timer for that, since the step may keep the thread busy. */

@@ -245,7 +245,7 @@ export class Copy implements Guarded {
   crash(text: string, error?: unknown): void {
     if (this.#crashed || this.#ended) return;
     this.#crashed = true;
-    const stack = error instanceof Error ? error.stack : undefined;
+    const stack = error instanceof Error && typeof error.stack === "string" ? error.stack : undefined;
     const message = shorten(`${placeOf({ stack }) || this.program.place}: ${text}`);
     const crash = { message, stack: stack && shorten(stack) };
     this.#last = toJSON({ op: "crash", ...crash, signal: error instanceof Error ? badSignals.get(error) : undefined });

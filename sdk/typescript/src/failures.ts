@@ -31,7 +31,8 @@ export function encodeFailure(error: unknown): Message {
     return { type, message: shorten(describe(error).replace(type + ": ", "")) };
   }
   const failure = recorded.get(error) ?? error;
-  const { message, details } = failure;
+  const { details } = failure;
+  const message = describe(failure.message); // Object.assign may have put anything there
   const type = String(failure.type ?? ""); // such as the status 404
   const final = Boolean(failure.final);
   try {

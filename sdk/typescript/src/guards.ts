@@ -12,7 +12,7 @@ import timers from "node:timers/promises";
 export interface Guarded {
   /** Returns the error to throw for a forbidden call. */
   forbid(message: string): Error;
-  /** Takes the reason of a promise that the code has not handled in this turn. */
+  /** Takes the error of a promise or callback that the code has not handled in this turn. */
   unhandled(reason: unknown): void;
 }
 
@@ -54,6 +54,19 @@ function forbidden(owner: object, what: string, advice: string): Swap {
   return swap(owner, what.replace(/.*\./, ""), (real) => new Proxy(real, { apply }));
 }
 
+/** An error in a callback belongs to the copy. Node would exit for it, again in each worker that replays the run. */
+function catching(schedule: Callable): unknown {
+  return (callback: Callable, ...args: unknown[]) =>
+    schedule(() => {
+      try {
+        callback(...args);
+      } catch (error) {
+        if (!playing) throw error;
+        playing.unhandled(error);
+      }
+    });
+}
+
 const swaps = [
   forbidden(Date, "Date.now", clock),
   forbidden(performance, "performance.now", clock),
@@ -76,6 +89,8 @@ const swaps = [
       },
     });
   }),
+  swap(globalThis, "queueMicrotask", catching),
+  swap(process, "nextTick", catching), // EventTarget throws the errors of its listeners there
   // A branch may fail before the code awaits it. That must not end the process.
   swap(process, "emit", (real) => (event: unknown, ...args: unknown[]) => {
     if (event === "unhandledRejection") playing?.unhandled(args[0]);

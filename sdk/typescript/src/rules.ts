@@ -244,5 +244,6 @@ function kindOf(value: unknown): string {
 /** It shows only simple values, since others may hold a secret. */
 function show(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(value.slice(0, 60));
+  if (value instanceof Date && Number.isNaN(value.getTime())) return "an invalid Date";
   return Object(value) === value ? `of the type ${kindOf(value)}` : String(value);
 }
