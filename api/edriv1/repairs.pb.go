@@ -112,8 +112,12 @@ type RepairPreview struct {
 	Repeats []string `protobuf:"bytes,1,rep,name=repeats,proto3" json:"repeats,omitempty"`
 	// Work that a retry must name, in repeat or results. Without that it is refused.
 	Undecided []*UndecidedWork `protobuf:"bytes,2,rep,name=undecided,proto3" json:"undecided,omitempty"`
-	// What a retry cannot make up for, as lines for people.
-	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// What a retry cannot make up for, and the risks that the request does not accept, as lines for people.
+	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// All risks, accepted or not.
+	Risks []*RepairRisk `protobuf:"bytes,4,rep,name=risks,proto3" json:"risks,omitempty"`
+	// False if the node is too old to know risks. It then ignores accept and strict.
+	ChecksRisks   bool `protobuf:"varint,5,opt,name=checks_risks,json=checksRisks,proto3" json:"checks_risks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -169,6 +173,84 @@ func (x *RepairPreview) GetWarnings() []string {
 	return nil
 }
 
+func (x *RepairPreview) GetRisks() []*RepairRisk {
+	if x != nil {
+		return x.Risks
+	}
+	return nil
+}
+
+func (x *RepairPreview) GetChecksRisks() bool {
+	if x != nil {
+		return x.ChecksRisks
+	}
+	return false
+}
+
+// What could go wrong in a repair.
+type RepairRisk struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// repeat, undone, decided, replaced or unknown.
+	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The id of the run whose work is at risk, which may be a child.
+	Run string `protobuf:"bytes,2,opt,name=run,proto3" json:"run,omitempty"`
+	// For people.
+	Why           string `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RepairRisk) Reset() {
+	*x = RepairRisk{}
+	mi := &file_edriv1_repairs_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RepairRisk) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RepairRisk) ProtoMessage() {}
+
+func (x *RepairRisk) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_repairs_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RepairRisk.ProtoReflect.Descriptor instead.
+func (*RepairRisk) Descriptor() ([]byte, []int) {
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RepairRisk) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *RepairRisk) GetRun() string {
+	if x != nil {
+		return x.Run
+	}
+	return ""
+}
+
+func (x *RepairRisk) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
 // UndecidedWork is a step or a child that may have taken effect.
 type UndecidedWork struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -184,7 +266,7 @@ type UndecidedWork struct {
 
 func (x *UndecidedWork) Reset() {
 	*x = UndecidedWork{}
-	mi := &file_edriv1_repairs_proto_msgTypes[2]
+	mi := &file_edriv1_repairs_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -196,7 +278,7 @@ func (x *UndecidedWork) String() string {
 func (*UndecidedWork) ProtoMessage() {}
 
 func (x *UndecidedWork) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[2]
+	mi := &file_edriv1_repairs_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -209,7 +291,7 @@ func (x *UndecidedWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndecidedWork.ProtoReflect.Descriptor instead.
 func (*UndecidedWork) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{2}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *UndecidedWork) GetName() string {
@@ -243,7 +325,7 @@ type ListFailuresRequest struct {
 
 func (x *ListFailuresRequest) Reset() {
 	*x = ListFailuresRequest{}
-	mi := &file_edriv1_repairs_proto_msgTypes[3]
+	mi := &file_edriv1_repairs_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -255,7 +337,7 @@ func (x *ListFailuresRequest) String() string {
 func (*ListFailuresRequest) ProtoMessage() {}
 
 func (x *ListFailuresRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[3]
+	mi := &file_edriv1_repairs_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -268,7 +350,7 @@ func (x *ListFailuresRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFailuresRequest.ProtoReflect.Descriptor instead.
 func (*ListFailuresRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{3}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListFailuresRequest) GetWorkflow() string {
@@ -296,7 +378,7 @@ type ListFailuresResponse struct {
 
 func (x *ListFailuresResponse) Reset() {
 	*x = ListFailuresResponse{}
-	mi := &file_edriv1_repairs_proto_msgTypes[4]
+	mi := &file_edriv1_repairs_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -308,7 +390,7 @@ func (x *ListFailuresResponse) String() string {
 func (*ListFailuresResponse) ProtoMessage() {}
 
 func (x *ListFailuresResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[4]
+	mi := &file_edriv1_repairs_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -321,7 +403,7 @@ func (x *ListFailuresResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFailuresResponse.ProtoReflect.Descriptor instead.
 func (*ListFailuresResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{4}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListFailuresResponse) GetGroups() []*FailureGroup {
@@ -373,7 +455,7 @@ type FailureCount struct {
 
 func (x *FailureCount) Reset() {
 	*x = FailureCount{}
-	mi := &file_edriv1_repairs_proto_msgTypes[5]
+	mi := &file_edriv1_repairs_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -385,7 +467,7 @@ func (x *FailureCount) String() string {
 func (*FailureCount) ProtoMessage() {}
 
 func (x *FailureCount) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[5]
+	mi := &file_edriv1_repairs_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -398,7 +480,7 @@ func (x *FailureCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailureCount.ProtoReflect.Descriptor instead.
 func (*FailureCount) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{5}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FailureCount) GetWorkflow() string {
@@ -443,14 +525,16 @@ type FailureGroup struct {
 	Error         string `protobuf:"bytes,7,opt,name=error,proto3" json:"error,omitempty"`
 	Step          string `protobuf:"bytes,8,opt,name=step,proto3" json:"step,omitempty"`
 	// When the example failed, in nanoseconds since 1970; 0: its step is being retried.
-	Time          int64 `protobuf:"varint,9,opt,name=time,proto3" json:"time,omitempty"`
+	Time int64 `protobuf:"varint,9,opt,name=time,proto3" json:"time,omitempty"`
+	// A few errors of other runs, if their texts differ from the example's.
+	OtherErrors   []string `protobuf:"bytes,10,rep,name=other_errors,json=otherErrors,proto3" json:"other_errors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FailureGroup) Reset() {
 	*x = FailureGroup{}
-	mi := &file_edriv1_repairs_proto_msgTypes[6]
+	mi := &file_edriv1_repairs_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -462,7 +546,7 @@ func (x *FailureGroup) String() string {
 func (*FailureGroup) ProtoMessage() {}
 
 func (x *FailureGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[6]
+	mi := &file_edriv1_repairs_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -475,7 +559,7 @@ func (x *FailureGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailureGroup.ProtoReflect.Descriptor instead.
 func (*FailureGroup) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{6}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FailureGroup) GetId() string {
@@ -541,6 +625,13 @@ func (x *FailureGroup) GetTime() int64 {
 	return 0
 }
 
+func (x *FailureGroup) GetOtherErrors() []string {
+	if x != nil {
+		return x.OtherErrors
+	}
+	return nil
+}
+
 type BulkRepair struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Number   uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
@@ -561,13 +652,17 @@ type BulkRepair struct {
 	// The first run that refused.
 	RefusedId     string `protobuf:"bytes,12,opt,name=refused_id,json=refusedId,proto3" json:"refused_id,omitempty"`
 	RefusedNumber uint64 `protobuf:"varint,13,opt,name=refused_number,json=refusedNumber,proto3" json:"refused_number,omitempty"`
+	// The kinds of risks that it takes.
+	Accept []string `protobuf:"bytes,14,rep,name=accept,proto3" json:"accept,omitempty"`
+	// The refused runs that it has skipped for a risk. A run may count for several kinds.
+	Skipped       []*SkippedRuns `protobuf:"bytes,15,rep,name=skipped,proto3" json:"skipped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BulkRepair) Reset() {
 	*x = BulkRepair{}
-	mi := &file_edriv1_repairs_proto_msgTypes[7]
+	mi := &file_edriv1_repairs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -579,7 +674,7 @@ func (x *BulkRepair) String() string {
 func (*BulkRepair) ProtoMessage() {}
 
 func (x *BulkRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[7]
+	mi := &file_edriv1_repairs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -592,7 +687,7 @@ func (x *BulkRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkRepair.ProtoReflect.Descriptor instead.
 func (*BulkRepair) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{7}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *BulkRepair) GetNumber() uint64 {
@@ -686,6 +781,90 @@ func (x *BulkRepair) GetRefusedNumber() uint64 {
 	return 0
 }
 
+func (x *BulkRepair) GetAccept() []string {
+	if x != nil {
+		return x.Accept
+	}
+	return nil
+}
+
+func (x *BulkRepair) GetSkipped() []*SkippedRuns {
+	if x != nil {
+		return x.Skipped
+	}
+	return nil
+}
+
+// The runs that a bulk repair has skipped for one kind of risk.
+type SkippedRuns struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Runs  uint64                 `protobuf:"varint,2,opt,name=runs,proto3" json:"runs,omitempty"`
+	// The first of them. The id is empty if that run is forgotten.
+	Id            string `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
+	Number        uint64 `protobuf:"varint,4,opt,name=number,proto3" json:"number,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SkippedRuns) Reset() {
+	*x = SkippedRuns{}
+	mi := &file_edriv1_repairs_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SkippedRuns) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SkippedRuns) ProtoMessage() {}
+
+func (x *SkippedRuns) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_repairs_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SkippedRuns.ProtoReflect.Descriptor instead.
+func (*SkippedRuns) Descriptor() ([]byte, []int) {
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *SkippedRuns) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *SkippedRuns) GetRuns() uint64 {
+	if x != nil {
+		return x.Runs
+	}
+	return 0
+}
+
+func (x *SkippedRuns) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *SkippedRuns) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
 var File_edriv1_repairs_proto protoreflect.FileDescriptor
 
 const file_edriv1_repairs_proto_rawDesc = "" +
@@ -694,11 +873,18 @@ const file_edriv1_repairs_proto_rawDesc = "" +
 	"\x14PreviewRepairRequest\x12)\n" +
 	"\x05retry\x18\x01 \x01(\v2\x11.edri.v1.RetryRunH\x00R\x05retry\x12)\n" +
 	"\x05reset\x18\x02 \x01(\v2\x11.edri.v1.ResetRunH\x00R\x05resetB\b\n" +
-	"\x06repair\"{\n" +
+	"\x06repair\"\xc9\x01\n" +
 	"\rRepairPreview\x12\x18\n" +
 	"\arepeats\x18\x01 \x03(\tR\arepeats\x124\n" +
 	"\tundecided\x18\x02 \x03(\v2\x16.edri.v1.UndecidedWorkR\tundecided\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"V\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\x12)\n" +
+	"\x05risks\x18\x04 \x03(\v2\x13.edri.v1.RepairRiskR\x05risks\x12!\n" +
+	"\fchecks_risks\x18\x05 \x01(\bR\vchecksRisks\"D\n" +
+	"\n" +
+	"RepairRisk\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
+	"\x03run\x18\x02 \x01(\tR\x03run\x12\x10\n" +
+	"\x03why\x18\x03 \x01(\tR\x03why\"V\n" +
 	"\rUndecidedWork\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03why\x18\x02 \x01(\tR\x03why\x12\x1f\n" +
@@ -716,7 +902,7 @@ const file_edriv1_repairs_proto_rawDesc = "" +
 	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
 	"\x04runs\x18\x03 \x01(\x04R\x04runs\x12\x18\n" +
-	"\aalarmed\x18\x04 \x01(\x04R\aalarmed\"\xe8\x01\n" +
+	"\aalarmed\x18\x04 \x01(\x04R\aalarmed\"\x8b\x02\n" +
 	"\fFailureGroup\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\bworkflow\x18\x02 \x01(\tR\bworkflow\x12\x14\n" +
@@ -727,7 +913,9 @@ const file_edriv1_repairs_proto_rawDesc = "" +
 	"\x0eexample_number\x18\x06 \x01(\x04R\rexampleNumber\x12\x14\n" +
 	"\x05error\x18\a \x01(\tR\x05error\x12\x12\n" +
 	"\x04step\x18\b \x01(\tR\x04step\x12\x12\n" +
-	"\x04time\x18\t \x01(\x03R\x04time\"\xe8\x02\n" +
+	"\x04time\x18\t \x01(\x03R\x04time\x12!\n" +
+	"\fother_errors\x18\n" +
+	" \x03(\tR\votherErrors\"\xb0\x03\n" +
 	"\n" +
 	"BulkRepair\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x1a\n" +
@@ -746,7 +934,14 @@ const file_edriv1_repairs_proto_rawDesc = "" +
 	"\arefused\x18\v \x01(\x04R\arefused\x12\x1d\n" +
 	"\n" +
 	"refused_id\x18\f \x01(\tR\trefusedId\x12%\n" +
-	"\x0erefused_number\x18\r \x01(\x04R\rrefusedNumber2\x98\x01\n" +
+	"\x0erefused_number\x18\r \x01(\x04R\rrefusedNumber\x12\x16\n" +
+	"\x06accept\x18\x0e \x03(\tR\x06accept\x12.\n" +
+	"\askipped\x18\x0f \x03(\v2\x14.edri.v1.SkippedRunsR\askipped\"]\n" +
+	"\vSkippedRuns\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04runs\x18\x02 \x01(\x04R\x04runs\x12\x0e\n" +
+	"\x02id\x18\x03 \x01(\tR\x02id\x12\x16\n" +
+	"\x06number\x18\x04 \x01(\x04R\x06number2\x98\x01\n" +
 	"\aRepairs\x12@\n" +
 	"\aPreview\x12\x1d.edri.v1.PreviewRepairRequest\x1a\x16.edri.v1.RepairPreview\x12K\n" +
 	"\fListFailures\x12\x1c.edri.v1.ListFailuresRequest\x1a\x1d.edri.v1.ListFailuresResponseB+Z)github.com/edri-io/edri/api/edriv1;edriv1b\x06proto3"
@@ -763,35 +958,39 @@ func file_edriv1_repairs_proto_rawDescGZIP() []byte {
 	return file_edriv1_repairs_proto_rawDescData
 }
 
-var file_edriv1_repairs_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_edriv1_repairs_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_edriv1_repairs_proto_goTypes = []any{
 	(*PreviewRepairRequest)(nil), // 0: edri.v1.PreviewRepairRequest
 	(*RepairPreview)(nil),        // 1: edri.v1.RepairPreview
-	(*UndecidedWork)(nil),        // 2: edri.v1.UndecidedWork
-	(*ListFailuresRequest)(nil),  // 3: edri.v1.ListFailuresRequest
-	(*ListFailuresResponse)(nil), // 4: edri.v1.ListFailuresResponse
-	(*FailureCount)(nil),         // 5: edri.v1.FailureCount
-	(*FailureGroup)(nil),         // 6: edri.v1.FailureGroup
-	(*BulkRepair)(nil),           // 7: edri.v1.BulkRepair
-	(*RetryRun)(nil),             // 8: edri.v1.RetryRun
-	(*ResetRun)(nil),             // 9: edri.v1.ResetRun
+	(*RepairRisk)(nil),           // 2: edri.v1.RepairRisk
+	(*UndecidedWork)(nil),        // 3: edri.v1.UndecidedWork
+	(*ListFailuresRequest)(nil),  // 4: edri.v1.ListFailuresRequest
+	(*ListFailuresResponse)(nil), // 5: edri.v1.ListFailuresResponse
+	(*FailureCount)(nil),         // 6: edri.v1.FailureCount
+	(*FailureGroup)(nil),         // 7: edri.v1.FailureGroup
+	(*BulkRepair)(nil),           // 8: edri.v1.BulkRepair
+	(*SkippedRuns)(nil),          // 9: edri.v1.SkippedRuns
+	(*RetryRun)(nil),             // 10: edri.v1.RetryRun
+	(*ResetRun)(nil),             // 11: edri.v1.ResetRun
 }
 var file_edriv1_repairs_proto_depIdxs = []int32{
-	8, // 0: edri.v1.PreviewRepairRequest.retry:type_name -> edri.v1.RetryRun
-	9, // 1: edri.v1.PreviewRepairRequest.reset:type_name -> edri.v1.ResetRun
-	2, // 2: edri.v1.RepairPreview.undecided:type_name -> edri.v1.UndecidedWork
-	6, // 3: edri.v1.ListFailuresResponse.groups:type_name -> edri.v1.FailureGroup
-	5, // 4: edri.v1.ListFailuresResponse.counts:type_name -> edri.v1.FailureCount
-	7, // 5: edri.v1.ListFailuresResponse.repairs:type_name -> edri.v1.BulkRepair
-	0, // 6: edri.v1.Repairs.Preview:input_type -> edri.v1.PreviewRepairRequest
-	3, // 7: edri.v1.Repairs.ListFailures:input_type -> edri.v1.ListFailuresRequest
-	1, // 8: edri.v1.Repairs.Preview:output_type -> edri.v1.RepairPreview
-	4, // 9: edri.v1.Repairs.ListFailures:output_type -> edri.v1.ListFailuresResponse
-	8, // [8:10] is the sub-list for method output_type
-	6, // [6:8] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	10, // 0: edri.v1.PreviewRepairRequest.retry:type_name -> edri.v1.RetryRun
+	11, // 1: edri.v1.PreviewRepairRequest.reset:type_name -> edri.v1.ResetRun
+	3,  // 2: edri.v1.RepairPreview.undecided:type_name -> edri.v1.UndecidedWork
+	2,  // 3: edri.v1.RepairPreview.risks:type_name -> edri.v1.RepairRisk
+	7,  // 4: edri.v1.ListFailuresResponse.groups:type_name -> edri.v1.FailureGroup
+	6,  // 5: edri.v1.ListFailuresResponse.counts:type_name -> edri.v1.FailureCount
+	8,  // 6: edri.v1.ListFailuresResponse.repairs:type_name -> edri.v1.BulkRepair
+	9,  // 7: edri.v1.BulkRepair.skipped:type_name -> edri.v1.SkippedRuns
+	0,  // 8: edri.v1.Repairs.Preview:input_type -> edri.v1.PreviewRepairRequest
+	4,  // 9: edri.v1.Repairs.ListFailures:input_type -> edri.v1.ListFailuresRequest
+	1,  // 10: edri.v1.Repairs.Preview:output_type -> edri.v1.RepairPreview
+	5,  // 11: edri.v1.Repairs.ListFailures:output_type -> edri.v1.ListFailuresResponse
+	10, // [10:12] is the sub-list for method output_type
+	8,  // [8:10] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_repairs_proto_init() }
@@ -810,7 +1009,7 @@ func file_edriv1_repairs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_repairs_proto_rawDesc), len(file_edriv1_repairs_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

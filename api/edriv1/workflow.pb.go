@@ -1091,8 +1091,12 @@ type RetryRun struct {
 	Step string `protobuf:"bytes,4,opt,name=step,proto3" json:"step,omitempty"`
 	// Only of Workflows.Retry, from feature level 5 on. These name work with an unknown outcome: by a step's
 	// name, a child's id, or RUN#SEQ. Work in repeat runs again. Work in results does not, and has that result.
-	Repeat        []string          `protobuf:"bytes,5,rep,name=repeat,proto3" json:"repeat,omitempty"`
-	Results       map[string]string `protobuf:"bytes,6,rep,name=results,proto3" json:"results,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Repeat  []string          `protobuf:"bytes,5,rep,name=repeat,proto3" json:"repeat,omitempty"`
+	Results map[string]string `protobuf:"bytes,6,rep,name=results,proto3" json:"results,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Only of Workflows.Retry. The kinds of risks that the caller accepts: see RepairRisk.
+	Accept []string `protobuf:"bytes,7,rep,name=accept,proto3" json:"accept,omitempty"`
+	// Only of Workflows.Retry: any other risk refuses the retry. Without it, most risks are warnings.
+	Strict        bool `protobuf:"varint,8,opt,name=strict,proto3" json:"strict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1167,6 +1171,20 @@ func (x *RetryRun) GetResults() map[string]string {
 		return x.Results
 	}
 	return nil
+}
+
+func (x *RetryRun) GetAccept() []string {
+	if x != nil {
+		return x.Accept
+	}
+	return nil
+}
+
+func (x *RetryRun) GetStrict() bool {
+	if x != nil {
+		return x.Strict
+	}
+	return false
 }
 
 // RetryStep ends the backoff of a failed step, so that its next attempt begins at once. It fails with
@@ -1259,7 +1277,13 @@ type ResetRun struct {
 	// Makes it a retry, and says how the open work goes on. Only nodes know its format.
 	Retry []byte `protobuf:"bytes,11,opt,name=retry,proto3" json:"retry,omitempty"`
 	// Only of the operation: 8 bytes for each spawn that a reset has cut off. From feature level 5 on.
-	Spawns        []byte `protobuf:"bytes,12,opt,name=spawns,proto3" json:"spawns,omitempty"`
+	Spawns []byte `protobuf:"bytes,12,opt,name=spawns,proto3" json:"spawns,omitempty"`
+	// Only of the operation, from feature level 6 on: the decisions that the plan has seen, and the updates
+	// that it cuts. Only nodes know its format.
+	Decisions []byte `protobuf:"bytes,13,opt,name=decisions,proto3" json:"decisions,omitempty"`
+	// Only of Workflows.Reset, as in RetryRun. A reset always accepts the risk repeat.
+	Accept        []string `protobuf:"bytes,14,rep,name=accept,proto3" json:"accept,omitempty"`
+	Strict        bool     `protobuf:"varint,15,opt,name=strict,proto3" json:"strict,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1376,6 +1400,27 @@ func (x *ResetRun) GetSpawns() []byte {
 		return x.Spawns
 	}
 	return nil
+}
+
+func (x *ResetRun) GetDecisions() []byte {
+	if x != nil {
+		return x.Decisions
+	}
+	return nil
+}
+
+func (x *ResetRun) GetAccept() []string {
+	if x != nil {
+		return x.Accept
+	}
+	return nil
+}
+
+func (x *ResetRun) GetStrict() bool {
+	if x != nil {
+		return x.Strict
+	}
+	return false
 }
 
 // CompleteStep gives a step of a run its result or its error, in the place of the step's function: an
@@ -1605,9 +1650,11 @@ type StartBulkRepair struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Workflow string                 `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
 	// The id of a FailureGroup; empty: all groups.
-	Group         string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	Dismiss       bool   `protobuf:"varint,3,opt,name=dismiss,proto3" json:"dismiss,omitempty"`
-	Note          string `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`
+	Group   string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	Dismiss bool   `protobuf:"varint,3,opt,name=dismiss,proto3" json:"dismiss,omitempty"`
+	Note    string `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`
+	// The kinds of risks that it takes: see RepairRisk. It skips a run with any other. From feature level 6 on.
+	Accept        []string `protobuf:"bytes,5,rep,name=accept,proto3" json:"accept,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1668,6 +1715,13 @@ func (x *StartBulkRepair) GetNote() string {
 		return x.Note
 	}
 	return ""
+}
+
+func (x *StartBulkRepair) GetAccept() []string {
+	if x != nil {
+		return x.Accept
+	}
+	return nil
 }
 
 type BulkRepairStarted struct {
@@ -3423,21 +3477,23 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x16\n" +
 	"\x06paused\x18\x03 \x01(\bR\x06paused\x12\x12\n" +
-	"\x04note\x18\x04 \x01(\tR\x04note\"\xe8\x01\n" +
+	"\x04note\x18\x04 \x01(\tR\x04note\"\x98\x02\n" +
 	"\bRetryRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x12\n" +
 	"\x04step\x18\x04 \x01(\tR\x04step\x12\x16\n" +
 	"\x06repeat\x18\x05 \x03(\tR\x06repeat\x128\n" +
-	"\aresults\x18\x06 \x03(\v2\x1e.edri.v1.RetryRun.ResultsEntryR\aresults\x1a:\n" +
+	"\aresults\x18\x06 \x03(\v2\x1e.edri.v1.RetryRun.ResultsEntryR\aresults\x12\x16\n" +
+	"\x06accept\x18\a \x03(\tR\x06accept\x12\x16\n" +
+	"\x06strict\x18\b \x01(\bR\x06strict\x1a:\n" +
 	"\fResultsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"E\n" +
 	"\tRetryStep\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\xd7\x02\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\"\xa5\x03\n" +
 	"\bResetRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x1a\n" +
@@ -3453,7 +3509,10 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	" \x01(\tR\n" +
 	"attributes\x12\x14\n" +
 	"\x05retry\x18\v \x01(\fR\x05retry\x12\x16\n" +
-	"\x06spawns\x18\f \x01(\fR\x06spawns\"\xb8\x01\n" +
+	"\x06spawns\x18\f \x01(\fR\x06spawns\x12\x1c\n" +
+	"\tdecisions\x18\r \x01(\fR\tdecisions\x12\x16\n" +
+	"\x06accept\x18\x0e \x03(\tR\x06accept\x12\x16\n" +
+	"\x06strict\x18\x0f \x01(\bR\x06strict\"\xb8\x01\n" +
 	"\fCompleteStep\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -3470,12 +3529,13 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"DismissRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
-	"\x04note\x18\x03 \x01(\tR\x04note\"q\n" +
+	"\x04note\x18\x03 \x01(\tR\x04note\"\x89\x01\n" +
 	"\x0fStartBulkRepair\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x18\n" +
 	"\adismiss\x18\x03 \x01(\bR\adismiss\x12\x12\n" +
-	"\x04note\x18\x04 \x01(\tR\x04note\"+\n" +
+	"\x04note\x18\x04 \x01(\tR\x04note\x12\x16\n" +
+	"\x06accept\x18\x05 \x03(\tR\x06accept\"+\n" +
 	"\x11BulkRepairStarted\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\"D\n" +
 	"\x0eStopBulkRepair\x12\x1a\n" +

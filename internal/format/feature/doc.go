@@ -230,6 +230,9 @@ const (
 	// FilterLosses makes a subscription keep a replaced filter, and adds the operation that tells how many
 	// events the new one skips.
 	FilterLosses = 6
+	// RepairRisks marks a dismissed run, lets a repair keep the answers of updates and take an older run of an
+	// id, and lets a bulk repair accept and count risks.
+	RepairRisks = 6
 	// ChainBacklogs makes a run that continues as new keep the events that it has yet to read.
 	ChainBacklogs = 6
 	// ReadyStamps makes a run keep since when it needs a worker, so that the leader need not keep it in memory.
