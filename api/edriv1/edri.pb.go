@@ -421,6 +421,7 @@ type Op struct {
 	//	*Op_DismissRun
 	//	*Op_StartBulkRepair
 	//	*Op_StopBulkRepair
+	//	*Op_DismissForgottenFailures
 	Op            isOp_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1012,6 +1013,15 @@ func (x *Op) GetStopBulkRepair() *StopBulkRepair {
 	return nil
 }
 
+func (x *Op) GetDismissForgottenFailures() *DismissForgottenFailures {
+	if x != nil {
+		if x, ok := x.Op.(*Op_DismissForgottenFailures); ok {
+			return x.DismissForgottenFailures
+		}
+	}
+	return nil
+}
+
 type isOp_Op interface {
 	isOp_Op()
 }
@@ -1262,6 +1272,10 @@ type Op_StopBulkRepair struct {
 	StopBulkRepair *StopBulkRepair `protobuf:"bytes,194,opt,name=stop_bulk_repair,json=stopBulkRepair,proto3,oneof"`
 }
 
+type Op_DismissForgottenFailures struct {
+	DismissForgottenFailures *DismissForgottenFailures `protobuf:"bytes,200,opt,name=dismiss_forgotten_failures,json=dismissForgottenFailures,proto3,oneof"`
+}
+
 func (*Op_Append) isOp_Op() {}
 
 func (*Op_OpenSession) isOp_Op() {}
@@ -1383,6 +1397,8 @@ func (*Op_DismissRun) isOp_Op() {}
 func (*Op_StartBulkRepair) isOp_Op() {}
 
 func (*Op_StopBulkRepair) isOp_Op() {}
+
+func (*Op_DismissForgottenFailures) isOp_Op() {}
 
 // Append adds one event to a stream.
 type Append struct {
@@ -9386,7 +9402,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\tprincipal\x18\x11 \x01(\tR\tprincipal\x12\x1a\n" +
 	"\beditions\x18\x12 \x01(\fR\beditions\x12\x16\n" +
 	"\x06unseen\x18\x13 \x01(\bR\x06unseen\x12\x18\n" +
-	"\arefused\x18\x14 \x01(\fR\arefused\"\xd8\x1c\n" +
+	"\arefused\x18\x14 \x01(\fR\arefused\"\xbc\x1d\n" +
 	"\x02Op\x12)\n" +
 	"\x06append\x18\x01 \x01(\v2\x0f.edri.v1.AppendH\x00R\x06append\x129\n" +
 	"\fopen_session\x18\x02 \x01(\v2\x14.edri.v1.OpenSessionH\x00R\vopenSession\x12<\n" +
@@ -9459,7 +9475,8 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\vdismiss_run\x18\xc0\x01 \x01(\v2\x13.edri.v1.DismissRunH\x00R\n" +
 	"dismissRun\x12G\n" +
 	"\x11start_bulk_repair\x18\xc1\x01 \x01(\v2\x18.edri.v1.StartBulkRepairH\x00R\x0fstartBulkRepair\x12D\n" +
-	"\x10stop_bulk_repair\x18\xc2\x01 \x01(\v2\x17.edri.v1.StopBulkRepairH\x00R\x0estopBulkRepairB\x04\n" +
+	"\x10stop_bulk_repair\x18\xc2\x01 \x01(\v2\x17.edri.v1.StopBulkRepairH\x00R\x0estopBulkRepair\x12b\n" +
+	"\x1adismiss_forgotten_failures\x18\xc8\x01 \x01(\v2!.edri.v1.DismissForgottenFailuresH\x00R\x18dismissForgottenFailuresB\x04\n" +
 	"\x02op\"\x8f\x01\n" +
 	"\x06Append\x12\x16\n" +
 	"\x06stream\x18\x01 \x01(\tR\x06stream\x12\x18\n" +
@@ -10279,19 +10296,20 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*DismissRun)(nil),                 // 147: edri.v1.DismissRun
 	(*StartBulkRepair)(nil),            // 148: edri.v1.StartBulkRepair
 	(*StopBulkRepair)(nil),             // 149: edri.v1.StopBulkRepair
-	(*CloudEvent)(nil),                 // 150: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 151: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 152: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 153: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 154: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 155: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 156: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 157: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 158: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 159: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 160: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 161: edri.v1.RunAdvanced
-	(*BulkRepairStarted)(nil),          // 162: edri.v1.BulkRepairStarted
+	(*DismissForgottenFailures)(nil),   // 150: edri.v1.DismissForgottenFailures
+	(*CloudEvent)(nil),                 // 151: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 152: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 153: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 154: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 155: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 156: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 157: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 158: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 159: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 160: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 161: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 162: edri.v1.RunAdvanced
+	(*BulkRepairStarted)(nil),          // 163: edri.v1.BulkRepairStarted
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
@@ -10356,174 +10374,175 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	147, // 59: edri.v1.Op.dismiss_run:type_name -> edri.v1.DismissRun
 	148, // 60: edri.v1.Op.start_bulk_repair:type_name -> edri.v1.StartBulkRepair
 	149, // 61: edri.v1.Op.stop_bulk_repair:type_name -> edri.v1.StopBulkRepair
-	150, // 62: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
-	13,  // 63: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
-	12,  // 64: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	15,  // 65: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
-	12,  // 66: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
-	15,  // 67: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
-	1,   // 68: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	150, // 69: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
-	26,  // 70: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	150, // 71: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
-	39,  // 72: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
-	45,  // 73: edri.v1.CommitResult.error:type_name -> edri.v1.Error
-	40,  // 74: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
-	41,  // 75: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
-	42,  // 76: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
-	32,  // 77: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
-	33,  // 78: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
-	35,  // 79: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
-	34,  // 80: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
-	36,  // 81: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
-	37,  // 82: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	151, // 83: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	152, // 84: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	153, // 85: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
-	45,  // 86: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	154, // 87: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	155, // 88: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	156, // 89: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	157, // 90: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	158, // 91: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	159, // 92: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	160, // 93: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	161, // 94: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
-	29,  // 95: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
-	31,  // 96: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
-	162, // 97: edri.v1.OpResult.bulk_repair_started:type_name -> edri.v1.BulkRepairStarted
-	3,   // 98: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
-	38,  // 99: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
-	46,  // 100: edri.v1.Error.violations:type_name -> edri.v1.Violation
-	45,  // 101: edri.v1.Violation.error:type_name -> edri.v1.Error
-	0,   // 102: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
-	49,  // 103: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	150, // 104: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
-	0,   // 105: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 106: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
-	53,  // 107: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
-	0,   // 108: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
-	56,  // 109: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
-	0,   // 110: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
-	61,  // 111: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
-	63,  // 112: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
-	70,  // 113: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	71,  // 114: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	72,  // 115: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	78,  // 116: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	80,  // 117: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
-	0,   // 118: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 119: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	85,  // 120: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	12,  // 121: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	86,  // 122: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	93,  // 123: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
-	87,  // 124: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	93,  // 125: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
-	0,   // 126: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	92,  // 127: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	49,  // 128: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	93,  // 129: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	95,  // 130: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	96,  // 131: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	95,  // 132: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	95,  // 133: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	24,  // 134: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
-	3,   // 135: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	98,  // 136: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	99,  // 137: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	95,  // 138: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	49,  // 139: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	38,  // 140: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	45,  // 141: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	98,  // 142: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	95,  // 143: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	95,  // 144: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	95,  // 145: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	106, // 146: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	25,  // 147: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	108, // 148: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	109, // 149: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	45,  // 150: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 151: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	49,  // 152: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 153: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	43,  // 154: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	47,  // 155: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	47,  // 156: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	50,  // 157: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	51,  // 158: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	54,  // 159: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	11,  // 160: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	68,  // 161: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	73,  // 162: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	74,  // 163: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	75,  // 164: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	58,  // 165: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	59,  // 166: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	60,  // 167: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	64,  // 168: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	66,  // 169: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	14,  // 170: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	16,  // 171: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	17,  // 172: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	19,  // 173: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	20,  // 174: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	82,  // 175: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	83,  // 176: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	90,  // 177: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	23,  // 178: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	21,  // 179: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	88,  // 180: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	94,  // 181: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	100, // 182: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	102, // 183: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	25,  // 184: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	25,  // 185: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	105, // 186: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	104, // 187: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	79,  // 188: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	38,  // 189: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	44,  // 190: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	48,  // 191: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	48,  // 192: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	49,  // 193: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	52,  // 194: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	55,  // 195: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	57,  // 196: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	69,  // 197: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	77,  // 198: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	77,  // 199: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	76,  // 200: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	62,  // 201: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	62,  // 202: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	62,  // 203: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	65,  // 204: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	67,  // 205: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	85,  // 206: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	85,  // 207: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	18,  // 208: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	85,  // 209: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	85,  // 210: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	85,  // 211: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	84,  // 212: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	91,  // 213: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	33,  // 214: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	34,  // 215: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	89,  // 216: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	97,  // 217: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	101, // 218: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	103, // 219: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	36,  // 220: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	109, // 221: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	107, // 222: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	109, // 223: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	81,  // 224: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	189, // [189:225] is the sub-list for method output_type
-	153, // [153:189] is the sub-list for method input_type
-	153, // [153:153] is the sub-list for extension type_name
-	153, // [153:153] is the sub-list for extension extendee
-	0,   // [0:153] is the sub-list for field type_name
+	150, // 62: edri.v1.Op.dismiss_forgotten_failures:type_name -> edri.v1.DismissForgottenFailures
+	151, // 63: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	13,  // 64: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
+	12,  // 65: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	15,  // 66: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
+	12,  // 67: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
+	15,  // 68: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
+	1,   // 69: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
+	151, // 70: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	26,  // 71: edri.v1.SendRequest.once:type_name -> edri.v1.Once
+	151, // 72: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	39,  // 73: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
+	45,  // 74: edri.v1.CommitResult.error:type_name -> edri.v1.Error
+	40,  // 75: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
+	41,  // 76: edri.v1.OpResult.session_opened:type_name -> edri.v1.SessionOpened
+	42,  // 77: edri.v1.OpResult.producer_opened:type_name -> edri.v1.ProducerOpened
+	32,  // 78: edri.v1.OpResult.subscription_changed:type_name -> edri.v1.SubscriptionChanged
+	33,  // 79: edri.v1.OpResult.redriven:type_name -> edri.v1.Redriven
+	35,  // 80: edri.v1.OpResult.settled:type_name -> edri.v1.Settled
+	34,  // 81: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
+	36,  // 82: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
+	37,  // 83: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
+	152, // 84: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	153, // 85: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	154, // 86: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	45,  // 87: edri.v1.OpResult.error:type_name -> edri.v1.Error
+	155, // 88: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	156, // 89: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	157, // 90: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	158, // 91: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	159, // 92: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	160, // 93: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	161, // 94: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	162, // 95: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	29,  // 96: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
+	31,  // 97: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
+	163, // 98: edri.v1.OpResult.bulk_repair_started:type_name -> edri.v1.BulkRepairStarted
+	3,   // 99: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
+	38,  // 100: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
+	46,  // 101: edri.v1.Error.violations:type_name -> edri.v1.Violation
+	45,  // 102: edri.v1.Violation.error:type_name -> edri.v1.Error
+	0,   // 103: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
+	49,  // 104: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
+	151, // 105: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	0,   // 106: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 107: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
+	53,  // 108: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
+	0,   // 109: edri.v1.ListProducersRequest.consistency:type_name -> edri.v1.Consistency
+	56,  // 110: edri.v1.ListProducersResponse.producers:type_name -> edri.v1.Producer
+	0,   // 111: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
+	61,  // 112: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
+	63,  // 113: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
+	70,  // 114: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	71,  // 115: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	72,  // 116: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	78,  // 117: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	80,  // 118: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	0,   // 119: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 120: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
+	85,  // 121: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	12,  // 122: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	86,  // 123: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	93,  // 124: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
+	87,  // 125: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	93,  // 126: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	0,   // 127: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
+	92,  // 128: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	49,  // 129: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	93,  // 130: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	95,  // 131: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	96,  // 132: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	95,  // 133: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	95,  // 134: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	24,  // 135: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	3,   // 136: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
+	98,  // 137: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	99,  // 138: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	95,  // 139: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	49,  // 140: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	38,  // 141: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	45,  // 142: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	98,  // 143: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	95,  // 144: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	95,  // 145: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	95,  // 146: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	106, // 147: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	25,  // 148: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	108, // 149: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	109, // 150: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	45,  // 151: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 152: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	49,  // 153: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 154: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	43,  // 155: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	47,  // 156: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	47,  // 157: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	50,  // 158: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	51,  // 159: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	54,  // 160: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	11,  // 161: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	68,  // 162: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	73,  // 163: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	74,  // 164: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	75,  // 165: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	58,  // 166: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	59,  // 167: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	60,  // 168: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	64,  // 169: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	66,  // 170: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	14,  // 171: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	16,  // 172: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	17,  // 173: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	19,  // 174: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	20,  // 175: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	82,  // 176: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	83,  // 177: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	90,  // 178: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	23,  // 179: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	21,  // 180: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	88,  // 181: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	94,  // 182: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	100, // 183: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	102, // 184: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	25,  // 185: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	25,  // 186: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	105, // 187: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	104, // 188: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	79,  // 189: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	38,  // 190: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	44,  // 191: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	48,  // 192: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	48,  // 193: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	49,  // 194: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	52,  // 195: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	55,  // 196: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	57,  // 197: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	69,  // 198: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	77,  // 199: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	77,  // 200: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	76,  // 201: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	62,  // 202: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	62,  // 203: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	62,  // 204: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	65,  // 205: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	67,  // 206: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	85,  // 207: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	85,  // 208: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	18,  // 209: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	85,  // 210: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	85,  // 211: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	85,  // 212: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	84,  // 213: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	91,  // 214: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	33,  // 215: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	34,  // 216: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	89,  // 217: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	97,  // 218: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	101, // 219: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	103, // 220: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	36,  // 221: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	109, // 222: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	107, // 223: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	109, // 224: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	81,  // 225: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	190, // [190:226] is the sub-list for method output_type
+	154, // [154:190] is the sub-list for method input_type
+	154, // [154:154] is the sub-list for extension type_name
+	154, // [154:154] is the sub-list for extension extendee
+	0,   // [0:154] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -10599,6 +10618,7 @@ func file_edriv1_edri_proto_init() {
 		(*Op_DismissRun)(nil),
 		(*Op_StartBulkRepair)(nil),
 		(*Op_StopBulkRepair)(nil),
+		(*Op_DismissForgottenFailures)(nil),
 	}
 	file_edriv1_edri_proto_msgTypes[2].OneofWrappers = []any{
 		(*Append_Exists)(nil),

@@ -372,6 +372,8 @@ type ListFailuresResponse struct {
 	Repairs []*BulkRepair `protobuf:"bytes,4,rep,name=repairs,proto3" json:"repairs,omitempty"`
 	// The cluster's feature level allows StartBulkRepair and DismissRun.
 	RepairsInBulk bool `protobuf:"varint,5,opt,name=repairs_in_bulk,json=repairsInBulk,proto3" json:"repairs_in_bulk,omitempty"`
+	// By workflow.
+	Forgotten     []*ForgottenFailures `protobuf:"bytes,10,rep,name=forgotten,proto3" json:"forgotten,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -441,10 +443,79 @@ func (x *ListFailuresResponse) GetRepairsInBulk() bool {
 	return false
 }
 
+func (x *ListFailuresResponse) GetForgotten() []*ForgottenFailures {
+	if x != nil {
+		return x.Forgotten
+	}
+	return nil
+}
+
+// ForgottenFailures counts the runs of a workflow that retention has deleted while they were unresolved.
+type ForgottenFailures struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Workflow string                 `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	Runs     uint64                 `protobuf:"varint,2,opt,name=runs,proto3" json:"runs,omitempty"`
+	// When the last was deleted, in nanoseconds since 1970.
+	Time          int64 `protobuf:"varint,3,opt,name=time,proto3" json:"time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgottenFailures) Reset() {
+	*x = ForgottenFailures{}
+	mi := &file_edriv1_repairs_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgottenFailures) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgottenFailures) ProtoMessage() {}
+
+func (x *ForgottenFailures) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_repairs_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgottenFailures.ProtoReflect.Descriptor instead.
+func (*ForgottenFailures) Descriptor() ([]byte, []int) {
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ForgottenFailures) GetWorkflow() string {
+	if x != nil {
+		return x.Workflow
+	}
+	return ""
+}
+
+func (x *ForgottenFailures) GetRuns() uint64 {
+	if x != nil {
+		return x.Runs
+	}
+	return 0
+}
+
+func (x *ForgottenFailures) GetTime() int64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
 type FailureCount struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Workflow string                 `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
-	// failed, timed_out, paused or retrying.
+	// failed, timed_out, unfinished, paused or retrying.
 	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
 	Runs  uint64 `protobuf:"varint,3,opt,name=runs,proto3" json:"runs,omitempty"`
 	// How many of these runs an alarm reports.
@@ -455,7 +526,7 @@ type FailureCount struct {
 
 func (x *FailureCount) Reset() {
 	*x = FailureCount{}
-	mi := &file_edriv1_repairs_proto_msgTypes[6]
+	mi := &file_edriv1_repairs_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -467,7 +538,7 @@ func (x *FailureCount) String() string {
 func (*FailureCount) ProtoMessage() {}
 
 func (x *FailureCount) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[6]
+	mi := &file_edriv1_repairs_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -480,7 +551,7 @@ func (x *FailureCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailureCount.ProtoReflect.Descriptor instead.
 func (*FailureCount) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{6}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FailureCount) GetWorkflow() string {
@@ -524,6 +595,8 @@ type FailureGroup struct {
 	ExampleNumber uint64 `protobuf:"varint,6,opt,name=example_number,json=exampleNumber,proto3" json:"example_number,omitempty"`
 	Error         string `protobuf:"bytes,7,opt,name=error,proto3" json:"error,omitempty"`
 	Step          string `protobuf:"bytes,8,opt,name=step,proto3" json:"step,omitempty"`
+	// The work that the example has left undone.
+	Unfinished []*UnfinishedWork `protobuf:"bytes,20,rep,name=unfinished,proto3" json:"unfinished,omitempty"`
 	// When the example failed, in nanoseconds since 1970; 0: its step is being retried.
 	Time int64 `protobuf:"varint,9,opt,name=time,proto3" json:"time,omitempty"`
 	// A few errors of other runs, if their texts differ from the example's.
@@ -534,7 +607,7 @@ type FailureGroup struct {
 
 func (x *FailureGroup) Reset() {
 	*x = FailureGroup{}
-	mi := &file_edriv1_repairs_proto_msgTypes[7]
+	mi := &file_edriv1_repairs_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +619,7 @@ func (x *FailureGroup) String() string {
 func (*FailureGroup) ProtoMessage() {}
 
 func (x *FailureGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[7]
+	mi := &file_edriv1_repairs_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +632,7 @@ func (x *FailureGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailureGroup.ProtoReflect.Descriptor instead.
 func (*FailureGroup) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{7}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FailureGroup) GetId() string {
@@ -618,6 +691,13 @@ func (x *FailureGroup) GetStep() string {
 	return ""
 }
 
+func (x *FailureGroup) GetUnfinished() []*UnfinishedWork {
+	if x != nil {
+		return x.Unfinished
+	}
+	return nil
+}
+
 func (x *FailureGroup) GetTime() int64 {
 	if x != nil {
 		return x.Time
@@ -662,7 +742,7 @@ type BulkRepair struct {
 
 func (x *BulkRepair) Reset() {
 	*x = BulkRepair{}
-	mi := &file_edriv1_repairs_proto_msgTypes[8]
+	mi := &file_edriv1_repairs_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -674,7 +754,7 @@ func (x *BulkRepair) String() string {
 func (*BulkRepair) ProtoMessage() {}
 
 func (x *BulkRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[8]
+	mi := &file_edriv1_repairs_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -687,7 +767,7 @@ func (x *BulkRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkRepair.ProtoReflect.Descriptor instead.
 func (*BulkRepair) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{8}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *BulkRepair) GetNumber() uint64 {
@@ -809,7 +889,7 @@ type SkippedRuns struct {
 
 func (x *SkippedRuns) Reset() {
 	*x = SkippedRuns{}
-	mi := &file_edriv1_repairs_proto_msgTypes[9]
+	mi := &file_edriv1_repairs_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -821,7 +901,7 @@ func (x *SkippedRuns) String() string {
 func (*SkippedRuns) ProtoMessage() {}
 
 func (x *SkippedRuns) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_repairs_proto_msgTypes[9]
+	mi := &file_edriv1_repairs_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -834,7 +914,7 @@ func (x *SkippedRuns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedRuns.ProtoReflect.Descriptor instead.
 func (*SkippedRuns) Descriptor() ([]byte, []int) {
-	return file_edriv1_repairs_proto_rawDescGZIP(), []int{9}
+	return file_edriv1_repairs_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SkippedRuns) GetKind() string {
@@ -891,18 +971,24 @@ const file_edriv1_repairs_proto_rawDesc = "" +
 	"\vrepeat_only\x18\x03 \x01(\bR\n" +
 	"repeatOnly\"1\n" +
 	"\x13ListFailuresRequest\x12\x1a\n" +
-	"\bworkflow\x18\x01 \x01(\tR\bworkflow\"\xe7\x01\n" +
+	"\bworkflow\x18\x01 \x01(\tR\bworkflow\"\xa1\x02\n" +
 	"\x14ListFailuresResponse\x12-\n" +
 	"\x06groups\x18\x01 \x03(\v2\x15.edri.v1.FailureGroupR\x06groups\x12-\n" +
 	"\x06counts\x18\x02 \x03(\v2\x15.edri.v1.FailureCountR\x06counts\x12\x1a\n" +
 	"\bcomplete\x18\x03 \x01(\bR\bcomplete\x12-\n" +
 	"\arepairs\x18\x04 \x03(\v2\x13.edri.v1.BulkRepairR\arepairs\x12&\n" +
-	"\x0frepairs_in_bulk\x18\x05 \x01(\bR\rrepairsInBulk\"n\n" +
+	"\x0frepairs_in_bulk\x18\x05 \x01(\bR\rrepairsInBulk\x128\n" +
+	"\tforgotten\x18\n" +
+	" \x03(\v2\x1a.edri.v1.ForgottenFailuresR\tforgotten\"W\n" +
+	"\x11ForgottenFailures\x12\x1a\n" +
+	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12\x12\n" +
+	"\x04runs\x18\x02 \x01(\x04R\x04runs\x12\x12\n" +
+	"\x04time\x18\x03 \x01(\x03R\x04time\"n\n" +
 	"\fFailureCount\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
 	"\x04runs\x18\x03 \x01(\x04R\x04runs\x12\x18\n" +
-	"\aalarmed\x18\x04 \x01(\x04R\aalarmed\"\x8b\x02\n" +
+	"\aalarmed\x18\x04 \x01(\x04R\aalarmed\"\xc4\x02\n" +
 	"\fFailureGroup\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\bworkflow\x18\x02 \x01(\tR\bworkflow\x12\x14\n" +
@@ -912,7 +998,10 @@ const file_edriv1_repairs_proto_rawDesc = "" +
 	"example_id\x18\x05 \x01(\tR\texampleId\x12%\n" +
 	"\x0eexample_number\x18\x06 \x01(\x04R\rexampleNumber\x12\x14\n" +
 	"\x05error\x18\a \x01(\tR\x05error\x12\x12\n" +
-	"\x04step\x18\b \x01(\tR\x04step\x12\x12\n" +
+	"\x04step\x18\b \x01(\tR\x04step\x127\n" +
+	"\n" +
+	"unfinished\x18\x14 \x03(\v2\x17.edri.v1.UnfinishedWorkR\n" +
+	"unfinished\x12\x12\n" +
 	"\x04time\x18\t \x01(\x03R\x04time\x12!\n" +
 	"\fother_errors\x18\n" +
 	" \x03(\tR\votherErrors\"\xb0\x03\n" +
@@ -958,7 +1047,7 @@ func file_edriv1_repairs_proto_rawDescGZIP() []byte {
 	return file_edriv1_repairs_proto_rawDescData
 }
 
-var file_edriv1_repairs_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_edriv1_repairs_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_edriv1_repairs_proto_goTypes = []any{
 	(*PreviewRepairRequest)(nil), // 0: edri.v1.PreviewRepairRequest
 	(*RepairPreview)(nil),        // 1: edri.v1.RepairPreview
@@ -966,31 +1055,35 @@ var file_edriv1_repairs_proto_goTypes = []any{
 	(*UndecidedWork)(nil),        // 3: edri.v1.UndecidedWork
 	(*ListFailuresRequest)(nil),  // 4: edri.v1.ListFailuresRequest
 	(*ListFailuresResponse)(nil), // 5: edri.v1.ListFailuresResponse
-	(*FailureCount)(nil),         // 6: edri.v1.FailureCount
-	(*FailureGroup)(nil),         // 7: edri.v1.FailureGroup
-	(*BulkRepair)(nil),           // 8: edri.v1.BulkRepair
-	(*SkippedRuns)(nil),          // 9: edri.v1.SkippedRuns
-	(*RetryRun)(nil),             // 10: edri.v1.RetryRun
-	(*ResetRun)(nil),             // 11: edri.v1.ResetRun
+	(*ForgottenFailures)(nil),    // 6: edri.v1.ForgottenFailures
+	(*FailureCount)(nil),         // 7: edri.v1.FailureCount
+	(*FailureGroup)(nil),         // 8: edri.v1.FailureGroup
+	(*BulkRepair)(nil),           // 9: edri.v1.BulkRepair
+	(*SkippedRuns)(nil),          // 10: edri.v1.SkippedRuns
+	(*RetryRun)(nil),             // 11: edri.v1.RetryRun
+	(*ResetRun)(nil),             // 12: edri.v1.ResetRun
+	(*UnfinishedWork)(nil),       // 13: edri.v1.UnfinishedWork
 }
 var file_edriv1_repairs_proto_depIdxs = []int32{
-	10, // 0: edri.v1.PreviewRepairRequest.retry:type_name -> edri.v1.RetryRun
-	11, // 1: edri.v1.PreviewRepairRequest.reset:type_name -> edri.v1.ResetRun
+	11, // 0: edri.v1.PreviewRepairRequest.retry:type_name -> edri.v1.RetryRun
+	12, // 1: edri.v1.PreviewRepairRequest.reset:type_name -> edri.v1.ResetRun
 	3,  // 2: edri.v1.RepairPreview.undecided:type_name -> edri.v1.UndecidedWork
 	2,  // 3: edri.v1.RepairPreview.risks:type_name -> edri.v1.RepairRisk
-	7,  // 4: edri.v1.ListFailuresResponse.groups:type_name -> edri.v1.FailureGroup
-	6,  // 5: edri.v1.ListFailuresResponse.counts:type_name -> edri.v1.FailureCount
-	8,  // 6: edri.v1.ListFailuresResponse.repairs:type_name -> edri.v1.BulkRepair
-	9,  // 7: edri.v1.BulkRepair.skipped:type_name -> edri.v1.SkippedRuns
-	0,  // 8: edri.v1.Repairs.Preview:input_type -> edri.v1.PreviewRepairRequest
-	4,  // 9: edri.v1.Repairs.ListFailures:input_type -> edri.v1.ListFailuresRequest
-	1,  // 10: edri.v1.Repairs.Preview:output_type -> edri.v1.RepairPreview
-	5,  // 11: edri.v1.Repairs.ListFailures:output_type -> edri.v1.ListFailuresResponse
-	10, // [10:12] is the sub-list for method output_type
-	8,  // [8:10] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	8,  // 4: edri.v1.ListFailuresResponse.groups:type_name -> edri.v1.FailureGroup
+	7,  // 5: edri.v1.ListFailuresResponse.counts:type_name -> edri.v1.FailureCount
+	9,  // 6: edri.v1.ListFailuresResponse.repairs:type_name -> edri.v1.BulkRepair
+	6,  // 7: edri.v1.ListFailuresResponse.forgotten:type_name -> edri.v1.ForgottenFailures
+	13, // 8: edri.v1.FailureGroup.unfinished:type_name -> edri.v1.UnfinishedWork
+	10, // 9: edri.v1.BulkRepair.skipped:type_name -> edri.v1.SkippedRuns
+	0,  // 10: edri.v1.Repairs.Preview:input_type -> edri.v1.PreviewRepairRequest
+	4,  // 11: edri.v1.Repairs.ListFailures:input_type -> edri.v1.ListFailuresRequest
+	1,  // 12: edri.v1.Repairs.Preview:output_type -> edri.v1.RepairPreview
+	5,  // 13: edri.v1.Repairs.ListFailures:output_type -> edri.v1.ListFailuresResponse
+	12, // [12:14] is the sub-list for method output_type
+	10, // [10:12] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_repairs_proto_init() }
@@ -1009,7 +1102,7 @@ func file_edriv1_repairs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_repairs_proto_rawDesc), len(file_edriv1_repairs_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -290,7 +290,7 @@ func (x StartChildRun_OnClose) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StartChildRun_OnClose.Descriptor instead.
 func (StartChildRun_OnClose) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28, 0}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{30, 0}
 }
 
 // DefineWorkflow makes a workflow known, or a newer version of it. An older version
@@ -1583,7 +1583,61 @@ func (x *DeleteRun) GetNumber() uint64 {
 	return 0
 }
 
-// DismissRun says that a run which has failed or timed out needs no repair. The run keeps its status.
+// DismissForgottenFailures lowers a workflow's count of forgotten failures. From feature level 6 on.
+type DismissForgottenFailures struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Workflow string                 `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	// The count that the person has seen, at least 1. Failures that were forgotten since then stay counted.
+	Runs          uint64 `protobuf:"varint,2,opt,name=runs,proto3" json:"runs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DismissForgottenFailures) Reset() {
+	*x = DismissForgottenFailures{}
+	mi := &file_edriv1_workflow_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DismissForgottenFailures) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DismissForgottenFailures) ProtoMessage() {}
+
+func (x *DismissForgottenFailures) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DismissForgottenFailures.ProtoReflect.Descriptor instead.
+func (*DismissForgottenFailures) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *DismissForgottenFailures) GetWorkflow() string {
+	if x != nil {
+		return x.Workflow
+	}
+	return ""
+}
+
+func (x *DismissForgottenFailures) GetRuns() uint64 {
+	if x != nil {
+		return x.Runs
+	}
+	return 0
+}
+
+// DismissRun says that a run which has failed, timed out or left unfinished work needs no repair. The run keeps its status.
 type DismissRun struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1595,7 +1649,7 @@ type DismissRun struct {
 
 func (x *DismissRun) Reset() {
 	*x = DismissRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[15]
+	mi := &file_edriv1_workflow_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1607,7 +1661,7 @@ func (x *DismissRun) String() string {
 func (*DismissRun) ProtoMessage() {}
 
 func (x *DismissRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[15]
+	mi := &file_edriv1_workflow_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1620,7 +1674,7 @@ func (x *DismissRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DismissRun.ProtoReflect.Descriptor instead.
 func (*DismissRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{15}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DismissRun) GetId() string {
@@ -1661,7 +1715,7 @@ type StartBulkRepair struct {
 
 func (x *StartBulkRepair) Reset() {
 	*x = StartBulkRepair{}
-	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	mi := &file_edriv1_workflow_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1673,7 +1727,7 @@ func (x *StartBulkRepair) String() string {
 func (*StartBulkRepair) ProtoMessage() {}
 
 func (x *StartBulkRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[16]
+	mi := &file_edriv1_workflow_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1686,7 +1740,7 @@ func (x *StartBulkRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartBulkRepair.ProtoReflect.Descriptor instead.
 func (*StartBulkRepair) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{16}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *StartBulkRepair) GetWorkflow() string {
@@ -1733,7 +1787,7 @@ type BulkRepairStarted struct {
 
 func (x *BulkRepairStarted) Reset() {
 	*x = BulkRepairStarted{}
-	mi := &file_edriv1_workflow_proto_msgTypes[17]
+	mi := &file_edriv1_workflow_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1745,7 +1799,7 @@ func (x *BulkRepairStarted) String() string {
 func (*BulkRepairStarted) ProtoMessage() {}
 
 func (x *BulkRepairStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[17]
+	mi := &file_edriv1_workflow_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1758,7 +1812,7 @@ func (x *BulkRepairStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkRepairStarted.ProtoReflect.Descriptor instead.
 func (*BulkRepairStarted) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{17}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BulkRepairStarted) GetNumber() uint64 {
@@ -1779,7 +1833,7 @@ type StopBulkRepair struct {
 
 func (x *StopBulkRepair) Reset() {
 	*x = StopBulkRepair{}
-	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	mi := &file_edriv1_workflow_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +1845,7 @@ func (x *StopBulkRepair) String() string {
 func (*StopBulkRepair) ProtoMessage() {}
 
 func (x *StopBulkRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[18]
+	mi := &file_edriv1_workflow_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +1858,7 @@ func (x *StopBulkRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopBulkRepair.ProtoReflect.Descriptor instead.
 func (*StopBulkRepair) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{18}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *StopBulkRepair) GetWorkflow() string {
@@ -1859,14 +1913,16 @@ type AdvanceRun struct {
 	// another worker's.
 	Version uint32 `protobuf:"varint,30,opt,name=version,proto3" json:"version,omitempty"`
 	// The unreceived signals by name, for at most 100 names. From feature level 5 on.
-	Unread        []*UnreadSignals `protobuf:"bytes,31,rep,name=unread,proto3" json:"unread,omitempty"`
+	Unread []*UnreadSignals `protobuf:"bytes,31,rep,name=unread,proto3" json:"unread,omitempty"`
+	// What the run leaves undone if it ends now; at most 32 items. From feature level 6 on.
+	Unfinished    []*UnfinishedWork `protobuf:"bytes,32,rep,name=unfinished,proto3" json:"unfinished,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AdvanceRun) Reset() {
 	*x = AdvanceRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1878,7 +1934,7 @@ func (x *AdvanceRun) String() string {
 func (*AdvanceRun) ProtoMessage() {}
 
 func (x *AdvanceRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[19]
+	mi := &file_edriv1_workflow_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1891,7 +1947,7 @@ func (x *AdvanceRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRun.ProtoReflect.Descriptor instead.
 func (*AdvanceRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{19}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AdvanceRun) GetId() string {
@@ -2020,6 +2076,76 @@ func (x *AdvanceRun) GetUnread() []*UnreadSignals {
 	return nil
 }
 
+func (x *AdvanceRun) GetUnfinished() []*UnfinishedWork {
+	if x != nil {
+		return x.Unfinished
+	}
+	return nil
+}
+
+// UnfinishedWork counts the work of one kind and name that a run leaves undone.
+type UnfinishedWork struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// compensation_owed, compensation_failed, child_failure_unread, step_not_begun, call_dropped or cause_compensated.
+	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// Of the step, or of the child's workflow; empty: not known.
+	Name          string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Count         uint64 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnfinishedWork) Reset() {
+	*x = UnfinishedWork{}
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnfinishedWork) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnfinishedWork) ProtoMessage() {}
+
+func (x *UnfinishedWork) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnfinishedWork.ProtoReflect.Descriptor instead.
+func (*UnfinishedWork) Descriptor() ([]byte, []int) {
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *UnfinishedWork) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *UnfinishedWork) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UnfinishedWork) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
 type UnreadSignals struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2030,7 +2156,7 @@ type UnreadSignals struct {
 
 func (x *UnreadSignals) Reset() {
 	*x = UnreadSignals{}
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2042,7 +2168,7 @@ func (x *UnreadSignals) String() string {
 func (*UnreadSignals) ProtoMessage() {}
 
 func (x *UnreadSignals) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[20]
+	mi := &file_edriv1_workflow_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2055,7 +2181,7 @@ func (x *UnreadSignals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadSignals.ProtoReflect.Descriptor instead.
 func (*UnreadSignals) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{20}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UnreadSignals) GetName() string {
@@ -2082,7 +2208,7 @@ type RunBlock struct {
 
 func (x *RunBlock) Reset() {
 	*x = RunBlock{}
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2094,7 +2220,7 @@ func (x *RunBlock) String() string {
 func (*RunBlock) ProtoMessage() {}
 
 func (x *RunBlock) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[21]
+	mi := &file_edriv1_workflow_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2107,7 +2233,7 @@ func (x *RunBlock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunBlock.ProtoReflect.Descriptor instead.
 func (*RunBlock) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{21}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RunBlock) GetReason() string {
@@ -2160,7 +2286,7 @@ type RunRecord struct {
 
 func (x *RunRecord) Reset() {
 	*x = RunRecord{}
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2172,7 +2298,7 @@ func (x *RunRecord) String() string {
 func (*RunRecord) ProtoMessage() {}
 
 func (x *RunRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[22]
+	mi := &file_edriv1_workflow_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2185,7 +2311,7 @@ func (x *RunRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRecord.ProtoReflect.Descriptor instead.
 func (*RunRecord) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{22}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RunRecord) GetEntry() uint64 {
@@ -2468,7 +2594,7 @@ type AskPermit struct {
 
 func (x *AskPermit) Reset() {
 	*x = AskPermit{}
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2480,7 +2606,7 @@ func (x *AskPermit) String() string {
 func (*AskPermit) ProtoMessage() {}
 
 func (x *AskPermit) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[23]
+	mi := &file_edriv1_workflow_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2493,7 +2619,7 @@ func (x *AskPermit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskPermit.ProtoReflect.Descriptor instead.
 func (*AskPermit) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{23}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AskPermit) GetSeq() uint64 {
@@ -2540,7 +2666,7 @@ type RunSend struct {
 
 func (x *RunSend) Reset() {
 	*x = RunSend{}
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2552,7 +2678,7 @@ func (x *RunSend) String() string {
 func (*RunSend) ProtoMessage() {}
 
 func (x *RunSend) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[24]
+	mi := &file_edriv1_workflow_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2565,7 +2691,7 @@ func (x *RunSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSend.ProtoReflect.Descriptor instead.
 func (*RunSend) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RunSend) GetSeq() uint64 {
@@ -2641,7 +2767,7 @@ type SetRunTimer struct {
 
 func (x *SetRunTimer) Reset() {
 	*x = SetRunTimer{}
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2653,7 +2779,7 @@ func (x *SetRunTimer) String() string {
 func (*SetRunTimer) ProtoMessage() {}
 
 func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[25]
+	mi := &file_edriv1_workflow_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2666,7 +2792,7 @@ func (x *SetRunTimer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRunTimer.ProtoReflect.Descriptor instead.
 func (*SetRunTimer) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{25}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SetRunTimer) GetSeq() uint64 {
@@ -2697,7 +2823,7 @@ type SendRunRequest struct {
 
 func (x *SendRunRequest) Reset() {
 	*x = SendRunRequest{}
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2709,7 +2835,7 @@ func (x *SendRunRequest) String() string {
 func (*SendRunRequest) ProtoMessage() {}
 
 func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[26]
+	mi := &file_edriv1_workflow_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2722,7 +2848,7 @@ func (x *SendRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRunRequest.ProtoReflect.Descriptor instead.
 func (*SendRunRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SendRunRequest) GetSeq() uint64 {
@@ -2779,7 +2905,7 @@ type AwaitRunEvent struct {
 
 func (x *AwaitRunEvent) Reset() {
 	*x = AwaitRunEvent{}
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2791,7 +2917,7 @@ func (x *AwaitRunEvent) String() string {
 func (*AwaitRunEvent) ProtoMessage() {}
 
 func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[27]
+	mi := &file_edriv1_workflow_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2804,7 +2930,7 @@ func (x *AwaitRunEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRunEvent.ProtoReflect.Descriptor instead.
 func (*AwaitRunEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{27}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AwaitRunEvent) GetSeq() uint64 {
@@ -2860,7 +2986,7 @@ type StartChildRun struct {
 
 func (x *StartChildRun) Reset() {
 	*x = StartChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[28]
+	mi := &file_edriv1_workflow_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2872,7 +2998,7 @@ func (x *StartChildRun) String() string {
 func (*StartChildRun) ProtoMessage() {}
 
 func (x *StartChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[28]
+	mi := &file_edriv1_workflow_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2885,7 +3011,7 @@ func (x *StartChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartChildRun.ProtoReflect.Descriptor instead.
 func (*StartChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{28}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StartChildRun) GetSeq() uint64 {
@@ -2919,7 +3045,7 @@ type CancelChildRun struct {
 
 func (x *CancelChildRun) Reset() {
 	*x = CancelChildRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[29]
+	mi := &file_edriv1_workflow_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2931,7 +3057,7 @@ func (x *CancelChildRun) String() string {
 func (*CancelChildRun) ProtoMessage() {}
 
 func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[29]
+	mi := &file_edriv1_workflow_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2944,7 +3070,7 @@ func (x *CancelChildRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelChildRun.ProtoReflect.Descriptor instead.
 func (*CancelChildRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{29}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CancelChildRun) GetSeq() uint64 {
@@ -2972,7 +3098,7 @@ type FinishUpdate struct {
 
 func (x *FinishUpdate) Reset() {
 	*x = FinishUpdate{}
-	mi := &file_edriv1_workflow_proto_msgTypes[30]
+	mi := &file_edriv1_workflow_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2984,7 +3110,7 @@ func (x *FinishUpdate) String() string {
 func (*FinishUpdate) ProtoMessage() {}
 
 func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[30]
+	mi := &file_edriv1_workflow_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2997,7 +3123,7 @@ func (x *FinishUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpdate.ProtoReflect.Descriptor instead.
 func (*FinishUpdate) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{30}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *FinishUpdate) GetId() string {
@@ -3032,14 +3158,16 @@ type EndRun struct {
 	// Ends with entries that are not consumed.
 	Insist bool `protobuf:"varint,6,opt,name=insist,proto3" json:"insist,omitempty"`
 	// How many signals went ahead by AdvanceRun.carry, of CONTINUED; those of others are void.
-	Carried       uint64 `protobuf:"varint,7,opt,name=carried,proto3" json:"carried,omitempty"`
+	Carried uint64 `protobuf:"varint,7,opt,name=carried,proto3" json:"carried,omitempty"`
+	// Of FAILED: the error is an outcome of the business, and needs no repair. From feature level 6 on.
+	Expected      bool `protobuf:"varint,8,opt,name=expected,proto3" json:"expected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EndRun) Reset() {
 	*x = EndRun{}
-	mi := &file_edriv1_workflow_proto_msgTypes[31]
+	mi := &file_edriv1_workflow_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3051,7 +3179,7 @@ func (x *EndRun) String() string {
 func (*EndRun) ProtoMessage() {}
 
 func (x *EndRun) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[31]
+	mi := &file_edriv1_workflow_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3064,7 +3192,7 @@ func (x *EndRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRun.ProtoReflect.Descriptor instead.
 func (*EndRun) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{31}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *EndRun) GetStatus() RunStatus {
@@ -3116,6 +3244,13 @@ func (x *EndRun) GetCarried() uint64 {
 	return 0
 }
 
+func (x *EndRun) GetExpected() bool {
+	if x != nil {
+		return x.Expected
+	}
+	return false
+}
+
 type WorkflowDefined struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Version uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
@@ -3127,7 +3262,7 @@ type WorkflowDefined struct {
 
 func (x *WorkflowDefined) Reset() {
 	*x = WorkflowDefined{}
-	mi := &file_edriv1_workflow_proto_msgTypes[32]
+	mi := &file_edriv1_workflow_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3139,7 +3274,7 @@ func (x *WorkflowDefined) String() string {
 func (*WorkflowDefined) ProtoMessage() {}
 
 func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[32]
+	mi := &file_edriv1_workflow_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3152,7 +3287,7 @@ func (x *WorkflowDefined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowDefined.ProtoReflect.Descriptor instead.
 func (*WorkflowDefined) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{32}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *WorkflowDefined) GetVersion() uint32 {
@@ -3173,14 +3308,16 @@ type RunStarted struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Number uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
 	// By this operation.
-	Started       bool `protobuf:"varint,2,opt,name=started,proto3" json:"started,omitempty"`
+	Started bool `protobuf:"varint,2,opt,name=started,proto3" json:"started,omitempty"`
+	// For people: the run has started, but may not do what the caller expects.
+	Warning       string `protobuf:"bytes,10,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RunStarted) Reset() {
 	*x = RunStarted{}
-	mi := &file_edriv1_workflow_proto_msgTypes[33]
+	mi := &file_edriv1_workflow_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3192,7 +3329,7 @@ func (x *RunStarted) String() string {
 func (*RunStarted) ProtoMessage() {}
 
 func (x *RunStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[33]
+	mi := &file_edriv1_workflow_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3205,7 +3342,7 @@ func (x *RunStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunStarted.ProtoReflect.Descriptor instead.
 func (*RunStarted) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{33}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RunStarted) GetNumber() uint64 {
@@ -3222,6 +3359,13 @@ func (x *RunStarted) GetStarted() bool {
 	return false
 }
 
+func (x *RunStarted) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
+}
+
 // RunChanged is the result of what is sent to a run.
 type RunChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3232,7 +3376,7 @@ type RunChanged struct {
 
 func (x *RunChanged) Reset() {
 	*x = RunChanged{}
-	mi := &file_edriv1_workflow_proto_msgTypes[34]
+	mi := &file_edriv1_workflow_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3244,7 +3388,7 @@ func (x *RunChanged) String() string {
 func (*RunChanged) ProtoMessage() {}
 
 func (x *RunChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[34]
+	mi := &file_edriv1_workflow_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3257,7 +3401,7 @@ func (x *RunChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunChanged.ProtoReflect.Descriptor instead.
 func (*RunChanged) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{34}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RunChanged) GetNumber() uint64 {
@@ -3280,7 +3424,7 @@ type RunAdvanced struct {
 
 func (x *RunAdvanced) Reset() {
 	*x = RunAdvanced{}
-	mi := &file_edriv1_workflow_proto_msgTypes[35]
+	mi := &file_edriv1_workflow_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3292,7 +3436,7 @@ func (x *RunAdvanced) String() string {
 func (*RunAdvanced) ProtoMessage() {}
 
 func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[35]
+	mi := &file_edriv1_workflow_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3305,7 +3449,7 @@ func (x *RunAdvanced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunAdvanced.ProtoReflect.Descriptor instead.
 func (*RunAdvanced) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{35}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RunAdvanced) GetAdvance() uint64 {
@@ -3341,7 +3485,7 @@ type RunSend_Later struct {
 
 func (x *RunSend_Later) Reset() {
 	*x = RunSend_Later{}
-	mi := &file_edriv1_workflow_proto_msgTypes[37]
+	mi := &file_edriv1_workflow_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3353,7 +3497,7 @@ func (x *RunSend_Later) String() string {
 func (*RunSend_Later) ProtoMessage() {}
 
 func (x *RunSend_Later) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_workflow_proto_msgTypes[37]
+	mi := &file_edriv1_workflow_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3366,7 +3510,7 @@ func (x *RunSend_Later) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSend_Later.ProtoReflect.Descriptor instead.
 func (*RunSend_Later) Descriptor() ([]byte, []int) {
-	return file_edriv1_workflow_proto_rawDescGZIP(), []int{24, 0}
+	return file_edriv1_workflow_proto_rawDescGZIP(), []int{26, 0}
 }
 
 func (x *RunSend_Later) GetStream() string {
@@ -3524,7 +3668,10 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\athrough\x18\b \x01(\x04R\athrough\"3\n" +
 	"\tDeleteRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\x04R\x06number\"H\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\"J\n" +
+	"\x18DismissForgottenFailures\x12\x1a\n" +
+	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12\x12\n" +
+	"\x04runs\x18\x02 \x01(\x04R\x04runs\"H\n" +
 	"\n" +
 	"DismissRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -3540,7 +3687,7 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\"D\n" +
 	"\x0eStopBulkRepair\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\tR\bworkflow\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\x04R\x06number\"\xc6\x04\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\"\xff\x04\n" +
 	"\n" +
 	"AdvanceRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -3566,7 +3713,14 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"tracestate\x18\x11 \x01(\tR\n" +
 	"tracestate\x12\x18\n" +
 	"\aversion\x18\x1e \x01(\rR\aversion\x12.\n" +
-	"\x06unread\x18\x1f \x03(\v2\x16.edri.v1.UnreadSignalsR\x06unread\"9\n" +
+	"\x06unread\x18\x1f \x03(\v2\x16.edri.v1.UnreadSignalsR\x06unread\x127\n" +
+	"\n" +
+	"unfinished\x18  \x03(\v2\x17.edri.v1.UnfinishedWorkR\n" +
+	"unfinished\"N\n" +
+	"\x0eUnfinishedWork\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\x04R\x05count\"9\n" +
 	"\rUnreadSignals\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x04R\x05count\"<\n" +
@@ -3648,7 +3802,7 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\fFinishUpdate\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\tR\x06result\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\xe9\x01\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\x85\x02\n" +
 	"\x06EndRun\x12*\n" +
 	"\x06status\x18\x01 \x01(\x0e2\x12.edri.v1.RunStatusR\x06status\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\tR\x06result\x12\x14\n" +
@@ -3656,15 +3810,18 @@ const file_edriv1_workflow_proto_rawDesc = "" +
 	"\x04next\x18\x04 \x01(\v2\x11.edri.v1.StartRunR\x04next\x12,\n" +
 	"\asignals\x18\x05 \x03(\v2\x12.edri.v1.RunSignalR\asignals\x12\x16\n" +
 	"\x06insist\x18\x06 \x01(\bR\x06insist\x12\x18\n" +
-	"\acarried\x18\a \x01(\x04R\acarried\"J\n" +
+	"\acarried\x18\a \x01(\x04R\acarried\x12\x1a\n" +
+	"\bexpected\x18\b \x01(\bR\bexpected\"J\n" +
 	"\x0fWorkflowDefined\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
-	"kept_queue\x18\x02 \x01(\tR\tkeptQueue\">\n" +
+	"kept_queue\x18\x02 \x01(\tR\tkeptQueue\"X\n" +
 	"\n" +
 	"RunStarted\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x18\n" +
-	"\astarted\x18\x02 \x01(\bR\astarted\"$\n" +
+	"\astarted\x18\x02 \x01(\bR\astarted\x12\x18\n" +
+	"\awarning\x18\n" +
+	" \x01(\tR\awarning\"$\n" +
 	"\n" +
 	"RunChanged\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\"W\n" +
@@ -3697,93 +3854,96 @@ func file_edriv1_workflow_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_workflow_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_edriv1_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_edriv1_workflow_proto_goTypes = []any{
-	(RunStatus)(0),              // 0: edri.v1.RunStatus
-	(WorkflowAttribute_Type)(0), // 1: edri.v1.WorkflowAttribute.Type
-	(StartRun_Reuse)(0),         // 2: edri.v1.StartRun.Reuse
-	(StartRun_Conflict)(0),      // 3: edri.v1.StartRun.Conflict
-	(StartChildRun_OnClose)(0),  // 4: edri.v1.StartChildRun.OnClose
-	(*DefineWorkflow)(nil),      // 5: edri.v1.DefineWorkflow
-	(*WorkflowAttribute)(nil),   // 6: edri.v1.WorkflowAttribute
-	(*SetWorkflowVersion)(nil),  // 7: edri.v1.SetWorkflowVersion
-	(*StartRun)(nil),            // 8: edri.v1.StartRun
-	(*RunSignal)(nil),           // 9: edri.v1.RunSignal
-	(*SignalRun)(nil),           // 10: edri.v1.SignalRun
-	(*UpdateRun)(nil),           // 11: edri.v1.UpdateRun
-	(*CancelRun)(nil),           // 12: edri.v1.CancelRun
-	(*TerminateRun)(nil),        // 13: edri.v1.TerminateRun
-	(*PauseRun)(nil),            // 14: edri.v1.PauseRun
-	(*RetryRun)(nil),            // 15: edri.v1.RetryRun
-	(*RetryStep)(nil),           // 16: edri.v1.RetryStep
-	(*ResetRun)(nil),            // 17: edri.v1.ResetRun
-	(*CompleteStep)(nil),        // 18: edri.v1.CompleteStep
-	(*DeleteRun)(nil),           // 19: edri.v1.DeleteRun
-	(*DismissRun)(nil),          // 20: edri.v1.DismissRun
-	(*StartBulkRepair)(nil),     // 21: edri.v1.StartBulkRepair
-	(*BulkRepairStarted)(nil),   // 22: edri.v1.BulkRepairStarted
-	(*StopBulkRepair)(nil),      // 23: edri.v1.StopBulkRepair
-	(*AdvanceRun)(nil),          // 24: edri.v1.AdvanceRun
-	(*UnreadSignals)(nil),       // 25: edri.v1.UnreadSignals
-	(*RunBlock)(nil),            // 26: edri.v1.RunBlock
-	(*RunRecord)(nil),           // 27: edri.v1.RunRecord
-	(*AskPermit)(nil),           // 28: edri.v1.AskPermit
-	(*RunSend)(nil),             // 29: edri.v1.RunSend
-	(*SetRunTimer)(nil),         // 30: edri.v1.SetRunTimer
-	(*SendRunRequest)(nil),      // 31: edri.v1.SendRunRequest
-	(*AwaitRunEvent)(nil),       // 32: edri.v1.AwaitRunEvent
-	(*StartChildRun)(nil),       // 33: edri.v1.StartChildRun
-	(*CancelChildRun)(nil),      // 34: edri.v1.CancelChildRun
-	(*FinishUpdate)(nil),        // 35: edri.v1.FinishUpdate
-	(*EndRun)(nil),              // 36: edri.v1.EndRun
-	(*WorkflowDefined)(nil),     // 37: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),          // 38: edri.v1.RunStarted
-	(*RunChanged)(nil),          // 39: edri.v1.RunChanged
-	(*RunAdvanced)(nil),         // 40: edri.v1.RunAdvanced
-	nil,                         // 41: edri.v1.RetryRun.ResultsEntry
-	(*RunSend_Later)(nil),       // 42: edri.v1.RunSend.Later
-	(*DeclaredQueue)(nil),       // 43: edri.v1.DeclaredQueue
-	(*CloudEvent)(nil),          // 44: edri.v1.CloudEvent
+	(RunStatus)(0),                   // 0: edri.v1.RunStatus
+	(WorkflowAttribute_Type)(0),      // 1: edri.v1.WorkflowAttribute.Type
+	(StartRun_Reuse)(0),              // 2: edri.v1.StartRun.Reuse
+	(StartRun_Conflict)(0),           // 3: edri.v1.StartRun.Conflict
+	(StartChildRun_OnClose)(0),       // 4: edri.v1.StartChildRun.OnClose
+	(*DefineWorkflow)(nil),           // 5: edri.v1.DefineWorkflow
+	(*WorkflowAttribute)(nil),        // 6: edri.v1.WorkflowAttribute
+	(*SetWorkflowVersion)(nil),       // 7: edri.v1.SetWorkflowVersion
+	(*StartRun)(nil),                 // 8: edri.v1.StartRun
+	(*RunSignal)(nil),                // 9: edri.v1.RunSignal
+	(*SignalRun)(nil),                // 10: edri.v1.SignalRun
+	(*UpdateRun)(nil),                // 11: edri.v1.UpdateRun
+	(*CancelRun)(nil),                // 12: edri.v1.CancelRun
+	(*TerminateRun)(nil),             // 13: edri.v1.TerminateRun
+	(*PauseRun)(nil),                 // 14: edri.v1.PauseRun
+	(*RetryRun)(nil),                 // 15: edri.v1.RetryRun
+	(*RetryStep)(nil),                // 16: edri.v1.RetryStep
+	(*ResetRun)(nil),                 // 17: edri.v1.ResetRun
+	(*CompleteStep)(nil),             // 18: edri.v1.CompleteStep
+	(*DeleteRun)(nil),                // 19: edri.v1.DeleteRun
+	(*DismissForgottenFailures)(nil), // 20: edri.v1.DismissForgottenFailures
+	(*DismissRun)(nil),               // 21: edri.v1.DismissRun
+	(*StartBulkRepair)(nil),          // 22: edri.v1.StartBulkRepair
+	(*BulkRepairStarted)(nil),        // 23: edri.v1.BulkRepairStarted
+	(*StopBulkRepair)(nil),           // 24: edri.v1.StopBulkRepair
+	(*AdvanceRun)(nil),               // 25: edri.v1.AdvanceRun
+	(*UnfinishedWork)(nil),           // 26: edri.v1.UnfinishedWork
+	(*UnreadSignals)(nil),            // 27: edri.v1.UnreadSignals
+	(*RunBlock)(nil),                 // 28: edri.v1.RunBlock
+	(*RunRecord)(nil),                // 29: edri.v1.RunRecord
+	(*AskPermit)(nil),                // 30: edri.v1.AskPermit
+	(*RunSend)(nil),                  // 31: edri.v1.RunSend
+	(*SetRunTimer)(nil),              // 32: edri.v1.SetRunTimer
+	(*SendRunRequest)(nil),           // 33: edri.v1.SendRunRequest
+	(*AwaitRunEvent)(nil),            // 34: edri.v1.AwaitRunEvent
+	(*StartChildRun)(nil),            // 35: edri.v1.StartChildRun
+	(*CancelChildRun)(nil),           // 36: edri.v1.CancelChildRun
+	(*FinishUpdate)(nil),             // 37: edri.v1.FinishUpdate
+	(*EndRun)(nil),                   // 38: edri.v1.EndRun
+	(*WorkflowDefined)(nil),          // 39: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),               // 40: edri.v1.RunStarted
+	(*RunChanged)(nil),               // 41: edri.v1.RunChanged
+	(*RunAdvanced)(nil),              // 42: edri.v1.RunAdvanced
+	nil,                              // 43: edri.v1.RetryRun.ResultsEntry
+	(*RunSend_Later)(nil),            // 44: edri.v1.RunSend.Later
+	(*DeclaredQueue)(nil),            // 45: edri.v1.DeclaredQueue
+	(*CloudEvent)(nil),               // 46: edri.v1.CloudEvent
 }
 var file_edriv1_workflow_proto_depIdxs = []int32{
 	6,  // 0: edri.v1.DefineWorkflow.attributes:type_name -> edri.v1.WorkflowAttribute
-	43, // 1: edri.v1.DefineWorkflow.queue:type_name -> edri.v1.DeclaredQueue
+	45, // 1: edri.v1.DefineWorkflow.queue:type_name -> edri.v1.DeclaredQueue
 	1,  // 2: edri.v1.WorkflowAttribute.type:type_name -> edri.v1.WorkflowAttribute.Type
 	2,  // 3: edri.v1.StartRun.reuse:type_name -> edri.v1.StartRun.Reuse
 	3,  // 4: edri.v1.StartRun.conflict:type_name -> edri.v1.StartRun.Conflict
 	9,  // 5: edri.v1.StartRun.signal:type_name -> edri.v1.RunSignal
 	9,  // 6: edri.v1.SignalRun.signal:type_name -> edri.v1.RunSignal
-	41, // 7: edri.v1.RetryRun.results:type_name -> edri.v1.RetryRun.ResultsEntry
+	43, // 7: edri.v1.RetryRun.results:type_name -> edri.v1.RetryRun.ResultsEntry
 	9,  // 8: edri.v1.ResetRun.signals:type_name -> edri.v1.RunSignal
-	27, // 9: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
-	26, // 10: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
+	29, // 9: edri.v1.AdvanceRun.records:type_name -> edri.v1.RunRecord
+	28, // 10: edri.v1.AdvanceRun.block:type_name -> edri.v1.RunBlock
 	9,  // 11: edri.v1.AdvanceRun.carry:type_name -> edri.v1.RunSignal
-	25, // 12: edri.v1.AdvanceRun.unread:type_name -> edri.v1.UnreadSignals
-	30, // 13: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
-	31, // 14: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
-	32, // 15: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
-	33, // 16: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
-	34, // 17: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
-	35, // 18: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
-	36, // 19: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
-	28, // 20: edri.v1.RunRecord.ask_permit:type_name -> edri.v1.AskPermit
-	29, // 21: edri.v1.RunRecord.send:type_name -> edri.v1.RunSend
-	43, // 22: edri.v1.AskPermit.queue:type_name -> edri.v1.DeclaredQueue
-	42, // 23: edri.v1.RunSend.append_later:type_name -> edri.v1.RunSend.Later
-	8,  // 24: edri.v1.RunSend.start_run:type_name -> edri.v1.StartRun
-	10, // 25: edri.v1.RunSend.signal_run:type_name -> edri.v1.SignalRun
-	44, // 26: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
-	8,  // 27: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
-	4,  // 28: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
-	0,  // 29: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
-	8,  // 30: edri.v1.EndRun.next:type_name -> edri.v1.StartRun
-	9,  // 31: edri.v1.EndRun.signals:type_name -> edri.v1.RunSignal
-	44, // 32: edri.v1.RunSend.Later.event:type_name -> edri.v1.CloudEvent
-	33, // [33:33] is the sub-list for method output_type
-	33, // [33:33] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	27, // 12: edri.v1.AdvanceRun.unread:type_name -> edri.v1.UnreadSignals
+	26, // 13: edri.v1.AdvanceRun.unfinished:type_name -> edri.v1.UnfinishedWork
+	32, // 14: edri.v1.RunRecord.set_timer:type_name -> edri.v1.SetRunTimer
+	33, // 15: edri.v1.RunRecord.send_request:type_name -> edri.v1.SendRunRequest
+	34, // 16: edri.v1.RunRecord.await_event:type_name -> edri.v1.AwaitRunEvent
+	35, // 17: edri.v1.RunRecord.start_child:type_name -> edri.v1.StartChildRun
+	36, // 18: edri.v1.RunRecord.cancel_child:type_name -> edri.v1.CancelChildRun
+	37, // 19: edri.v1.RunRecord.finish_update:type_name -> edri.v1.FinishUpdate
+	38, // 20: edri.v1.RunRecord.end:type_name -> edri.v1.EndRun
+	30, // 21: edri.v1.RunRecord.ask_permit:type_name -> edri.v1.AskPermit
+	31, // 22: edri.v1.RunRecord.send:type_name -> edri.v1.RunSend
+	45, // 23: edri.v1.AskPermit.queue:type_name -> edri.v1.DeclaredQueue
+	44, // 24: edri.v1.RunSend.append_later:type_name -> edri.v1.RunSend.Later
+	8,  // 25: edri.v1.RunSend.start_run:type_name -> edri.v1.StartRun
+	10, // 26: edri.v1.RunSend.signal_run:type_name -> edri.v1.SignalRun
+	46, // 27: edri.v1.SendRunRequest.event:type_name -> edri.v1.CloudEvent
+	8,  // 28: edri.v1.StartChildRun.start:type_name -> edri.v1.StartRun
+	4,  // 29: edri.v1.StartChildRun.on_close:type_name -> edri.v1.StartChildRun.OnClose
+	0,  // 30: edri.v1.EndRun.status:type_name -> edri.v1.RunStatus
+	8,  // 31: edri.v1.EndRun.next:type_name -> edri.v1.StartRun
+	9,  // 32: edri.v1.EndRun.signals:type_name -> edri.v1.RunSignal
+	46, // 33: edri.v1.RunSend.Later.event:type_name -> edri.v1.CloudEvent
+	34, // [34:34] is the sub-list for method output_type
+	34, // [34:34] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_workflow_proto_init() }
@@ -3793,7 +3953,7 @@ func file_edriv1_workflow_proto_init() {
 	}
 	file_edriv1_cloudevents_proto_init()
 	file_edriv1_queue_proto_init()
-	file_edriv1_workflow_proto_msgTypes[22].OneofWrappers = []any{
+	file_edriv1_workflow_proto_msgTypes[24].OneofWrappers = []any{
 		(*RunRecord_SetTimer)(nil),
 		(*RunRecord_CancelTimer)(nil),
 		(*RunRecord_SendRequest)(nil),
@@ -3809,7 +3969,7 @@ func file_edriv1_workflow_proto_init() {
 		(*RunRecord_DropPermit)(nil),
 		(*RunRecord_Send)(nil),
 	}
-	file_edriv1_workflow_proto_msgTypes[24].OneofWrappers = []any{
+	file_edriv1_workflow_proto_msgTypes[26].OneofWrappers = []any{
 		(*RunSend_AppendLater)(nil),
 		(*RunSend_StartRun)(nil),
 		(*RunSend_SignalRun)(nil),
@@ -3820,7 +3980,7 @@ func file_edriv1_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_workflow_proto_rawDesc), len(file_edriv1_workflow_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   38,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -985,6 +985,8 @@ type WorkflowRun struct {
 	HashedIds bool `protobuf:"varint,52,opt,name=hashed_ids,json=hashedIds,proto3" json:"hashed_ids,omitempty"`
 	// The signals in its history that its code has not read; only of Get, until it ends.
 	UnreadSignals []*UnreadSignals `protobuf:"bytes,70,rep,name=unread_signals,json=unreadSignals,proto3" json:"unread_signals,omitempty"`
+	// The work that it has left undone, or would if it ended now; only of Get.
+	Unfinished    []*UnfinishedWork `protobuf:"bytes,80,rep,name=unfinished,proto3" json:"unfinished,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1260,6 +1262,13 @@ func (x *WorkflowRun) GetHashedIds() bool {
 func (x *WorkflowRun) GetUnreadSignals() []*UnreadSignals {
 	if x != nil {
 		return x.UnreadSignals
+	}
+	return nil
+}
+
+func (x *WorkflowRun) GetUnfinished() []*UnfinishedWork {
+	if x != nil {
+		return x.Unfinished
 	}
 	return nil
 }
@@ -3120,7 +3129,7 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x126\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12!\n" +
-	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xa1\b\n" +
+	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xda\b\n" +
 	"\vWorkflowRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -3161,7 +3170,10 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"canceledBy\x12\x1d\n" +
 	"\n" +
 	"hashed_ids\x184 \x01(\bR\thashedIds\x12=\n" +
-	"\x0eunread_signals\x18F \x03(\v2\x16.edri.v1.UnreadSignalsR\runreadSignalsB\n" +
+	"\x0eunread_signals\x18F \x03(\v2\x16.edri.v1.UnreadSignalsR\runreadSignals\x127\n" +
+	"\n" +
+	"unfinished\x18P \x03(\v2\x17.edri.v1.UnfinishedWorkR\n" +
+	"unfinishedB\n" +
 	"\n" +
 	"\b_workers\"e\n" +
 	"\vFailingStep\x12\x10\n" +
@@ -3384,24 +3396,25 @@ var file_edriv1_workflows_proto_goTypes = []any{
 	(RunStatus)(0),                // 43: edri.v1.RunStatus
 	(*RunPermit)(nil),             // 44: edri.v1.RunPermit
 	(*UnreadSignals)(nil),         // 45: edri.v1.UnreadSignals
-	(*AdvanceRun)(nil),            // 46: edri.v1.AdvanceRun
-	(*Op)(nil),                    // 47: edri.v1.Op
-	(*RecordedEvent)(nil),         // 48: edri.v1.RecordedEvent
-	(*Error)(nil),                 // 49: edri.v1.Error
-	(*SetWorkflowVersion)(nil),    // 50: edri.v1.SetWorkflowVersion
-	(*StartRun)(nil),              // 51: edri.v1.StartRun
-	(*SignalRun)(nil),             // 52: edri.v1.SignalRun
-	(*UpdateRun)(nil),             // 53: edri.v1.UpdateRun
-	(*CancelRun)(nil),             // 54: edri.v1.CancelRun
-	(*TerminateRun)(nil),          // 55: edri.v1.TerminateRun
-	(*PauseRun)(nil),              // 56: edri.v1.PauseRun
-	(*RetryRun)(nil),              // 57: edri.v1.RetryRun
-	(*CompleteStep)(nil),          // 58: edri.v1.CompleteStep
-	(*ResetRun)(nil),              // 59: edri.v1.ResetRun
-	(*DeleteRun)(nil),             // 60: edri.v1.DeleteRun
-	(*WorkflowDefined)(nil),       // 61: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),            // 62: edri.v1.RunStarted
-	(*RunChanged)(nil),            // 63: edri.v1.RunChanged
+	(*UnfinishedWork)(nil),        // 46: edri.v1.UnfinishedWork
+	(*AdvanceRun)(nil),            // 47: edri.v1.AdvanceRun
+	(*Op)(nil),                    // 48: edri.v1.Op
+	(*RecordedEvent)(nil),         // 49: edri.v1.RecordedEvent
+	(*Error)(nil),                 // 50: edri.v1.Error
+	(*SetWorkflowVersion)(nil),    // 51: edri.v1.SetWorkflowVersion
+	(*StartRun)(nil),              // 52: edri.v1.StartRun
+	(*SignalRun)(nil),             // 53: edri.v1.SignalRun
+	(*UpdateRun)(nil),             // 54: edri.v1.UpdateRun
+	(*CancelRun)(nil),             // 55: edri.v1.CancelRun
+	(*TerminateRun)(nil),          // 56: edri.v1.TerminateRun
+	(*PauseRun)(nil),              // 57: edri.v1.PauseRun
+	(*RetryRun)(nil),              // 58: edri.v1.RetryRun
+	(*CompleteStep)(nil),          // 59: edri.v1.CompleteStep
+	(*ResetRun)(nil),              // 60: edri.v1.ResetRun
+	(*DeleteRun)(nil),             // 61: edri.v1.DeleteRun
+	(*WorkflowDefined)(nil),       // 62: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),            // 63: edri.v1.RunStarted
+	(*RunChanged)(nil),            // 64: edri.v1.RunChanged
 }
 var file_edriv1_workflows_proto_depIdxs = []int32{
 	41, // 0: edri.v1.ListWorkflowsResponse.workflows:type_name -> edri.v1.DefineWorkflow
@@ -3416,82 +3429,83 @@ var file_edriv1_workflows_proto_depIdxs = []int32{
 	44, // 9: edri.v1.WorkflowRun.permits:type_name -> edri.v1.RunPermit
 	16, // 10: edri.v1.WorkflowRun.failing:type_name -> edri.v1.FailingStep
 	45, // 11: edri.v1.WorkflowRun.unread_signals:type_name -> edri.v1.UnreadSignals
-	0,  // 12: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
-	42, // 13: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
-	15, // 14: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
-	43, // 15: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
-	21, // 16: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
-	22, // 17: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
-	27, // 18: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
-	28, // 19: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
-	29, // 20: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
-	30, // 21: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
-	26, // 22: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
-	46, // 23: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
-	47, // 24: edri.v1.Advancing.effects:type_name -> edri.v1.Op
-	32, // 25: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
-	36, // 26: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
-	37, // 27: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
-	38, // 28: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
-	39, // 29: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
-	40, // 30: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
-	33, // 31: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
-	27, // 32: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
-	17, // 33: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
-	34, // 34: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
-	35, // 35: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
-	48, // 36: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
-	35, // 37: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
-	49, // 38: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
-	34, // 39: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
-	35, // 40: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
-	41, // 41: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
-	1,  // 42: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
-	3,  // 43: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
-	50, // 44: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
-	8,  // 45: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
-	51, // 46: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
-	52, // 47: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
-	53, // 48: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
-	12, // 49: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
-	54, // 50: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
-	55, // 51: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
-	56, // 52: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
-	57, // 53: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
-	58, // 54: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
-	59, // 55: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
-	60, // 56: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
-	14, // 57: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
-	19, // 58: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
-	21, // 59: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
-	23, // 60: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
-	25, // 61: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
-	61, // 62: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
-	2,  // 63: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
-	4,  // 64: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
-	61, // 65: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
-	9,  // 66: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
-	62, // 67: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
-	63, // 68: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
-	11, // 69: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
-	13, // 70: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
-	63, // 71: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
-	63, // 72: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
-	63, // 73: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
-	63, // 74: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
-	10, // 75: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
-	62, // 76: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
-	63, // 77: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
-	15, // 78: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
-	20, // 79: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
-	22, // 80: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
-	24, // 81: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
-	31, // 82: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
-	62, // [62:83] is the sub-list for method output_type
-	41, // [41:62] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	46, // 12: edri.v1.WorkflowRun.unfinished:type_name -> edri.v1.UnfinishedWork
+	0,  // 13: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
+	42, // 14: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
+	15, // 15: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
+	43, // 16: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
+	21, // 17: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
+	22, // 18: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
+	27, // 19: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
+	28, // 20: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
+	29, // 21: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
+	30, // 22: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
+	26, // 23: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
+	47, // 24: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
+	48, // 25: edri.v1.Advancing.effects:type_name -> edri.v1.Op
+	32, // 26: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
+	36, // 27: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
+	37, // 28: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
+	38, // 29: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
+	39, // 30: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
+	40, // 31: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
+	33, // 32: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
+	27, // 33: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
+	17, // 34: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
+	34, // 35: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
+	35, // 36: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
+	49, // 37: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
+	35, // 38: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
+	50, // 39: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
+	34, // 40: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
+	35, // 41: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
+	41, // 42: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
+	1,  // 43: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
+	3,  // 44: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
+	51, // 45: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
+	8,  // 46: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
+	52, // 47: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
+	53, // 48: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
+	54, // 49: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
+	12, // 50: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
+	55, // 51: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
+	56, // 52: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
+	57, // 53: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
+	58, // 54: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
+	59, // 55: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
+	60, // 56: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
+	61, // 57: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
+	14, // 58: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
+	19, // 59: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
+	21, // 60: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
+	23, // 61: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
+	25, // 62: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
+	62, // 63: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
+	2,  // 64: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
+	4,  // 65: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
+	62, // 66: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
+	9,  // 67: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
+	63, // 68: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
+	64, // 69: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
+	11, // 70: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
+	13, // 71: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
+	64, // 72: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
+	64, // 73: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
+	64, // 74: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
+	64, // 75: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
+	10, // 76: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
+	63, // 77: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
+	64, // 78: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
+	15, // 79: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
+	20, // 80: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
+	22, // 81: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
+	24, // 82: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
+	31, // 83: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
+	63, // [63:84] is the sub-list for method output_type
+	42, // [42:63] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_workflows_proto_init() }

@@ -237,6 +237,9 @@ const (
 	ChainBacklogs = 6
 	// ReadyStamps makes a run keep since when it needs a worker, so that the leader need not keep it in memory.
 	ReadyStamps = 6
+	// KeepFailures keeps a failure unresolved when its run's id is used again, and counts it when retention
+	// forgets it. It adds unfinished work, expected errors, and the operation that dismisses the count.
+	KeepFailures = 6
 	// AwaitedStamps gives a run the revision and the stamp of the event that it has waited for.
 	AwaitedStamps = 6
 	// LateProblems makes a request take a handler's problem after its deadline.

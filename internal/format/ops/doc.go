@@ -159,6 +159,8 @@ const (
 	StopBulkRepair    = 194
 	AdvanceBulkRepair = 195
 
+	DismissForgottenFailures = 200
+
 	// Package router/tunnels. The leader's own.
 	SuspendTunnel = 208
 	// Any node's own.
