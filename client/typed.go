@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -33,7 +34,7 @@ type RequestOptions struct {
 func Append[T any](ctx context.Context, c *Client, stream string, expected event.Expected, n schema.Notification[T], data T) (Appended, error) {
 	e, err := n.Event(data)
 	if err != nil {
-		return Appended{}, err
+		return Appended{}, lossless.Refused{Err: err}
 	}
 	e.Source = c.cfg.Source
 	return c.Append(ctx, stream, expected, e)
@@ -74,8 +75,11 @@ func typedRequest[Q, A any](c *Client, r schema.Request[Q, A], data Q, options [
 		o = options[0]
 	}
 	e, err = r.Event(data)
+	if err != nil {
+		return "", e, CallOptions{}, lossless.Refused{Err: err}
+	}
 	e.ID, e.Source, e.Subject = o.ID, c.cfg.Source, o.Subject
-	return o.Stream, e, CallOptions{Timeout: o.Timeout, Once: o.Once}, err
+	return o.Stream, e, CallOptions{Timeout: o.Timeout, Once: o.Once}, nil
 }
 
 func readAnswer[Q, A any](r schema.Request[Q, A], response event.Recorded, err error) (A, error) {

@@ -299,7 +299,7 @@ func failStep(rec *StepRecord, o *op, res *result) Command {
 	case again:
 		rec.RetryIn, rec.Heartbeat = wait.String(), res.heartbeat
 		return SetTimer{o.seq, wait}
-	case res.pauses, !final && options.Retry.Exhausted == Pause:
+	case res.pauses, res.lasting && options.Retry.failsAfter(ErrorRefused) == 0, !final && options.Retry.Exhausted == Pause:
 		rec.Blocks, rec.Heartbeat = true, res.heartbeat
 	}
 	return nil

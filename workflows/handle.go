@@ -116,7 +116,10 @@ func (r RunOf[Out]) Result(ctx context.Context) (Out, error) {
 // encodeOutside is encode for callers outside of a run.
 func encodeOutside(what string, v any) ([]byte, error) {
 	data, err := encode(what, v)
-	return data, outside(err)
+	if err != nil {
+		return nil, lossless.Refused{Err: outside(err)}
+	}
+	return data, nil
 }
 
 // decodeOutside decodes an answer of a run for a caller outside of it.

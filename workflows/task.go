@@ -96,6 +96,7 @@ type result struct {
 	heartbeat    json.RawMessage  // details of the last
 	goesOn       bool             // it has not ended, or its end does not count
 	pauses       bool             // err is a refusedResult, or too large and uncaught
+	lasting      bool             // the cluster has refused its effects, and no retry can pass
 	suspect      string           // see StepRecord.Suspect
 	foreign      *foreign.Attempt // that has ended; nil: none, or Go code
 }
@@ -111,7 +112,8 @@ func (r *result) refuse(err *event.Error) {
 	details := refusalDetails{err.Code, err.Message}
 	r.out, r.effects = nil, managers.Effects{}
 	r.err = NewError(ErrorRefused, fmt.Sprintf("the effects of the step cannot be committed: %v", err), details)
-	r.err.Final = err.Code == event.CodeTooLarge // each retry would repeat the work in vain
+	r.lasting = cannotPass(err)
+	r.err.Final = r.lasting || err.Code == event.CodeTooLarge // each retry would repeat the work in vain
 }
 
 // resultOf is the result of an attempt that the worker does not make.

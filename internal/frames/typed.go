@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/schema"
 )
 
@@ -49,11 +50,11 @@ func Encode[T any](value T) (f Frame, err error) {
 	default:
 		f.Kind = schema.MessageJSON
 		if f.Data, err = json.Marshal(v); err != nil {
-			return f, event.Errorf(event.CodeInvalid, "encode a message: %v", err)
+			return f, lossless.Refused{Err: event.Errorf(event.CodeInvalid, "encode a message: %v", err)}
 		}
 	}
 	if f.Kind == schema.MessageText && !utf8.Valid(f.Data) {
-		return f, event.Errorf(event.CodeInvalid, "a text message is not UTF-8; send it as bytes")
+		return f, lossless.Refused{Err: event.Errorf(event.CodeInvalid, "a text message is not UTF-8; send it as bytes")}
 	}
 	return f, nil
 }

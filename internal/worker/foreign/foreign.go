@@ -74,7 +74,7 @@ type Attempt struct {
 	EffectID  string
 	Input     json.RawMessage
 	Heartbeat json.RawMessage // details of earlier attempts
-	// MaxAttempts is the limit of the call's retry policy; 0: none.
+	// MaxAttempts is the number of attempts after which the call's retry policy fails a step with edri.invalid; 0: never.
 	MaxAttempts int
 	// Rules are the run's replay rules, or 0 before replayrules.Lossless.
 	Rules uint32

@@ -90,7 +90,7 @@ class Bound:
             raise LookupError(f"the handler has no class for the type {event.type}")
         try:
             return from_plain(event.data, self.classes.get(event.type, self._data))
-        except ValueError as error:
+        except (TypeError, ValueError) as error:  # TypeError: the annotation of a field has no JSON form
             raise Reject(f"the data of {event.type} does not fit the handler: {error}") from None
 
 

@@ -2,6 +2,7 @@
 
 import math
 import unittest
+from dataclasses import dataclass
 
 import edri
 from edri import testing
@@ -24,6 +25,7 @@ REFUSED = {
     "no effect": lambda attempt: attempt.commit(BAD),
     "heartbeat": lambda attempt: attempt.heartbeat(object()),
     "wrapped": wrapped,
+    "key": lambda attempt: attempt.commit(edri.Put("a\nb", 1)),
 }
 
 
@@ -39,6 +41,10 @@ limited_mail = app.step("limited", retry=edri.RetryPolicy(attempts=3))(mail)
 limited = app.workflow("limited")(lambda what: limited_mail(what).get())
 lowered = app.workflow("lowered")(lambda what: endless_mail.with_(retry=edri.RetryPolicy(attempts=3))(what).get())
 lifted = app.workflow("lifted")(lambda what: limited_mail.with_(retry=edri.RetryPolicy())(what).get())
+PAUSING = edri.RetryPolicy(attempts=3, pause=True)
+pausing = app.workflow("pausing")(lambda what: endless_mail.with_(retry=PAUSING)(what).get())
+EXPECTING = edri.RetryPolicy(non_retryable=["edri.refused"])
+expecting = app.workflow("expecting")(lambda what: endless_mail.with_(retry=EXPECTING)(what).get())
 
 
 @app.step()
@@ -52,6 +58,15 @@ formless = app.workflow("formless")(lambda: rotate(1).get())
 def handle(what: str):
     mails.append(what)
     return NAN if what == "event" else [BAD]
+
+
+@dataclass
+class Turned:
+    by: complex
+
+
+@app.handler("turner", types=["turned"], backoff=[3600], dead_letter_stream="unturned")
+def turn(_: Turned) -> None: ...
 
 
 class Refusals(unittest.TestCase):
@@ -70,7 +85,7 @@ class Refusals(unittest.TestCase):
 
     def test_a_step_with_unlimited_attempts_pauses_its_run(self):
         for what in REFUSED:
-            self.assertRaisesRegex(edri.Error, "paused.*step mail", self.cluster.result, self.client.start(endless, what))
+            self.assertRaisesRegex(edri.Error, "paused.*mail", self.cluster.result, self.client.start(endless, what))
         self.assertEqual(mails, list(REFUSED))
 
     def test_another_step_fails(self):
@@ -79,6 +94,19 @@ class Refusals(unittest.TestCase):
     def test_the_retry_policy_of_the_call_decides(self):
         self.assertRaises(edri.RunFailed, self.cluster.result, self.client.start(lowered, "event"))
         self.assertRaisesRegex(edri.Error, "paused", self.cluster.result, self.client.start(lifted, "event"))
+
+    def test_a_policy_that_pauses_does_so_at_a_refusal(self):
+        for what in "event", "key":
+            self.assertRaisesRegex(edri.Error, "paused", self.cluster.result, self.client.start(pausing, what))
+
+    def test_a_policy_that_expects_a_failure_gets_the_refusal_of_the_cluster(self):
+        for workflow in limited, expecting:
+            self.assertRaisesRegex(edri.RunFailed, "invalid: key", self.cluster.result, self.client.start(workflow, "key"))
+
+    def test_a_field_without_a_json_form_makes_a_dead_letter(self):
+        self.client.append("turns", edri.Event("turned", {"by": 1}))
+        self.cluster.sleep(60)
+        self.assertEqual(len(list(self.client.read("unturned"))), 1)
 
     def test_an_annotation_without_a_json_form_pauses_the_run(self):
         run = self.client.start(formless, timeout=60)
