@@ -104,6 +104,8 @@ def url_text(value: Any, name: str) -> Any:
 def integer(value: Any, name: str) -> int:
     if isinstance(value, Enum):
         return integer(value.value, name)
+    if isinstance(value, bytes) and value.isdigit():  # as a position that comes from Redis
+        return int(value)
     if not _is_whole(value) and not (isinstance(value, str) and value.removeprefix("-").isdecimal()):
         raise refusal(value, name, "pass an int")
     if not isinstance(value, (str, float)):
@@ -128,9 +130,9 @@ def seconds(value: Any, name: str) -> float:
 
 
 def flag(value: Any, name: str) -> bool:
-    if value not in (False, True, "false", "true"):
+    if value not in (False, True, "false", "true", "0", "1"):
         raise refusal(value, name, "pass True or False")
-    return value in (True, "true")
+    return value in (True, "true", "1")
 
 
 def moment(value: Any, name: str) -> datetime:

@@ -67,7 +67,8 @@ def type_of(cls: type) -> EventType:
 
 
 def type_name(named: str | type) -> str:
-    return named if isinstance(named, str) else type_of(named).name
+    """Returns a plain str: in a URL, the member of an enum would appear by its name."""
+    return str.__str__(named) if isinstance(named, str) else type_of(named).name
 
 
 def type_names(types: Types) -> list[str]:

@@ -116,8 +116,8 @@ export const duration = rule('a duration: milliseconds, or ms, s, m, h or d as i
 export const ms = rule("milliseconds as a number", (value) => asNumber(value) ?? milliseconds(asDuration(value)));
 export const callback = suchThat("a function, without calling it", (value) => typeof value === "function");
 export const flag = rule("true or false", (value) => {
-  if (value === true || value === 1 || value === "true") return true;
-  return value === false || value === 0 || value === "false" ? false : undefined;
+  if (value === true || value === 1 || value === "true" || value === "1") return true;
+  return value === false || value === 0 || value === "false" || value === "0" ? false : undefined;
 });
 
 export function choice(...words: string[]): Rule {

@@ -43,7 +43,12 @@ export function checkMethods<T>(
   }
 }
 
-const options = <T = Signature>(fields: NoInfer<Fields<T>>) => optional(is.shape<T>(fields));
+/** A number only gets a warning: `keys.map(client.get, client)` passes an index for the options. */
+function options<T = Signature>(fields: NoInfer<Fields<T>>): Rule {
+  const rule = optional(is.shape<T>(fields));
+  return (value, name, judge) => rule(value, name, typeof value === "number" ? is.doubting(judge) : judge);
+}
+
 const name = is.text;
 const key = is.text;
 const input = anything;
@@ -137,7 +142,7 @@ export const ofClient: Record<keyof Client, Signature> = {
   consume: {
     subscription: name,
     handler: is.callback,
-    options: options<types.ConsumeOptions>({ concurrency: integer, timeoutMs: ms, signal }),
+    options: options<types.ConsumeOptions>({ concurrency: optional(is.number), timeoutMs: ms, signal }),
   },
   call: { event: o.event, options: options<types.CallOptions>({ ...once, stream: text, timeoutMs: ms }) },
   readUpload: { delivery: is.having("event", "the handler's delivery"), file: is.having("sha256", "a file of the request") },

@@ -202,3 +202,16 @@ test("a condition without a value and an unknown option pass with one warning ea
   client.entries(undefined);
   deepEqual(said.map((message) => /options\.mjs:\d+: (\w+)/.exec(message)[1]), ["subject", "subjekt", "prefix"]);
 });
+
+test("calls take the odd options that have worked with earlier SDKs", async (t) => {
+  env.EDRI_STRICT_VALUES = "";
+  t.after(() => (env.EDRI_STRICT_VALUES = "1"));
+  const { client, close } = await testCluster({ workflows: [neighbour], warn() {} });
+  t.after(close);
+  for (const data of [1, 2]) await client.append("s", { type: "counted", data });
+  await client.subscribe("counter", { stream: "s" });
+  const stop = new AbortController();
+  await client.consume("counter", () => stop.abort(), { concurrency: 3 / 2, signal: stop.signal });
+  equal((await client.read({ stream: "s", reverse: "1", limit: 1 }).next()).value.data, 2);
+  deepEqual(await Promise.all(["a", "b"].map(client.delete, client)), [false, false]);
+});

@@ -133,6 +133,19 @@ class Options(unittest.TestCase):
                 self.assertRaisesRegex(edri.Error, r"test_options\.py:\d+: .*/order in match", cluster.result, missing)
                 cluster.client.resume(0)
 
+    def test_a_read_takes_enums_as_types_and_options_as_they_were_stored(self):
+        kinds = Enum("Kind", {"PAID": "order.paid"}, type=str)
+        with Cluster(app) as cluster:
+            positions = [cluster.client.append("s", edri.Event(kinds.PAID, i)).position for i in range(2)]
+            for options, want in [
+                ({"types": kinds.PAID}, [0, 1]),
+                ({"types": [kinds.PAID, "other"]}, [0, 1]),
+                ({"reverse": "1"}, [1, 0]),
+                ({"start": b"%d" % positions[1]}, [1]),
+            ]:
+                with self.subTest(options):
+                    self.assertEqual([event.data for event in cluster.client.read("s", **options)], want)
+
     def test_a_replay_repeats_a_wait_that_an_earlier_sdk_has_let_pass(self):
         player = Player(paid.function)
         self.addCleanup(player.close)
