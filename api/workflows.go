@@ -184,7 +184,7 @@ func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 		Note: d.Note, Started: r.Started, Ended: r.Ended, Advance: r.Advance, Events: r.Events,
 		Attributes: string(d.Attributes), Memo: string(d.Memo), Correlation: r.Correlation,
 		Result: string(d.Result), Error: string(d.Failure), Parent: d.Parent, Next: r.Next, Unread: r.Unread, Busy: r.Busy,
-		ScheduledFor: d.Scheduled, Queued: r.Queued, HashedIds: r.HashedIDs, Fault: d.Fault,
+		ScheduledFor: d.Scheduled, Queued: r.Queued, HashedIds: r.HashedIDs, Fault: d.Fault, Unfinished: unfinishedMessages(d),
 	}
 	m.AwaitedSignals = r.Signals
 	if r.Ended == 0 { // afterwards the history names them

@@ -32,10 +32,17 @@ func (s *service) listFailures(ctx context.Context, m *edriv1.ListFailuresReques
 	response := &edriv1.ListFailuresResponse{Complete: list.Complete, RepairsInBulk: v.Feature >= feature.ResolveFailures}
 	for _, g := range list.Groups {
 		u := g.Example
+		d, err := engine.DetailsOf(v, u.Number, false)
+		if err != nil {
+			return nil, err
+		}
 		response.Groups = append(response.Groups, &edriv1.FailureGroup{
-			Id: g.ID, Workflow: u.Workflow, State: string(u.State), Runs: uint64(g.Runs),
+			Id: g.ID, Workflow: u.Workflow, State: string(u.State), Runs: uint64(g.Runs), Unfinished: unfinishedMessages(&d),
 			ExampleId: u.ID, ExampleNumber: u.Number, Error: u.Error, Step: u.Step, Time: u.Time,
 		})
+	}
+	for _, f := range list.Forgotten {
+		response.Forgotten = append(response.Forgotten, &edriv1.ForgottenFailures{Workflow: f.Workflow, Runs: f.Runs, Time: f.Last.UnixNano()})
 	}
 	for _, n := range list.Counts {
 		response.Counts = append(response.Counts, &edriv1.FailureCount{Workflow: n.Workflow, State: string(n.State), Runs: n.Runs, Alarmed: n.Alarmed})
@@ -48,6 +55,13 @@ func (s *service) listFailures(ctx context.Context, m *edriv1.ListFailuresReques
 		})
 	}
 	return response, nil
+}
+
+func unfinishedMessages(d *engine.Details) (list []*edriv1.UnfinishedWork) {
+	for _, u := range d.Unfinished {
+		list = append(list, &edriv1.UnfinishedWork{Kind: u.Kind, Name: u.Name, Count: u.Count})
+	}
+	return list
 }
 
 func failingMessage(f engine.FailingStep) *edriv1.FailingStep {

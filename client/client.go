@@ -133,6 +133,7 @@ func (c *Client) Commit(ctx context.Context, ops ...Op) (Result, error) {
 		return Result{}, event.Errorf(event.CodeInternal,
 			"server answered %d of %d operations", len(result.Results), len(ops))
 	}
+	c.warnOfStarts(result.Results)
 	return result, err
 }
 

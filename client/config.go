@@ -53,7 +53,7 @@ type Config struct {
 	// certificates, so do not set TLS too. Default: a client with connect timeouts and pings.
 	HTTPClient *http.Client
 	// Logger gets a debug line for each reconnect, and warnings, for example if no server has been
-	// available for 3 s. Default: none, but slog.Default gets the warnings of missing events and of a restore.
+	// available for 3 s. Default: none, but slog.Default gets the warnings of missing events, starts and restores.
 	Logger *slog.Logger
 	// GiveUpAfter is how long a call retries while no server is available. The call then fails as
 	// if its context had ended. It fails at once if TLS fails with all servers for a permanent

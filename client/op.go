@@ -68,6 +68,7 @@ type OpResult struct {
 	Started bool
 	Err     *event.Error
 
+	warning    string        // of a start
 	timeLeft   time.Duration // of a claimed request
 	call       string        // the same
 	bulkRepair uint64        // its number
@@ -101,6 +102,7 @@ func newResult(r *wire.CommitResult) (Result, error) {
 		result.Results[i].Run, result.Results[i].Started = op.Run, op.Started
 		result.Results[i].timeLeft, result.Results[i].call = time.Duration(op.TimeLeft), op.Call
 		result.Results[i].bulkRepair = op.BulkRepair
+		result.Results[i].warning = op.Warning
 		if op.Transaction != nil {
 			var err error
 			if result.Results[i].Txn, err = newKeyTxnResult(op.Transaction); err != nil {

@@ -16,8 +16,9 @@ import (
 
 const repairsListFailures unary[edriv1.ListFailuresRequest, edriv1.ListFailuresResponse] = edriv1connect.RepairsListFailuresProcedure
 
-// Failures are the unresolved failures of runs. The failure of an ended run is resolved by a later run
-// with its ID, by DismissRun, or when its parent gets the error.
+// Failures are the unresolved failures of runs. The failure of an ended run is resolved by a retry, a reset or
+// DismissRun. Unless the run has left unfinished work, it is also resolved by a start with ReuseIfFailed, or when
+// a parent that has not abandoned it gets the error.
 type Failures struct {
 	Groups []FailureGroup           // the 100 largest, the largest first
 	Counts []workflows.FailureCount // of all groups
@@ -27,6 +28,8 @@ type Failures struct {
 	Repairs []workflows.BulkProgress
 	// RepairsInBulk is true if the cluster's feature level allows StartBulkRepair and DismissRun.
 	RepairsInBulk bool
+	// Forgotten counts the unresolved runs that retention has deleted, until DismissForgottenFailures.
+	Forgotten []workflows.ForgottenFailures
 }
 
 // FailureGroup has the runs of a workflow with the same state and the same cause.
@@ -35,6 +38,8 @@ type FailureGroup struct {
 	Workflow string
 	State    workflows.FailureState
 	Runs     uint64
+	// Unfinished describes the work that the example has left undone; empty: none.
+	Unfinished string
 	// Example is the newest run. Its ID is empty if that run has just changed.
 	Example     RunID
 	Error, Step string    // of the example
@@ -58,9 +63,12 @@ func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error
 	f := Failures{Complete: m.GetComplete(), RepairsInBulk: m.GetRepairsInBulk()}
 	for _, g := range m.GetGroups() {
 		f.Groups = append(f.Groups, FailureGroup{
-			ID: g.Id, Workflow: g.Workflow, State: workflows.FailureState(g.State), Runs: g.Runs,
+			ID: g.Id, Workflow: g.Workflow, State: workflows.FailureState(g.State), Runs: g.Runs, Unfinished: describeUnfinished(g.Unfinished),
 			Example: RunID{ID: g.ExampleId, Number: g.ExampleNumber}, Error: g.Error, Step: g.Step, Time: timeOf(g.Time),
 		})
+	}
+	for _, n := range m.GetForgotten() {
+		f.Forgotten = append(f.Forgotten, workflows.ForgottenFailures{Workflow: n.Workflow, Runs: n.Runs, Last: timeOf(n.Time)})
 	}
 	for _, n := range m.GetCounts() {
 		f.Counts = append(f.Counts, workflows.FailureCount{Workflow: n.Workflow, State: workflows.FailureState(n.State), Runs: n.Runs, Alarmed: n.Alarmed})
@@ -75,7 +83,7 @@ func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error
 	return f, err
 }
 
-// DismissRun says that a run which has failed or timed out needs no repair. The run keeps its status, and
+// DismissRun says that a run which has failed, timed out or left unfinished work needs no repair. The run keeps its status, and
 // can still be retried. For any other run the error is check_failed.
 func (c *Client) DismissRun(ctx context.Context, run RunID, note string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.DismissRun, &edriv1.DismissRun{Id: run.ID, Number: run.Number, Note: note}))

@@ -53,6 +53,8 @@ type Run struct {
 	// UnreadSignals counts the signals in its history that its code has not read, by name. Lists and ended
 	// runs leave them out.
 	UnreadSignals map[string]uint64
+	// Unfinished is the work that it has left undone, or would if it ended now.
+	Unfinished []workflows.Unfinished
 	// Workers is how many workers have its code; nil: the leader was not asked, or does not say.
 	Workers *int
 	// Failing is the first step that is being retried or blocks the run; nil: none.
@@ -94,7 +96,7 @@ func newRun(m *edriv1.WorkflowRun) (Run, error) {
 		RunID: RunID{ID: m.Id, Number: m.Number}, Type: m.Type, Version: m.Version, Status: runwire.StatusOf(m.Status), Paused: m.Paused,
 		Note: m.Note, Started: timeOf(m.Started), Ended: timeOf(m.Ended), Advance: m.Advance, Events: m.Events,
 		Memo: []byte(m.Memo), Correlation: m.Correlation, Result: []byte(m.Result), Parent: m.Parent,
-		First: m.First, Next: m.Next, Unread: m.Unread, Busy: m.Busy, Worker: m.Worker,
+		First: m.First, Next: m.Next, Unread: m.Unread, Busy: m.Busy, Worker: m.Worker, Unfinished: unfinishedOf(m.Unfinished),
 		History: rangesOf(m.History), ScheduledFor: timeOf(m.ScheduledFor),
 	}
 	r.Signals, r.Queued = m.AwaitedSignals, m.Queued

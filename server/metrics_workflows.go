@@ -21,7 +21,8 @@ var (
 	descWorkflowReady   = gaugeDesc("workflow_ready", "Runs that wait for a worker, on the leader.")
 	descPausedRuns      = gaugeDesc("workflow_paused", "Runs paused by failure or request, on the leader.", "by")
 	descFailingSteps    = gaugeDesc("workflow_failing_steps", "Steps that are being retried, on the leader.")
-	descUnresolved      = gaugeDesc("workflow_unresolved_failures", "Runs that failed or timed out and are not resolved, on the leader.")
+	descUnresolved      = gaugeDesc("workflow_unresolved_failures", "Runs that failed, timed out or left unfinished work and are not resolved, on the leader.")
+	descForgottenRuns   = gaugeDesc("workflow_forgotten_failures", "Unresolved runs that retention has deleted, and that nobody has dismissed.")
 	descRunFailures     = gaugeDesc("workflow_runs_failed_total", "Runs that failed or timed out in the entries that this node has applied.")
 	descStepFailures    = gaugeDesc("workflow_step_failures_total", "Failed step attempts that this node has applied.")
 	descAdvances        = gaugeDesc("workflow_advances_total", "Advances of runs that this node has applied, including repeats.")
@@ -29,7 +30,7 @@ var (
 
 // Describe implements prometheus.Collector.
 func (c *workflowsCollector) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{descRuns, descWorkflowWorkers, descWorkflowReady, descPausedRuns, descFailingSteps, descUnresolved, descRunFailures, descStepFailures, descAdvances} {
+	for _, d := range []*prometheus.Desc{descRuns, descWorkflowWorkers, descWorkflowReady, descPausedRuns, descFailingSteps, descUnresolved, descForgottenRuns, descRunFailures, descStepFailures, descAdvances} {
 		ch <- d
 	}
 }
@@ -54,6 +55,7 @@ func (c *workflowsCollector) Collect(ch chan<- prometheus.Metric) {
 	put(descPausedRuns, prometheus.GaugeValue, float64(s.PausedByRequest), "request")
 	put(descFailingSteps, prometheus.GaugeValue, float64(s.FailingSteps))
 	put(descUnresolved, prometheus.GaugeValue, float64(s.Unresolved))
+	put(descForgottenRuns, prometheus.GaugeValue, float64(s.Forgotten))
 	_, _, failed := c.engine.Totals()
 	put(descRunFailures, prometheus.CounterValue, float64(failed))
 	put(descStepFailures, prometheus.CounterValue, float64(s.Failures))

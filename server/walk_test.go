@@ -81,7 +81,7 @@ var allowed = []struct{ role, follows, may string }{
 		Workflows: Define SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete Work
 		Repairs: Preview
 		Op: create_subscription update_subscription delete_subscription pause_subscription seek_subscription
-		Op: change_pending retry_step dismiss_run start_bulk_repair stop_bulk_repair
+		Op: change_pending retry_step dismiss_run dismiss_forgotten_failures start_bulk_repair stop_bulk_repair
 		Op: redrive dismiss settle claim_request create_bucket update_bucket delete_bucket
 		Queues: Set Pause Delete
 		Op: set_queue pause_queue delete_queue
@@ -119,7 +119,7 @@ const onCall = `
 	Workflows: Get Query Wait WaitMany SetVersion MoveRuns Cancel Terminate Pause Retry Complete Reset Delete
 	Repairs: Preview
 	Tunnels: Get Close
-	Op: close_tunnel change_pending retry_step dismiss_run start_bulk_repair stop_bulk_repair
+	Op: close_tunnel change_pending retry_step dismiss_run dismiss_forgotten_failures start_bulk_repair stop_bulk_repair
 	Op: pause_subscription seek_subscription redrive dismiss pause_schedule trigger_schedule backfill_schedule stop_backfill
 	Op: set_workflow_version complete_step cancel_run terminate_run pause_run retry_run reset_run delete_run
 	Paths: GET/metrics`

@@ -73,6 +73,7 @@ func (r *live) advance() *Advance {
 	if r.run.Feature >= feature.AwaitedSignals {
 		a.Signals = m.awaitedSignals()
 	}
+	r.reportUnfinished(a)
 	return a
 }
 

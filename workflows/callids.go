@@ -53,6 +53,7 @@ var callKinds = [...]string{opStep: "step", opRequest: "request", opChild: "chil
 // identify gives a call its hash. chosen has any id, stream or subject that the code chose.
 func (m *machine) identify(o *op, input []byte, chosen ...string) {
 	o.data = &callData{ids.NameSum(o.name), ids.CallDigest(callKinds[o.kind], o.name, input, chosen...)}
+	m.unfinished.made = append(m.unfinished.made, o.seq)
 	m.findShifted(o)
 	m.askInput(o)
 	m.ids.give(o)
@@ -139,6 +140,7 @@ func (m *machine) readIDs(kind string, e *event.Recorded) {
 			c.set(call.Seq, id)
 		}
 		c.highest = max(c.highest, call.Seq)
+		m.unfinished.recorded = append(m.unfinished.recorded, id)
 	}
 	if m.decoding.countedFrom == 0 && ids.BeginsCounting(&e.Event) {
 		m.decoding.countedFrom = e.Revision
@@ -157,6 +159,7 @@ func (m *machine) readIDs(kind string, e *event.Recorded) {
 		}
 		return
 	}
+	m.unfinished.recorded = nil
 	*c = callIDs{key: keyOr(reset.Key, reset.From, e.Time.UnixNano())}
 	for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
 		if o := m.ops[seq]; o.data != nil {

@@ -146,7 +146,9 @@ func (m *machine) applyChild(in input, c ChildEnded) {
 		o.resolve(c.Result, nil)
 		return
 	}
-	o.resolve(nil, childError(c))
+	err := childError(c)
+	m.noteChildFailure(o, c.Status, err)
+	o.resolve(nil, err)
 }
 
 // childError says how a child failed.

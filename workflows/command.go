@@ -32,6 +32,10 @@ type Advance struct {
 	Unreceived, UnreceivedBytes int
 	// Unread has the unreceived signals by name, for at most 100 names. It needs feature level 5.
 	Unread []SignalCount
+	// Unfinished is the work that the run leaves undone if it ends now. ExpectedError says that the advance
+	// fails the run with one of Options.ExpectedErrors. Both need feature level 6.
+	Unfinished    []Unfinished
+	ExpectedError bool
 	// Signals names the signals that the code waits for, for display. It is empty below feature
 	// level 2.
 	Signals []string

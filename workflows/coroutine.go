@@ -63,6 +63,8 @@ type coroutine struct {
 	looks bool
 	panic any
 	stack []byte
+
+	lastRead *childFailure // the last that it has read
 }
 
 func newCoroutines(limit time.Duration) *coroutines {

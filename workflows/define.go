@@ -33,6 +33,9 @@ type Options struct {
 	KeyAttribute string
 	// RecordInputs sets StepOptions.RecordInput for all steps.
 	RecordInputs bool
+	// ExpectedErrors names the types of errors that are outcomes of the business, such as a declined card. A run
+	// that fails with one is no unresolved failure, unless it leaves Unfinished work.
+	ExpectedErrors []string
 }
 
 // Defined is a Function with any type parameters.
@@ -51,6 +54,8 @@ type definition struct {
 	worker foreign.Worker
 	// olderSDK is the opposite of foreign.Workflow.ExactReplay.
 	olderSDK bool
+	// reportsUnfinished is foreign.Workflow.ReportsUnfinished.
+	reportsUnfinished bool
 }
 
 // Define defines one version of a workflow. Versions count from 1. One Runner can have several

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/format/unfinished"
 )
 
 // continued is the error with which a function goes on as a new run.
@@ -43,6 +44,7 @@ func Compensate(ctx Context, undo func(Context) error) {
 	m := ctx.s.m
 	m.enterChanging()
 	m.undo = append(m.undo, undo)
+	m.unfinished.add(unfinished.CompensationOwed, "", 1)
 }
 
 // compensate calls the functions given to Compensate, the last first, and returns the run's
@@ -74,7 +76,9 @@ func (m *machine) undoAll() (failed []error) {
 		for _, f := range slices.Backward(undo) {
 			if err := f(Context{&scope{m: m}}); err != nil {
 				failed = append(failed, err)
+				m.unfinished.add(unfinished.CompensationFailed, "", 1)
 			}
+			m.unfinished.add(unfinished.CompensationOwed, "", -1)
 		}
 		m.stopBranches()
 	}

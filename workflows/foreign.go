@@ -22,7 +22,7 @@ import (
 func DefineForeign(w foreign.Workflow, worker foreign.Worker) Defined {
 	options := Options{
 		Description: w.Description, RetentionAge: w.RetentionMs.Duration(), RetentionCount: w.RetentionCount, PanicFails: w.CrashFails,
-		Queue: queueOf(w.Queue), KeyAttribute: w.KeyAttribute, RecordInputs: w.RecordInputs,
+		Queue: queueOf(w.Queue), KeyAttribute: w.KeyAttribute, RecordInputs: w.RecordInputs, ExpectedErrors: w.ExpectedErrors,
 	}
 	if len(w.Attributes) > 0 {
 		options.Attributes = make(map[string]AttributeType, len(w.Attributes))
@@ -33,6 +33,7 @@ func DefineForeign(w foreign.Workflow, worker foreign.Worker) Defined {
 	options.declareKey()
 	d := &definition{name: w.Name, version: w.Version, options: options, input: reflect.TypeFor[json.RawMessage](), worker: worker}
 	d.olderSDK = !w.ExactReplay
+	d.reportsUnfinished = w.ReportsUnfinished
 	d.err = d.check()
 	return d
 }
@@ -179,6 +180,7 @@ func (c *foreignCode) obey(d *foreign.Did, replay bool) (more bool) {
 	for _, u := range d.Undecoded {
 		m.takeUndecoded(u)
 	}
+	m.unfinished.take(d.Unfinished)
 	records := len(m.out)
 	for i := 0; i < len(d.Do) && !m.halted(); i++ {
 		c.do(&d.Do[i], replay, d.Bytes/len(d.Do))

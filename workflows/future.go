@@ -2,6 +2,7 @@ package workflows
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
@@ -28,6 +29,7 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 		return result, s.err
 	}
 	if o.err != nil {
+		o.readError()
 		return result, o.err
 	}
 	if o.value != nil {
@@ -50,7 +52,10 @@ func (f *Future[T]) Ready() bool {
 
 func (f *Future[T]) ready() bool { return f.o.isReady() }
 
-func (f *Future[T]) failure() error { return f.o.err }
+func (f *Future[T]) failure() error {
+	f.o.readError()
+	return f.o.err
+}
 
 // Awaitable is a Future or a Channel.
 type Awaitable interface {
@@ -112,12 +117,13 @@ func All(ctx Context, of ...Awaitable) error {
 	if _, err := FirstN(ctx, len(of), of...); err != nil {
 		return err
 	}
-	for _, a := range of {
+	var first error
+	for _, a := range slices.Backward(of) { // the first error stands for all, which count as read
 		if err := a.failure(); err != nil {
-			return err
+			first = err
 		}
 	}
-	return nil
+	return first
 }
 
 // Await waits until cond holds. cond is called whenever the run makes progress, and may only read
@@ -145,6 +151,7 @@ func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
 	m.co.spawn(func() {
 		value, err := f(ctx)
 		if err != nil {
+			m.unfinished.passOn(o, err)
 			o.resolve(nil, toError(err))
 			return
 		}

@@ -60,6 +60,7 @@ type machine struct {
 	decoding    decoding
 	arrivals    arrivals
 	oversize    oversize
+	unfinished  unfinishedWork
 	readClock   bool // in a call that is not replayed
 	root        *scope
 	branches    branches

@@ -50,6 +50,8 @@ type op struct {
 	then     func() // called when it is done
 	opened   asked
 	closing  Command // of a child that was asked to end
+	// childFailure is the failure that err reports, of a child or a coroutine; nil: none.
+	childFailure *childFailure
 
 	// Of steps and requests.
 	begun   bool      // of a step: its turn has come

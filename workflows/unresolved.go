@@ -15,11 +15,13 @@ const (
 	FailureTimedOut FailureState = "timed_out"
 	FailurePaused   FailureState = "paused"   // by its code, or by a step without attempts left
 	FailureRetrying FailureState = "retrying" // a step has failed, and gets another attempt
+	// FailureUnfinished is an ended run that counts only because of its Unfinished work.
+	FailureUnfinished FailureState = "unfinished"
 )
 
 // FailureStates returns all states.
 func FailureStates() []FailureState {
-	return []FailureState{FailurePaused, FailureRetrying, FailureFailed, FailureTimedOut}
+	return []FailureState{FailurePaused, FailureRetrying, FailureFailed, FailureTimedOut, FailureUnfinished}
 }
 
 // Describe says for people that some runs are in the state.
@@ -29,6 +31,8 @@ func (s FailureState) Describe(runs uint64) string {
 		return event.FormatCount(runs, "run is", "runs are") + " paused by a failure"
 	case FailureRetrying:
 		return event.FormatCount(runs, "run has", "runs have") + " a failing step"
+	case FailureUnfinished:
+		return event.FormatCount(runs, "run has", "runs have") + " left unfinished work"
 	case FailureTimedOut:
 		return event.FormatCount(runs, "run has", "runs have") + " timed out"
 	}
@@ -36,7 +40,9 @@ func (s FailureState) Describe(runs uint64) string {
 }
 
 // Ended reports whether the run has ended, so that its failure can be dismissed.
-func (s FailureState) Ended() bool { return s == FailureFailed || s == FailureTimedOut }
+func (s FailureState) Ended() bool {
+	return s == FailureFailed || s == FailureTimedOut || s == FailureUnfinished
+}
 
 // FailureCount counts the unresolved failures of a workflow in one state.
 type FailureCount struct {
@@ -58,7 +64,7 @@ func (b BulkRepair) Covers(s FailureState) bool {
 	if b.Dismiss {
 		return s.Ended()
 	}
-	return s != "" && s != FailureTimedOut
+	return s != "" && s != FailureTimedOut && s != FailureUnfinished
 }
 
 // BulkState says whether a bulk repair goes on.

@@ -985,7 +985,7 @@ type WorkflowRun struct {
 	HashedIds bool `protobuf:"varint,52,opt,name=hashed_ids,json=hashedIds,proto3" json:"hashed_ids,omitempty"`
 	// The signals in its history that its code has not read; only of Get, until it ends.
 	UnreadSignals []*UnreadSignals `protobuf:"bytes,70,rep,name=unread_signals,json=unreadSignals,proto3" json:"unread_signals,omitempty"`
-	// The work that it has left undone, or would if it ended now; only of Get.
+	// The work that it has left undone, or would if it ended now.
 	Unfinished    []*UnfinishedWork `protobuf:"bytes,80,rep,name=unfinished,proto3" json:"unfinished,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -49,7 +49,7 @@ func (a *app) writeFailedRuns(ctx context.Context, c *client.Client, nodes []exp
 	ctx, cancel := context.WithTimeout(ctx, min(askEachFor, a.timeout))
 	defer cancel()
 	f, _ := c.Failures(ctx, "") // an older or a slow leader still tells its alarms
-	for _, w := range explain.FailureWarnings(f.Counts) {
+	for _, w := range explain.FailureWarnings(f) {
 		if _, err := fmt.Fprintf(a.stdout, "FAILURES: %s: %s\n%s", printable(w.Text), w.Command, seePage(w)); err != nil {
 			return wrapWrite(err)
 		}

@@ -33,7 +33,7 @@ own id has the form ID/NUMBER, that run is chosen.`,
 		a.workflowStartCommand(), a.workflowListCommand(), a.workflowShowCommand(), a.workflowHistoryCommand(),
 		a.workflowSignalCommand(), a.workflowQueryCommand(), a.workflowUpdateCommand(), a.workflowCancelCommand(),
 		a.workflowTerminateCommand(), a.workflowPauseCommand(), a.workflowResumeCommand(), a.workflowResetCommand(),
-		a.workflowFailuresCommand(), a.workflowRetryAllCommand(), a.workflowDismissCommand(), a.workflowDismissAllCommand(), a.workflowStopRepairCommand(),
+		a.workflowFailuresCommand(), a.workflowRetryAllCommand(), a.workflowDismissCommand(), a.workflowDismissAllCommand(), a.workflowDismissForgottenCommand(), a.workflowStopRepairCommand(),
 		a.workflowRetryCommand(), a.workflowCompleteCommand(), a.workflowRemoveCommand(), a.workflowWaitCommand(), a.workflowCheckCommand(),
 		a.workflowDefinitionsCommand(), a.workflowVersionsCommand(), a.workflowHostCommand(), a.workflowTestServerCommand(), a.workflowConformCommand(),
 	)
@@ -74,6 +74,7 @@ type runJSON struct {
 	Failing     *explain.FailingJSON   `json:"failing,omitempty"`
 	Queued      bool                   `json:"queued,omitempty"`
 	Permits     []permitJSON           `json:"permits,omitempty"`
+	Unfinished  []workflows.Unfinished `json:"unfinished,omitempty"`
 }
 
 type permitJSON struct {
@@ -93,7 +94,7 @@ func newRunJSON(r client.Run) runJSON {
 		Started: r.Started, Ended: timeOrNil(r.Ended), Advance: r.Advance, Events: r.Events, Attributes: r.Attributes,
 		Memo: r.Memo, Correlation: r.Correlation, Result: r.Result, Error: r.Err, Parent: r.Parent, Scheduled: timeOrNil(r.ScheduledFor), First: r.First,
 		Next: r.Next, Unread: r.Unread, Busy: r.Busy, Worker: r.Worker, Workers: r.Workers, Signals: r.Signals,
-		Failing: (*explain.FailingJSON)(r.Failing), Fault: r.Fault, Queued: r.Queued, Open: explain.OpenItemsJSON(r),
+		Failing: (*explain.FailingJSON)(r.Failing), Fault: r.Fault, Queued: r.Queued, Open: explain.OpenItemsJSON(r), Unfinished: r.Unfinished,
 	}
 	for _, p := range r.Permits {
 		j.Permits = append(j.Permits, permitJSON(p))

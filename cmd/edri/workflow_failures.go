@@ -19,13 +19,14 @@ import (
 )
 
 type unresolvedJSON struct {
-	Group    string                 `json:"group"`
-	Workflow string                 `json:"workflow"`
-	State    workflows.FailureState `json:"state"`
-	Runs     uint64                 `json:"runs"`
-	Error    string                 `json:"error"`
-	Step     string                 `json:"step,omitempty"`
-	Example  changedJSON            `json:"example"`
+	Group      string                 `json:"group"`
+	Workflow   string                 `json:"workflow"`
+	State      workflows.FailureState `json:"state"`
+	Runs       uint64                 `json:"runs"`
+	Error      string                 `json:"error"`
+	Step       string                 `json:"step,omitempty"`
+	Unfinished string                 `json:"unfinished,omitempty"`
+	Example    changedJSON            `json:"example"`
 }
 
 func (a *app) workflowFailuresCommand() *cobra.Command {
@@ -33,8 +34,9 @@ func (a *app) workflowFailuresCommand() *cobra.Command {
 		Use:   "failures [WORKFLOW]",
 		Short: "Count unresolved failures by their causes",
 		Long: `Count unresolved failures by their causes, the largest group first. A failed run counts
-until it is retried, reset or dismissed. The progress of bulk repairs is printed to
-standard error.`,
+until it is retried, reset or dismissed. So does a run that has left unfinished work, such as
+a refund. The progress of bulk repairs, and the count of unresolved runs that retention has
+deleted, are printed to standard error.`,
 		Example: `  edri workflow failures
   edri workflow ls --filter 'failure_group = "5e0c9a41d27b83f6"'`,
 		Args: cobra.MaximumNArgs(1),
@@ -65,18 +67,26 @@ func (a *app) listUnresolved(ctx context.Context, workflow string) error {
 				}
 			}
 		},
-		fmt.Sprintf("%6s  %-9s  %-16s  %-16s  %-20s  %s", "RUNS", "STATE", "WORKFLOW", "GROUP", "EXAMPLE", "ERROR"),
+		fmt.Sprintf("%6s  %-10s  %-16s  %-16s  %-20s  %s", "RUNS", "STATE", "WORKFLOW", "GROUP", "EXAMPLE", "ERROR"),
 		func(b []byte, g client.FailureGroup) []byte {
-			return fmt.Appendf(b, "%6d  %-9s  %-16s  %-16s  %-20s  %s", g.Runs, g.State, printable(g.Workflow), cmp.Or(g.ID, "-"), runName(g.Example), printable(gist.Error(g.Error)))
+			return fmt.Appendf(b, "%6d  %-10s  %-16s  %-16s  %-20s  %s", g.Runs, g.State, printable(g.Workflow), cmp.Or(g.ID, "-"), runName(g.Example), printable(gist.Error(g.Error)+unfinishedSuffix(g)))
 		},
 		func(g client.FailureGroup) any {
-			return unresolvedJSON{g.ID, g.Workflow, g.State, g.Runs, g.Error, g.Step, changedJSON{ID: g.Example.ID, Number: g.Example.Number}}
+			return unresolvedJSON{g.ID, g.Workflow, g.State, g.Runs, g.Error, g.Step, g.Unfinished, changedJSON{ID: g.Example.ID, Number: g.Example.Number}}
 		},
 	)
 	if err == nil {
 		a.writeFailureNotes(f)
 	}
 	return err
+}
+
+// unfinishedSuffix returns the unfinished work of a group, unless its error says the same.
+func unfinishedSuffix(g client.FailureGroup) string {
+	if g.Unfinished == "" || g.State == workflows.FailureUnfinished {
+		return ""
+	}
+	return " (unfinished: " + g.Unfinished + ")"
 }
 
 // writeFailureNotes counts the runs outside the listed groups, and shows the newest and all running bulk repairs.
@@ -90,6 +100,10 @@ func (a *app) writeFailureNotes(f client.Failures) {
 	}
 	if all > listed {
 		fmt.Fprintln(a.stderr, event.FormatCount(all-listed, "more run is", "more runs are"), "in smaller groups")
+	}
+	for _, n := range f.Forgotten {
+		w := explain.ForgottenWarning(n)
+		a.warn([]string{w.Text + "; check their work, then: " + w.Command})
 	}
 	if !f.Complete {
 		a.warn([]string{"the counts may be too low: the leader has not counted all runs"})

@@ -208,6 +208,13 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 	if r.Unread > 0 {
 		row("has not taken", event.FormatCount(r.Unread, "entry", "entries")+" (signals, updates, answers) that have come")
 	}
+	for _, u := range r.Unfinished {
+		if r.Status == workflows.Running {
+			row("if terminated", u.String())
+		} else {
+			row("unfinished", u.String())
+		}
+	}
 	if len(r.Result) > 0 {
 		row("result", preview(r.Result))
 	}

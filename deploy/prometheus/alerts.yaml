@@ -255,7 +255,7 @@ groups:
           summary: "Workflow steps keep failing."
 
       - alert: EdriRunsFailed
-        expr: max by (job) (edri_workflow_unresolved_failures) >= 5
+        expr: max by (job) (edri_workflow_unresolved_failures) >= 5 or max by (job) (edri_workflow_forgotten_failures) > 0
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -49,7 +49,7 @@ func (w *work) advanceRun(o advanceOp) ([]byte, error) {
 	if err := r.takeRules(o.rules); err != nil {
 		return nil, err
 	}
-	if err := w.countUnread(r, &o); err != nil {
+	if err := first(w.countUnread(r, &o), w.takeUnfinished(r, &o)); err != nil {
 		return nil, err
 	}
 	r.advance, r.nonce, r.dirty, r.came = o.advance, o.nonce, true, r.last

@@ -34,7 +34,7 @@ func (m *Machine) checkAdvance(o advanceOp) error {
 	case o.version != 0 && o.rules == 0:
 		return invalid("version: comes with rules")
 	}
-	if err := checkUnread(&o); err != nil {
+	if err := first(checkUnread(&o), o.unfinished.check()); err != nil {
 		return err
 	}
 	for i := range o.records {

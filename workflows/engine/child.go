@@ -134,7 +134,8 @@ func (w *work) tellParent(r *run, o outcome, next *run) error {
 	}
 	w.tx.Delete(key)
 	parent.open--
-	if r.status.isFailure() && w.tx.Feature() >= feature.ResolveFailures {
+	abandoned := onClose == closeAbandon && w.tx.Feature() >= feature.KeepFailures
+	if r.status.isFailure() && !abandoned && w.tx.Feature() >= feature.ResolveFailures {
 		r.marks |= markResolved
 	}
 	if started, err := w.startNextChild(parent, r); started || err != nil {

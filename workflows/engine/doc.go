@@ -78,6 +78,9 @@
 //	'z' type 0 BE8 when, BE8 number    run of the type that has ended
 //	'y' type                           BE8 number of these
 //	'X' type 0 BE8 number              bulk repair, see bulk.go
+//	'D' BE8 number                     unfinished work of a run, see unfinished.go
+//	'E' key of a run                   BE8 number of its last run that has compensated, see compensated.go
+//	'Y' type                           forgotten failures: BE8 count, BE8 stamp; see forgotten.go
 //	'Q', 'K', 'A', 'O', 'T', 'B', 'R', 'P'  queues and their permits, see queue_row.go
 //
 // # JSON

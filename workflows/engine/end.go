@@ -25,6 +25,7 @@ func (w *work) endOp(r *run, o *record) error {
 	if err := w.record(r, string(o.kind), o.time, clone(o.data)); err != nil {
 		return err
 	}
+	w.noteCompensated(r, c.status, o.data)
 	return w.end(r, c)
 }
 
@@ -63,6 +64,7 @@ func (w *work) end(r *run, c endRun) error {
 	paused := r.is(flagPaused) && !r.is(flagBlocked)
 	r.flags &^= flagBusy | flagPaused | flagDelayed
 	w.indexStatus(r)
+	w.keepFailure(r, c.expected)
 	if c.outcome.result != nil || c.outcome.failure != nil {
 		w.tx.Put(numberKey(kindOutcome, r.number), c.outcome.append(nil))
 	}
@@ -236,6 +238,9 @@ func (w *work) clearInbox(r *run, continues bool) (moved []entry, err error) {
 			return nil, err
 		}
 		w.remove(r, key, &e)
+		if err := w.countUnreadFailure(r, &e); err != nil {
+			return nil, err
+		}
 		if kind := string(e.kind); continues && (e.mail && kind != workflows.KindStepResolved || kind == workflows.KindCancelRequested) {
 			moved = append(moved, e)
 			continue

@@ -39,7 +39,7 @@ func (w *work) keepEnded(r *run) error {
 		if old == nil {
 			return fmt.Errorf("%w: there is no run %d, which has ended", errRow, second(oldest[0]))
 		}
-		if err := w.forget(old); err != nil {
+		if err := w.forgetByRetention(old); err != nil {
 			return err
 		}
 		n--
@@ -65,7 +65,7 @@ func (w *work) expire(r *run) error {
 		return fmt.Errorf("%w: a run is to be forgotten that there is not", errRow)
 	}
 	w.ownTimerFired(r)
-	return w.forget(r)
+	return w.forgetByRetention(r)
 }
 
 // forget removes the rows of a run that has ended. Its history is the journal's.
@@ -76,7 +76,7 @@ func (w *work) forget(r *run) error {
 	if err := w.releaseCalls(r); err != nil {
 		return err
 	}
-	if err := first(w.forgetUnread(r), w.forgetBacklog(r)); err != nil {
+	if err := first(w.forgetUnread(r), w.forgetBacklog(r), w.forgetCompensated(r)); err != nil {
 		return err
 	}
 	lo, hi := pairsOf(kindUpdate, r.number)
@@ -100,6 +100,7 @@ func (w *work) forget(r *run) error {
 		return err
 	}
 	w.unindex(r, d.attributes)
+	w.dropUnfinished(r)
 	last, err := w.latest(r.id)
 	if err != nil {
 		return err

@@ -44,7 +44,7 @@ func invariants(t failer, v *core.View) {
 	c.pins()
 	c.tableOfTimers()
 	for key := range c.rows {
-		if !c.want[key] && key[0] != kindDefinition && key[0] != kindNewRuns && key[0] != kindBulk {
+		if !c.want[key] && key[0] != kindDefinition && key[0] != kindNewRuns && key[0] != kindBulk && key[0] != kindForgotten {
 			t.Errorf("a row is left over: %c %x", key[0], key[1:])
 		}
 	}
@@ -114,6 +114,7 @@ func (c *census) run(r *run) {
 		c.Errorf("%s: history %v has %d events, the row says %d", r.name(), r.history, events, r.events)
 	}
 	c.inbox(r)
+	c.unfinished(r)
 	ended := r.status != statusRunning
 	failing := c.of(kindFailing, r.number)
 	if r.marked(markFailing) != (len(failing) > 0) || ended && len(failing) > 0 {

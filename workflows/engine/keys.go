@@ -51,6 +51,10 @@ const (
 	kindBusy       = 'B'
 	kindRunClaim   = 'R'
 	kindStepClaim  = 'P'
+
+	kindUnfinished  = 'D'
+	kindCompensated = 'E'
+	kindForgotten   = 'Y'
 )
 
 func nameKey(kind byte, name []byte) []byte { return append([]byte{kind}, name...) }

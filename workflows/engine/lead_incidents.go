@@ -66,7 +66,7 @@ func (in incident) runs(states ...workflows.FailureState) (n int) {
 func (d *dispatcher) failureTroubles(v *core.View, now int64, add adder) error {
 	lasting := d.lastingFailures(now)
 	for cause, in := range d.troubles.index.incidents() {
-		alarmed := in.runs(workflows.FailurePaused) > 0 || in.runs(workflows.FailureFailed, workflows.FailureTimedOut) >= failedMany ||
+		alarmed := in.runs(workflows.FailurePaused) > 0 || in.runs(workflows.FailureFailed, workflows.FailureTimedOut, workflows.FailureUnfinished) >= failedMany ||
 			slices.ContainsFunc(in, func(g *failureGroup) bool { return lasting[g] || g.blamed })
 		for _, g := range in {
 			g.alarmed = alarmed

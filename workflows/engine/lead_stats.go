@@ -24,8 +24,10 @@ type Stats struct {
 	// PausedByFailure and PausedByRequest are runs that are paused, FailingSteps steps whose last
 	// attempt has failed and that are tried again; 0 where the node does not lead.
 	PausedByFailure, PausedByRequest, FailingSteps int
-	// Unresolved are the runs that have failed or timed out, and that nobody has dealt with; 0 where the node does not lead.
+	// Unresolved are the runs that have failed, timed out or left unfinished work, and that nobody has dealt with; 0 where the node does not lead.
 	Unresolved int
+	// Forgotten are the unresolved runs that retention has deleted, and that nobody has dismissed.
+	Forgotten uint64
 }
 
 // Stats returns how runs are. It costs a walk over the runs that are under way.
@@ -47,6 +49,13 @@ func (e *Engine) Stats(v *core.View) (Stats, error) {
 			return s, fmt.Errorf("%w: number of ended runs", errRow)
 		}
 		s.Ended += binary.BigEndian.Uint64(ended.Value())
+	}
+	forgotten, err := listForgotten(v, func(string) bool { return true })
+	if err != nil {
+		return s, err
+	}
+	for _, f := range forgotten {
+		s.Forgotten += f.Runs
 	}
 	d := e.leading.Load()
 	if d == nil {

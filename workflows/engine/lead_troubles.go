@@ -72,8 +72,7 @@ func newTroubles() troubles {
 		paused: map[uint64]pausedRun{}, failing: map[uint64]map[uint64]failingStep{},
 		index: failureIndex{groups: map[string]*failureGroup{}, groupOf: map[uint64]*failureGroup{}},
 	}
-	for _, s := range mayFail {
-		prefix := indexPrefix(fieldStatus, s.String())
+	for _, prefix := range mayFail() {
 		t.survey = append(t.survey, span{prefix, after(prefix)})
 	}
 	return t
@@ -131,7 +130,7 @@ func (t *troubles) look(v *core.View, now int64) (more bool, err error) {
 		if r.is(flagPaused) {
 			t.changed(noteOf(r))
 		}
-		if r.status.isFailure() || r.is(flagBlocked) || r.marked(markFailing) {
+		if r.status.isFailure() || r.leftUnfinished() || r.is(flagBlocked) || r.marked(markFailing) {
 			n += failureWeight
 			if err := t.adopt(v, r, now); err != nil {
 				return false, err

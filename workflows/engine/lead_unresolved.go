@@ -51,7 +51,7 @@ func (x *failureIndex) observe(note any) {
 	var fails bool
 	switch n := note.(type) {
 	case noteRun:
-		number, fails = n.number, n.blocked || status(n.is).isFailure()
+		number, fails = n.number, n.blocked || n.unfinished || status(n.is).isFailure()
 	case noteStep:
 		number, fails = n.number, n.again
 	case noteLatest:
@@ -145,10 +145,11 @@ func (e *Engine) eachFailureGroup(ctx context.Context, f func(*failureGroup)) (c
 
 // FailureList has the unresolved failures, as edri.v1.ListFailuresResponse does.
 type FailureList struct {
-	Groups   []FailureGroup
-	Counts   []workflows.FailureCount
-	Complete bool
-	Repairs  []workflows.BulkProgress
+	Groups    []FailureGroup
+	Counts    []workflows.FailureCount
+	Complete  bool
+	Repairs   []workflows.BulkProgress
+	Forgotten []workflows.ForgottenFailures
 }
 
 // FailureGroup counts the runs that fail like an example.
@@ -199,6 +200,9 @@ func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows
 		if u.Group() == g.ID { // else the run has just changed, and the group is shown without an example
 			list.Groups[i].Example = u
 		}
+	}
+	if list.Forgotten, err = listForgotten(v, shows); err != nil {
+		return list, err
 	}
 	list.Repairs, err = listBulks(v, shows)
 	return list, err

@@ -198,7 +198,7 @@ func TestTheIndexOfFailuresAgreesWithTheRows(t *testing.T) {
 		now := int64(start2026)
 		o := &office{plant: openPlant(rt, t.TempDir(), func() int64 { return now }), now: &now}
 		defer o.core.Close()
-		o.raw(core.FeatureCommit(feature.ResolveFailures, 0))
+		o.raw(core.FeatureCommit(rapid.SampledFrom([]uint32{feature.ResolveFailures, feature.KeepFailures}).Draw(rt, "level"), 0))
 		o.define("order", 1)
 		o.elect()
 		for range 40 {
@@ -234,6 +234,7 @@ func (o *office) changeFailures(rt *rapid.T) {
 	r := o.run(id)
 	rapid.SampledFrom([]func(){
 		func() { o.do(start) },
+		func() { o.do(o.owingAdvance(id)) },
 		func() { o.step(id, failedRecord("bank", "down")) },
 		func() { o.step(id, failRecordOf(1, 1)) },
 		func() { o.step(id, ownRecord(workflows.KindStepCompleted, `{"seq":1,"attempt":2}`)) },

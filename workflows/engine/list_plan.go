@@ -162,8 +162,8 @@ func driveEqual(v *core.View, c *condition) (sources []*source, rank int, err er
 		if slices.Contains(c.values, value(false)) {
 			return nil, rankNone, nil
 		}
-		for _, s := range mayFail {
-			sources = append(sources, &source{prefix: indexPrefix(fieldStatus, s.String())})
+		for _, prefix := range mayFail() {
+			sources = append(sources, &source{prefix: prefix})
 		}
 		return sources, rankStatus, nil
 	case fieldOfStarted, fieldOfEnded, fieldOfVersion, fieldOfError, fieldOfLastError:

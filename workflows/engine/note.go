@@ -17,6 +17,7 @@ type noteRun struct {
 	ready, paused bool
 	blocked       bool // paused by its own code, or a step of it
 	ended         bool
+	unfinished    bool     // it has ended with unfinished work
 	unbegun, free bool     // see the marks of a run
 	was, is       standing // for the counts
 	typ           string
@@ -62,7 +63,7 @@ func noteOf(r *run) noteRun {
 		number: r.number, advance: r.advance, last: r.last,
 		ready: r.is(flagReady), paused: r.is(flagPaused), blocked: r.is(flagBlocked), ended: r.status != statusRunning,
 		unbegun: r.unbegun(), free: r.marked(markFree), typ: string(r.typ), version: r.version,
-		demanded: r.demanded, demands: r.demand(),
+		demanded: r.demanded, demands: r.demand(), unfinished: r.leftUnfinished(),
 	}
 }
 

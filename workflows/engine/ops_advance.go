@@ -23,6 +23,7 @@ type advanceOp struct {
 	strict                      bool     // see strict.go
 	trace                       trace
 	unread                      []unreadName // unreceived, by name
+	unfinished                  unfinishedWork
 }
 
 // firstUnconsumed returns the number of the first entry that the advance leaves in a run's inbox.
@@ -122,6 +123,10 @@ func decodeAdvance(b []byte) (advanceOp, error) {
 			n, err := decodeUnreadName(f.Bytes)
 			f.Fail(err)
 			o.unread = append(o.unread, n)
+		case f.Number == 32 && f.WantBytes():
+			u, err := decodeUnfinished(f.Bytes)
+			f.Fail(err)
+			o.unfinished = append(o.unfinished, u)
 		default:
 			f.Unknown()
 		}

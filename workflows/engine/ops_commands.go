@@ -180,12 +180,13 @@ func decodeFinishUpdate(b []byte) (finishUpdate, error) {
 
 // endRun is an edri.v1.EndRun.
 type endRun struct {
-	status  status
-	outcome outcome
-	next    *startOp
-	signals []signal
-	insist  bool
-	carried uint64 // signals that went ahead, see carry.go
+	status   status
+	outcome  outcome
+	next     *startOp
+	signals  []signal
+	insist   bool
+	expected bool
+	carried  uint64 // signals that went ahead, see carry.go
 	// Not of the message. kind is that of the event which says so, where that is not in the
 	// history already, with the reason; reset: another run takes over.
 	kind, reason string
@@ -223,6 +224,8 @@ func decodeEnd(b []byte) (endRun, error) {
 			f.SetBool(&c.insist)
 		case 7:
 			f.SetUint64(&c.carried)
+		case 8:
+			f.SetBool(&c.expected)
 		default:
 			f.Unknown()
 		}

@@ -56,7 +56,7 @@ func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 	next := &run{
 		number: w.tx.Incarnation(), status: statusRunning, version: r.version, started: w.tx.Stamp(),
 		id: r.id, typ: r.typ, correlation: r.correlation,
-		parent: r.parent, seq: r.seq, history: history, events: events, pin: r.pin, marks: r.marks &^ (markFailing | markResolved | markCancelCarried),
+		parent: r.parent, seq: r.seq, history: history, events: events, pin: r.pin, marks: r.marks &^ (markFailing | markResolved | markCancelCarried | markDismissed),
 	}
 	if w.tx.Feature() >= feature.ReplayRules {
 		if r.rules() == replayrules.EachInput {
@@ -99,7 +99,7 @@ func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 		}
 	}
 	r.next, r.dirty = next.number, true
-	if err := w.copyBacklog(r, next); err != nil {
+	if err := first(w.copyBacklog(r, next), w.passUnfinished(r, next, o.retry != nil), w.supersede(last, false)); err != nil {
 		return nil, err
 	}
 	if !o.drop {

@@ -12,6 +12,11 @@ func started(number uint64, byThis bool) []byte {
 	return wire.AppendMessage(nil, 41, wire.AppendBool(wire.AppendUint(nil, 1, number), 2, byThis))
 }
 
+func startedWithWarning(number uint64, warning string) []byte {
+	body := wire.AppendBool(wire.AppendUint(nil, 1, number), 2, true)
+	return wire.AppendMessage(nil, 41, wire.AppendBytes(body, 10, []byte(warning)))
+}
+
 func changed(r *run) []byte {
 	if r == nil {
 		return nil // with an error

@@ -84,11 +84,20 @@ const (
 
 	markCancelCarried // the run before it has seen a cancel, and has continued
 	markResolved      // it has failed, and a person has dismissed that, or its parent has the error
+	markDismissed     // a person has dismissed it
+)
+
+// Marks from feature.KeepFailures on.
+const (
+	markUnfinished  = 1 << (16 + iota) // it has a row 'D'
+	markOutlives                       // its failure stays unresolved when its id has a later run
+	markExpected                       // it has failed with an error that its workflow expects
+	markCompensated                    // it may have a row 'E'
 )
 
 // markKept are those that hold for good.
 const markKept = markMoved | markRetried | markForgets | markRules1 | markRules2 | markRepaired | markFailing | markQueued | markNewKinds | markHashed |
-	markCancelCarried
+	markUnfinished | markCancelCarried
 
 // run is the row of a run, all that an advance changes:
 //
@@ -101,7 +110,7 @@ type run struct {
 	number  uint64
 	status  status
 	flags   byte
-	marks   uint16
+	marks   uint32
 	version uint32
 	key     ids.Hash // zero: it began below feature.RunKeys
 
@@ -141,7 +150,7 @@ type run struct {
 
 func (r *run) is(flag byte) bool { return r.flags&flag != 0 }
 
-func (r *run) marked(mark uint16) bool { return r.marks&mark != 0 }
+func (r *run) marked(mark uint32) bool { return r.marks&mark != 0 }
 
 // rules are those by which the run's code is called; 0: its first advance says it.
 func (r *run) rules() uint32 {
@@ -279,7 +288,7 @@ func parseRun(number uint64, row []byte) (*run, error) {
 		}
 	}
 	if layout >= markedVersion {
-		r.marks = uint16(b.Uvarint())
+		r.marks = uint32(b.Uvarint())
 	}
 	if layout == keyedVersion && copy(r.key[:], b.Text()) != len(r.key) {
 		b.Fail()

@@ -33,7 +33,7 @@ func (w *work) giveKey(r *run, o *startOp, from origin) error {
 		// The correlation is in the run's events, and so in the ids of their deliveries.
 		r.correlation = []byte(r.key.String())
 	}
-	return nil
+	return w.checkCompensated(r)
 }
 
 // giveFreshKey uses the run's number, which is a new incarnation.

@@ -55,6 +55,9 @@ func (w *work) startOp(o startOp) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if byThis && r.marked(markUnfinished) {
+		return startedWithWarning(r.number, compensatedWarning), nil
+	}
 	return started(r.number, byThis), nil
 }
 
@@ -189,7 +192,7 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 		return nil, err
 	}
 	if w.tx.Feature() >= feature.WorkflowVersions {
-		r.marks = markUnbegun
+		r.marks |= markUnbegun
 		if from.anyVersion {
 			r.marks |= markFree
 		}
@@ -199,6 +202,9 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 	}
 	w.runs = append(w.runs, r)
 	if last != 0 {
+		if err := w.supersede(last, o.reuse == reuseIfFailed || from.replaces != nil); err != nil {
+			return nil, err
+		}
 		w.tx.Put(textKey(kindOlder, r.id, last), []byte{rowVersion})
 		w.tx.Note(noteLatest{last, false})
 	}

@@ -54,6 +54,11 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.DeleteQueue, "delete_queue", decodePauseQueue, checkDeleteQueue, execute(m, (*work).deleteQueue)).Since(feature.Queues).Spares().
 			Audits(func(o pauseQueueOp) core.Act { return actOnQueue("deleted", o.name) }).
 			Needs(func(o pauseQueueOp) []core.Right { return onQueue(core.Define, o.name) }),
+		core.Op(ops.DismissForgottenFailures, "dismiss_forgotten_failures", decodeDismissForgotten, checkDismissForgotten, execute(m, (*work).dismissForgotten)).
+			Since(feature.KeepFailures).Needs(func(o dismissForgottenOp) []core.Right { return on(core.Control, o.typ) }).
+			Audits(func(o dismissForgottenOp) core.Act {
+				return core.Act{Done: "dismissed", Kind: "workflow", Name: string(o.typ)}
+			}),
 		core.Op(ops.DismissRun, "dismiss_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).dismiss))).Since(feature.ResolveFailures).NeedsIn(controls),
 		core.Op(ops.StartBulkRepair, "start_bulk_repair", decodeStartBulk, checkBulk, execute(m, (*work).startBulk)).Since(feature.ResolveFailures).Needs(controlsBulk),
 		core.Op(ops.StopBulkRepair, "stop_bulk_repair", decodeStopBulk, checkBulk, execute(m, (*work).stopBulk)).Since(feature.ResolveFailures).Spares().Needs(controlsBulk),
@@ -119,6 +124,8 @@ func levelOfStart(o startOp) uint32 {
 func levelOfAdvance(o advanceOp) uint32 {
 	level := uint32(feature.First)
 	switch {
+	case len(o.unfinished) > 0:
+		level = feature.KeepFailures
 	case len(o.unread) > 0:
 		level = feature.UnreadSignals
 	case o.rules == replayrules.HashedIDs:
@@ -136,6 +143,13 @@ func levelOfAdvance(o advanceOp) uint32 {
 
 // levelOfRecord ignores errors of decoding, since check refuses such a record.
 func levelOfRecord(r *record) uint32 {
+	var end endRun
+	if r.do == doEnd {
+		end, _ = decodeEnd(r.command)
+	}
+	if end.expected {
+		return feature.KeepFailures
+	}
 	if r.calls != nil || string(r.kind) == workflows.KindIDsRecorded || string(r.kind) == workflows.KindInputChanged {
 		return feature.RunKeys
 	}
@@ -156,8 +170,8 @@ func levelOfRecord(r *record) uint32 {
 		c, _ := decodeStartChild(r.command)
 		return levelOfStart(c.start)
 	case doEnd:
-		if c, _ := decodeEnd(r.command); c.next != nil {
-			return levelOfStart(*c.next)
+		if end.next != nil {
+			return levelOfStart(*end.next)
 		}
 	case doAwaitEvent:
 		switch c, _ := decodeAwaitEvent(r.command); {

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
 )
@@ -24,7 +25,9 @@ type Unresolved struct {
 	State    workflows.FailureState
 	Error    string // cut after maxErrorNoted bytes
 	Step     string // that fails, in a run that has not ended
-	Time     int64  // by the stamp; 0: its step is being retried
+	// Unfinished describes the work that an ended run has left undone.
+	Unfinished string
+	Time       int64 // by the stamp; 0: its step is being retried
 
 	errorType string // of a pause: the class of its exception, or else its reason
 	blamed    bool   // its step probably kills its worker
@@ -49,13 +52,18 @@ func (u *Unresolved) cause() digest {
 	return digestOf(u.errorType, text[:min(len(text), maxGistBytes)])
 }
 
-// Group returns the id of the failures with the same workflow, state and cause.
+// Group returns the id of the failures with the same workflow, state, cause and unfinished work.
 func (u *Unresolved) Group() string {
-	return digestOf(u.Workflow, string(u.State), u.cause().String()).String()
+	return digestOf(u.Workflow, string(u.State), u.cause().String()+u.Unfinished).String()
 }
 
-// mayFail has the statuses of runs with unresolved failures.
-var mayFail = [...]status{statusRunning, statusFailed, statusTimedOut}
+// mayFail returns the prefixes of the index that have all runs with unresolved failures.
+func mayFail() (prefixes [][]byte) {
+	for _, s := range [...]status{statusRunning, statusFailed, statusTimedOut} {
+		prefixes = append(prefixes, indexPrefix(fieldStatus, s.String()))
+	}
+	return append(prefixes, indexPrefix(fieldUnfinished, true))
+}
 
 func (s status) isFailure() bool { return s == statusFailed || s == statusTimedOut }
 
@@ -66,23 +74,8 @@ func failureState(v *core.View, r *run) (workflows.FailureState, error) {
 		return workflows.FailurePaused, nil
 	case r.marked(markFailing):
 		return workflows.FailureRetrying, nil
-	case !r.status.isFailure() || r.next != 0 || r.marked(markResolved):
-		return "", nil
 	}
-	last, err := v.Get(machineName, nameKey(kindID, r.id))
-	if len(last) != 8 || second(last) != r.number {
-		return "", err
-	}
-	if r.parent != 0 && r.key.IsZero() { // it may have ended before children got markResolved
-		parent, err := ifKnown(viewRun(v, r.parent))
-		if parent == nil || parent.ended == 0 || parent.ended >= r.ended {
-			return "", err
-		}
-	}
-	if r.status == statusTimedOut {
-		return workflows.FailureTimedOut, nil
-	}
-	return workflows.FailureFailed, nil
+	return endedState(func(key []byte) ([]byte, error) { return v.Get(machineName, key) }, r)
 }
 
 // unresolvedOf returns the failure of a run, which may be forgotten.
@@ -97,6 +90,15 @@ func unresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 	}
 	u := Unresolved{ID: string(r.id), Number: number, Workflow: string(r.typ), State: state, Time: r.ended}
 	if r.status != statusRunning {
+		left, err := parseUnfinished(v.Get(machineName, numberKey(kindUnfinished, number)))
+		if err != nil {
+			return u, err
+		}
+		u.Unfinished = left.summary()
+		if state == workflows.FailureUnfinished {
+			u.errorType, u.Error = string(state), cutText(u.Unfinished)
+			return u, nil
+		}
 		o, err := outcomeOf(v, number)
 		if len(o.failure) > 0 {
 			u.errorType, u.Error = textIn(o.failure, "type"), cutText(errorText(o.failure))
@@ -188,13 +190,17 @@ func (w *work) dismiss(o noteOp) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !r.status.isFailure() {
+	if !r.status.isFailure() && !r.leftUnfinished() {
 		return nil, event.Errorf(event.CodeCheckFailed, "run %s has not failed: it is %s", r.name(), r.status)
 	}
-	if r.marked(markResolved) {
+	marks := w.tx.Feature() >= feature.RepairRisks
+	if r.marked(markDismissed) || r.marked(markResolved) && !marks {
 		return changed(r), nil
 	}
 	r.marks |= markResolved
+	if marks {
+		r.marks |= markDismissed
+	}
 	r.dirty = true
 	note := "dismissed by " + w.principal()
 	if len(o.note) > 0 {

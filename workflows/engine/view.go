@@ -40,6 +40,8 @@ type Details struct {
 	Fault                string // of its code, which has paused it
 	// UnreadSignals counts the signals in its history that its code has not read, by name.
 	UnreadSignals map[string]uint64
+	// Unfinished is the work that it has left undone, or would if it ended now.
+	Unfinished []workflows.Unfinished
 }
 
 // ErrorText returns the beginning of the error with which the run ended, or else its fault.
@@ -181,6 +183,9 @@ func DetailsOf(v *core.View, number uint64, open bool) (Details, error) {
 		return Details{}, err
 	}
 	if out.Fault, err = faultOf(v, number, d.note); err != nil {
+		return Details{}, err
+	}
+	if out.Unfinished, err = parseUnfinished(v.Get(machineName, numberKey(kindUnfinished, number))); err != nil {
 		return Details{}, err
 	}
 	if !open {

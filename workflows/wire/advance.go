@@ -22,6 +22,9 @@ func advanceMessage(a *workflows.Advance) (*edriv1.AdvanceRun, error) {
 	for _, c := range a.Unread {
 		m.Unread = append(m.Unread, &edriv1.UnreadSignals{Name: c.Name, Count: uint64(c.Count)})
 	}
+	for _, u := range a.Unfinished {
+		m.Unfinished = append(m.Unfinished, &edriv1.UnfinishedWork{Kind: u.Kind, Name: u.Name, Count: u.Count})
+	}
 	for i := range a.Carry {
 		m.Carry = append(m.Carry, SignalMessage(&a.Carry[i]))
 	}
@@ -29,6 +32,9 @@ func advanceMessage(a *workflows.Advance) (*edriv1.AdvanceRun, error) {
 		var err error
 		if m.Records[i], err = recordMessage(&a.Records[i]); err != nil {
 			return nil, err
+		}
+		if end := m.Records[i].GetEnd(); end != nil {
+			end.Expected = a.ExpectedError
 		}
 	}
 	return m, nil

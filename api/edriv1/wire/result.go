@@ -46,6 +46,8 @@ type OpResult struct {
 	// started by this, HistoryRevision of a RunAdvanced.
 	Run, HistoryRevision uint64
 	Started              bool
+	// Warning is of a RunStarted.
+	Warning string
 	// TimeLeft is of a RequestClaimed, in nanoseconds. A RequestWithdrawn sets Position.
 	TimeLeft uint64
 	// Call is of a RequestClaimed.
@@ -154,6 +156,8 @@ func (o *OpResult) decodeStarted(b []byte) error {
 			o.Run = v
 		} else if v, ok := f.Varint(2); ok {
 			o.Started = v != 0
+		} else if text, ok := f.Bytes(10); ok {
+			o.Warning = string(text)
 		}
 	}
 	return f.Err()

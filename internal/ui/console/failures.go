@@ -23,6 +23,7 @@ func init() {
 var failureTitles = map[workflows.FailureState]string{
 	workflows.FailurePaused: "Paused by a failure", workflows.FailureRetrying: "Steps that are being retried",
 	workflows.FailureFailed: "Failed runs", workflows.FailureTimedOut: "Runs that timed out",
+	workflows.FailureUnfinished: "Runs with unfinished work",
 }
 
 type failuresPage struct {
@@ -33,6 +34,8 @@ type failuresPage struct {
 	Repairs  []repairRow
 	Kinds    []failureKind
 	Totals   []failureTotal
+
+	Forgotten []workflows.ForgottenFailures
 }
 
 // failureKind has the groups of the runs in one state.
@@ -75,6 +78,7 @@ func loadFailures(v *visit) (_ any, err error) {
 		return nil, err
 	}
 	p.Complete, p.Repairs = f.Complete, repairRows(f.Repairs)
+	p.Forgotten = f.Forgotten
 	p.List = listFrame{TimeLabel: "Last failure", Query: v.query, Path: v.request.URL.Path}
 	var within timeRange
 	within, p.List.Err = timeRangeOf(v.query)
@@ -148,7 +152,7 @@ func failureTotals(f client.Failures) (totals []failureTotal) {
 		if n.State.Ended() {
 			t.Ended += n.Runs
 		}
-		if n.State != workflows.FailureTimedOut {
+		if (workflows.BulkRepair{}).Covers(n.State) {
 			t.Retryable += n.Runs
 		}
 	}

@@ -82,7 +82,7 @@ func (v *visit) addFailures(h *health) {
 			h.Failures.Counts[i].Alarmed = 0
 		}
 	}
-	h.Alarms = append(h.Alarms, explain.FailureWarnings(h.Failures.Counts)...)
+	h.Alarms = append(h.Alarms, explain.FailureWarnings(h.Failures)...)
 }
 
 type overview struct {

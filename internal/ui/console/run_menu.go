@@ -90,7 +90,7 @@ func (h *runHead) addCommonActions(m *actionMenu) {
 	if h.IsOpen() && !h.Paused {
 		m.add("Pause", "runs.pause", h.Args)
 	}
-	if h.Latest && explain.NeedsNoDismissal(h.Run) == "" && h.Dismissal() == "" {
+	if (h.Next == 0 || len(h.Unfinished) > 0) && explain.NeedsNoDismissal(h.Run) == "" && h.Dismissal() == "" {
 		m.add("Dismiss the failure", "runs.dismiss", h.Args)
 	}
 	if h.Latest && h.Tab == "run" && m.visit.May(core.Control, core.Workflows, h.Type) {

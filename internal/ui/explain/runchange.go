@@ -60,7 +60,8 @@ func NeedsNoRetry(r client.Run) string {
 
 // NeedsNoDismissal returns why r cannot be dismissed, or "".
 func NeedsNoDismissal(r client.Run) string {
-	if r.Status != workflows.Failed && r.Status != workflows.TimedOut {
+	leftWork := r.Status != workflows.Running && len(r.Unfinished) > 0
+	if r.Status != workflows.Failed && r.Status != workflows.TimedOut && !leftWork {
 		return "it has not failed"
 	}
 	return ""

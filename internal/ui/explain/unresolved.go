@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/shell"
 	"github.com/edri-io/edri/workflows"
 )
@@ -39,9 +41,12 @@ func ReadFailures(ctx context.Context, c *client.Client, workflow string) (clien
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) || f.Complete || len(f.Groups) > 0 {
 		return f, err
 	}
-	f = client.Failures{Complete: true, Repairs: f.Repairs}
+	f = client.Failures{Complete: true, Repairs: f.Repairs, Forgotten: f.Forgotten}
 	for _, state := range workflows.FailureStates() {
-		filter := stateFilters[state]
+		filter, known := stateFilters[state]
+		if !known {
+			continue
+		}
 		if workflow != "" {
 			filter += " and type = " + FilterText(workflow)
 		}
@@ -79,8 +84,8 @@ func groupRuns(runs []client.Run, state workflows.FailureState) (groups []client
 }
 
 // FailureWarnings returns a warning for each workflow with failures that no alarm reports.
-func FailureWarnings(counts []workflows.FailureCount) (list []Alarm) {
-	for _, n := range counts {
+func FailureWarnings(f client.Failures) (list []Alarm) {
+	for _, n := range f.Counts {
 		runs := n.Runs - n.Alarmed
 		switch last := len(list) - 1; {
 		case runs == 0, n.State == workflows.FailureRetrying && runs < manyRetrying:
@@ -93,5 +98,17 @@ func FailureWarnings(counts []workflows.FailureCount) (list []Alarm) {
 			})
 		}
 	}
+	for _, n := range f.Forgotten {
+		list = append(list, ForgottenWarning(n))
+	}
 	return list
+}
+
+// ForgottenWarning returns the warning of failures that retention has deleted.
+func ForgottenWarning(n workflows.ForgottenFailures) Alarm {
+	return Alarm{
+		Text: "workflow " + n.Workflow + ": retention has deleted " + event.FormatCount(n.Runs, "unresolved run"), Kind: "failure", Name: n.Workflow, Warning: true,
+		Advice:  "They cannot be retried. Check their work in your own systems, then dismiss the count.",
+		Command: shell.Edri("workflow dismiss-forgotten", n.Workflow, strconv.FormatUint(n.Runs, 10)).String(),
+	}
 }

@@ -41,8 +41,11 @@ type Workflow struct {
 	Queue          *Queue            `json:"queue"`
 	KeyAttribute   string            `json:"keyAttribute"`
 	RecordInputs   bool              `json:"recordInputs"`
+	ExpectedErrors List[string]      `json:"expectedErrors"`
 	// ExactReplay says that the SDK sends Did.Undecoded, and reads after which timer a signal came.
 	ExactReplay bool `json:"exactReplay"`
+	// ReportsUnfinished says that the SDK sends Did.Unfinished.
+	ReportsUnfinished bool `json:"reportsUnfinished"`
 }
 
 // Queue is a workflows.Queue.
@@ -83,6 +86,8 @@ type Did struct {
 	Error  *Error          `json:"error"`
 	// Undecoded has the values that the code could not decode in the turn.
 	Undecoded List[Undecoded] `json:"undecoded"`
+	// Unfinished has the turn's changes of the unfinished work.
+	Unfinished List[Unfinished] `json:"unfinished"`
 
 	// Stuck is set instead of the rest if the SDK's watchdog has answered.
 	Stuck *Crash `json:"-"`
@@ -90,6 +95,14 @@ type Did struct {
 	TooLarge bool `json:"-"`
 	// Bytes is about the memory that the commands take.
 	Bytes int `json:"-"`
+}
+
+// Unfinished changes a count of unfinished work. Name is that of a compensation, and Seq that of a child.
+type Unfinished struct {
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+	Seq  uint64 `json:"seq"`
+	Add  int    `json:"add"`
 }
 
 // Undecoded is a value that does not fit the code's type.

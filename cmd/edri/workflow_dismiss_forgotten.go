@@ -1,0 +1,30 @@
+package main
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+)
+
+func (a *app) workflowDismissForgottenCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "dismiss-forgotten WORKFLOW COUNT",
+		Short: "Dismiss the failures that retention has deleted",
+		Long: `Dismiss the warning that retention has deleted unresolved runs. Give the count that
+'edri workflow failures' prints. Runs that were deleted since then stay counted.`,
+		Example: `  edri workflow dismiss-forgotten fulfil 5`,
+		Args:    cobra.ExactArgs(2),
+		RunE: a.does(func(ctx context.Context, args []string) error {
+			runs, err := strconv.ParseUint(args[1], 10, 64)
+			if err != nil || runs == 0 {
+				return usagef("COUNT %q: give the count that 'edri workflow failures' prints, in digits only", args[1])
+			}
+			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
+				return c.DismissForgottenFailures(ctx, args[0], runs)
+			})
+		}),
+	}
+}

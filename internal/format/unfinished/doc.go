@@ -1,0 +1,27 @@
+// Package unfinished names the kinds of work that a run can leave undone.
+//
+// Workers report them, and rows keep them, so the names never change. A node accepts kinds that it does not know.
+package unfinished
+
+const (
+	// CompensationOwed is a compensation that is registered, and has not finished.
+	CompensationOwed = "compensation_owed"
+	// CompensationFailed is a compensation that has returned an error.
+	CompensationFailed = "compensation_failed"
+	// ChildFailureUnread is a child that has failed or timed out, and whose error the code has not read.
+	ChildFailureUnread = "child_failure_unread"
+	// StepNotBegun is a step that the code has called, and whose first attempt has not begun.
+	StepNotBegun = "step_not_begun"
+	// StepFailing is a step that waited for its next attempt when the run succeeded.
+	StepFailing = "step_failing"
+	// CallDropped is a recorded call without a result, which new code has not made again.
+	CallDropped = "call_dropped"
+	// CauseCompensated says that the run has the effect ids of a run that has compensated. Only apply reports it.
+	CauseCompensated = "cause_compensated"
+)
+
+// MaxItems is how many items an advance may report.
+const MaxItems = 32
+
+// StartWarning is the message with which the Go client logs the warning of a start.
+const StartWarning = "a run has started with a warning"

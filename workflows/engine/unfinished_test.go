@@ -1,0 +1,185 @@
+package engine
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/unfinished"
+	"github.com/edri-io/edri/workflows"
+)
+
+func (c *census) unfinished(r *run) {
+	if r.marked(markUnfinished) {
+		c.need(numberKey(kindUnfinished, r.number))
+	}
+	if key := r.unfinishedIndex(); key != nil {
+		c.need(key)
+	}
+	if row := c.rows[string(compensatedKey(r))]; row != nil && second(row) == r.number {
+		c.need(compensatedKey(r))
+	}
+}
+
+func setupKeptFailures(t *testing.T) *office {
+	o := setupOffice(t)
+	o.raw(core.FeatureCommit(feature.KeepFailures, 0))
+	return o
+}
+
+// expectCounts asks this leader, and then a new one.
+func (o *office) expectCounts(want string) {
+	o.Helper()
+	for range 2 {
+		equal(o, "unresolved", fmt.Sprint(o.unresolved().Counts), want)
+		o.elect()
+	}
+}
+
+// owingAdvance returns a run's next advance, which reports an owed refund.
+func (o *office) owingAdvance(id string, records ...*edriv1.RunRecord) *edriv1.Op {
+	owed := []*edriv1.UnfinishedWork{{Kind: unfinished.CompensationOwed, Name: "refund", Count: 1}}
+	return advanceRunOp(&edriv1.AdvanceRun{Id: id, Advance: o.run(id).Advance + 1, Nonce: 1, Records: records, Unfinished: owed})
+}
+
+func (o *office) beginFamily(onClose edriv1.StartChildRun_OnClose) {
+	o.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
+	r := ownRecord(workflows.KindChildStarted, `{}`)
+	r.Do = &edriv1.RunRecord_StartChild{StartChild: &edriv1.StartChildRun{Seq: 1, Start: &edriv1.StartRun{Id: "child", Type: "order"}, OnClose: onClose}}
+	o.mustStep("parent", r)
+}
+
+func TestOnlyAStartIfFailedResolvesTheLastFailureOfItsID(t *testing.T) {
+	t.Parallel()
+	o := setupIncident(t)
+	o.failRun("order", "ann", "superseded before the upgrade")
+	o.failRun("order", "ann", "down")
+	o.raw(core.FeatureCommit(feature.KeepFailures, 0))
+	o.expectCounts("[{order failed 1 0}]")
+	o.failRun("order", "ann", "down")
+	o.failRun("order", "ann", "down")
+	o.expectCounts("[{order failed 3 0}]")
+	o.begin(&edriv1.StartRun{Id: "ann", Type: "order", Reuse: edriv1.StartRun_IF_FAILED})
+	o.expectCounts("[{order failed 2 0}]")
+	o.pass(defaultRetention + time.Hour)
+	o.ring()
+	equal(t, "forgotten", o.unresolved().Forgotten[0].Runs, 2)
+}
+
+func TestAParentDoesNotResolveAnAbandonedChild(t *testing.T) {
+	t.Parallel()
+	for onClose, want := range map[edriv1.StartChildRun_OnClose]string{closeAbandon: "child", closeTerminate: ""} {
+		o := setupKeptFailures(t)
+		o.beginFamily(onClose)
+		o.mustStep("child", failedRecord("bank", "down"))
+		equal(t, "unresolved", o.found("unresolved = true"), want)
+	}
+}
+
+func TestAChildsFailureInTheInboxIsUnfinishedWork(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	o.beginFamily(closeTerminate)
+	o.mustStep("child", failedRecord("bank", "down"))
+	o.must(terminateRun("parent", ""))
+	equal(t, "unresolved", o.found("unresolved = true"), "parent")
+}
+
+func TestATerminatedChildThatOwesARefundIsUnresolved(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	o.beginFamily(closeTerminate)
+	o.must(o.owingAdvance("child"))
+	o.expectCounts("[]")
+	o.must(advanceRunOp(&edriv1.AdvanceRun{Id: "child", Advance: 2, Block: &edriv1.RunBlock{Reason: "divergence"}}))
+	o.must(terminateRun("parent", ""))
+	o.pass(time.Second)
+	o.ring()
+	o.expectCounts("[{order unfinished 1 0}]")
+	equal(t, "the text", o.unresolved().Groups[0].Example.Error, "compensation refund is owed")
+
+	o.must(&edriv1.Op{Op: &edriv1.Op_ResetRun{ResetRun: &edriv1.ResetRun{Id: "child", Revision: 1, DropSignals: true}}})
+	o.expectCounts("[]")
+	o.must(terminateRun("child", "before its first advance"))
+	o.expectCounts("[{order unfinished 1 0}]")
+	o.must(dismissRun("child"))
+	o.expectCounts("[]")
+}
+
+func TestAParentDoesNotResolveTheUnfinishedWorkOfItsChild(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	o.beginFamily(closeTerminate)
+	o.must(o.owingAdvance("child", failedRecord("bank", "down")))
+	o.expectCounts("[{order unfinished 1 0}]")
+	o.must(dismissRun("child"))
+	o.expectCounts("[]")
+}
+
+func TestAnExpectedErrorCountsOnlyWithUnfinishedWork(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	declined := failedRecord("declined", "no funds")
+	declined.GetEnd().Expected = true
+	for range failedMany {
+		o.begin(&edriv1.StartRun{Id: "clean", Type: "order"})
+		o.mustStep("clean", declined)
+		o.expectAlarm()
+		o.begin(&edriv1.StartRun{Id: "owing", Type: "order"})
+		o.must(o.owingAdvance("owing", declined))
+	}
+	o.expectAlarm("workflow order: 5 runs have left unfinished work. The first is owing/", "compensation refund is owed")
+}
+
+func TestRetentionCountsTheFailuresThatItForgets(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	o.must(&edriv1.Op{Op: &edriv1.Op_DefineWorkflow{DefineWorkflow: &edriv1.DefineWorkflow{Name: "pay", Version: 1, RetentionCount: 1}}})
+	o.failRun("pay", "dismissed", "down")
+	o.must(dismissRun("dismissed"))
+	o.failRun("pay", "deleted", "down")
+	o.must(&edriv1.Op{Op: &edriv1.Op_DeleteRun{DeleteRun: &edriv1.DeleteRun{Id: "deleted"}}})
+	o.failRun("pay", "by count", "down")
+	o.failRun("pay", "by count", "down")
+	o.begin(&edriv1.StartRun{Id: "by age", Type: "pay"})
+	o.must(o.owingAdvance("by age"))
+	o.must(terminateRun("by age", ""))
+	equal(t, "by count", o.unresolved().Forgotten[0].Runs, 2)
+	o.pass(defaultRetention + time.Hour)
+	o.ring()
+
+	seen := &edriv1.DismissForgottenFailures{Workflow: "pay", Runs: 2}
+	dismiss := &edriv1.Op{Op: &edriv1.Op_DismissForgottenFailures{DismissForgottenFailures: seen}}
+	o.must(dismiss)
+	o.do(dismiss)
+	equal(t, "after two people have dismissed the first two", o.unresolved().Forgotten[0].Runs, 1)
+	seen.Runs = 1
+	o.must(dismiss)
+	equal(t, "counts", len(o.unresolved().Forgotten), 0)
+}
+
+func TestAStartWithTheCauseOfACompensatedRunIsWarnedAndListed(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	warning := func(id, cause string) string {
+		return o.must(startRunOp(&edriv1.StartRun{Id: id, Type: "order", Cause: cause, Reuse: edriv1.StartRun_IF_FAILED})).GetRunStarted().Warning
+	}
+	end := failedRecord("truck", "down")
+	warning("o", "invoice-7")
+	o.mustStep("o", end)
+	equal(t, "after a plain failure", warning("o", "invoice-7"), "")
+	end.Data = `{"compensated":true}`
+	o.mustStep("o", end)
+	equal(t, "with another cause", warning("o", "invoice-8"), "")
+	equal(t, "after a compensation", warning("again", "invoice-7"), compensatedWarning)
+	done := ownRecord(workflows.KindCompleted, `{}`)
+	done.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: edriv1.RunStatus_COMPLETED}}
+	o.mustStep("again", done)
+	equal(t, "unresolved", o.found("unresolved = true"), "again")
+	o.pass(defaultRetention + time.Hour)
+	o.ring()
+	equal(t, "after the retention", warning("late", "invoice-7"), "")
+}

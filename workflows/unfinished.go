@@ -1,0 +1,51 @@
+package workflows
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/edri-io/edri/internal/format/unfinished"
+)
+
+// Unfinished counts the work of one kind and name that a run leaves undone. A run that ends with
+// such work is an unresolved failure, whatever its status.
+type Unfinished struct {
+	// Kind is compensation_owed, compensation_failed, child_failure_unread, step_not_begun, step_failing,
+	// call_dropped or cause_compensated. A later release may add kinds.
+	Kind  string `json:"kind"`
+	Name  string `json:"name,omitempty"` // of the step, or of the child's workflow; empty: not known
+	Count uint64 `json:"count"`
+}
+
+var unfinishedTexts = map[string]struct{ subject, predicate string }{
+	unfinished.CompensationOwed:   {"compensation", "is owed"},
+	unfinished.CompensationFailed: {"compensation", "has failed"},
+	unfinished.ChildFailureUnread: {"child", "has failed, and the code has not read its error"},
+	unfinished.StepNotBegun:       {"step", "was called, but the run ended before it began"},
+	unfinished.StepFailing:        {"step", "has failed, and the run ended before its next attempt"},
+	unfinished.CallDropped:        {"call", "of earlier code may have taken effect, and the new code has not repeated it"},
+	unfinished.CauseCompensated:   {"run", "with the same cause has compensated, so a service may have dropped this run's steps as repeats"},
+}
+
+// String describes the work for people.
+func (u Unfinished) String() string {
+	t, known := unfinishedTexts[u.Kind]
+	if !known {
+		t.subject, t.predicate = "task", "is unfinished: "+u.Kind
+	}
+	text := "a " + t.subject + " " + t.predicate
+	if u.Name != "" {
+		text = t.subject + " " + u.Name + " " + t.predicate
+	}
+	if u.Count > 1 {
+		text += fmt.Sprintf(" (%d times)", u.Count)
+	}
+	return text
+}
+
+// ForgottenFailures counts the runs of a workflow that retention has deleted while they were unresolved.
+type ForgottenFailures struct {
+	Workflow string
+	Runs     uint64
+	Last     time.Time // when the last was deleted
+}
