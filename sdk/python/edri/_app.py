@@ -170,6 +170,7 @@ class App(Handlers):
         queue: Queue | None = None,
         key_attribute: str = "",
         record_inputs: bool = False,
+        expected_errors: Sequence[str | type[Exception]] = (),
     ) -> _WorkflowDecorator:
         """Makes a workflow of a function with one parameter or none. The default name is the function's.
 
@@ -177,6 +178,8 @@ class App(Handlers):
         if there are more than retention_count. With crash_fails, a bug fails the run instead of pausing it.
         With a queue, each run waits for a permit. The value of key_attribute is its key there.
         record_inputs sets record_input for all its steps.
+        expected_errors has the types of failures, or classes of a step's raises, that are outcomes of the business.
+        A run that fails with one is no unresolved failure, unless it leaves unfinished work.
         """
         _check_name(name, "workflow")
         declared = {key: attribute_type(key, kind) for key, kind in (attributes or {}).items()}
@@ -188,6 +191,7 @@ class App(Handlers):
             "retentionCount": retention_count,
             "crashFails": crash_fails,
             "recordInputs": record_inputs,
+            "expectedErrors": [kind if isinstance(kind, str) else kind.__name__ for kind in expected_errors] or None,
         }
 
         def declare(function: Callable[..., Any], /) -> Workflow[Any, Any]:

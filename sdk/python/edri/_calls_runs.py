@@ -16,7 +16,7 @@ from ._json import from_json, to_json
 from ._ops import Cancel, Conflict, Reuse, Signal, Start, Terminate, encode_op, encode_run
 from ._options import checked
 from ._seconds import Seconds, in_seconds
-from ._transport import Tries
+from ._transport import Tries, logger
 from ._typed import from_plain
 from ._values import Message, Result, Run, decode_time, nanoseconds
 
@@ -102,6 +102,8 @@ class RunCalls(Base):
             await self._define(workflow)  # only now: a definition could move new runs to a version without workers
             started = await self._execute(op)
         run: Run[Any] = Run(op["startRun"]["id"], int(started["runStarted"]["number"]))
+        if warning := started["runStarted"].get("warning"):
+            logger.warning("run %s: %s", run.id, warning)
         if not isinstance(workflow, str):  # no field, so that a run stays plain data
             object.__setattr__(run, "_result_type", workflow.result_type)
         return run

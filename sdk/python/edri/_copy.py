@@ -31,6 +31,7 @@ from ._options import checked
 from ._places import place_of_error, with_place
 from ._transport import logger
 from ._turns import Command, Dropped
+from ._unfinished import FAILED, OWED, Unfinished
 from ._values import Message
 
 _MAX_LINE_BYTES = 2 * MAX_VALUE_BYTES
@@ -59,7 +60,8 @@ class Copy(Loop):
         self.mailbox: dict[str, deque[Any]] = {}
         self.versions: dict[str, int] = {}
         self.values_mark = 0
-        self.compensations: list[Callable[[], Any]] = []
+        self.compensations: list[tuple[str, Callable[[], Any]]] = []
+        self.unfinished = Unfinished()
         self._canceled = False
         self._closing: list[Task[None]] = []
         self.queries: dict[str, Function] = {}
@@ -183,6 +185,8 @@ class Copy(Loop):
         if "seq" in news:
             if settle := self.operations.pop(news["seq"], None):
                 settle(news)
+                if "error" in news:
+                    self.unfinished.operation_failed(getattr(settle, "__self__", None))
         elif "update" in news:
             self.updating[news["update"]["id"]] = self.create_task(self._update(news["update"]))
         elif "cancel" in news:
@@ -236,13 +240,15 @@ class Copy(Loop):
             if undo and not undoing:
                 self.do({"op": "undo"})
                 undoing = True
-            for compensation in undo:
+            for name, compensation in undo:
                 try:
                     await compensation()
                 except BaseException as raised:  # noqa: BLE001
                     if not self._is_failure(raised):
                         return
                     failed.append(describe(leaves(raised)[0]))
+                    self.unfinished.add(FAILED, name, 1)
+                self.unfinished.add(OWED, name, -1)
             await branches.stop()
             await self._close_generators()
         if failed:
@@ -290,7 +296,8 @@ class Copy(Loop):
         """A bug in a task that nobody awaits would leave the run waiting, without a reason."""
         failed, self.failed = self.failed, []
         for task in failed:
-            if task._log_traceback and (error := task.exception()):
+            if task._log_traceback and (error := task._exception) is not None:  # it must stay unread
+                self.unfinished.task_failed(task)
                 self._is_failure(error)
 
     def _crash_by(self, error: BaseException) -> None:
@@ -317,11 +324,13 @@ class Copy(Loop):
         if self.watches.idle and not self.ended:
             names = sorted(self.watches.idle)
             awaits = b',"awaits":' + to_json([describe(name) for name in names[:20]]).encode()
-        undecoded = b""
+        reports = b""
         if self.undecoded:
-            undecoded = b',"undecoded":' + to_json(self.undecoded).encode()
+            reports = b',"undecoded":' + to_json(self.undecoded).encode()
             self.undecoded = []
-        last = b'{"did":{"copy":%d,"do":[%b]%b%b}}\n' % (self.number, joined[sent_bytes:], awaits, undecoded)
+        if changes := self.unfinished.take():
+            reports += b',"unfinished":' + to_json(changes).encode()
+        last = b'{"did":{"copy":%d,"do":[%b]%b%b}}\n' % (self.number, joined[sent_bytes:], awaits, reports)
         return b"".join([*lines, last]) if lines else last
 
 

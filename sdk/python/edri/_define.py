@@ -353,7 +353,8 @@ class Workflow(Generic[In, Out]):
         self.function = function
         """The undecorated function. Another workflow may call it as a part of its own code."""
         self._code = Function(function)
-        self._hello = present(name=name, version=version, queue=encode_queue(queue), exactReplay=True, **options)
+        self._hello = present(name=name, version=version, queue=encode_queue(queue), **options)
+        self._hello.update(exactReplay=True, reportsUnfinished=True)
         if version < 1:
             raise ValueError(f"workflow {name}: versions count from 1")
         with needing_instance(function, "workflow"):

@@ -33,6 +33,7 @@ from ._raised import Origin
 from ._replay import condition_holds
 from ._seconds import Seconds
 from ._types import type_name
+from ._unfinished import OWED, compensation_name
 from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
 
 if TYPE_CHECKING:
@@ -256,7 +257,9 @@ def compensate(function: Callable[P, object], /, *args: P.args, **kwargs: P.kwar
     """Has a step or a function called if the run fails or is canceled. The last compensation runs first."""
     copy = _copy("compensate")
     copy.check_playing()
-    copy.compensations.append(partial(copy.call, function, *args, **kwargs))
+    name = compensation_name(function)
+    copy.compensations.append((name, partial(copy.call, function, *args, **kwargs)))
+    copy.unfinished.add(OWED, name, 1)
 
 
 @overload

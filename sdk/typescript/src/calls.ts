@@ -195,7 +195,9 @@ export class Calls implements Record<keyof Context, unknown> {
     this.#copy.mustArrive(input, `input of step ${undo.name}`);
     const ctx = this.withoutCancel();
     const value = input === undefined ? input : fromJSON(encodeValue(input));
-    this.#copy.compensations.push(async () => (typeof undo === "function" ? undo(ctx) : ctx.run(undo, value, options)));
+    const call = async () => (typeof undo === "function" ? undo(ctx) : ctx.run(undo, value, options));
+    this.#copy.compensations.push({ name: undo.name, call });
+    this.#copy.unfinished.count("compensation_owed", undo.name, 1);
   }
 
   async withTimeout(time: Duration, code: (ctx: Calls) => Promise<unknown>) {

@@ -318,7 +318,7 @@ export class Client {
       await runs.define(this.#transport, workflow); // the first worker may come later
       return this.#execute(op);
     });
-    return { id: op.id, number: Number(runStarted.number) };
+    return runs.started(this.#transport, op.id, runStarted);
   }
 
   /** Sends a signal to a run, or to the last run with an id. */

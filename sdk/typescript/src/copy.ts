@@ -11,6 +11,7 @@ import { type Guarded, isPlaying, placeOf } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
 import type { Judge } from "./rules.js";
 import { checkSent, refusal } from "./unchanged.js";
+import { Unfinished } from "./unfinished.js";
 import type { Message } from "./wire.js";
 
 const maxCommands = 10_000;
@@ -65,7 +66,8 @@ export class Copy implements Guarded {
   readonly queries = new Map<string, (input: unknown) => unknown>();
   readonly updates = new Map<string, UpdateHandler>();
   readonly versions = new Map<string, number>();
-  readonly compensations: (() => Promise<unknown>)[] = [];
+  readonly compensations: { name: string; call(): Promise<unknown> }[] = [];
+  readonly unfinished = new Unfinished();
   runningUpdates = 0;
   /** The latest turn. */
   turn: Message = {};
@@ -172,7 +174,7 @@ export class Copy implements Guarded {
     }
     const awaits = this.#ended || this.waiters.size === 0 ? "" : `,"awaits":${JSON.stringify(this.#awaited())}`;
     const undecoded = this.#undecoded.length > 0 ? `,"undecoded":${JSON.stringify(this.#undecoded.splice(0))}` : "";
-    this.send(`{"did":{"copy":${this.id},"do":[${part.join(",")}]${awaits}${undecoded}}}`);
+    this.send(`{"did":{"copy":${this.id},"do":[${part.join(",")}]${awaits}${undecoded}${this.unfinished.take()}}}`);
   }
 
   /** Tells the host of a value that does not fit its schema. It pauses the run if earlier code took the value. */

@@ -8,8 +8,10 @@ import nodeCrypto from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
 import process from "node:process";
 import timers from "node:timers/promises";
+import type { Unfinished } from "./unfinished.js";
 
 export interface Guarded {
+  readonly unfinished: Unfinished;
   /** Returns the error to throw for a forbidden call. */
   forbid(message: string): Error;
   /** Takes the error of a promise or callback that the code has not handled in this turn. */
@@ -93,7 +95,11 @@ const swaps = [
   swap(process, "nextTick", catching), // EventTarget throws the errors of its listeners there
   // A branch may fail before the code awaits it. That must not end the process.
   swap(process, "emit", (real) => (event: unknown, ...args: unknown[]) => {
-    if (event === "unhandledRejection") playing?.unhandled(args[0]);
+    if (event === "unhandledRejection") {
+      playing?.unhandled(args[0]);
+      playing?.unfinished.unhandled(args[0], args[1] as object);
+    }
+    if (event === "rejectionHandled") playing?.unfinished.handled(args[0] as object);
     return (
       (playing && (event === "unhandledRejection" || event === "rejectionHandled")) ||
       real.call(process, event, ...args)

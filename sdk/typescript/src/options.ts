@@ -261,6 +261,7 @@ export const workflowDefinition = shape<WorkflowOptions>({
   retention: duration,
   retentionCount: integer,
   crashFails: flag,
+  expectedErrors: texts,
   queue,
   keyAttribute: text,
   recordInputs: flag,

@@ -38,11 +38,14 @@ async function compensate(copy: Copy, error: Message): Promise<Message> {
     for (let undo = compensations.pop(); undo; undo = compensations.pop()) {
       if (!undoing) copy.command({ op: "undo" });
       undoing = true;
-      await undo().catch((thrown: unknown) => {
+      const { name } = undo;
+      await undo.call().catch((thrown: unknown) => {
         const why = failureOf(thrown);
         if (!why) throw thrown;
         failed.push(`${why.type}: ${why.message}`);
+        copy.unfinished.count("compensation_failed", name, 1);
       });
+      copy.unfinished.count("compensation_owed", name, -1);
     }
     if (branches.needStop()) await branches.stop();
   }

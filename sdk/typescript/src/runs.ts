@@ -26,6 +26,8 @@ export interface WorkflowOptions {
   retentionCount?: number;
   /** An error that is no Failure fails the run, instead of pausing it. */
   crashFails?: boolean;
+  /** Types of failures that are outcomes of the business. Such a run is unresolved only if it leaves unfinished work. */
+  expectedErrors?: readonly string[];
   /** Each run waits for a permit of this queue. */
   queue?: Queue;
   /** The attribute whose value is a run's key in the queue. */
@@ -75,6 +77,12 @@ export async function define(
   } catch (error) {
     if (!hasCode(error, "exists")) throw error; // a newer version is known
   }
+}
+
+/** Returns the run of a start, and reports the node's warning. */
+export function started(transport: Transport, id: string, { number, warning }: Message): Run {
+  if (warning) transport.warn(`edri: run ${id} has started with a warning`, new Error(warning));
+  return { id, number: Number(number) };
 }
 
 export async function wait<T>(transport: Transport, run: Run | string, signal?: AbortSignal): Promise<T> {

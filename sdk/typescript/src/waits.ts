@@ -32,9 +32,11 @@ export class Waits {
 
   begins(command: Message, read: (value: unknown) => unknown, throws?: readonly ErrorClass[]): Begin {
     const copy = this.#copy;
-    const outcome = ({ value, error }: Message): unknown => {
-      if (error) throw errorOf(copy, command, error, throws);
-      return value;
+    const outcome = (seq: number, { value, error }: Message): unknown => {
+      if (!error) return value;
+      const failure = errorOf(copy, command, error, throws);
+      if (command.op === "child") copy.unfinished.childFailed(seq, failure);
+      throw failure;
     };
     return (settle) => {
       const seq = copy.begin(command);
@@ -43,7 +45,7 @@ export class Waits {
       copy.branches.awaited.set(seq, awaited);
       copy.operations.set(seq, (news) => {
         forget();
-        settle(() => read(outcome(news)));
+        settle(() => read(outcome(seq, news)));
       });
       return ({ type, message }) => {
         if (["spawn", "signal", "emit"].includes(command.op)) return false;

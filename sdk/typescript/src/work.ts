@@ -76,11 +76,11 @@ async function serve(client: Client, options: WorkOptions, stop: AbortSignal): P
     ...{ protocol: 1, name: options.name ?? `${hostname()}/${process.pid}`, instance: crypto.randomUUID() },
     ...{ steps: options.concurrency, runs: options.runs, graceMs, subscriptions: deliveries.subscriptions },
     workflows: workflows.map(({ name, version, options }) => {
-      const { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs } = options;
+      const { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs, expectedErrors } = options;
       const retentionMs = milliseconds(options.retention);
       const queue = declared(options.queue);
-      const same = { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs };
-      return { name, version, ...same, retentionMs, queue, exactReplay: true };
+      const same = { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs, expectedErrors };
+      return { name, version, ...same, retentionMs, queue, exactReplay: true, reportsUnfinished: true };
     }),
   };
   const receive = (kind: string, message: Message, line: string) => {

@@ -1,0 +1,52 @@
+// A run that leaves unfinished work is unresolved. It needs the program edri, on the PATH or in EDRI_BINARY.
+import { deepEqual, match } from "node:assert/strict";
+import { after, test } from "node:test";
+import { Failure, step, workflow } from "edri";
+import { testCluster } from "edri/testing";
+
+const book = step("book", { retry: { nonRetryable: ["declined"] } }, (works: boolean) => {
+  if (!works) throw new Failure("declined", "no funds");
+});
+const payout = workflow("payout", 1, () => Promise.reject(new Failure("down", "no answer")));
+const parent = workflow("parent", 1, async (ctx, how: string) => {
+  const child = how.includes("branch") ? ctx.child("payout").finally(() => ctx.sleep(1000)) : ctx.child("payout");
+  if (how !== "read at once") await ctx.sleep(5000);
+  if (how.startsWith("read")) await child.catch(() => {});
+});
+const order = workflow("order", 1, { expectedErrors: ["declined"] }, async (ctx, how: string) => {
+  ctx.compensate(book, how !== "refund fails");
+  if (how === "terminated") await ctx.receive("never");
+  if (how === "no await") void ctx.run(book, true);
+  else await ctx.run(book, how === "completes");
+});
+
+let warnings = "";
+const cluster = await testCluster({
+  workflows: [order, parent, payout],
+  steps: [book],
+  warn: (_, error) => void (warnings += String(error)),
+});
+after(() => cluster.close());
+const { client } = cluster;
+
+async function unresolved(type: string): Promise<string[]> {
+  await cluster.advance(60_000);
+  const ids = [];
+  for await (const run of client.runs(`unresolved = true and type = "${type}"`)) ids.push(run.id);
+  return ids.sort();
+}
+
+test("the failure of a child counts until the code reads it", async () => {
+  for (const id of ["child", "branch", "read child", "read branch", "read at once"]) await client.start(parent, id, { id });
+  deepEqual(await unresolved("parent"), ["branch", "child"]);
+});
+
+test("compensations and expected errors", async () => {
+  for (const id of ["completes", "declined", "no await", "refund fails", "terminated"])
+    await client.start(order, id, { id, cause: "invoice" });
+  await cluster.advance(1000);
+  await client.terminate("terminated");
+  await client.start(order, "declined", { id: "again", cause: "invoice" });
+  match(warnings, /has compensated/);
+  deepEqual(await unresolved("order"), ["again", "no await", "refund fails", "terminated"]);
+});
