@@ -15,6 +15,7 @@ func TestUnfinishedWorkAndForgottenFailuresAreSeenAndDismissed(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	h := open(t)
+	oncall := h.as("oncall")
 	payout := workflows.NewStep("payout", func(context.Context, int) (int, error) { return 0, nil })
 	pay := workflows.Define("pay", 1, func(ctx workflows.Context, _ int) (int, error) {
 		payout.Start(ctx, 0)
@@ -25,7 +26,6 @@ func TestUnfinishedWorkAndForgottenFailuresAreSeenAndDismissed(t *testing.T) {
 	var worker sync.WaitGroup
 	worker.Go(func() { _ = runner.Run(t.Context(), h.client) })
 	t.Cleanup(worker.Wait)
-	oncall := h.as("oncall")
 	for _, id := range []string{"first", "second"} {
 		_, err := pay.Start(t.Context(), h.client, 0, workflows.StartOptions{ID: id})
 		h.must(err)
