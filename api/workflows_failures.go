@@ -38,7 +38,7 @@ func (s *service) listFailures(ctx context.Context, m *edriv1.ListFailuresReques
 		}
 		response.Groups = append(response.Groups, &edriv1.FailureGroup{
 			Id: g.ID, Workflow: u.Workflow, State: string(u.State), Runs: uint64(g.Runs), Unfinished: unfinishedMessages(&d),
-			ExampleId: u.ID, ExampleNumber: u.Number, Error: u.Error, Step: u.Step, Time: u.Time,
+			ExampleId: u.ID, ExampleNumber: u.Number, Error: u.Error, Step: u.Step, Time: u.Time, OtherErrors: list.OtherErrors[g.ID],
 		})
 	}
 	for _, f := range list.Forgotten {

@@ -22,6 +22,8 @@ const repairsListFailures unary[edriv1.ListFailuresRequest, edriv1.ListFailuresR
 type Failures struct {
 	Groups []FailureGroup           // the 100 largest, the largest first
 	Counts []workflows.FailureCount // of all groups
+	// OtherErrors has up to three more texts of each group whose errors differ, by its ID.
+	OtherErrors map[string][]string
 	// Complete is false while a new leader still counts. The counts are too low then.
 	Complete bool
 	// Repairs are the last 20 bulk repairs of each workflow, the newest first.
@@ -61,7 +63,9 @@ func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error
 		err = fmt.Errorf("%w: this needs all nodes to be upgraded", errors.ErrUnsupported)
 	}
 	f := Failures{Complete: m.GetComplete(), RepairsInBulk: m.GetRepairsInBulk()}
+	f.OtherErrors = map[string][]string{}
 	for _, g := range m.GetGroups() {
+		f.OtherErrors[g.Id] = g.OtherErrors
 		f.Groups = append(f.Groups, FailureGroup{
 			ID: g.Id, Workflow: g.Workflow, State: workflows.FailureState(g.State), Runs: g.Runs, Unfinished: describeUnfinished(g.Unfinished),
 			Example: RunID{ID: g.ExampleId, Number: g.ExampleNumber}, Error: g.Error, Step: g.Step, Time: timeOf(g.Time),

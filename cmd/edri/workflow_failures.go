@@ -27,6 +27,7 @@ type unresolvedJSON struct {
 	Step       string                 `json:"step,omitempty"`
 	Unfinished string                 `json:"unfinished,omitempty"`
 	Example    changedJSON            `json:"example"`
+	Others     []string               `json:"other_errors,omitempty"`
 }
 
 func (a *app) workflowFailuresCommand() *cobra.Command {
@@ -69,10 +70,14 @@ func (a *app) listUnresolved(ctx context.Context, workflow string) error {
 		},
 		fmt.Sprintf("%6s  %-10s  %-16s  %-16s  %-20s  %s", "RUNS", "STATE", "WORKFLOW", "GROUP", "EXAMPLE", "ERROR"),
 		func(b []byte, g client.FailureGroup) []byte {
-			return fmt.Appendf(b, "%6d  %-10s  %-16s  %-16s  %-20s  %s", g.Runs, g.State, printable(g.Workflow), cmp.Or(g.ID, "-"), runName(g.Example), printable(gist.Error(g.Error)+unfinishedSuffix(g)))
+			b = fmt.Appendf(b, "%6d  %-10s  %-16s  %-16s  %-20s  %s", g.Runs, g.State, printable(g.Workflow), cmp.Or(g.ID, "-"), runName(g.Example), printable(gist.Error(g.Error)+unfinishedSuffix(g)))
+			for _, text := range f.OtherErrors[g.ID] {
+				b = fmt.Appendf(b, "\n%77s %s", "also:", printable(gist.Error(text)))
+			}
+			return b
 		},
 		func(g client.FailureGroup) any {
-			return unresolvedJSON{g.ID, g.Workflow, g.State, g.Runs, g.Error, g.Step, g.Unfinished, changedJSON{ID: g.Example.ID, Number: g.Example.Number}}
+			return unresolvedJSON{g.ID, g.Workflow, g.State, g.Runs, g.Error, g.Step, g.Unfinished, changedJSON{ID: g.Example.ID, Number: g.Example.Number}, f.OtherErrors[g.ID]}
 		},
 	)
 	if err == nil {

@@ -17,7 +17,7 @@ const (
 	notesPatience = 5 * time.Second
 )
 
-// failureIndex has all unresolved failures in the leader's memory, in about 50 bytes a run. A note only
+// failureIndex has all unresolved failures in the leader's memory, in about 60 bytes a run. A note only
 // says which run to read again, so the index cannot drift from the rows. It holds no error's text.
 type failureIndex struct {
 	groups  map[string]*failureGroup
@@ -38,6 +38,7 @@ type failureGroup struct {
 type failedRun struct {
 	number uint64
 	time   int64
+	sums   errorSums
 }
 
 func (g *failureGroup) place(number uint64) int {
@@ -92,13 +93,14 @@ func (x *failureIndex) read(v *core.View, number uint64) error {
 		g = &failureGroup{id: id, workflow: u.Workflow, state: u.State, cause: u.cause(), errorType: digestOf(u.errorType), blamed: u.blamed}
 		x.groups[id] = g
 	}
+	failed := failedRun{number, u.Time, sumsOf(u.Error)}
 	if x.groupOf[number] == g {
-		g.runs[g.place(number)].time = u.Time
+		g.runs[g.place(number)] = failed
 		return nil
 	}
 	x.remove(number)
 	x.groupOf[number] = g
-	g.runs = slices.Insert(g.runs, g.place(number), failedRun{number, u.Time})
+	g.runs = slices.Insert(g.runs, g.place(number), failed)
 	return nil
 }
 
@@ -150,6 +152,8 @@ type FailureList struct {
 	Complete  bool
 	Repairs   []workflows.BulkProgress
 	Forgotten []workflows.ForgottenFailures
+	// OtherErrors has a few more texts of each group whose errors differ, by its id.
+	OtherErrors map[string][]string
 }
 
 // FailureGroup counts the runs that fail like an example.
@@ -162,9 +166,13 @@ type FailureGroup struct {
 // ListFailures returns the failures of the workflows that shows accepts. Only the leader knows them.
 func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows func(workflow string) bool) (list FailureList, err error) {
 	counts := map[[2]string]workflows.FailureCount{}
+	others := map[string][]failedRun{}
 	list.Complete, err = e.eachFailureGroup(ctx, func(g *failureGroup) {
 		if !shows(g.workflow) {
 			return
+		}
+		if len(g.runs) > 1 {
+			others[g.id] = g.otherExamples()
 		}
 		newest := g.runs[len(g.runs)-1]
 		list.Groups = append(list.Groups, FailureGroup{g.id, len(g.runs), Unresolved{Number: newest.number, Workflow: g.workflow, State: g.state}})
@@ -192,7 +200,12 @@ func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows
 	list.Groups = list.Groups[:min(len(list.Groups), maxGroupsListed)]
 	v := view()
 	defer v.Close()
+	list.OtherErrors = map[string][]string{}
 	for i, g := range list.Groups {
+		list.OtherErrors[g.ID], err = errorsOf(v, g.ID, others[g.ID])
+		if err != nil {
+			return list, err
+		}
 		u, err := unresolvedOf(v, g.Example.Number)
 		if err != nil {
 			return list, err

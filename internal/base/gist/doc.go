@@ -7,15 +7,21 @@ import (
 	"strings"
 )
 
-// Of replaces each word that has a digit or an @: numbers, times, addresses and most ids.
+// Of is the same for messages that differ only in numbers, times, addresses and most ids. Error codes, such as
+// an HTTP status, count. They come first, since a caller may cut the gist.
 func Of(message string) string {
-	words := strings.Fields(message)
-	for i, word := range words {
+	return strings.Join(append(codes(message), words(message)...), " ")
+}
+
+// words replaces each word that has a digit or an @. In JSON without spaces, each member is a word.
+func words(message string) []string {
+	list := strings.Fields(strings.ReplaceAll(message, `,"`, `, "`))
+	for i, word := range list {
 		if strings.ContainsAny(word, "0123456789@") {
-			words[i] = "#"
+			list[i] = "#"
 		}
 	}
-	return strings.Join(words, " ")
+	return list
 }
 
 // Fault describes the fault that has paused a run. Workers in Python and TypeScript report an exception

@@ -48,6 +48,7 @@ type failureKind struct {
 
 type failureRow struct {
 	client.FailureGroup
+	Others  []string // errors with other texts
 	Filter  string
 	Retry   string // the action that retries the runs; empty: none
 	Dismiss bool
@@ -102,7 +103,9 @@ func newFailureKind(f client.Failures, state workflows.FailureState) failureKind
 	var listed, all uint64
 	for _, g := range f.Groups {
 		if g.State == state {
-			kind.Groups = append(kind.Groups, newFailureRow(g, f.RepairsInBulk))
+			row := newFailureRow(g, f.RepairsInBulk)
+			row.Others = f.OtherErrors[g.ID]
+			kind.Groups = append(kind.Groups, row)
 			listed += g.Runs
 		}
 	}

@@ -14,6 +14,9 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
+// statusUnresolved selects the runs with unresolved failures, whatever their status.
+const statusUnresolved = "unresolved"
+
 type runList struct {
 	runsHead
 	Counts   *runCounts // of the search without its status; nil: unknown
@@ -23,6 +26,8 @@ type runList struct {
 	Rows     []runRow
 	Next     string
 	Err      error // of the search
+	// Unresolved counts the failures of the search that nobody has dealt with; nil: unknown. Only they are red.
+	Unresolved *runCounts
 	// Controls is true if the reader may control some of the rows.
 	Controls bool
 	// ByAttribute is true if the filter has put the rows into the order of an attribute.
@@ -54,15 +59,40 @@ func loadRuns(v *visit) (_ any, err error) {
 	if counts, err := countSearch(v); err == nil { // a node of an earlier release cannot count, and the list is of use without it
 		list.Counts = &counts
 	}
+	if counts, err := countUnresolved(v); err == nil {
+		list.Unresolved = &counts
+	}
 	return list, nil
 }
 
 // countSearch counts the runs of the page's search, in all states.
 func countSearch(v *visit) (runCounts, error) {
-	if v.query.Get("filter")+v.query.Get("since")+v.query.Get("until") == "" {
+	if !narrowsRuns(v.query) {
 		return countRuns(v, "") // the node has these counts ready for each workflow
 	}
-	filter := runsFilter(v.query, "")
+	return countRemembered(v, runsFilter(v.query, ""))
+}
+
+// countUnresolved counts the unresolved failures of the page's search.
+func countUnresolved(v *visit) (runCounts, error) {
+	if narrowsRuns(v.query) {
+		return countRemembered(v, runsFilter(v.query, statusUnresolved))
+	}
+	f, err := v.client.Failures(v.ctx, "")
+	counts := runCounts{map[[2]string]uint64{}, f.Complete}
+	for _, n := range f.Counts {
+		counts.byKey[[2]string{}] += n.Runs
+		counts.byKey[[2]string{n.Workflow, ""}] += n.Runs
+	}
+	return counts, err
+}
+
+// narrowsRuns reports whether a search selects by more than workflow and status.
+func narrowsRuns(query url.Values) bool {
+	return query.Get("filter")+query.Get("since")+query.Get("until") != ""
+}
+
+func countRemembered(v *visit, filter string) (runCounts, error) {
 	return remember(v, "count "+filter, 15*time.Second, func() (runCounts, error) { return countRuns(v, filter) })
 }
 
@@ -74,7 +104,11 @@ func runsFilter(query url.Values, status string) string {
 			parts = append(parts, comparison+" "+explain.FilterText(value))
 		}
 	}
-	add("status =", status)
+	if status == statusUnresolved {
+		parts = append(parts, "unresolved = true")
+	} else {
+		add("status =", status)
+	}
 	add("type =", query.Get("type"))
 	add("started >=", query.Get("since"))
 	add("started <=", query.Get("until"))
