@@ -43,7 +43,8 @@ derived from the file's content. If you set --producer, the input may grow betwe
 A cluster keeps up to 100,000 names; 'edri producers' lists and deletes them.
 
 Events exported from another cluster keep their streams. Events that edri itself wrote
-are left out.
+are left out. An exported event without a time gets the time of its first commit, which
+changes its effect ids. To bring back events that a restore has lost, give --keep-times.
 
 With --strict, the import stops at the first bad line and stores nothing after it. This
 is much slower, because each line waits for the previous one. If the cluster refused the
@@ -57,6 +58,7 @@ line, the next run continues after it.`,
 	flags.StringVar(&cfg.Producer, "producer", "", "name under which the cluster saves the progress; default derived from the file's content; required for standard input")
 	flags.StringVar(&cfg.Rejected, "rejected", "", "file that collects the bad lines; default FILE.rejected")
 	flags.BoolVar(&cfg.Strict, "strict", false, "stop at the first bad line")
+	flags.BoolVar(&cfg.KeepTimes, "keep-times", false, "add no time to exported events that have none, so that their effect ids stay")
 	flags.BoolVarP(&cfg.Quiet, "quiet", "q", false, "do not show progress")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		if !cmd.Flags().Changed("timeout") {

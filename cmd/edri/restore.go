@@ -39,7 +39,8 @@ deliver and workflows run. If the old cluster still runs, both do this work. Wit
 --paused, the work waits for 'edri cluster resume'. Clients can read and write
 meanwhile. Pushes and links always wait until you resume each.
 
-The cluster keeps its id, so work that repeats keeps its effect ids. To clone a site, use
+Work that the backup has recorded keeps its effect ids. Lost work may be repeated under
+other ids, so compare edri with your other systems afterwards. To clone a site, use
 --new-site. It refuses a backup with open runs. The feature level rises to that of this
 program, so the nodes must not be older.
 

@@ -23,8 +23,11 @@ Valid again, if they changed after the backup. Make these changes again:
 May repeat, if they were done after the backup:
   deliveries, pushes, requests, fires of schedules, delayed events and steps, even at-most-once steps
 `
-	restoreKeepsIDs = `  The same cause with the same data has the same effect id, so other systems can drop the repeat.
-  Other data gets a new id. So does a seek, reset, trigger, backfill or start that you repeat.
+	restoreKeepsIDs = `  Calls and deliveries that the backup has recorded keep their effect ids.
+  Work that the restore has lost may be repeated under another id.
+  Within a run, a new call with the name and input of a lost call gets that call's id.
+  Lost cancels and refunds are forgotten.
+  So compare edri with your bank and other systems. docs/incidents/restore.md shows how to list the lost work.
 `
 	restoreChangesIDs = `  This is a new site, so its work gets other effect ids than the original's.
 `
@@ -35,6 +38,7 @@ The new cluster has no continuous backup yet. If it replaces the original, run '
 Programs may hold positions and revisions that now mean other events:
   Restart the programs that use an older client library. They would not notice the restore.
   Rebuild read models, and run the imports since the backup again.
+  Import exported events with --keep-times, so that their effect ids stay.
 `
 )
 

@@ -159,7 +159,8 @@ func TestARestoreAndTheStatusNameAllThatWaitsUntilAPersonDecides(t *testing.T) {
 	}
 	r.says(exitOK, "links create hq --send sale --to "+hq.address)
 	r.restore(r.backup()+" --paused", "edri cluster resume", "subscriptions resume bills", "subscriptions resume mails", "links resume hq",
-		"deleted tokens", "old passwords", "ended logins", "May repeat", "same effect id", "Restart the programs")
+		"deleted tokens", "old passwords", "ended logins", "May repeat", "Restart the programs",
+		"keep their effect ids", "under another id", "gets that call's id", "refunds are forgotten")
 	const check = "cluster status --check"
 	r.awaits(exitAlarm, check, "4 alarms", "paused after a restore", `"bills"`, `"mails"`, "link hq")
 	for i, decision := range []string{"cluster resume", "subscriptions resume bills", "subscriptions pause mails"} {

@@ -110,3 +110,26 @@ archived() {
   last=$(edri events query --reverse --limit 1 --consistency linearizable -o json | sed -n 's/.*position": *"\([0-9]*\)".*/\1/p') &&
     await "edri archive status | awk '/^restorable/ { to = \$NF } END { exit to < ${last:?} }'"
 }
+
+# lose_work does the same work before and after the position $last.
+lose_work() {
+  archive=$PWD/archive && mkdir "$archive" || return
+  for node in n1 n2 n3; do
+    echo "archive: $archive" >>$node.yaml && restart $node --archive-lag 200ms || return
+  done
+  orders -payments 127.0.0.1:7470 2>>orders.log &
+  orders -pay http://127.0.0.1:7470 2>>orders.log &
+  work_on kept && last=$(edri sql -o csv 'select :last' | tail -1 | tr -dc 0-9) && work_on lost && archived
+}
+
+work_on() {
+  orders -place "$1" && await "edri workflow history $1 | grep 'step.completed.*charge'" &&
+    edri workflow cancel "$1" && await "edri workflow ls --status canceled | grep $1" &&
+    edri events append --type order.placed --id "placed-$1" &&
+    edri events append --type stripe.paid --source shop/hooks/stripe --id "hook-$1" && settle
+}
+
+lists_lost_work() {
+  grep -E 'run/lost,[0-9a-f]{32},charge,' steps.csv && grep ,refund, steps.csv && grep run/lost cancels.csv &&
+    grep placed-lost deliveries.csv && grep hook-lost webhooks.csv && ! grep kept ./*.csv
+}

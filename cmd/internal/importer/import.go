@@ -22,6 +22,8 @@ type Config struct {
 	Rejected string
 	Strict   bool // stop at the first bad line
 	Quiet    bool // leave out the note that a large file is being hashed
+	// KeepTimes gives no time to exported events that have none.
+	KeepTimes bool
 
 	// Note writes one line for the user. Required.
 	Note func(format string, args ...any)
@@ -100,6 +102,7 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 	bad := rejects{note: im.cfg.Note, printable: im.cfg.Printable, unit: unit, path: im.in.rejectedPath(im.cfg.Rejected)}
 	sd := &sender{
 		open: o.open, in: u, strict: im.cfg.Strict, report: bad.add, meter: &im.meter,
+		times:   addedTimes{off: im.cfg.KeepTimes, note: im.cfg.Note},
 		history: &history{cluster: o.client, note: im.cfg.Note},
 	}
 	sd.total.unit = unit

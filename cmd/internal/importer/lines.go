@@ -26,6 +26,7 @@ type line struct {
 	sum    uint32 // of the input up to here, see mark
 	op     client.Op
 	size   int
+	timed  bool // the import has given the event a time
 }
 
 // batch has the events of consecutive lines, at least one.
@@ -46,8 +47,8 @@ func (b *batch) end() mark {
 var errOwn = errors.New("edri made this event itself")
 
 // parse makes an operation of a line that is not blank. An event from another history
-// keeps its stream, and the time of its commit if it has no other.
-func (l *line) parse(text []byte) error {
+// keeps its stream. Without keepTimes, it gets the time of its commit if it has no other.
+func (l *line) parse(text []byte, keepTimes bool) error {
 	r, err := event.DecodeExportedJSON(text)
 	if err != nil {
 		return err
@@ -55,7 +56,8 @@ func (l *line) parse(text []byte) error {
 	if event.CheckUnreserved(r.Stream, r.Type) != nil {
 		return errOwn
 	}
-	if r.Time.IsZero() {
+	l.timed = r.Time.IsZero() && !r.Stamp.IsZero() && !keepTimes
+	if l.timed {
 		r.Time = r.Stamp
 	}
 	if err := event.CheckUnreserved(cmp.Or(r.Stream, r.Subject, r.Source), r.Type); err != nil {
@@ -82,10 +84,11 @@ type found struct {
 // lines are sent as they are met, before the batch around them; with strict the first
 // ends the reading, and a batch has one line.
 type batcher struct {
-	in     units
-	done   mark // executed by earlier runs
-	strict bool
-	out    chan<- found
+	in        units
+	done      mark // executed by earlier runs
+	strict    bool
+	keepTimes bool
+	out       chan<- found
 
 	batch        *batch
 	sum          uint32
@@ -124,7 +127,7 @@ func (r *batcher) step(ctx context.Context) bool {
 	n := len(r.batch.lines)
 	r.batch.lines = append(r.batch.lines, line{number: at.number, sum: r.sum & (1<<sumBits - 1)})
 	if err == nil {
-		err = r.batch.lines[n].parse(text)
+		err = r.batch.lines[n].parse(text, r.keepTimes)
 	}
 	if err == nil && at.number > r.done.line {
 		r.batch.bytes += len(text)

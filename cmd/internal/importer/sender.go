@@ -34,6 +34,7 @@ type sender struct {
 	strict  bool
 	report  func(reject)
 	meter   *meter
+	times   addedTimes
 
 	total Summary
 
@@ -75,7 +76,7 @@ func (sd *sender) run(ctx context.Context) error {
 	// One batch is being read while one waits to be sent.
 	incoming := make(chan found, 1)
 	ctx, stopReading := context.WithCancel(ctx)
-	reader := batcher{in: sd.in, done: sd.from, strict: sd.strict, out: incoming}
+	reader := batcher{in: sd.in, done: sd.from, strict: sd.strict, keepTimes: sd.times.off, out: incoming}
 	go reader.run(ctx)
 	// A read of a terminal or pipe cannot be interrupted; the goroutine then ends
 	// with the process.
@@ -144,6 +145,7 @@ func (sd *sender) take(ctx context.Context, f found) error {
 		// The batches under way are stored all the same, so they must be counted.
 		return cmp.Or(sd.drain(ctx), f.err)
 	case f.batch != nil:
+		sd.times.warnOnce(f.batch)
 		sd.waiting = append(sd.waiting, f.batch)
 	}
 	return nil

@@ -60,7 +60,7 @@ func newFakeCluster(t *testing.T, text string) *fakeCluster {
 		if errors.Is(err, io.EOF) {
 			return c
 		}
-		if l := (line{}); l.parse(text) == nil {
+		if l := (line{}); l.parse(text, false) == nil {
 			c.ops[lines.at.number] = l.op
 		}
 	}
