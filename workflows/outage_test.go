@@ -2,6 +2,7 @@ package workflows_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -79,7 +80,11 @@ func (d *diary) flow(w func() *world) workflows.Defined {
 				drain()
 			case doStep: // it is asked for now, so it has its hour
 				known := got + signals.Len()
-				if _, err := tell.Do(ctx, struct{}{}); err != nil {
+				_, err := tell.Do(ctx, struct{}{})
+				if e, ok := errors.AsType[*workflows.Error](err); ok && e.Type == workflows.ErrorTimeout && workflows.Now(ctx).Sub(before) > time.Hour {
+					continue // an outage began after the code asked for the step, and outlasted the hour
+				}
+				if err != nil {
 					return got, err
 				}
 				if now := got + signals.Len(); now <= known {
@@ -181,6 +186,7 @@ func TestOutagesLoseNeitherSignalsNorTime(t *testing.T) {
 			}
 			r := w.wait("r")
 			w.stop()
+			sending.Wait()
 			if r.Status != workflows.Completed || string(r.Result) != fmt.Sprint(d.sent) {
 				d.problems = append(d.problems, fmt.Sprintf("%s with %s signals of %d: %v", r.Status, r.Result, d.sent, r.Err))
 			}
