@@ -83,6 +83,7 @@ func Upsert(ctx Context, attributes map[string]any) {
 	m := ctx.s.m
 	m.enterChanging()
 	data, err := encode("attributes", attributes)
+	m.co.leaveIfAbandoned()
 	if err == nil && !m.replay.expects() { // runs of before went on with other texts
 		err = CheckAttributes(attributes)
 	}

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -35,7 +36,8 @@ type coroutines struct {
 	// abandoned is closed when the one that runs did not come back in time. From then on
 	// all of it belongs to that one, and the owner keeps away.
 	abandoned chan struct{}
-	stuck     bool
+	mu        sync.Mutex
+	stuck     bool // only the owner writes it, and so may read it without mu
 	// onStuck and onGone are called when that happens, and when the last of those that
 	// were abandoned is gone; nil: nobody asks.
 	onStuck, onGone func()
@@ -83,6 +85,9 @@ func (s *coroutines) spawn(fn func()) *coroutine {
 func (s *coroutines) look(fn func()) (panicked any, stack []byte) {
 	co := &coroutine{set: s, fn: fn, resume: make(chan struct{}), looks: true}
 	s.run(co)
+	if s.stuck {
+		return nil, nil
+	}
 	return co.panic, co.stack
 }
 
@@ -92,7 +97,7 @@ func (s *coroutines) turn(stop func() bool) {
 	for again := true; again; {
 		again = false
 		for i := 0; i < len(s.list); i++ {
-			if stop() || s.stuck {
+			if s.stuck || stop() {
 				return
 			}
 			co := s.list[i]
@@ -101,6 +106,9 @@ func (s *coroutines) turn(stop func() bool) {
 			}
 			co.idle = false
 			s.run(co)
+			if s.stuck {
+				return
+			}
 			again = again || !co.idle
 		}
 		if s.stuck {
@@ -137,8 +145,10 @@ func (s *coroutines) run(co *coroutine) {
 		s.timer.Stop()
 		s.current = nil
 	case <-s.timer.C:
-		s.stuck = true
 		s.closing.Store(true)
+		s.mu.Lock()
+		s.stuck = true
+		s.mu.Unlock()
 		if s.onStuck != nil {
 			s.onStuck()
 		}
@@ -210,7 +220,7 @@ func (s *coroutines) close() bool {
 		if s.stuck {
 			return false
 		}
-		for co.started && !co.done && !s.stuck {
+		for !s.stuck && co.started && !co.done {
 			s.run(co)
 		}
 	}
@@ -222,6 +232,19 @@ func (s *coroutines) close() bool {
 
 func (s *coroutines) leaveIfClosing() {
 	if s.closing.Load() {
+		runtime.Goexit()
+	}
+}
+
+// leaveIfAbandoned ends the calling coroutine if the owner has stopped waiting for it, and so uses
+// the machine again. Call it after anything that may take long: a function of the workflow's
+// code, or the encoding of a value. A call before such work orders the coroutine's earlier uses
+// of the machine before those of an owner that stops waiting.
+func (s *coroutines) leaveIfAbandoned() {
+	s.mu.Lock()
+	stuck := s.stuck
+	s.mu.Unlock()
+	if stuck && onCoroutine() {
 		runtime.Goexit()
 	}
 }

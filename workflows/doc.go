@@ -162,7 +162,7 @@
 //
 // Run waits for all of them. There are two exceptions, and [Runner.Stats] counts both. A step that
 // ignores the end of its context is abandoned after Config.Grace. Stuck workflow code is abandoned
-// too, and ends when it next uses its context.
+// too, and ends when it next uses its context or returns.
 //
 // Other limits bound the queues. The cluster limits a run's entries. Each step has at most one
 // result and one heartbeat. Config.CacheSize limits the runs.

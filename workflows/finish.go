@@ -74,7 +74,10 @@ func (m *machine) undoAll() (failed []error) {
 		undo := m.undo
 		m.undo = nil
 		for _, f := range slices.Backward(undo) {
-			if err := f(Context{&scope{m: m}}); err != nil {
+			m.co.leaveIfAbandoned()
+			err := f(Context{&scope{m: m}})
+			m.co.leaveIfAbandoned()
+			if err != nil {
 				failed = append(failed, err)
 				m.unfinished.add(unfinished.CompensationFailed, "", 1)
 			}
@@ -112,6 +115,7 @@ func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 		}
 		record.Compensated = kind == KindFailed && m.undoing && m.seq > m.beforeUndo
 	}
+	m.co.leaveIfAbandoned()
 	m.endAt = m.emit(kind, mustMarshal(record), *end)
 	m.end = end
 }

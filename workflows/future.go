@@ -36,6 +36,7 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 		return o.value.(T), nil
 	}
 	if err := decode(o.result, &result); err != nil {
+		o.m.co.leaveIfAbandoned()
 		if o.replayed && o.m.call.live && o.m.hashed() && !co.looks { // the code that made the result had not read it yet
 			o.m.pauseByValue(undecodable("result of "+o.name, err).Message)
 		}
@@ -132,6 +133,7 @@ func Await(ctx Context, cond func() bool) error {
 	co := ctx.s.m.enterChanging()
 	defer func() { co.poll = false }()
 	for first := true; !cond(); first = false {
+		ctx.s.m.co.leaveIfAbandoned()
 		if ctx.s.isOver() {
 			return ctx.s.err
 		}
@@ -150,6 +152,7 @@ func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
 	o := &op{m: m, scope: ctx.s, kind: opLocal, name: "coroutine"}
 	m.co.spawn(func() {
 		value, err := f(ctx)
+		m.co.leaveIfAbandoned()
 		if err != nil {
 			m.unfinished.passOn(o, err)
 			o.resolve(nil, toError(err))

@@ -180,6 +180,7 @@ func (m *machine) applyUpdate(u UpdateReceived) {
 			result, err = handler.handle(Context{m.root}, u.Input)
 		}
 		failure := toError(err)
+		m.co.leaveIfAbandoned()
 		if failure != nil && failure.Type == ErrorCanceled && m.branches.stopping && !m.cancelled {
 			return // the run's end answers it
 		}

@@ -246,6 +246,7 @@ func (m *machine) enterChanging() *coroutine {
 // emit lets out a record that the code asks for, or compares it with the recorded one. It
 // returns where it is recorded; 0: it is new.
 func (m *machine) emit(kind string, data []byte, do Command) event.Revision {
+	m.co.leaveIfAbandoned()
 	if m.halt != nil {
 		return 0
 	}
@@ -261,6 +262,7 @@ func (m *machine) emit(kind string, data []byte, do Command) event.Revision {
 func (m *machine) main() {
 	ctx := Context{m.root}
 	result, err := m.def.call(ctx, m.begun.Input)
+	m.co.leaveIfAbandoned()
 	next := (*continued)(nil)
 	if err != nil {
 		next = asContinued(err)

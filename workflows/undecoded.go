@@ -28,6 +28,7 @@ type doubt struct {
 
 // cannotDecode takes a failure of Go code, and returns its error. It does not return if the run is paused.
 func (m *machine) cannotDecode(of, what string, err error) *Error {
+	m.co.leaveIfAbandoned()
 	e := undecodable(what, err)
 	if !m.co.current.looks {
 		m.takeUndecoded(foreign.Undecoded{Of: of, Message: e.Message})

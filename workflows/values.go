@@ -58,7 +58,9 @@ func (t *task) checkSent(what string, v any, reader lossless.Reader) error {
 
 // encodeSent is encode for a value that the run's code sends.
 func (m *machine) encodeSent(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
+	m.co.leaveIfAbandoned()
 	data, err := encode(what, v)
+	m.co.leaveIfAbandoned()
 	if err == nil {
 		m.mustArrive(what, v, reader)
 	}
@@ -71,7 +73,10 @@ func (m *machine) mustArrive(what string, v any, reader lossless.Reader) {
 	if m.code != nil || m.run.Rules < replayrules.Lossless || m.replay.expects() || m.hasPassed() {
 		return
 	}
-	if err := lossless.Admit(what, v, reader); err != nil {
+	m.co.leaveIfAbandoned()
+	err := lossless.Admit(what, v, reader)
+	m.co.leaveIfAbandoned()
+	if err != nil {
 		panic(what + ": " + err.Error())
 	}
 }
@@ -83,6 +88,7 @@ func (m *machine) eventData(typ string, data any) any {
 		return data
 	}
 	encoded, err := json.Marshal(data)
+	m.co.leaveIfAbandoned()
 	if err != nil {
 		return data // Effects reports it
 	}
