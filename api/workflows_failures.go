@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
@@ -52,6 +53,7 @@ func (s *service) listFailures(ctx context.Context, m *edriv1.ListFailuresReques
 			Number: p.Number, Workflow: p.Workflow, Group: p.Group, Dismiss: p.Dismiss, State: string(p.State),
 			Started: p.Started.UnixNano(), StartedBy: p.StartedBy, StoppedBy: p.StoppedBy,
 			Total: p.Total, Left: p.Left, Refused: p.Refused, RefusedId: p.RefusedID, RefusedNumber: p.RefusedNumber,
+			Accept: p.Accept.Names(), Skipped: skippedMessages(&p.Skipped),
 		})
 	}
 	return response, nil
@@ -60,6 +62,14 @@ func (s *service) listFailures(ctx context.Context, m *edriv1.ListFailuresReques
 func unfinishedMessages(d *engine.Details) (list []*edriv1.UnfinishedWork) {
 	for _, u := range d.Unfinished {
 		list = append(list, &edriv1.UnfinishedWork{Kind: u.Kind, Name: u.Name, Count: u.Count})
+	}
+	return list
+}
+
+func skippedMessages(s *workflows.Skipped) (list []*edriv1.SkippedRuns) {
+	for kind := range s.Risks().Kinds() {
+		runs := s.Of(kind)
+		list = append(list, &edriv1.SkippedRuns{Kind: kind.String(), Runs: runs.Runs, Id: runs.ID, Number: runs.Number})
 	}
 	return list
 }

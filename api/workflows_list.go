@@ -89,5 +89,5 @@ func (s *service) resetOp(m *edriv1.ResetRun) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return plan.Op()
+	return s.opOf(&plan)
 }

@@ -39,7 +39,7 @@ func (s *service) retryRun(ctx context.Context, m *edriv1.RetryRun) (*edriv1.Run
 		if err != nil {
 			return nil, err
 		}
-		body, err := plan.Op()
+		body, err := s.opOf(&plan)
 		if err != nil {
 			return nil, err
 		}
@@ -56,7 +56,7 @@ func (s *service) retryPaused(ctx context.Context, m *edriv1.RetryRun) (*edriv1.
 	if event.CodeOf(err) == event.CodeCheckFailed { // no failure has paused it, as the operation will say
 		err = nil
 	} else if err == nil {
-		_, err = plan.Op()
+		_, err = s.opOf(&plan)
 	}
 	if err != nil {
 		return nil, err
@@ -109,17 +109,38 @@ func (s *service) runToRepair(ctx context.Context, id string, number uint64) (fo
 }
 
 func (s *service) planRetry(ctx context.Context, m *edriv1.RetryRun, preview bool) (engine.Plan, error) {
+	accept, err := workflows.ParseRisks(m.Accept...)
+	if err != nil {
+		return engine.Plan{}, err
+	}
 	allowed := s.rightsToRun(ctx, m.Id, m.Number, core.Control)
 	plan, err := s.cfg.Workflows.PlanRetry(ctx, s.cfg.Node.View, engine.Retry{
 		Run: m.Id, Number: m.Number, Step: m.Step, Note: m.Note, Repeat: m.Repeat, Results: m.Results, Preview: preview,
+		Accept: accept, Strict: m.Strict,
 	})
 	return plan, cmp.Or(allowed(), err)
 }
 
 func (s *service) planReset(m *edriv1.ResetRun) (engine.Plan, error) {
+	accept, err := workflows.ParseRisks(m.Accept...)
+	if err != nil {
+		return engine.Plan{}, err
+	}
 	v := s.cfg.Node.View()
 	defer v.Close()
-	return engine.PlanReset(v, m.Id, m.Number, event.Revision(m.Revision), m.DropSignals, m.Reason)
+	return engine.Reset{
+		Run: m.Id, Number: m.Number, Revision: event.Revision(m.Revision), DropSignals: m.DropSignals, Reason: m.Reason, Accept: accept, Strict: m.Strict,
+	}.Plan(v)
+}
+
+// opOf returns the operation of a plan. It logs the risks that the plan takes unasked, since not every client shows them.
+func (s *service) opOf(plan *engine.Plan) ([]byte, error) {
+	body, err := plan.Op()
+	if err == nil && len(plan.Unaccepted) > 0 {
+		first := plan.Unaccepted[0]
+		s.cfg.Logger.Warn("a repair takes a risk that its caller has not accepted", "run", first.Run, "risk", first.Kind, "why", first.Why, "risks", len(plan.Unaccepted))
+	}
+	return body, err
 }
 
 // previewRepair tells what a retry or a reset would repeat.
@@ -144,7 +165,13 @@ func (s *service) previewRepair(ctx context.Context, f *wire.Frame[edriv1.Previe
 	if err != nil {
 		return nil, err
 	}
-	preview := &edriv1.RepairPreview{Repeats: plan.Repeats, Warnings: plan.Warnings}
+	preview := &edriv1.RepairPreview{Repeats: plan.Repeats, Warnings: plan.Warnings, ChecksRisks: true}
+	for _, risk := range plan.Risks {
+		preview.Risks = append(preview.Risks, &edriv1.RepairRisk{Kind: risk.Kind.String(), Run: risk.Run, Why: risk.Why})
+	}
+	for _, risk := range plan.Unaccepted {
+		preview.Warnings = append(preview.Warnings, risk.Why)
+	}
 	for _, u := range plan.Undecided {
 		preview.Undecided = append(preview.Undecided, &edriv1.UndecidedWork{Name: u.Name, Why: u.Why, RepeatOnly: u.RepeatOnly})
 	}

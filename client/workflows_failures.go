@@ -78,10 +78,14 @@ func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error
 		f.Counts = append(f.Counts, workflows.FailureCount{Workflow: n.Workflow, State: workflows.FailureState(n.State), Runs: n.Runs, Alarmed: n.Alarmed})
 	}
 	for _, p := range m.GetRepairs() {
+		var skipped workflows.Skipped
+		for _, s := range p.Skipped {
+			*skipped.Of(risksOf(s.Kind)) = workflows.SkippedRuns{Runs: s.Runs, ID: s.Id, Number: s.Number}
+		}
 		f.Repairs = append(f.Repairs, workflows.BulkProgress{
-			BulkRepair: workflows.BulkRepair{Workflow: p.Workflow, Group: p.Group, Dismiss: p.Dismiss},
+			BulkRepair: workflows.BulkRepair{Workflow: p.Workflow, Group: p.Group, Dismiss: p.Dismiss, Accept: risksOf(p.Accept...)},
 			Number:     p.Number, State: workflows.BulkState(p.State), Started: timeOf(p.Started), StartedBy: p.StartedBy, StoppedBy: p.StoppedBy,
-			Total: p.Total, Left: p.Left, Refused: p.Refused, RefusedID: p.RefusedId, RefusedNumber: p.RefusedNumber,
+			Total: p.Total, Left: p.Left, Refused: p.Refused, RefusedID: p.RefusedId, RefusedNumber: p.RefusedNumber, Skipped: skipped,
 		})
 	}
 	return f, err
@@ -97,7 +101,7 @@ func (c *Client) DismissRun(ctx context.Context, run RunID, note string) error {
 // StartBulkRepair has the cluster repair runs with the client's rights, and returns at once. It returns the
 // repair's number, by which Failures tells its progress. If the same repair is under way, it returns that one's.
 func (c *Client) StartBulkRepair(ctx context.Context, b workflows.BulkRepair, note string) (uint64, error) {
-	r, err := c.commitOne(ctx, keyOp(ops.StartBulkRepair, &edriv1.StartBulkRepair{Workflow: b.Workflow, Group: b.Group, Dismiss: b.Dismiss, Note: note}))
+	r, err := c.commitOne(ctx, keyOp(ops.StartBulkRepair, &edriv1.StartBulkRepair{Workflow: b.Workflow, Group: b.Group, Dismiss: b.Dismiss, Note: note, Accept: b.Accept.Names()}))
 	return r.bulkRepair, err
 }
 

@@ -104,6 +104,10 @@ type Reset struct {
 	Reason   string
 	// DropSignals drops the signals after that point. By default the new run receives them again.
 	DropSignals bool
+	// Accept and Strict are as in RunRetry. A reset always accepts RiskRepeat. After a compensation it needs RiskUndone,
+	// unless it keeps no finished work.
+	Accept workflows.Risks
+	Strict bool
 }
 
 // ResetRun ends a run, if it has not ended, and starts a new run with the same ID and the beginning
@@ -115,10 +119,18 @@ func (c *Client) ResetRun(ctx context.Context, run RunID, to Reset) (RunID, erro
 		return RunID{}, err
 	}
 	run.Number = request.Number
-	return c.replaceRun(ctx, run, func(ctx context.Context, n *server) (uint64, error) {
+	p, err := c.previewReset(ctx, request)
+	if err := checkPreview(p, err, to.Strict); err != nil {
+		return RunID{}, err
+	}
+	next, err := c.replaceRun(ctx, run, func(ctx context.Context, n *server) (uint64, error) {
 		response, err := workflowsReset.call(ctx, n, request)
 		return response.GetNumber(), err
 	})
+	if err == nil {
+		c.warnOfRisks(p, to.Accept|workflows.RiskRepeat)
+	}
+	return next, err
 }
 
 func (c *Client) resetMessage(ctx context.Context, run RunID, to Reset) (*edriv1.ResetRun, error) {
@@ -135,7 +147,9 @@ func (c *Client) resetMessage(ctx context.Context, run RunID, to Reset) (*edriv1
 			}
 		}
 	}
-	return &edriv1.ResetRun{Id: run.ID, Number: run.Number, Revision: uint64(to.Revision), Reason: to.Reason, DropSignals: to.DropSignals}, nil
+	return &edriv1.ResetRun{
+		Id: run.ID, Number: run.Number, Revision: uint64(to.Revision), Reason: to.Reason, DropSignals: to.DropSignals, Accept: to.Accept.Names(), Strict: to.Strict,
+	}, nil
 }
 
 // replaceRun has a run started in the place of another, whose number is known, so that a repeat

@@ -1,9 +1,11 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"connectrpc.com/connect"
 
@@ -25,10 +27,16 @@ type RunRetry struct {
 	// Work in Results does not, and has that JSON as its result.
 	Repeat  []string
 	Results map[string]string
+	// Accept has the risks that the caller takes. The client logs a warning for any other risk. With Strict,
+	// such a risk refuses the retry.
+	Accept workflows.Risks
+	Strict bool
 }
 
 func (r *RunRetry) message(run RunID) *edriv1.RetryRun {
-	return &edriv1.RetryRun{Id: run.ID, Number: run.Number, Note: r.Note, Step: r.Step, Repeat: r.Repeat, Results: r.Results}
+	return &edriv1.RetryRun{
+		Id: run.ID, Number: run.Number, Note: r.Note, Step: r.Step, Repeat: r.Repeat, Results: r.Results, Accept: r.Accept.Names(), Strict: r.Strict,
+	}
 }
 
 // RepairPreview says what a retry or a reset would do.
@@ -39,6 +47,17 @@ type RepairPreview struct {
 	Undecided []UndecidedWork `json:"undecided,omitempty"`
 	// Warnings says what a retry cannot make up for.
 	Warnings []string `json:"warnings,omitempty"`
+	// Risks has all that could go wrong, whether accepted or not.
+	Risks []workflows.Risk `json:"risks,omitempty"`
+	// ChecksRisks is false if the node is too old to know risks.
+	ChecksRisks bool `json:"-"`
+}
+
+// Unaccepted returns the risks that accept lacks, and their kinds. It leaves out those that Undecided repeats.
+func (p RepairPreview) Unaccepted(accept workflows.Risks) ([]workflows.Risk, workflows.Risks) {
+	return accept.Left(slices.DeleteFunc(slices.Clone(p.Risks), func(risk workflows.Risk) bool {
+		return slices.ContainsFunc(p.Undecided, func(u UndecidedWork) bool { return u.Why == risk.Why })
+	}))
 }
 
 // UndecidedWork is a step or a child that may have taken effect.
@@ -58,11 +77,12 @@ func (c *Client) RetryFailedRun(ctx context.Context, run RunID, step, note strin
 // work gets a full set of attempts, and keeps its effect ids. The error is check_failed in these cases:
 //
 //   - The run has not failed, or not by a step, request or child.
-//   - It is not the latest run with its ID.
+//   - It is not the latest run with its ID, unless Accept has RiskReplaced.
 //   - Its code reacted to the failure with more work, such as compensation. If those were only
-//     steps that clean up, name them in Repeat.
+//     steps that clean up, name them in Repeat. With RiskRepeat in Accept, any other such run starts over.
 //   - It is a child whose parent has gone on, and Repeat does not have its ID.
 //   - Work may have taken effect, and with does not name it.
+//   - Strict is set, and the retry has a risk that Accept lacks.
 func (c *Client) RetryFailedRunWith(ctx context.Context, run RunID, with RunRetry) (RunID, error) {
 	if run.Number == 0 {
 		r, err := c.Run(ctx, run, Linearizable)
@@ -74,15 +94,48 @@ func (c *Client) RetryFailedRunWith(ctx context.Context, run RunID, with RunRetr
 			return RunID{}, event.Errorf(event.CodeCheckFailed, "run %s/%d has not failed: it is %s", run.ID, run.Number, r.Status)
 		}
 	}
-	if len(with.Results) > 0 { // an older node would ignore them, and repeat the work
-		if _, err := c.PreviewRetry(ctx, run, with); err != nil {
-			return RunID{}, err
-		}
+	p, err := c.PreviewRetry(ctx, run, with)
+	if err != nil && len(with.Results) > 0 { // an older node would ignore them, and repeat the work
+		return RunID{}, err
 	}
-	return c.replaceRun(ctx, run, func(ctx context.Context, n *server) (uint64, error) {
+	if err := checkPreview(p, err, with.Strict); err != nil {
+		return RunID{}, err
+	}
+	next, err := c.replaceRun(ctx, run, func(ctx context.Context, n *server) (uint64, error) {
 		response, err := workflowsRetry.call(ctx, n, with.message(run))
 		return response.GetNumber(), err
 	})
+	if err == nil {
+		c.warnOfRisks(p, with.Accept)
+	}
+	return next, err
+}
+
+// checkPreview returns the error of a repair's preview. Only a strict repair needs a node that knows risks.
+func checkPreview(p RepairPreview, err error, strict bool) error {
+	switch {
+	case err != nil && !errors.Is(err, errors.ErrUnsupported):
+		return err
+	case strict && !p.ChecksRisks:
+		return fmt.Errorf("%w: a strict repair needs all nodes to be upgraded", errors.ErrUnsupported)
+	}
+	return nil
+}
+
+func (c *Client) warnOfRisks(p RepairPreview, accept workflows.Risks) {
+	left, _ := accept.Left(p.Risks)
+	for _, risk := range left {
+		c.urgent.Warn("the repair has taken a risk: "+risk.Why, "risk", risk.Kind)
+	}
+}
+
+// risksOf takes a kind that only a newer node knows for RiskUnknown.
+func risksOf(names ...string) (set workflows.Risks) {
+	for _, name := range names {
+		kind, _ := workflows.ParseRisks(name)
+		set |= cmp.Or(kind, workflows.RiskUnknown)
+	}
+	return set
 }
 
 // PreviewRetry tells what RetryFailedRunWith would repeat, or returns its error. It changes nothing.
@@ -97,6 +150,10 @@ func (c *Client) PreviewReset(ctx context.Context, run RunID, to Reset) (RepairP
 	if err != nil {
 		return RepairPreview{}, err
 	}
+	return c.previewReset(ctx, request)
+}
+
+func (c *Client) previewReset(ctx context.Context, request *edriv1.ResetRun) (RepairPreview, error) {
 	return c.previewRepair(ctx, &edriv1.PreviewRepairRequest{Repair: &edriv1.PreviewRepairRequest_Reset_{Reset_: request}})
 }
 
@@ -112,7 +169,11 @@ func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepai
 	if err == nil && m == nil {
 		err = fmt.Errorf("%w: this needs all nodes to be upgraded", errors.ErrUnsupported)
 	}
-	preview := RepairPreview{Repeats: m.GetRepeats(), Warnings: m.GetWarnings()}
+	preview := RepairPreview{Repeats: m.GetRepeats(), Warnings: m.GetWarnings(), ChecksRisks: m.GetChecksRisks()}
+	for _, risk := range m.GetRisks() {
+		preview.Risks = append(preview.Risks, workflows.Risk{Kind: risksOf(risk.Kind), Run: risk.Run, Why: risk.Why})
+		preview.Warnings = slices.DeleteFunc(preview.Warnings, func(line string) bool { return line == risk.Why }) // it is there for older clients
+	}
 	for _, u := range m.GetUndecided() {
 		preview.Undecided = append(preview.Undecided, UndecidedWork{u.Name, u.Why, u.RepeatOnly})
 	}
@@ -131,6 +192,7 @@ func (c *Client) checkDecided(ctx context.Context, run RunID, repeat []string) e
 		return nil
 	}
 	if len(p.Undecided) == 0 {
+		c.warnOfRisks(p, 0)
 		return err
 	}
 	if r, err := c.Run(ctx, run, Linearizable); err == nil && r.Status == workflows.Failed {

@@ -34,9 +34,14 @@ func (r repairer) Repair(ctx context.Context, u engine.Unresolved, dismiss bool,
 		return r.DismissRun(ctx, run, note)
 	case u.State == workflows.FailureRetrying:
 		return r.RetryStep(ctx, run, 0)
-	case u.State == workflows.FailurePaused:
-		return r.RetryRunRepeating(ctx, run, nil, note)
 	}
-	_, err := r.RetryFailedRun(ctx, run, "", note)
+	return r.RetryStrictly(ctx, u, 0, note)
+}
+
+var _ engine.StrictRepairer = repairer{}
+
+// RetryStrictly implements engine.StrictRepairer.
+func (r repairer) RetryStrictly(ctx context.Context, u engine.Unresolved, accept workflows.Risks, note string) error {
+	_, err := r.RetryFailedRunWith(ctx, client.RunID{ID: u.ID, Number: u.Number}, client.RunRetry{Note: note, Accept: accept, Strict: true})
 	return err
 }

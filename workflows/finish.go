@@ -113,7 +113,7 @@ func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 		if m.cancelled && e.Type == ErrorCanceled {
 			kind, end.Status = KindCanceled, Canceled
 		}
-		record.Compensated = kind == KindFailed && m.undoing && m.seq > m.beforeUndo
+		record.Compensated = m.undoing && m.seq > m.beforeUndo
 	}
 	m.co.leaveIfAbandoned()
 	m.endAt = m.emit(kind, mustMarshal(record), *end)

@@ -275,7 +275,7 @@ type EndRecord struct {
 	Result json.RawMessage `json:"result,omitempty"`
 	Error  *Error          `json:"error,omitempty"`
 	Input  json.RawMessage `json:"input,omitempty"` // of the run that continues
-	// Compensated says of a failed run that its compensations have done work.
+	// Compensated says of a failed or canceled run that its compensations have done work.
 	Compensated bool `json:"compensated,omitempty"`
 }
 

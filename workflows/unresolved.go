@@ -57,6 +57,8 @@ type BulkRepair struct {
 	Workflow string `json:"workflow"`
 	Group    string `json:"group,omitempty"` // the id of a failure group; empty: all groups
 	Dismiss  bool   `json:"dismiss"`
+	// Accept has the risks that it takes. It skips a run with any other risk.
+	Accept Risks `json:"accept,omitempty"`
 }
 
 // Covers reports whether the repair can change a run in a state.
@@ -93,6 +95,8 @@ type BulkProgress struct {
 	// RefusedID and RefusedNumber name the first run that refused. The id is empty if that run is forgotten.
 	RefusedID     string `json:"refused_id,omitempty"`
 	RefusedNumber uint64 `json:"refused_number,omitempty,string"`
+	// Skipped has the refused runs that a person can have retried by accepting a risk.
+	Skipped Skipped `json:"skipped,omitzero"`
 }
 
 // Done counts the runs that were repaired, or that no longer needed it.

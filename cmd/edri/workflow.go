@@ -215,11 +215,12 @@ func (a *app) writeRunChanged(run client.RunID, done string) error {
 }
 
 type changedJSON struct {
-	ID      string `json:"id"`
-	Number  uint64 `json:"number,omitempty,string"`
-	Done    string `json:"done,omitempty"`
-	Skipped string `json:"skipped,omitempty"` // why the run needs no change
-	Error   string `json:"error,omitempty"`
+	ID      string          `json:"id"`
+	Number  uint64          `json:"number,omitempty,string"`
+	Done    string          `json:"done,omitempty"`
+	Skipped string          `json:"skipped,omitempty"` // why the run needs no change
+	Error   string          `json:"error,omitempty"`
+	Risks   workflows.Risks `json:"risks,omitempty"` // for which it was skipped
 }
 
 func (a *app) workflowDefinitionsCommand() *cobra.Command {

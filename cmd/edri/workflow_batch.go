@@ -108,7 +108,7 @@ func (a *app) batch(ctx context.Context, c *client.Client, b batchFlags, do func
 				case r.Err == nil:
 					j.Done = text
 				case errors.As(r.Err, &skip):
-					j.Skipped = skip.Why
+					j.Skipped, j.Risks = skip.Why, skip.Risks
 				case tried:
 					j.Error = r.Err.Error()
 				default:

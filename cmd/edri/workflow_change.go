@@ -172,13 +172,16 @@ func (a *app) workflowSignalCommand() *cobra.Command {
 
 func (a *app) workflowResetCommand() *cobra.Command {
 	var to client.Reset
-	repeats := &repeatList{app: a, meaning: explain.ResetMakesIDs}
+	repeats := &repeatList{riskFlags: riskFlags{app: a, implied: workflows.RiskRepeat}, meaning: explain.ResetMakesIDs}
 	return a.changeCommand(change{
 		use: "reset RUN", reason: "reason", done: "is reset",
 		about: `If the run is still open, it is terminated. A new run with the same id keeps the history
 up to the chosen point. Steps that had not finished at that point run again, even
 at-most-once steps, and with new effect ids. The command lists that work. Attributes go
-back to that point. Later signals are delivered again, but later updates are not.`,
+back to that point. Later signals are delivered again, but later updates are not.
+
+A reset always accepts the risk repeat. After a compensation, it needs --accept undone
+to keep any finished work.` + singleRiskHelp,
 		short: "Restart a run from a point in its history",
 		example: `  edri workflow reset order-7 --step charge --reason 'was charged from the wrong account'
   edri workflow reset order-7 --revision 12 --drop-signals`,
@@ -188,18 +191,22 @@ back to that point. Later signals are delivered again, but later updates are not
 			flags.Uint64Var(&to.Seq, "seq", 0, "like --step, but with the step's number from 'edri workflow show'")
 			flags.Uint64Var((*uint64)(&to.Revision), "revision", 0, "keep the history up to and including this revision")
 			flags.BoolVar(&to.DropSignals, "drop-signals", false, "do not deliver later signals again")
-			flags.BoolVar(&repeats.dryRun, "dry-run", false, "only list the work that would be repeated")
+			repeats.register(cmd)
 			cmd.MarkFlagsMutuallyExclusive("step", "seq", "revision")
 			cmd.MarkFlagsOneRequired("step", "seq", "revision")
 		},
 		do: func(ctx context.Context, c *client.Client, run client.RunID, reason string) (string, error) {
+			ctx = repeats.patient(ctx)
 			point := to
 			point.Reason = reason
-			preview, err := explain.OrAllWork(c.PreviewReset(ctx, run, point))
+			choice, err := repeats.choose(ctx, func(workflows.Risks) (client.RepairPreview, error) {
+				return explain.OrAllWork(c.PreviewReset(ctx, run, point))
+			})
 			if err != nil {
 				return "", err
 			}
-			return repeats.around(run, preview, func() (client.RunID, error) { return c.ResetRun(ctx, run, point) })
+			point.Accept, point.Strict = choice.accept, choice.strict
+			return repeats.around(run, choice, func() (client.RunID, error) { return c.ResetRun(ctx, run, point) })
 		},
 		needless: explain.Replaced,
 	})

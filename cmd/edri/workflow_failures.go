@@ -123,7 +123,8 @@ func (a *app) writeFailureNotes(f client.Failures) {
 func (a *app) workflowDismissCommand() *cobra.Command {
 	return a.changeCommand(change{
 		use: "dismiss RUN", short: "Mark a failed run as needing no repair", reason: "note", done: "is dismissed",
-		about:   `The run keeps its status, and can still be retried. It no longer counts as unresolved.`,
+		about: `The run keeps its status, and no longer counts as unresolved. A later retry or reset
+has the risk decided.`,
 		example: `  edri workflow dismiss order-7 --note 'refunded by hand'`,
 		do:      simple((*client.Client).DismissRun), needless: explain.NeedsNoDismissal,
 	})
@@ -167,6 +168,10 @@ and fails if a run is left.`,
 	selectVar(cmd.Flags(), &b.Group, "group", "only the runs of this group from 'edri workflow failures'")
 	cmd.Flags().StringVar(&note, "note", "", "reason to record with each run")
 	cmd.Flags().BoolVar(&detach, "detach", false, "do not wait for the end")
+	if !b.Dismiss {
+		cmd.Long += riskHelp
+		acceptVar(cmd, &b.Accept)
+	}
 	return cmd
 }
 
@@ -189,9 +194,13 @@ func (a *app) followBulk(ctx context.Context, c *client.Client, workflow string,
 	} else {
 		_, err = fmt.Fprintln(a.stdout, printable(explain.BulkText(p)))
 	}
+	a.writeSkipped(ctx, c, p)
 	switch {
 	case err != nil || detach || p.State == workflows.BulkFinished && p.Refused == 0:
 		return err
+	case p.Skipped.Risks() != 0:
+		again := shell.Edri("workflow retry-all", workflow).Flag("group", p.Group).Flag("accept", (p.Accept | p.Skipped.Risks()).String())
+		return fmt.Errorf("runs are left; if that is right for all of them: %s", again.String())
 	case p.RefusedID != "":
 		return fmt.Errorf("runs are left; to see why: %s", shell.Edri("workflow show", p.RefusedID).String())
 	}

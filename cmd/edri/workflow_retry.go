@@ -21,7 +21,7 @@ func (a *app) workflowRetryCommand() *cobra.Command {
 	var results []string
 	var now bool
 	var seq uint64
-	repeats := &repeatList{app: a, meaning: explain.RetryKeepsIDs}
+	repeats := &repeatList{riskFlags: riskFlags{app: a}, meaning: explain.RetryKeepsIDs}
 	return a.changeCommand(change{
 		use: "retry RUN", short: "Retry the failed steps of a run", reason: "note", done: "tries again",
 		about: `The run goes on as if the failed step, request or child had only taken longer. A failed
@@ -29,10 +29,11 @@ run does so as a new run. Children, timers and waits continue, and effect ids st
 
 An at-most-once step that may have taken effect needs --repeat or --result. Steps that
 cleaned up after the failure need --repeat, and so does a child whose parent has gone on.
-A retry is refused if the workflow reacted with other work, such as compensation.
-Use 'edri workflow reset' then, or to repeat work with new effect ids.
+If the workflow reacted with other work, such as compensation, the run can only start over.
+That needs --accept repeat. To repeat only a part with new effect ids, use
+'edri workflow reset'.
 
-With --now, steps that wait for their next attempt make it at once.`,
+With --now, steps that wait for their next attempt make it at once.` + singleRiskHelp,
 		example: `  edri workflow retry order-7 --note 'the bank is back'
   edri workflow retry order-7 --result 'wire="receipt 4711"'
   edri workflow retry --filter 'status = "failed" and ended > "1d"' --step charge
@@ -42,10 +43,10 @@ With --now, steps that wait for their next attempt make it at once.`,
 			flags.StringVar(&with.Step, "step", "", "for a failed run: retry only the steps with this name")
 			flags.StringArrayVar(&with.Repeat, "repeat", nil, "run this step or child again, although it may have taken effect")
 			flags.StringArrayVar(&results, "result", nil, "NAME=JSON: this step or child has taken effect, with this result")
-			flags.BoolVar(&repeats.dryRun, "dry-run", false, "only list the work that would be repeated")
+			repeats.register(cmd)
 			flags.BoolVar(&now, "now", false, "end the backoff of the steps that are being retried")
 			flags.Uint64Var(&seq, "seq", 0, "with --now: only the step with this number from 'edri workflow show'")
-			for _, other := range []string{"step", "note", "repeat", "result", "dry-run"} {
+			for _, other := range []string{"step", "note", "repeat", "result", "dry-run", "accept", "strict"} {
 				cmd.MarkFlagsMutuallyExclusive("now", other)
 			}
 		},
@@ -62,7 +63,7 @@ With --now, steps that wait for their next attempt make it at once.`,
 			}
 			with := with
 			with.Note = note
-			return retryRun(ctx, c, run, with, repeats)
+			return retryRun(repeats.patient(ctx), c, run, with, repeats)
 		},
 		needless: func(r client.Run) string {
 			if now {
@@ -90,34 +91,45 @@ func retryRun(ctx context.Context, c *client.Client, run client.RunID, with clie
 	if err != nil {
 		return "", err
 	}
-	var preview client.RepairPreview
+	preview := explain.RetryPreviewer(ctx, c, r, with)
 	if r.Status == workflows.Failed || repeats.dryRun {
 		run = r.RunID
-		if preview, err = explain.OrAllWork(c.PreviewRetry(ctx, run, with)); err != nil {
-			return "", err
+		preview = func(accept workflows.Risks) (client.RepairPreview, error) {
+			with.Accept = accept
+			return explain.OrAllWork(c.PreviewRetry(ctx, run, with))
 		}
 	}
-	return repeats.around(run, preview, func() (client.RunID, error) { return explain.Retry(ctx, c, run, with) })
+	choice, err := repeats.choose(ctx, preview)
+	if err != nil {
+		return "", err
+	}
+	with.Accept, with.Strict = choice.accept, choice.strict
+	return repeats.around(run, choice, func() (client.RunID, error) { return explain.Retry(ctx, c, run, with) })
 }
 
 // repeatList tells a person which work a retry or a reset repeats.
 type repeatList struct {
-	app     *app
-	dryRun  bool
+	riskFlags
 	mu      sync.Mutex // with --filter, many runs are changed at once
 	meaning string     // is said once
 }
 
 // around replaces a run unless it is a dry run, and lists the work. It returns the text of the change.
-func (l *repeatList) around(run client.RunID, preview client.RepairPreview, replace func() (client.RunID, error)) (string, error) {
+func (l *repeatList) around(run client.RunID, choice riskChoice, replace func() (client.RunID, error)) (string, error) {
 	done, verb := "is unchanged", "would repeat"
 	if !l.dryRun {
 		next, err := replace()
-		if err != nil || next.Number == 0 {
+		if err != nil {
 			return "", err
 		}
 		done, verb = "goes on as "+runName(next), "repeats"
+		if next.Number == 0 { // it was only paused
+			l.warnOfRisks(choice)
+			return "", nil
+		}
 	}
+	defer l.warnOfRisks(choice)
+	preview := choice.preview
 	var text strings.Builder
 	for _, line := range preview.Repeats {
 		fmt.Fprintf(&text, "%s %s %s\n", printable(run.ID), verb, printable(line))
@@ -142,6 +154,15 @@ func (l *repeatList) around(run client.RunID, preview client.RepairPreview, repl
 	return done, nil
 }
 
+func (l *repeatList) warnOfRisks(choice riskChoice) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	left, _ := choice.preview.Unaccepted(choice.accept | l.implied)
+	for _, risk := range left {
+		fmt.Fprintf(l.app.stderr, "warning: risk %s: %s\n", risk.Kind, printable(risk.Why))
+	}
+}
+
 // writeRetryAdvice writes the next step for a failed run.
 func writeRetryAdvice(out io.Writer, r client.Run, advice explain.RetryAdvice) {
 	command := shell.Edri("workflow retry", r.ID)
@@ -164,6 +185,13 @@ func writeRetryAdvice(out io.Writer, r client.Run, advice explain.RetryAdvice) {
 			result = result.Flag("result", u.Name+"=JSON")
 		}
 		fmt.Fprintf(out, "      if it had no effect: %s\n      if it is done: %s\n", repeat, result)
+	case len(advice.Risks) > 0:
+		fmt.Fprintln(out, "\nnext  a retry has risks:")
+		left, kinds := workflows.Risks(0).Left(advice.Risks)
+		for _, risk := range left {
+			fmt.Fprintf(out, "        %s\n", printable(risk.Why))
+		}
+		fmt.Fprintf(out, "      if that is right: %s\n", command.Flag("accept", kinds.String()))
 	case advice.Possible:
 		fmt.Fprintf(out, "\nnext  run only the failed steps again: %s\n", command)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/store"
@@ -21,11 +22,21 @@ const maxBulks = 20
 // bulk is a bulk repair. Apply keeps only its progress, and the leader does the work (lead_bulk.go). Its row is:
 //
 //	version | dismiss | uvarints: started, cursor, total, left, refused, first refused run |
-//	texts: workflow, group, state, started by, stopped by, note
+//	texts: workflow, group, state, started by, stopped by, note |
+//	only in version 2: accepted risks | for each kind of risk, uvarints: skipped runs, the first of them
 type bulk struct {
 	workflows.BulkProgress
 	cursor uint64 // the last run that it has reached
 	note   string // only while it runs
+}
+
+const bulkWithRisks = 2
+
+func skippedNumbers(s *workflows.Skipped) (list []*uint64) {
+	for kind := range workflows.AllRisks.Kinds() {
+		list = append(list, &s.Of(kind).Runs, &s.Of(kind).Number)
+	}
+	return list
 }
 
 // noteBulk says that a bulk repair has begun.
@@ -46,17 +57,33 @@ func (w *work) putBulk(b *bulk) {
 	for _, text := range [...]string{b.Workflow, b.Group, string(b.State), b.StartedBy, b.StoppedBy, b.note} {
 		row = wire.AppendText(row, text)
 	}
+	if b.Accept|b.Skipped.Risks() != 0 {
+		row[0] = bulkWithRisks
+		row = append(row, byte(b.Accept))
+		for _, n := range skippedNumbers(&b.Skipped) {
+			row = binary.AppendUvarint(row, *n)
+		}
+	}
 	w.tx.Put(bulkKey(b.Workflow, b.Number), row)
 }
 
 func parseBulk(number uint64, row []byte) (*bulk, error) {
 	r := wire.ReadRow(row)
-	r.Version(rowVersion)
+	version := r.Byte()
+	if version != rowVersion && version != bulkWithRisks {
+		r.Fail()
+	}
 	b := new(bulk)
 	b.Number, b.Dismiss, b.Started = number, r.Byte() != 0, time.Unix(0, int64(r.Uvarint())).UTC()
 	b.cursor, b.Total, b.Left, b.Refused, b.RefusedNumber = r.Uvarint(), r.Uvarint(), r.Uvarint(), r.Uvarint(), r.Uvarint()
 	b.Workflow, b.Group, b.State = string(r.Text()), string(r.Text()), workflows.BulkState(r.Text())
 	b.StartedBy, b.StoppedBy, b.note = string(r.Text()), string(r.Text()), string(r.Text())
+	if version == bulkWithRisks {
+		b.Accept = workflows.Risks(r.Byte())
+		for _, n := range skippedNumbers(&b.Skipped) {
+			*n = r.Uvarint()
+		}
+	}
 	return b, r.Done(errRow, "bulk repair")
 }
 
@@ -101,6 +128,12 @@ func decodeStartBulk(body []byte) (b bulk, _ error) {
 			f.SetBool(&b.Dismiss)
 		case 4:
 			f.SetString(&b.note)
+		case 5:
+			var name string
+			f.SetString(&name)
+			kind, err := workflows.ParseRisks(name)
+			f.Fail(err)
+			b.Accept |= kind
 		default:
 			f.Unknown()
 		}
@@ -129,6 +162,17 @@ func checkBulk(b bulk) error {
 		return invalid("group: must be 16 hexadecimal digits, as 'edri workflow failures' prints them")
 	}
 	return first(checkType([]byte(b.Workflow)), checkNote("note", []byte(b.note)))
+}
+
+func levelOfBulk(b bulk) uint32 { return levelOfRisks(b.Accept) }
+
+func levelOfBulkAdvance(a bulkAdvance) uint32 { return levelOfRisks(a.skipped.Risks()) }
+
+func levelOfRisks(risks workflows.Risks) uint32 {
+	if risks != 0 {
+		return feature.RepairRisks
+	}
+	return feature.ResolveFailures
 }
 
 func controlsBulk(b bulk) []core.Right { return on(core.Control, []byte(b.Workflow)) }
@@ -187,11 +231,12 @@ type bulkAdvance struct {
 	reached, left         uint64 // runs in the range, and beyond it
 	refused, firstRefused uint64
 	denied                bool
+	skipped               workflows.Skipped
 }
 
 // numbers are the fields from 3 on.
 func (a *bulkAdvance) numbers() []*uint64 {
-	return []*uint64{&a.number, &a.from, &a.to, &a.reached, &a.left, &a.refused, &a.firstRefused}
+	return append([]*uint64{&a.number, &a.from, &a.to, &a.reached, &a.left, &a.refused, &a.firstRefused}, skippedNumbers(&a.skipped)...)
 }
 
 func (a *bulkAdvance) encode() []byte {
@@ -229,6 +274,9 @@ func (w *work) advanceBulk(a bulkAdvance) ([]byte, error) {
 	b.cursor, b.Left = a.to, a.left
 	b.Refused += a.refused
 	b.RefusedNumber = cmp.Or(b.RefusedNumber, a.firstRefused)
+	for kind := range a.skipped.Risks().Kinds() {
+		addSkipped(b.Skipped.Of(kind), *a.skipped.Of(kind))
+	}
 	switch {
 	case b.State != workflows.BulkRunning:
 	case a.denied:
@@ -238,4 +286,9 @@ func (w *work) advanceBulk(a bulkAdvance) ([]byte, error) {
 	}
 	w.putBulk(b)
 	return nil, nil
+}
+
+func addSkipped(to *workflows.SkippedRuns, more workflows.SkippedRuns) {
+	to.Runs += more.Runs
+	to.Number = cmp.Or(to.Number, more.Number)
 }

@@ -16,6 +16,7 @@ import (
 //
 // A caller that has lost its answer sends the update again, perhaps to a later run. So a run that
 // continues leaves a row 'U' for each update that it has answered, until it is forgotten.
+// The repair of an ended run begins a new chain, whose runs find these rows through their row 'I'.
 
 // unanswered is the message of an update that the run has ended without.
 const unanswered = "the run ended before it had an answer"
@@ -45,20 +46,41 @@ func answeredKey(chain uint64, id []byte) []byte {
 // answeredBefore returns the number of the run that has answered an update, and was continued by r
 // or by a run before r; 0: there is none.
 func (w *work) answeredBefore(r *run, id []byte) (uint64, error) {
-	if r.first == r.number {
-		return 0, nil
+	chain, err := w.updateChain(r)
+	if chain == r.number || err != nil {
+		return 0, err
 	}
-	return w.numberOf(answeredKey(r.first, id))
+	return w.numberOf(answeredKey(chain, id))
+}
+
+// updateChain returns the number under which the rows 'U' of r's chain stand.
+func (w *work) updateChain(r *run) (uint64, error) {
+	if !r.marked(markOldChain) {
+		return r.first, nil
+	}
+	return w.numberOf(numberKey(kindOldChain, r.number))
+}
+
+// passUpdateChain lets the run that continues or repairs r find the same rows 'U'.
+func (w *work) passUpdateChain(r, next *run) error {
+	chain, err := w.updateChain(r)
+	if chain != r.number && chain != next.first && err == nil {
+		next.marks |= markOldChain
+		w.tx.Put(numberKey(kindOldChain, next.number), binary.BigEndian.AppendUint64(nil, chain))
+	}
+	return err
 }
 
 // leaveAnswered lets the later runs of r's chain find updates that r has answered.
-func (w *work) leaveAnswered(r *run, ids [][]byte) {
-	if w.tx.Feature() < feature.UpdatesAcrossRuns {
-		return
+func (w *work) leaveAnswered(r *run, ids [][]byte) error {
+	chain, err := w.updateChain(r)
+	if w.tx.Feature() < feature.UpdatesAcrossRuns || err != nil {
+		return err
 	}
 	for _, id := range ids {
-		w.tx.Put(answeredKey(r.first, id), binary.BigEndian.AppendUint64(nil, r.number))
+		w.tx.Put(answeredKey(chain, id), binary.BigEndian.AppendUint64(nil, r.number))
 	}
+	return nil
 }
 
 // forgetAnswered removes the row 'U' of an update, if r has left it.
@@ -66,7 +88,11 @@ func (w *work) forgetAnswered(r *run, id []byte) error {
 	if r.status != statusContinued {
 		return nil
 	}
-	key := answeredKey(r.first, id)
+	chain, err := w.updateChain(r)
+	if err != nil {
+		return err
+	}
+	key := answeredKey(chain, id)
 	number, err := w.numberOf(key)
 	if number == r.number {
 		w.tx.Delete(key)

@@ -11,6 +11,9 @@ import (
 //
 //	'a' BE8 number, BE8 seq     byte afresh | edri.v1.StartChildRun
 
+// parentReset is why such a child is canceled.
+const parentReset = "its parent was reset, and starts it again"
+
 // askChild executes start_child. afresh says that a retry replaces a child that may have undone its work.
 func (w *work) askChild(r *run, command []byte, afresh bool) error {
 	c, err := decodeStartChild(command)
@@ -50,7 +53,7 @@ func (w *work) askChild(r *run, command []byte, afresh bool) error {
 	if err := w.adopt(r, c.seq, earlier, closeCancel); err != nil {
 		return err
 	}
-	return w.cancelRun(earlier, []byte("its parent was reset, and starts it again"))
+	return w.cancelRun(earlier, []byte(parentReset))
 }
 
 // earlierChild returns the child of an earlier run that has the id of a start. It returns nil if there is

@@ -72,6 +72,7 @@
 //	'u' BE8 number, update id          update and its answer
 //	'U' BE8 number, update id          BE8 number of the continued run that has the answer, by
 //	                                   that of the first of its chain; see carry_updates.go
+//	'I' BE8 number                     BE8 number under which the rows 'U' of a repaired chain stand
 //	'v', 'w', 'k', 'W', 'l', 'j'       waits for events, see awaited.go
 //	'H' BE8 number                     earlier events that a run or its successor may read, see backlog.go
 //	'x' field 0 value BE8 number       index, see attributes.go
@@ -95,6 +96,8 @@
 // A retry of a failed run is a reset whose event names the failures that count no more, with a plan
 // by which the open work goes on. A node makes the plan from the histories (propose.go). Apply executes
 // it for the run and its children at once, or refuses it if a child has changed since (retry.go).
+// Before that, one check names the risks of each plan (propose_risks.go). Apply also refuses a plan that has not
+// seen a dismissal or a cancel (reset_decisions.go).
 //
 // The result that a person gives a step is an entry (complete.go), before which
 // the worker's own result is refused (strict.go). Only workers that know rules 3 replay either, and

@@ -149,6 +149,9 @@ func (w *work) continueAs(r *run, c endRun, ahead carry, moved []entry) (*run, e
 	}
 	r.next = next.number
 	w.extendChain(next)
+	if err := w.passUpdateChain(r, next); err != nil {
+		return nil, err
+	}
 	for i := range c.signals[:n] {
 		next.unreceived++
 		next.unreceivedBytes += uint64(len(signalData(&c.signals[i])))
@@ -291,8 +294,7 @@ func (w *work) clearUpdates(r *run, moved []entry, continues bool) error {
 			return err
 		}
 	}
-	w.leaveAnswered(r, answered)
-	return nil
+	return w.leaveAnswered(r, answered)
 }
 
 // updateID returns the id of an entry that is an update.

@@ -120,6 +120,9 @@ func (w *work) forget(r *run) error {
 		return fmt.Errorf("%w: no run of %s has ended", errRow, r.typ)
 	}
 	w.putEndedCount(r.typ, n-1)
+	if r.marked(markOldChain) {
+		w.tx.Delete(numberKey(kindOldChain, r.number))
+	}
 	w.tx.Delete(endedKey(r))
 	w.tx.Delete(numberKey(kindDetails, r.number))
 	w.tx.Delete(numberKey(kindOutcome, r.number))

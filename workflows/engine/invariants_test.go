@@ -157,6 +157,11 @@ func (c *census) run(r *run) {
 		c.need(numberKey(kindOutcome, r.number))
 	}
 	var updates, answers uint64
+	chain := r.first
+	if key := numberKey(kindOldChain, r.number); r.marked(markOldChain) {
+		c.need(key)
+		chain = second(c.rows[string(key)])
+	}
 	for _, key := range c.of(kindUpdate, r.number) {
 		u, err := parseUpdate(c.rows[key])
 		if err != nil {
@@ -166,7 +171,7 @@ func (c *census) run(r *run) {
 			c.Errorf("%s has ended, and its update %q has no answer", r.name(), key[9:])
 		}
 		c.need([]byte(key))
-		if left := answeredKey(r.first, []byte(key[9:])); u.done && r.status == statusContinued && c.rows[string(left)] != nil && second(c.rows[string(left)]) == r.number {
+		if left := answeredKey(chain, []byte(key[9:])); u.done && r.status == statusContinued && c.rows[string(left)] != nil && second(c.rows[string(left)]) == r.number {
 			c.need(left)
 		}
 		updates++

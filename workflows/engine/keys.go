@@ -32,6 +32,7 @@ const (
 	kindNextChild  = 'a'
 	kindUpdate     = 'u'
 	kindAnswered   = 'U'
+	kindOldChain   = 'I'
 	kindAwait      = 'v'
 	kindWaiter     = 'w'
 	kindWanted     = 'k'

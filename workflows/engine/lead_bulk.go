@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 )
@@ -19,12 +20,21 @@ const (
 	bulkAtOnce = 16
 	// bulkAgain is the wait after an error that passes.
 	bulkAgain = 250 * time.Millisecond
+	// idPatience is how long the retry of an older run waits for the open run of its id.
+	idPatience = 5 * time.Second
 )
 
 // Repairer changes runs with the rights of one principal.
 type Repairer interface {
 	Repair(ctx context.Context, u Unresolved, dismiss bool, note string) error
 	Close() error
+}
+
+// StrictRepairer is a Repairer that can refuse risks. A bulk repair uses it for failed and paused runs.
+type StrictRepairer interface {
+	Repairer
+	// RetryStrictly retries a run. The error is check_failed if the retry has a risk that accept lacks.
+	RetryStrictly(ctx context.Context, u Unresolved, accept workflows.Risks, note string) error
 }
 
 // bulkRunner does the work of bulk repairs. Each run is an ordinary retry or dismissal by the person who
@@ -109,12 +119,12 @@ func (r *bulkRunner) repair(ctx context.Context, b *bulk, runs []uint64, a *bulk
 		return err
 	}
 	defer by.Close()
-	errs := make([]error, len(runs))
+	errs, risks := make([]error, len(runs)), make([]workflows.Risks, len(runs))
 	var group sync.WaitGroup
 	for begin := range bulkAtOnce {
 		group.Go(func() {
 			for i := begin; i < len(runs); i += bulkAtOnce {
-				errs[i] = r.repairRun(ctx, by, b, runs[i])
+				risks[i], errs[i] = r.repairRun(ctx, by, b, runs[i])
 			}
 		})
 	}
@@ -133,26 +143,69 @@ func (r *bulkRunner) repair(ctx context.Context, b *bulk, runs []uint64, a *bulk
 		}
 		a.refused++
 		a.firstRefused = cmp.Or(a.firstRefused, runs[i])
+		for kind := range risks[i].Kinds() {
+			addSkipped(a.skipped.Of(kind), workflows.SkippedRuns{Runs: 1, Number: runs[i]})
+		}
 	}
 	a.to, a.reached, a.denied = runs[len(runs)-1], uint64(len(runs)), denied == len(runs)
 	a.left -= a.reached
 	return ctx.Err()
 }
 
-// repairRun returns nil also for a run that no longer needs the repair.
-func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk, number uint64) error {
+// repairRun returns no error for a run that no longer needs the repair. With a refusal, it returns the risks that
+// the person would have to accept.
+func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk, number uint64) (workflows.Risks, error) {
 	u, wanted, err := r.failure(b, number)
 	if !wanted || err != nil {
-		return err
+		return 0, err
 	}
-	refusal := by.Repair(ctx, u, b.Dismiss, b.note)
+	var refusal error
+	strict, retries := by.(StrictRepairer)
+	retries = retries && !b.Dismiss && u.State != workflows.FailureRetrying
+	if retries {
+		refusal = r.retry(ctx, strict, b, u)
+	} else {
+		refusal = by.Repair(ctx, u, b.Dismiss, b.note)
+	}
 	if refusal == nil || u.State == workflows.FailureRetrying && event.CodeOf(refusal) == event.CodeCheckFailed {
-		return nil // or its attempt is under way
+		return 0, nil // or its attempt is under way
 	}
 	if _, wanted, err := r.failure(b, number); !wanted || err != nil {
-		return err
+		return 0, err
 	}
-	return refusal
+	if retries && event.CodeOf(refusal) == event.CodeCheckFailed {
+		return r.risksOf(ctx, u, b.Accept), refusal
+	}
+	return 0, refusal
+}
+
+// retry retries a run. Only one run of an id can be open, so the failed runs of one id take turns.
+func (r *bulkRunner) retry(ctx context.Context, by StrictRepairer, b *bulk, u Unresolved) error {
+	for last := u.Number; ; {
+		refusal := by.RetryStrictly(ctx, u, b.Accept, b.note)
+		if event.CodeOf(refusal) != event.CodeCheckFailed || b.Accept&workflows.RiskReplaced == 0 || !u.State.Ended() {
+			return refusal
+		}
+		patience, cancel := context.WithTimeout(ctx, idPatience)
+		other, err := r.engine.Await(patience, r.node, u.ID, 0)
+		cancel()
+		if err != nil || other.Status == workflows.Running || other.Number == last {
+			return refusal
+		}
+		last = other.Number
+	}
+}
+
+// risksOf returns the risks that keep a run from its retry. It returns none if accepting them would not help.
+func (r *bulkRunner) risksOf(ctx context.Context, u Unresolved, accepted workflows.Risks) workflows.Risks {
+	plan, err := r.engine.PlanRetry(ctx, r.node.View, Retry{Run: u.ID, Number: u.Number, Preview: true, Accept: workflows.AllRisks})
+	v := r.node.View()
+	defer v.Close()
+	if err != nil || len(plan.Undecided) > 0 || v.Feature < feature.RepairRisks {
+		return 0
+	}
+	_, kinds := accepted.Left(plan.Risks)
+	return kinds
 }
 
 func (r *bulkRunner) failure(b *bulk, number uint64) (u Unresolved, wanted bool, err error) {

@@ -231,6 +231,11 @@ func listBulks(v *core.View, shows func(workflow string) bool) (list []workflows
 		if r, err := viewRun(v, b.RefusedNumber); err == nil { // else there is none, or it is forgotten
 			b.RefusedID = string(r.id)
 		}
+		for kind := range b.Skipped.Risks().Kinds() {
+			if r, err := viewRun(v, b.Skipped.Of(kind).Number); err == nil {
+				b.Skipped.Of(kind).ID = string(r.id)
+			}
+		}
 		list = append(list, b.BulkProgress)
 	}
 	slices.SortFunc(list, func(a, b workflows.BulkProgress) int { return cmp.Compare(b.Number, a.Number) })

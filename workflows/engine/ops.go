@@ -79,6 +79,7 @@ type resetOp struct {
 	attributes []byte     // that changed after revision, with their values there
 	spawns     []byte     // that are cut off; see spawn_again.go
 	retry      *retryPlan // nil: it is a reset
+	decisions  *decisions // nil below feature.RepairRisks
 }
 
 func decodeStart(b []byte) (startOp, error) {
@@ -273,6 +274,8 @@ func decodeResetAt(b []byte, depth int) (resetOp, error) {
 			o.retry = decodePlan(&f, depth)
 		case f.Number == 12:
 			f.SetBytes(&o.spawns)
+		case f.Number == 13:
+			o.decisions = decodeDecisions(&f)
 		default:
 			f.Unknown()
 		}

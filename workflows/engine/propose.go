@@ -25,7 +25,11 @@ type Plan struct {
 	Undecided []Undecided
 	// Warnings says what a retry cannot make up for.
 	Warnings []string
-	op       *resetOp
+	// Risks has all that could go wrong, and Unaccepted those of them that the person has not accepted.
+	Risks, Unaccepted []workflows.Risk
+
+	op      *resetOp
+	refusal error // for a risk that is not accepted
 }
 
 // Undecided is a step or a child that may have taken effect.
@@ -37,12 +41,12 @@ type Undecided struct {
 }
 
 // Op returns the encoded edri.v1.ResetRun; nil: the run is paused, and needs none. It is check_failed while
-// work is undecided.
+// work is undecided, or a risk must be accepted first.
 func (p *Plan) Op() ([]byte, error) {
 	done := "or with --result NAME=JSON"
 	switch {
-	case len(p.Undecided) == 0 && p.op == nil:
-		return nil, nil
+	case len(p.Undecided) == 0 && (p.op == nil || p.refusal != nil):
+		return nil, p.refusal
 	case len(p.Undecided) == 0:
 		return p.op.encode(), nil
 	case p.op == nil:
@@ -76,6 +80,9 @@ type Retry struct {
 	Results    map[string]string
 	// Preview says that the plan is only shown, which spares the search for awaited events.
 	Preview bool
+	// Accept has the risks that the person takes. With Strict, any other risk refuses the retry.
+	Accept workflows.Risks
+	Strict bool
 }
 
 // trialPatience is how long a plan waits for workers to replay histories.
@@ -121,6 +128,7 @@ type planner struct {
 	trials   []trial            // if there are any, the plan is void
 	counts   map[string]int     // of equal lines of plan.Repeats
 	depth    int
+	older    bool // the run's id has had later runs
 	wentOn   *run // an ancestor that has gone on without the run; nil: none
 	plan     Plan
 }
@@ -144,17 +152,49 @@ func (p *planner) done() Plan {
 	if more := len(p.plan.Repeats) - most; more > 0 {
 		p.plan.Repeats = append(p.plan.Repeats[:most], fmt.Sprintf("and %d more", more))
 	}
+	p.plan.Unaccepted, _ = p.ask.Accept.Left(p.plan.Risks)
+	if p.ask.Strict || p.plan.refusal != nil {
+		p.plan.refusal = p.ask.Accept.Check(p.plan.Risks)
+	}
 	return p.plan
 }
 
 // PlanReset plans the reset of a run to a revision: number 0 is the last of the id. Its errors are those of ResetInfoOf.
 func PlanReset(v *core.View, id string, number uint64, revision event.Revision, dropSignals bool, reason string) (Plan, error) {
-	p := planner{v: v, ask: Retry{Note: reason}, counts: map[string]int{}}
-	r, err := findRun(v, target{[]byte(id), number})
-	if err == nil {
-		err = p.planReset(r, revision, dropSignals, nil)
+	return Reset{Run: id, Number: number, Revision: revision, DropSignals: dropSignals, Reason: reason}.Plan(v)
+}
+
+// Reset asks for the reset of a run, as edri.v1.ResetRun does.
+type Reset struct {
+	Run         string
+	Number      uint64 // 0: the last of the id
+	Revision    event.Revision
+	DropSignals bool
+	Reason      string
+	// Accept and Strict are as in Retry. A reset always accepts workflows.RiskRepeat.
+	Accept workflows.Risks
+	Strict bool
+}
+
+// Plan plans the reset. Its errors are those of ResetInfoOf.
+func (ask Reset) Plan(v *core.View) (Plan, error) {
+	p := planner{v: v, ask: Retry{Note: ask.Reason, Accept: ask.Accept | workflows.RiskRepeat, Strict: ask.Strict}, counts: map[string]int{}}
+	r, err := findRun(v, target{[]byte(ask.Run), ask.Number})
+	if err != nil {
+		return Plan{}, err
 	}
-	return p.done(), err
+	if err := p.planReset(r, ask.Revision, ask.DropSignals, nil); err != nil {
+		return Plan{}, err
+	}
+	switch err := p.checkStillWanted(r, r); {
+	case event.CodeOf(err) == event.CodeCheckFailed:
+		p.risk(workflows.RiskReplaced, r, "%s", event.AsError(err).Message)
+	case err != nil:
+		return Plan{}, err
+	case p.wentOn != nil:
+		p.risk(workflows.RiskReplaced, r, "%s", p.whyReplaced(r))
+	}
+	return p.done(), nil
 }
 
 // planReset also plans a retry below feature.RetryContinues, which is a reset that forgets failures.
@@ -176,14 +216,14 @@ func (p *planner) planReset(r *run, revision event.Revision, dropSignals bool, f
 	o.failures, p.plan.op = failures, o
 	for _, work := range open.open() {
 		ended := func(child []byte) bool { return numberOf(child, "seq") == work.seq }
-		if work.sort == sortTimer || work.sort == sortWait || slices.ContainsFunc(o.children, ended) {
+		if !work.takesEffect() || slices.ContainsFunc(o.children, ended) {
 			continue
 		}
 		state := "had not finished"
 		if work.settled || work.failed {
 			state = "had ended"
 		}
-		if work.sort == openings[workflows.KindRunStarted] && len(o.spawns) > 0 {
+		if work.sort == sortSpawn && len(o.spawns) > 0 {
 			state = "is left as it is; a new spawn that finds this id taken gets that run"
 		}
 		if work.once {
@@ -194,7 +234,7 @@ func (p *planner) planReset(r *run, revision event.Revision, dropSignals bool, f
 	if r.is(flagBusy) || r.status != statusRunning && r.status != statusCompleted {
 		p.repeats("any step that was under way and has no result yet")
 	}
-	return nil
+	return p.checkRisks(r, o, open, nil)
 }
 
 // ending reads a history up to a revision; 0: to its end.

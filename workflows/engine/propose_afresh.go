@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -70,44 +69,6 @@ func (c *cancellation) takeBack(open *openWork) {
 	for _, o := range open.ops {
 		o.closed = o.closed || o.seq > c.asked && o.sort != sortStep
 	}
-}
-
-// restartChild plans that a child starts afresh. The person decides if that may repeat an at-most-once step.
-func (p *planner) restartChild(parent *run, open *openWork, o *operation, child *run, because string) (keptWork, error) {
-	step, err := p.unknownStep(child)
-	if step == "" {
-		return p.afresh(o, because), err
-	}
-	why := fmt.Sprintf("%s and would start again, but its step %s runs at most once, and may have taken effect", because, step)
-	return p.decideChild(parent, open, o, why), nil
-}
-
-// unknownStep returns an at-most-once step of a run or its descendants that may have taken effect, and that
-// the person has not named; empty: there is none.
-func (p *planner) unknownStep(r *run) (string, error) {
-	all, err := readOpenWork(p.v, r, r.history[len(r.history)-1].To, nil)
-	if err != nil {
-		return "", err
-	}
-	for _, o := range all.ops {
-		if o.unknown && !slices.Contains(p.ask.Repeat, o.name) {
-			return o.name, nil
-		}
-		if o.sort != sortChild {
-			continue
-		}
-		child, err := p.childOf(r, o)
-		if err != nil {
-			return "", err
-		}
-		if child == nil {
-			continue
-		}
-		if step, err := p.unknownStep(child); step != "" || err != nil {
-			return step, err
-		}
-	}
-	return "", nil
 }
 
 // checkNotRestarted refuses the retry of a run below a child that has started afresh, or that will do so when

@@ -16,7 +16,7 @@ func (p *planner) continueChild(parent *run, open *openWork, o *operation) (kept
 		return keptWork{}, err
 	}
 	if child == nil {
-		if o.failed && slices.Contains([]string{workflows.ErrorExists, workflows.ErrorNotFound, workflows.ErrorQuota, workflows.ErrorInvalid}, o.err) {
+		if o.failed && o.refused {
 			p.repeats("the start of child %s, which was refused", o.name)
 			return keptWork{}, nil
 		}
@@ -30,7 +30,7 @@ func (p *planner) continueChild(parent *run, open *openWork, o *operation) (kept
 	if err != nil {
 		return keptWork{}, err
 	}
-	k := keptWork{mode: keptAsIs, onClose: closePolicies[workflows.ClosePolicy(textIn(o.data, "on_close"))]}
+	k := keptWork{mode: keptAsIs, onClose: closePolicyOf(o)}
 	// undone: the failure has made it clean up.
 	undone := child.is(flagCanceling) && !o.canceled && (o.givenUp || o.failed || k.onClose == closeCancel)
 	closed := child.status == statusTerminated && textIn(end.failure, "message") == parentEnded
@@ -44,6 +44,9 @@ func (p *planner) continueChild(parent *run, open *openWork, o *operation) (kept
 		kind, data := childEnd(o.seq, child.status, end)
 		open.settle(o, child.ended, kind, data)
 		return k, nil
+	}
+	if err := p.checkChildDecisions(o, child); err != nil {
+		return k, err
 	}
 	n, err := p.ending(child, 0)
 	if err != nil {
@@ -78,6 +81,8 @@ func (p *planner) retryChild(parent *run, open *openWork, o *operation, child *r
 		case cut != 0:
 		case n.compensated:
 			return p.restartChild(parent, open, o, child, "has compensated")
+		case len(doubtful) > 0 && p.ask.Accept&workflows.RiskRepeat != 0 && len(p.ask.Results) == 0:
+			return p.restartChild(parent, open, o, child, "did more work after its failure")
 		case len(doubtful) > 0:
 			return p.decideChild(parent, open, o, "did more work after its failure, and can only start again from its beginning"), nil
 		default: // by its own code, which may be mended by now
@@ -170,7 +175,7 @@ func (p *planner) checkStillWanted(r, child *run) error {
 	if parent == nil {
 		return nil
 	}
-	if err := first(p.checkNotCutOff(r, child, parent), p.checkNotRestarted(r, parent), p.noteFallback(child, parent)); err != nil {
+	if err := first(p.checkNotCutOff(r, child, parent), p.checkNotRestarted(r, parent), p.noteFallback(child, parent), p.checkDecisions(parent, false)); err != nil {
 		return err
 	}
 	return p.checkStillWanted(r, parent)
@@ -193,3 +198,7 @@ func (p *planner) checkNotCutOff(r, child, parent *run) error {
 }
 
 var closePolicies = map[workflows.ClosePolicy]uint64{workflows.CloseCancel: closeCancel, workflows.CloseAbandon: closeAbandon}
+
+func closePolicyOf(child *operation) uint64 {
+	return closePolicies[workflows.ClosePolicy(textIn(child.data, "on_close"))]
+}

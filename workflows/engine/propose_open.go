@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,13 +22,14 @@ const (
 	sortRequest = "request"
 	sortWait    = "wait"
 	sortChild   = "child"
+	sortSpawn   = "spawned run"
 )
 
 // openings has the sort of operation that each kind of record opens.
 var openings = map[string]string{
 	workflows.KindStepStarted: sortStep, workflows.KindPermitAsked: sortStep, workflows.KindTimerSet: sortTimer,
 	workflows.KindRequestSent: sortRequest, workflows.KindEventAwaited: sortWait, workflows.KindChildStarted: sortChild,
-	workflows.KindRunStarted: "spawned run", workflows.KindSignalSent: "signal", workflows.KindEventDelayed: "delayed event",
+	workflows.KindRunStarted: sortSpawn, workflows.KindSignalSent: "signal", workflows.KindEventDelayed: "delayed event",
 }
 
 // outcomes are the kinds of events that end an operation or an attempt.
@@ -56,7 +58,17 @@ type operation struct {
 	unknown  bool   // and may have taken effect
 	canceled bool   // a child that was asked to end before the cut
 	givenUp  bool   // or after it
+
+	succeeded bool
+	refused   bool           // a child that could not be started
+	cancelAt  event.Position // where the code first asked a child to end
+	run       uint64         // the number of a spawned run
 }
+
+func (o *operation) String() string { return o.sort + " " + o.name }
+
+// takesEffect reports whether the operation may change something outside its run.
+func (o *operation) takesEffect() bool { return o.sort != sortTimer && o.sort != sortWait }
 
 // openWork reads a history, and finds the state of its operations at a cut.
 type openWork struct {
@@ -65,6 +77,7 @@ type openWork struct {
 	ops       map[uint64]*operation
 	later     []entry // outcomes, updates and a cancel after the cut
 	canceling bool
+	continues uint64 // the run before it in its chain
 	// attributes has all values at the cut. changed has these values only for the attributes that were set later.
 	attributes, changed map[string][]byte
 }
@@ -77,10 +90,13 @@ func readOpenWork(v *core.View, r *run, cut event.Revision, forgotten map[event.
 	})
 }
 
+func (w *openWork) sorted() []*operation {
+	return slices.SortedFunc(maps.Values(w.ops), func(a, b *operation) int { return cmp.Compare(a.seq, b.seq) })
+}
+
 // open returns the operations that had not ended at the cut, in order.
 func (w *openWork) open() []*operation {
-	list := slices.SortedFunc(maps.Values(w.ops), func(a, b *operation) int { return cmp.Compare(a.seq, b.seq) })
-	return slices.DeleteFunc(list, func(o *operation) bool { return o.closed })
+	return slices.DeleteFunc(w.sorted(), func(o *operation) bool { return o.closed })
 }
 
 // forgets reports whether the retry forgets a child's failure with this type of error.
@@ -98,6 +114,7 @@ func (w *openWork) add(at *log.Record, kind string, data []byte) {
 	switch kind {
 	case workflows.KindStarted:
 		w.setAttributes(member(data, "attributes").raw, true)
+		w.continues, _ = strconv.ParseUint(textIn(data, "continues"), 10, 64) // 0 if absent
 	case workflows.KindAttributesSet:
 		w.setAttributes(data, kept)
 	case workflows.KindUnhandled:
@@ -129,6 +146,7 @@ func (w *openWork) add(at *log.Record, kind string, data []byte) {
 	case workflows.KindChildCanceled:
 		if o := w.ops[numberOf(data, "seq")]; o != nil {
 			o.canceled, o.givenUp = o.canceled || kept, !kept
+			o.cancelAt = cmp.Or(o.cancelAt, at.Position)
 		}
 	default:
 		if outcomes[kind] {
@@ -168,6 +186,11 @@ func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 		}
 	}
 	o.running = false
+	o.succeeded = o.succeeded || kind == workflows.KindStepCompleted || kind == workflows.KindStepResolved && r.errorType == ""
+	o.refused = kind == workflows.KindChildFailed && slices.Contains(refusalsOfStart, r.errorType)
+	if o.sort == sortSpawn {
+		o.run = numberOf(data, "run")
+	}
 	o.unknown = o.unknown && kind == workflows.KindStepFailed && leavesDoubt(r.errorType)
 	switch {
 	case o.closed, o.settled:
@@ -186,6 +209,8 @@ func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 		w.settle(o, at.Stamp, kind, data)
 	}
 }
+
+var refusalsOfStart = []string{workflows.ErrorExists, workflows.ErrorNotFound, workflows.ErrorQuota, workflows.ErrorInvalid}
 
 // leavesDoubt reports whether an attempt that failed with this type of error may have done its work.
 func leavesDoubt(typ string) bool {

@@ -13,8 +13,15 @@ import (
 // A history does not say what the work after a failure meant: a fallback, a refund, or only a cleanup.
 // So a person decides about it.
 
-// confirm leaves work undecided unless the person has named it.
-func (p *planner) confirm(name, why string) {
+// confirm adds a risk unless the person has named the work. The work is undecided until the risk is accepted.
+func (p *planner) confirm(kind workflows.Risks, r *run, name, why string) {
+	if !slices.Contains(p.ask.Repeat, name) && p.need(kind, r, "%s", why) != nil {
+		p.mustName(name, why)
+	}
+}
+
+// mustName leaves work undecided unless the person has named it.
+func (p *planner) mustName(name, why string) {
 	if !slices.Contains(p.ask.Repeat, name) {
 		p.plan.Undecided = append(p.plan.Undecided, Undecided{Name: name, Why: why, RepeatOnly: true})
 	}
@@ -42,10 +49,15 @@ func (p *planner) noteFallback(child, parent *run) error {
 	return nil
 }
 
+func (p *planner) whyReplaced(r *run) string {
+	return fmt.Sprintf("run %s works for %s, which has gone on after the failure and may do this work another way", r.name(), p.wentOn.name())
+}
+
 // cleanup is the steps that a run began after its last failure, as in a finally block.
 type cleanup struct {
 	steps []string
-	asked uint64 // they have higher numbers
+	once  map[string]bool // whether a step runs at most once
+	asked uint64          // they have higher numbers
 }
 
 // leaveOut removes the steps from the open work. The code asks for them again later, under other numbers.
@@ -73,7 +85,12 @@ func (p *planner) chooseOrCutCleanup(r *run, n *ending, step string) (causes []f
 		return nil, 0, err
 	}
 	for _, name := range n.cleanup.steps {
-		p.confirm(name, fmt.Sprintf("run %s did more than end after its step had failed: %s; if step %s undid work that the run needs, reset it to an earlier point", r.name(), n.more, name))
+		why := fmt.Sprintf("run %s did more than end after its step had failed: %s; if step %s undid work that the run needs, reset it to an earlier point", r.name(), n.more, name)
+		if n.cleanup.once[name] {
+			p.mustName(name, why)
+		} else {
+			p.confirm(workflows.RiskUndone, r, name, why)
+		}
 		p.repeats("step %s when the code comes to it again, with the same effect id if its input is the same", name)
 	}
 	return slices.DeleteFunc(slices.Clone(n.failures), func(f failedWork) bool { return f.revision < last.revision }), last.revision, nil
@@ -81,7 +98,7 @@ func (p *planner) chooseOrCutCleanup(r *run, n *ending, step string) (causes []f
 
 // cleanupAfter returns the steps that followed a failure. It returns none if other work followed too.
 func (p *planner) cleanupAfter(r *run, f *failedWork) (cleanup, error) {
-	names, other := map[string]bool{}, false
+	once, other := map[string]bool{}, false
 	err := eachEvent(p.v, r, func(at event.Revision, e *event.Event) error {
 		switch kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix); {
 		case at <= f.revision:
@@ -89,7 +106,8 @@ func (p *planner) cleanupAfter(r *run, f *failedWork) (cleanup, error) {
 			other = true
 		case numberOf(e.Data, "seq") <= f.asked:
 		case kind == workflows.KindStepStarted, kind == workflows.KindStepCompleted, kind == workflows.KindStepFailed, kind == workflows.KindStepResolved:
-			names[textIn(e.Data, "name")] = true
+			name := textIn(e.Data, "name")
+			once[name] = once[name] || kind == workflows.KindStepStarted
 		case openings[kind] != "" && openings[kind] != sortStep && openings[kind] != sortTimer:
 			other = true
 		}
@@ -98,5 +116,5 @@ func (p *planner) cleanupAfter(r *run, f *failedWork) (cleanup, error) {
 	if other {
 		return cleanup{}, err
 	}
-	return cleanup{steps: slices.Sorted(maps.Keys(names)), asked: f.asked}, err
+	return cleanup{steps: slices.Sorted(maps.Keys(once)), once: once, asked: f.asked}, err
 }

@@ -39,10 +39,13 @@ func (p *planner) planRetry() error {
 	case cut == 0 && p.verdicts[r.number].unheard:
 		return event.Errorf(event.CodeCheckFailed, "%s. If that work did not depend on the failure, retry while an up-to-date worker is connected",
 			event.AsError(notRetried(r.name(), p.ask.Step, n.more)).Message)
-	case cut == 0:
+	case cut == 0 && n.more == "" && !n.compensated:
 		return notRetried(r.name(), p.ask.Step, n.more)
 	case p.wentOn != nil:
-		p.confirm(string(r.id), fmt.Sprintf("run %s works for %s, which has gone on after the failure and may do this work another way", r.name(), p.wentOn.name()))
+		p.confirm(workflows.RiskReplaced, r, string(r.id), p.whyReplaced(r))
+	}
+	if cut == 0 {
+		return p.startOver(r, notRetried(r.name(), p.ask.Step, n.more))
 	}
 	p.plan.op, err = p.continueRun(r, n, causes, cut)
 	return err
@@ -91,8 +94,19 @@ func (p *planner) checkRetry(r *run) error {
 	if err != nil {
 		return err
 	}
-	if r.next != 0 || last.number != r.number {
-		return event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.name())
+	switch {
+	case r.next == 0 && last.number == r.number:
+	case r.next != 0 || p.v.Feature < feature.RepairRisks:
+		err = event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.name())
+	default:
+		p.older = true
+		err = p.need(workflows.RiskReplaced, r, "run %s is not the last of its id, and a later run may have done its work", r.name())
+		if err == nil && last.status == statusRunning {
+			err = event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id: retry it when %s has ended", r.name(), last.name())
+		}
+	}
+	if err != nil {
+		return err
 	}
 	return p.checkStillWanted(r, r)
 }
@@ -192,7 +206,7 @@ func (p *planner) continueRun(r *run, n *ending, causes []failedWork, cut event.
 	}
 	plan.entries = open.later
 	slices.SortStableFunc(plan.entries, func(a, b entry) int { return cmp.Compare(a.time, b.time) })
-	return o, nil
+	return o, p.checkRisks(r, o, open, n.cleanup.steps)
 }
 
 // continueOperation settles an operation, or says how it goes on. Without either, the code's next ask is executed.
@@ -239,6 +253,8 @@ func (p *planner) continueStep(r *run, open *openWork, o *operation) {
 		if !repeat {
 			return
 		}
+	} else if o.once && !p.names(r, o) {
+		p.risk(workflows.RiskRepeat, r, "the step %s is meant to run at most once, and would run again, although its failed attempt may have taken effect", o.name)
 	}
 	p.repeats("step %s, with the same effect id", o.name)
 }
@@ -250,12 +266,21 @@ func (p *planner) decide(r *run, o *operation, why string) (result []byte, repea
 		if result, ok := p.ask.Results[name]; ok {
 			return []byte(cmp.Or(result, "null")), false
 		}
-		if slices.Contains(p.ask.Repeat, name) || name == p.ask.Step && o.failed && p.depth == 0 {
+		if p.repeatsByName(name, o) {
 			return nil, true
 		}
 	}
 	p.plan.Undecided = append(p.plan.Undecided, Undecided{Name: exact, Why: why})
 	return nil, false
+}
+
+// names reports whether the person has named the work, to have it run again.
+func (p *planner) names(r *run, o *operation) bool {
+	return p.repeatsByName(fmt.Sprintf("%s#%d", r.id, o.seq), o) || p.repeatsByName(o.name, o)
+}
+
+func (p *planner) repeatsByName(name string, o *operation) bool {
+	return slices.Contains(p.ask.Repeat, name) || name == p.ask.Step && o.failed && p.depth == 0
 }
 
 // continueWait looks for the event now, so that it takes its place in time among the timers.

@@ -22,6 +22,9 @@ func (p *planner) cutSpawns(r *run, through event.Revision) ([]byte, error) {
 	defer records.Close()
 	for records.Next() {
 		rec := records.Record()
+		if rec.Revision > r.history[len(r.history)-1].To {
+			break // later runs of the id follow
+		}
 		h, err := event.ScanHeader(rec.Event)
 		if err != nil {
 			return nil, err

@@ -39,8 +39,15 @@ func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
-	if last != r.number || o.retry != nil && (r.next != 0 || r.status == statusRunning) {
+	follows, err := w.mayFollow(r, last, o.decisions)
+	if err != nil {
+		return nil, err
+	}
+	if !follows || o.retry != nil && (r.next != 0 || r.status == statusRunning) {
 		return nil, event.Errorf(event.CodeCheckFailed, "run %s is not the last of its id", r.name())
+	}
+	if err := o.decisions.check(r); err != nil {
+		return nil, err
 	}
 	if !o.drop {
 		if end := uint64(r.history[len(r.history)-1].To); end != o.through {
@@ -56,7 +63,7 @@ func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 	next := &run{
 		number: w.tx.Incarnation(), status: statusRunning, version: r.version, started: w.tx.Stamp(),
 		id: r.id, typ: r.typ, correlation: r.correlation,
-		parent: r.parent, seq: r.seq, history: history, events: events, pin: r.pin, marks: r.marks &^ (markFailing | markResolved | markCancelCarried | markDismissed),
+		parent: r.parent, seq: r.seq, history: history, events: events, pin: r.pin, marks: r.marks &^ (markFailing | markResolved | markCancelCarried | markDismissed | markOldChain),
 	}
 	if w.tx.Feature() >= feature.ReplayRules {
 		if r.rules() == replayrules.EachInput {
@@ -107,6 +114,13 @@ func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 			return nil, err
 		}
 	}
+	w.tx.Put(textKey(kindOlder, r.id, last), []byte{rowVersion})
+	if last != r.number {
+		w.tx.Note(noteLatest{last, false})
+	}
+	if err := w.passUpdates(r, next, o.decisions); err != nil {
+		return nil, err
+	}
 	if err := w.beginReset(r, next, &o); err != nil {
 		return nil, err
 	}
@@ -148,7 +162,6 @@ func parseSignal(data []byte) (signal, error) {
 // beginReset makes the rows of a run that takes over from another.
 func (w *work) beginReset(r, next *run, o *resetOp) error {
 	w.runs = append(w.runs, next)
-	w.tx.Put(textKey(kindOlder, r.id, r.number), []byte{rowVersion})
 	w.tx.Put(nameKey(kindID, r.id), pair(next.number, 0)[:8])
 	d, err := w.details(r.number)
 	if err != nil {

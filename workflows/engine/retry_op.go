@@ -69,7 +69,7 @@ func (o *resetOp) encode() []byte {
 	if o.retry != nil {
 		b = wire.AppendBytes(b, 11, o.retry.encode())
 	}
-	return wire.AppendBytes(b, 12, o.spawns)
+	return wire.AppendBytes(wire.AppendBytes(b, 12, o.spawns), 13, o.decisions.encode())
 }
 
 func (p *retryPlan) encode() []byte {

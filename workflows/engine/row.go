@@ -85,6 +85,7 @@ const (
 	markCancelCarried // the run before it has seen a cancel, and has continued
 	markResolved      // it has failed, and a person has dismissed that, or its parent has the error
 	markDismissed     // a person has dismissed it
+	markOldChain      // it has a row 'I'
 )
 
 // Marks from feature.KeepFailures on.
@@ -97,7 +98,7 @@ const (
 
 // markKept are those that hold for good.
 const markKept = markMoved | markRetried | markForgets | markRules1 | markRules2 | markRepaired | markFailing | markQueued | markNewKinds | markHashed |
-	markUnfinished | markCancelCarried
+	markUnfinished | markCancelCarried | markOldChain
 
 // run is the row of a run, all that an advance changes:
 //

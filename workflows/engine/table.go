@@ -60,7 +60,8 @@ func (m *Machine) table() []core.Row {
 				return core.Act{Done: "dismissed", Kind: "workflow", Name: string(o.typ)}
 			}),
 		core.Op(ops.DismissRun, "dismiss_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).dismiss))).Since(feature.ResolveFailures).NeedsIn(controls),
-		core.Op(ops.StartBulkRepair, "start_bulk_repair", decodeStartBulk, checkBulk, execute(m, (*work).startBulk)).Since(feature.ResolveFailures).Needs(controlsBulk),
+		core.Op(ops.StartBulkRepair, "start_bulk_repair", decodeStartBulk, checkBulk, execute(m, (*work).startBulk)).Since(feature.ResolveFailures).
+			SinceFor(levelOfBulk).Needs(controlsBulk),
 		core.Op(ops.StopBulkRepair, "stop_bulk_repair", decodeStopBulk, checkBulk, execute(m, (*work).stopBulk)).Since(feature.ResolveFailures).Spares().Needs(controlsBulk),
 
 		// Any node's own, see queue_erase.go.
@@ -71,7 +72,7 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.Looked, "looked", decodeLooked, nil, execute(m, (*work).looked)).Since(feature.AwaitAfter).SinceFor(levelOfLooked),
 		core.Op(ops.ServeVersion, "serve_version", decodeVersion, nil, execute(m, (*work).serveVersion)).Since(feature.WorkflowVersions),
 		core.Op(ops.MoveRuns, "move_runs", decodeMove, nil, execute(m, (*work).moveRuns)).Since(feature.WorkflowVersions),
-		core.Op(ops.AdvanceBulkRepair, "advance_bulk_repair", decodeBulkAdvance, nil, execute(m, (*work).advanceBulk)).Since(feature.ResolveFailures),
+		core.Op(ops.AdvanceBulkRepair, "advance_bulk_repair", decodeBulkAdvance, nil, execute(m, (*work).advanceBulk)).Since(feature.ResolveFailures).SinceFor(levelOfBulkAdvance),
 		core.Op(ops.SetRunRules, "set_run_rules", decodeSetRules, nil, execute(m, (*work).setRules)).Since(feature.RunKeys),
 	}
 }
@@ -185,6 +186,9 @@ func levelOfRecord(r *record) uint32 {
 }
 
 func levelOfReset(o resetOp) uint32 {
+	if o.hasDecisions() {
+		return feature.RepairRisks
+	}
 	if o.retry != nil || len(o.attributes)+len(o.spawns) > 0 {
 		return feature.RetryContinues
 	}

@@ -197,12 +197,15 @@ func (w *work) dismiss(o noteOp) ([]byte, error) {
 	if r.marked(markDismissed) || r.marked(markResolved) && !marks {
 		return changed(r), nil
 	}
+	if marks {
+		r.marks |= markDismissed
+	}
 	r.marks |= markResolved
 	if marks {
 		r.marks |= markDismissed
 	}
 	r.dirty = true
-	note := "dismissed by " + w.principal()
+	note := dismissedBy + w.principal()
 	if len(o.note) > 0 {
 		note += ": " + string(o.note)
 	}

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"time"
 
@@ -66,6 +67,8 @@ type repairRow struct {
 	Text    string
 	Pill    status
 	Reached uint64
+	Reasons []explain.LeftRuns
+	Again   []any // the arguments of a retry that accepts risks; nil: it has skipped no run
 }
 
 func loadFailures(v *visit) (_ any, err error) {
@@ -80,6 +83,7 @@ func loadFailures(v *visit) (_ any, err error) {
 	}
 	p.Complete, p.Repairs = f.Complete, repairRows(f.Repairs)
 	p.Forgotten = f.Forgotten
+	explainRepairs(v, p.Repairs)
 	p.List = listFrame{TimeLabel: "Last failure", Query: v.query, Path: v.request.URL.Path}
 	var within timeRange
 	within, p.List.Err = timeRangeOf(v.query)
@@ -184,7 +188,7 @@ func onlyGroup(f client.Failures, workflow string) (client.FailureGroup, bool) {
 func repairRows(repairs []workflows.BulkProgress) (rows []repairRow) {
 	ended := 0
 	for _, p := range repairs {
-		row := repairRow{p, explain.BulkText(p), status{string(p.State), "warn"}, p.Total - p.Left}
+		row := repairRow{BulkProgress: p, Text: explain.BulkText(p), Pill: status{string(p.State), "warn"}, Reached: p.Total - p.Left}
 		if p.State == workflows.BulkRunning {
 			row.Pill.Tone = "busy"
 			rows = append(rows, row)
@@ -199,4 +203,23 @@ func repairRows(repairs []workflows.BulkProgress) (rows []repairRow) {
 		}
 	}
 	return rows
+}
+
+// explainRepairs says why the last repair of each group has left runs. A preview may wait for a worker, but the page must not.
+func explainRepairs(v *visit, rows []repairRow) {
+	ctx, cancel := context.WithTimeout(v.ctx, time.Second)
+	defer cancel()
+	for i := range rows {
+		row := &rows[i]
+		superseded := slices.ContainsFunc(rows[:i], func(newer repairRow) bool { return newer.Workflow == row.Workflow && newer.Group == row.Group })
+		if superseded || row.State == workflows.BulkRunning {
+			continue
+		}
+		row.Reasons = explain.WhyLeft(ctx, v.client, row.BulkProgress)
+		if row.Skipped.Risks() != 0 {
+			for name, values := range afterBulk(row.BulkProgress) {
+				row.Again = append(row.Again, name, values[0])
+			}
+		}
+	}
 }

@@ -173,7 +173,8 @@ func loadRun(v *visit) (any, error) {
 	if h.Paused && t.Pause != nil {
 		p.Diagnosis = t.Pause.Diagnose(h.Run)
 	}
-	p.MayRetry, p.Waits = h.Latest && explain.AdviseRetry(v.ctx, v.client, h.Run).Possible, t.Waits(h.Run)
+	advice := explain.AdviseRetry(v.ctx, v.client, h.Run)
+	p.MayRetry, p.Waits = advice.Possible || len(advice.Risks) > 0, t.Waits(h.Run)
 	v.Still = p.LineErr == nil && (h.Next != 0 || h.Status == workflows.Completed)
 	chosen, err := numberOf(v.query, "item")
 	p.show(int(min(chosen, uint64(len(t.Items)))))

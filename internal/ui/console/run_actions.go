@@ -153,18 +153,20 @@ func askReset(v *visit, a url.Values) (dialog, error) {
 		return dialog{}, err
 	}
 	preview, err := explain.OrAllWork(v.client.PreviewReset(v.ctx, run, client.Reset{Revision: event.Revision(revision), DropSignals: true}))
-	return dialog{
+	d := dialog{
 		Title: "Reset " + run.ID + " to event " + a.Get("revision"), Harmful: true,
 		Text: "A new run keeps the history up to this event, and does everything after it again, even steps that run at most once. " +
 			"If this run is open, it is terminated. " + explain.ResetMakesIDs,
 		Repeats: preview.Repeats,
 		Fields:  []field{noteField, {Name: "drop-signals", Label: "Do not deliver later signals again", Check: true}},
-	}, err
+	}
+	d.askRisks(preview, workflows.RiskRepeat)
+	return d, err
 }
 
 func resetCommand(a url.Values) string {
 	return onRun("reset", a).Flag("revision", a.Get("revision")).Flag("reason", a.Get("note")).
-		Switch("drop-signals", a.Get("drop-signals") != "").String()
+		Flag("accept", acceptedIn(a).String()).Switch("drop-signals", a.Get("drop-signals") != "").String()
 }
 
 func resetRun(v *visit, a url.Values, run client.RunID, _ uint64) (outcome, error) {
@@ -172,6 +174,8 @@ func resetRun(v *visit, a url.Values, run client.RunID, _ uint64) (outcome, erro
 	if err != nil {
 		return outcome{}, err
 	}
-	next, err := v.client.ResetRun(v.ctx, run, client.Reset{Revision: event.Revision(revision), Reason: a.Get("note"), DropSignals: a.Get("drop-signals") != ""})
+	next, err := v.client.ResetRun(v.ctx, run, client.Reset{
+		Revision: event.Revision(revision), Reason: a.Get("note"), DropSignals: a.Get("drop-signals") != "", Accept: acceptedIn(a), Strict: a.Has(strictField.Name),
+	})
 	return outcome{Text: run.ID + " goes on as a new run.", Go: runLink(next)}, err
 }

@@ -23,13 +23,13 @@ func previewRetry(v *visit, run client.RunID, d *dialog) error {
 	if err != nil {
 		return err
 	}
-	var p client.RepairPreview
-	if r.Status == workflows.Failed {
-		p, err = explain.OrAllWork(v.client.PreviewRetry(v.ctx, r.RunID, client.RunRetry{}))
+	p, err := explain.RetryPreviewer(v.ctx, v.client, r, client.RunRetry{}).WithAllRisks(0)
+	if _, kinds := p.Unaccepted(0); kinds != 0 {
+		d.Text = "This retry has a risk. Check what has happened before you accept it."
+	} else if r.Status == workflows.Failed {
 		d.Text += " " + explain.RetryKeepsIDs
-	} else {
-		p, err = explain.PreviewPaused(v.ctx, v.client, r, client.RunRetry{})
 	}
+	d.askRisks(p, 0)
 	d.Repeats = p.Repeats
 	for _, line := range p.Warnings {
 		d.Text += " Warning: " + line + "."
@@ -46,7 +46,7 @@ func previewRetry(v *visit, run client.RunID, d *dialog) error {
 
 // retryOf reads the fields of a retry's dialog. It also returns the results as NAME=JSON.
 func retryOf(a url.Values) (with client.RunRetry, results []string) {
-	with = client.RunRetry{Note: a.Get("note"), Results: map[string]string{}}
+	with = client.RunRetry{Note: a.Get("note"), Results: map[string]string{}, Accept: acceptedIn(a), Strict: a.Has(strictField.Name)}
 	for _, key := range slices.Sorted(maps.Keys(a)) {
 		value := strings.TrimSpace(a.Get(key))
 		if name, ok := strings.CutPrefix(key, repeatField); ok && value != "" {

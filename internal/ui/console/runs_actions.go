@@ -27,6 +27,8 @@ const (
 	// batchTime is for how long a change of many runs begins new pages. The reader can then go on.
 	batchTime  = 10 * time.Second
 	runsAtOnce = 16
+	// riskyRunsOffered is how many skipped runs the next dialog offers to retry. Their ids stand in its address.
+	riskyRunsOffered = 100
 )
 
 // runChange is a change of the runs that the arguments name: some by "run", all that match "filter", or
@@ -36,24 +38,20 @@ type runChange struct {
 	flag             string // of the command, for the note; empty: there is no note
 	bulk             string // the command for a group; empty: there is none
 	harmful          bool
-	do               func(c *client.Client, ctx context.Context, run client.RunID, note string) error
+	do               func(c *client.Client, ctx context.Context, run client.RunID, note string) error // nil for a retry
 	needless         func(client.Run) string
 }
 
 var runChanges = []runChange{
 	{verb: "retry", bulk: "workflow retry-all", done: "Retried", flag: "note", needless: explain.NeedsNoRetry,
-		text: "The failed steps get all their attempts again. A paused run goes on. A failed run goes on as a new run that keeps its results and effect ids.",
-		do: func(c *client.Client, ctx context.Context, run client.RunID, note string) error {
-			_, err := explain.Retry(ctx, c, run, client.RunRetry{Note: note})
-			return err
-		}},
+		text: "The failed steps get all their attempts again. A paused run goes on. A failed run goes on as a new run that keeps its results and effect ids."},
 	{verb: "retry-now", bulk: "workflow retry-all", done: "Retried", needless: func(client.Run) string { return "no step waits for its next attempt" },
 		text: "Steps that wait for their next attempt make it at once.",
 		do: func(c *client.Client, ctx context.Context, run client.RunID, _ string) error {
 			return c.RetryStep(ctx, run, 0)
 		}},
 	{verb: "dismiss", bulk: "workflow dismiss-all", done: "Dismissed", flag: "note", do: (*client.Client).DismissRun, needless: explain.NeedsNoDismissal,
-		text: "A dismissed run no longer counts as an unresolved failure. It keeps its status, and can still be retried."},
+		text: "A dismissed run no longer counts as an unresolved failure. It keeps its status, and a retry asks first."},
 	{verb: "pause", done: "Paused", flag: "note", do: (*client.Client).PauseRun,
 		text: "Running steps finish. No new step starts, and signals and timers wait until you resume."},
 	{verb: "resume", done: "Resumed", flag: "note", do: (*client.Client).ResumeRun,
@@ -115,7 +113,7 @@ func selectedRuns(a url.Values) (runs []client.RunID, err error) {
 
 func (ch runChange) ask(v *visit, a url.Values) (dialog, error) {
 	if b, ok := ch.bulkOf(a); ok {
-		return ch.askBulk(v, b)
+		return ch.askBulk(v, b, a.Get("after"))
 	}
 	runs, err := selectedRuns(a)
 	if err != nil {
@@ -145,15 +143,22 @@ func (ch runChange) ask(v *visit, a url.Values) (dialog, error) {
 		if ch.verb == "retry" {
 			err = previewRetry(v, runs[0], &d)
 		}
+	default:
+		var risks workflows.Risks
+		err = risks.UnmarshalText([]byte(a.Get("risks")))
+		d.Text = cmp.Or(a.Get("so-far"), d.Text)
+		for kind := range risks.Kinds() {
+			d.askRisk(kind, sentence(explain.RiskMeaning[kind])+".")
+		}
 	}
 	return d, err
 }
 
 func (ch runChange) command(a url.Values) string {
 	if b, ok := ch.bulkOf(a); ok {
-		return shell.Edri(ch.bulk, b.Workflow).Flag("group", b.Group).Flag("note", a.Get("note")).String()
+		return shell.Edri(ch.bulk, b.Workflow).Flag("group", b.Group).Flag("accept", b.Accept.String()).Flag("note", a.Get("note")).String()
 	}
-	c := withFlags(shell.Edri("workflow "+strings.Replace(ch.verb, "-", " --", 1)), a, "filter", "cursor")
+	c := withFlags(shell.Edri("workflow "+strings.Replace(ch.verb, "-", " --", 1)), a, "filter", "cursor").Flag("accept", acceptedIn(a).String())
 	runs := a["run"]
 	if len(runs) > 1 {
 		return "printf '%s\\0' " + shell.Words(runs...) + " | xargs -0 -n 1 " + c.Flag(ch.flag, a.Get("note")).String() + " --"
@@ -181,6 +186,11 @@ func (ch runChange) change(v *visit, a url.Values) (outcome, error) {
 		return outcome{Text: "Retried " + runs[0].ID + "."}, err
 	case len(runs) == 1:
 		return outcome{Text: ch.done + " " + runs[0].ID + "."}, ch.do(v.client, v.ctx, runs[0], note)
+	}
+	if ch.verb == "retry" {
+		ch.do = func(c *client.Client, ctx context.Context, run client.RunID, note string) error {
+			return explain.RetryOneOfMany(ctx, c, run, client.RunRetry{Note: note, Accept: acceptedIn(a)})
+		}
 	}
 	var count runTally
 	one := func(ctx context.Context, run client.RunID) error {
@@ -214,7 +224,10 @@ func (ch runChange) change(v *visit, a url.Values) (outcome, error) {
 type runTally struct {
 	mu                    sync.Mutex
 	done, skipped, failed int
-	first                 error // of the first run that failed
+	first                 error          // of the first run that failed
+	risky                 []client.RunID // runs that were skipped for a risk
+	risks                 workflows.Risks
+	why                   string // of the first risky run
 }
 
 func (t *runTally) add(run client.RunID, err error) {
@@ -224,6 +237,8 @@ func (t *runTally) add(run client.RunID, err error) {
 	switch {
 	case err == nil:
 		t.done++
+	case errors.As(err, &skipped) && skipped.Risks != 0:
+		t.risky, t.risks, t.why = append(t.risky, run), t.risks|skipped.Risks, cmp.Or(t.why, skipped.Why)
 	case errors.As(err, &skipped):
 		t.skipped++
 	default:
@@ -239,6 +254,9 @@ func (t *runTally) text(done string) string {
 	if t.skipped > 0 {
 		text += " " + number(t.skipped) + " did not need it."
 	}
+	if len(t.risky) > 0 {
+		text += fmt.Sprintf(" Skipped %s with a risk, such as this: %s.", plural(len(t.risky), "run"), t.why)
+	}
 	if t.failed > 0 {
 		text += fmt.Sprintf(" %s gave an error, such as %v", number(t.failed), t.first)
 	}
@@ -249,7 +267,14 @@ func (t *runTally) outcome(done string) (outcome, error) {
 	if t.failed > 0 {
 		return outcome{}, event.Errorf(event.CodeOf(t.first), "%s", t.text(done))
 	}
-	return outcome{Text: t.text(done)}, nil
+	if len(t.risky) == 0 {
+		return outcome{Text: t.text(done)}, nil
+	}
+	again := url.Values{"risks": {t.risks.String()}, "so-far": {t.text(done)}}
+	for _, run := range t.risky[:min(len(t.risky), riskyRunsOffered)] {
+		again.Add("run", fmt.Sprintf("%s/%d", run.ID, run.Number))
+	}
+	return outcome{Text: t.text(done), Next: ask("runs.retry", again)}, nil
 }
 
 func runLink(run client.RunID) string { return link("run", "id", run.ID, "number", run.Number) }

@@ -33,6 +33,8 @@ type RetryAdvice struct {
 	Possible  bool
 	Undecided []client.UndecidedWork // which the retry must name
 	Refusal   string                 // why the cluster refuses it
+	// Risks are those of a possible retry. With a Refusal, accepting them makes the retry possible.
+	Risks []workflows.Risk
 }
 
 // AdviseRetry asks the cluster, so that nobody is advised a retry that is then refused.
@@ -43,9 +45,10 @@ func AdviseRetry(ctx context.Context, c *client.Client, r client.Run) RetryAdvic
 	p, err := c.PreviewRetry(ctx, r.RunID, client.RunRetry{})
 	switch {
 	case err == nil:
-		return RetryAdvice{Possible: true, Undecided: p.Undecided}
+		return RetryAdvice{Possible: true, Undecided: p.Undecided, Risks: p.Risks}
 	case event.CodeOf(err) == event.CodeCheckFailed:
-		return RetryAdvice{Refusal: event.AsError(err).Message}
+		p, _ = c.PreviewRetry(ctx, r.RunID, client.RunRetry{Accept: workflows.AllRisks}) // it is empty if that is refused too
+		return RetryAdvice{Refusal: event.AsError(err).Message, Risks: p.Risks}
 	}
 	return RetryAdvice{}
 }

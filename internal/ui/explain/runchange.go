@@ -11,7 +11,10 @@ import (
 
 // SkippedError says that a run which matches a filter needs no change. It is no failure: a filter finds
 // changed runs again, and a run can end after it was listed.
-type SkippedError struct{ Why string }
+type SkippedError struct {
+	Why   string
+	Risks workflows.Risks // for which it was skipped; 0: it does not need the change
+}
 
 // Error implements error.
 func (e *SkippedError) Error() string { return e.Why }
@@ -25,18 +28,18 @@ func SkipIfNeedless(ctx context.Context, c *client.Client, run client.RunID, ref
 	}
 	switch event.CodeOf(refusal) {
 	case event.CodeRunEnded:
-		return &SkippedError{"it has ended"}
+		return &SkippedError{Why: "it has ended"}
 	case event.CodeCheckFailed, event.CodeNotFound: // these have several causes, so ask the run
 	default:
 		return refusal
 	}
 	r, err := c.Run(ctx, run, client.Linearizable)
 	if event.CodeOf(err) == event.CodeNotFound {
-		return &SkippedError{"it is forgotten"}
+		return &SkippedError{Why: "it is forgotten"}
 	}
 	if err == nil && needless != nil {
 		if why := needless(r); why != "" {
-			return &SkippedError{why}
+			return &SkippedError{Why: why}
 		}
 	}
 	return refusal
@@ -75,6 +78,10 @@ func RunName(r client.RunID) string { return fmt.Sprintf("%s/%d", Printable(r.ID
 func Retry(ctx context.Context, c *client.Client, run client.RunID, with client.RunRetry) (client.RunID, error) {
 	r, err := c.Run(ctx, run, client.Linearizable)
 	if err != nil {
+		return client.RunID{}, err
+	}
+	if r.Status != workflows.Failed && (with.Strict || with.Accept != 0) {
+		_, err := c.RetryFailedRunWith(ctx, r.RunID, with)
 		return client.RunID{}, err
 	}
 	if r.Status != workflows.Failed && with.Step == "" && len(with.Results) == 0 {

@@ -1,0 +1,138 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/workflows"
+)
+
+const riskHelp = `
+
+A repair may have these risks:
+  repeat    work gets a new idempotency key, or an at-most-once step runs again
+  undone    finished work is kept, although a refund or a cleanup may have undone it
+  decided   a dismissal, a cancel or the answer to an update is overruled
+  replaced  a parent or a later run may have done the work
+  unknown   edri cannot judge a part of the history
+A repair of many runs skips each run with a risk that --accept does not name.`
+
+const singleRiskHelp = riskHelp + `
+For one run, a terminal asks you first. A script gets a warning, or with --strict an error.`
+
+// acceptFlag is the value of --accept.
+type acceptFlag struct{ *workflows.Risks }
+
+func (f acceptFlag) Type() string { return "risks" }
+
+func (f acceptFlag) Set(text string) error {
+	var more workflows.Risks
+	err := more.UnmarshalText([]byte(text))
+	*f.Risks |= more
+	return err
+}
+
+func acceptVar(cmd *cobra.Command, accept *workflows.Risks) {
+	cmd.Flags().Var(acceptFlag{accept}, "accept", "take these risks: "+strings.Join(workflows.AllRisks.Names(), ", "))
+}
+
+// riskFlags decides about the risks of a retry or a reset.
+type riskFlags struct {
+	app     *app
+	cmd     *cobra.Command
+	accept  workflows.Risks
+	implied workflows.Risks // by the command
+	strict  bool
+	dryRun  bool
+}
+
+func (f *riskFlags) register(cmd *cobra.Command) {
+	f.cmd = cmd
+	acceptVar(cmd, &f.accept)
+	cmd.Flags().BoolVar(&f.strict, "strict", false, "refuse a risk that --accept does not name")
+	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "only list the risks and the work that would be repeated")
+}
+
+func (f *riskFlags) many() bool { return f.cmd.Flags().Changed("filter") }
+
+func (f *riskFlags) asks() bool { return !f.many() && !f.strict && !f.dryRun && f.app.canAsk() }
+
+// patient lifts the command's deadline if a person may have to think. Each call keeps its own.
+func (f *riskFlags) patient(ctx context.Context) context.Context {
+	if f.asks() {
+		return f.app.ctx
+	}
+	return ctx
+}
+
+// riskChoice is how one run is repaired.
+type riskChoice struct {
+	preview client.RepairPreview
+	accept  workflows.Risks
+	strict  bool
+}
+
+// choose previews a repair, and asks the person or skips the run if it has a risk.
+func (f *riskFlags) choose(ctx context.Context, preview explain.Previewer) (c riskChoice, err error) {
+	many, asks := f.many(), f.asks()
+	c = riskChoice{accept: f.accept, strict: f.strict}
+	if asks {
+		c.preview, err = preview.WithAllRisks(f.accept)
+	} else {
+		c.preview, err = preview(f.accept)
+	}
+	if err != nil || f.dryRun {
+		return c, err
+	}
+	// A risk that comes after the preview must not slip through.
+	c.strict = c.strict || (many || asks) && c.preview.ChecksRisks
+	switch left, kinds := c.preview.Unaccepted(f.accept | f.implied); {
+	case kinds == 0, len(c.preview.Undecided) > 0: // the repair's refusal names that work
+	case many:
+		err = explain.SkipForRisks(left)
+	case asks:
+		c.accept |= kinds
+		err = f.app.askToTake(ctx, left)
+	}
+	return c, err
+}
+
+func (a *app) canAsk() bool {
+	keyboard, ok := a.stdin.(io.Writer)
+	return ok && onTerminal(keyboard) && onTerminal(unfiltered(a.stderr))
+}
+
+func (a *app) askToTake(ctx context.Context, risks []workflows.Risk) error {
+	for _, risk := range risks {
+		fmt.Fprintf(a.stderr, "risk %s: %s\n", risk.Kind, printable(risk.Why))
+	}
+	fmt.Fprint(a.stderr, "Go on? [y/N] ")
+	answer := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(a.stdin).ReadString('\n') // an error means no
+		answer <- strings.ToLower(strings.TrimSpace(line))
+	}()
+	select {
+	case <-ctx.Done():
+	case said := <-answer:
+		if said == "y" || said == "yes" {
+			return nil
+		}
+	}
+	return errors.New("the run is unchanged")
+}
+
+// writeSkipped says why a bulk repair has left runs.
+func (a *app) writeSkipped(ctx context.Context, c *client.Client, p workflows.BulkProgress) {
+	for _, left := range explain.WhyLeft(ctx, c, p) {
+		fmt.Fprintln(a.stderr, printable(left.Text))
+	}
+}

@@ -1,0 +1,126 @@
+package engine
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+)
+
+// A run that starts over repeats all its work under new ids, and so do the runs that it has started. A history
+// does not say what a compensation has undone, so all of that work is at risk.
+
+// startOver plans the retry of a run that has reacted to its failure, and so cannot go on from there.
+func (p *planner) startOver(r *run, refusal error) error {
+	work := new(begunWork)
+	if _, err := p.readBegun(r, work); err != nil {
+		return err
+	}
+	if err := p.need(workflows.RiskRepeat, r, "run %s can only start over, so %s", r.id, work); err != nil {
+		return event.Errorf(event.CodeCheckFailed, "%s. In a retry, %s", event.AsError(refusal).Message, event.AsError(err).Message)
+	}
+	for _, name := range work.once {
+		p.mustName(name, fmt.Sprintf("run %s would start over, but its step %s runs at most once, and may have taken effect", r.id, name))
+	}
+	return p.planReset(r, r.history[0].From, false, nil)
+}
+
+// restartChild plans that a child starts afresh. The person decides if that may repeat an at-most-once step.
+func (p *planner) restartChild(parent *run, open *openWork, o *operation, child *run, because string) (keptWork, error) {
+	var work begunWork
+	if err := p.readChild(parent, o, &work); err != nil {
+		return keptWork{}, err
+	}
+	if len(work.once) > 0 {
+		why := fmt.Sprintf("%s and would start again, but its step %s runs at most once, and may have taken effect", because, work.once[0])
+		return p.decideChild(parent, open, o, why), nil
+	}
+	if !p.names(parent, o) {
+		p.risk(workflows.RiskRepeat, child, "the child %s %s and would start over, so %s", o.name, because, &work)
+	}
+	return p.afresh(o, because), nil
+}
+
+// begunWork is what a run and its descendants have begun.
+type begunWork struct {
+	steps []string        // the first few
+	once  []string        // at-most-once steps that the person has not named
+	read  map[uint64]bool // runs
+}
+
+func (w *begunWork) add(o *operation, named []string) {
+	const most = 5
+	if o.sort == sortStep && len(w.steps) < most && !slices.Contains(w.steps, o.name) {
+		w.steps = append(w.steps, o.name)
+	}
+	if (o.unknown || o.once && o.succeeded) && !slices.Contains(named, o.name) && !slices.Contains(w.once, o.name) {
+		w.once = append(w.once, o.name)
+	}
+}
+
+func (w *begunWork) String() string {
+	switch len(w.steps) {
+	case 0:
+		return "its work would run again with new idempotency keys"
+	case 1:
+		return "the step " + w.steps[0] + " would run again with a new idempotency key"
+	}
+	return "steps such as " + strings.Join(w.steps, ", ") + " could run again with new idempotency keys"
+}
+
+// readBegun adds the work of a run and its descendants, and returns the number of the run that it continues.
+func (p *planner) readBegun(r *run, work *begunWork) (before uint64, _ error) {
+	all, err := readOpenWork(p.v, r, r.history[len(r.history)-1].To, nil)
+	if err != nil {
+		return 0, err
+	}
+	for _, o := range all.sorted() {
+		work.add(o, p.ask.Repeat)
+		switch o.sort {
+		case sortChild:
+			err = p.readChild(r, o, work)
+		case sortSpawn:
+			err = p.readChain(r, o.run, work)
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+	return all.continues, nil
+}
+
+// readChild adds the work of a child that starts over, and the risks of overruling decisions about it.
+func (p *planner) readChild(parent *run, o *operation, work *begunWork) error {
+	child, err := p.childOf(parent, o)
+	if err != nil || child == nil {
+		if !o.refused {
+			p.risk(workflows.RiskUnknown, parent, "the child %s is forgotten, and would repeat work that is no longer known", o.name)
+		}
+		return err
+	}
+	if err := p.checkChildDecisions(o, child); err != nil {
+		return err
+	}
+	return p.readChain(parent, child.number, work)
+}
+
+// readChain adds the work of a run that maker has started, and of the runs that it continues.
+func (p *planner) readChain(maker *run, number uint64, work *begunWork) error {
+	for number != 0 && !work.read[number] {
+		if work.read == nil {
+			work.read = map[uint64]bool{}
+		}
+		work.read[number] = true
+		r, err := ifKnown(viewRun(p.v, number))
+		if r == nil {
+			p.risk(workflows.RiskUnknown, maker, "run %s has started a run that is forgotten, and would repeat work that is no longer known", maker.id)
+			return err
+		}
+		if number, err = p.readBegun(r, work); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,261 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/workflows"
+)
+
+// The planner finds a way to go on. This file judges the finished plan of each run, and does not trust the
+// planner: every event that the plan cuts off or forgets is carried over, is harmless, or is a risk.
+
+// harmless has the kinds of events that say nothing about the world outside, or that the code makes again.
+var harmless = map[string]bool{
+	workflows.KindStarted: true, workflows.KindCalled: true, workflows.KindIDsRecorded: true, workflows.KindInputChanged: true,
+	workflows.KindVersionMarked: true, workflows.KindAttributesSet: true, workflows.KindMoved: true, workflows.KindReset: true,
+	workflows.KindPaused: true, workflows.KindResumed: true, workflows.KindRetryRequested: true, workflows.KindWorkerLost: true,
+	workflows.KindTimerSet: true, workflows.KindTimerFired: true, workflows.KindTimerCanceled: true,
+	workflows.KindEventAwaited: true, workflows.KindEventDropped: true, workflows.KindRequestDropped: true,
+	workflows.KindPermitAsked: true, workflows.KindPermitGranted: true, workflows.KindPermitRefused: true, workflows.KindPermitDropped: true,
+	workflows.KindStepHeartbeat: true, workflows.KindChildCanceled: true, workflows.KindUnhandled: true,
+	workflows.KindCompleted: true, workflows.KindFailed: true, workflows.KindCanceled: true, workflows.KindContinued: true, workflows.KindTimedOut: true,
+
+	// Every plan carries the signals, unless a person drops them.
+	workflows.KindSignal: true,
+	// checkDecisions judges these by the run's rows, which also know a cancel that the code has not seen.
+	workflows.KindCancelRequested: true, workflows.KindTerminated: true,
+}
+
+// maxRisks bounds the risks of one kind in a plan.
+const maxRisks = 50
+
+// risk adds a risk. It refuses only a strict repair.
+func (p *planner) risk(kind workflows.Risks, r *run, format string, args ...any) workflows.Risk {
+	risk := workflows.Risk{Kind: kind, Run: string(r.id), Why: fmt.Sprintf(format, args...)}
+	if alike, _ := (^kind).Left(p.plan.Risks); len(alike) < maxRisks && !slices.Contains(alike, risk) {
+		p.plan.Risks = append(p.plan.Risks, risk)
+	}
+	return risk
+}
+
+// need adds a risk, and returns a refusal unless the person has accepted it.
+func (p *planner) need(kind workflows.Risks, r *run, format string, args ...any) error {
+	return p.ask.Accept.Check([]workflows.Risk{p.risk(kind, r, format, args...)})
+}
+
+// cutCheck judges the plan of one run.
+type cutCheck struct {
+	*planner
+	r       *run
+	op      *resetOp
+	open    *openWork
+	cleanup []string        // steps that the planner has asked about
+	carried map[uint64]bool // operations that a retry goes on with
+
+	updates  []acceptedUpdate
+	finished string // the last work that the plan keeps as done
+	// stop is the first failure or cancel that is cut off. asked counts the operations before it.
+	stop     string
+	asked    uint64
+	reaction bool // new work has followed the stop
+	// The errors of the failures that the plan keeps, and whether it keeps a cancel.
+	keptErrors []string
+	keptCancel bool
+	end        []byte // the data of the run's last event, if its code has ended it
+}
+
+type acceptedUpdate struct {
+	id, name           string
+	kept, answerIsKept bool
+}
+
+// checkRisks adds the risks of one run's retry or reset. It also tells apply which decisions it has seen.
+func (p *planner) checkRisks(r *run, op *resetOp, open *openWork, cleanup []string) error {
+	c := cutCheck{planner: p, r: r, op: op, open: open, cleanup: cleanup, carried: map[uint64]bool{}}
+	if op.retry != nil {
+		for _, k := range op.retry.work {
+			c.carried[k.seq] = true
+		}
+		for _, e := range op.retry.entries {
+			c.carried[numberOf(e.data, "seq")] = true
+		}
+	}
+	for _, child := range op.children {
+		c.carried[numberOf(child, "seq")] = true
+	}
+	if err := eachEvent(p.v, r, c.add); err != nil {
+		return err
+	}
+	seen := c.checkUpdates()
+	seen.dismissed, seen.canceling = r.marked(markDismissed), r.is(flagCanceling)
+	seen.older = p.older && p.depth == 0
+	if p.v.Feature >= feature.RepairRisks {
+		op.decisions = seen
+	}
+	if op.retry == nil {
+		c.checkUndone()
+		if err := c.checkRepeats(); err != nil {
+			return err
+		}
+	}
+	if p.depth > 0 {
+		return nil // only the parent knows who has canceled its child
+	}
+	return p.checkDecisions(r, c.keptCancel || op.retry != nil && op.retry.flags&planCanceling != 0)
+}
+
+func (c *cutCheck) add(at event.Revision, e *event.Event) error {
+	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
+	kept := uint64(at) <= c.op.revision && !slices.Contains(c.op.failures, uint64(at))
+	switch {
+	case ends[kind]:
+		c.end = clone(e.Data)
+	case kind == workflows.KindCancelRequested && kept:
+		c.keptCancel = true
+	case kind == workflows.KindCancelRequested:
+		c.stop = cmp.Or(c.stop, "its cancel")
+	case kind == workflows.KindUpdate:
+		c.updates = append(c.updates, acceptedUpdate{id: textIn(e.Data, "id"), name: textIn(e.Data, "name"), kept: kept})
+	case kind == workflows.KindUpdateCompleted:
+		id := textIn(e.Data, "id")
+		for i := range c.updates {
+			c.updates[i].answerIsKept = c.updates[i].answerIsKept || kept && c.updates[i].id == id
+		}
+	case harmless[kind]:
+	case outcomes[kind], openings[kind] != "":
+		c.addWork(at, kind, e.Data, kept)
+	case !kept:
+		c.risk(workflows.RiskUnknown, c.r, "the history of run %s would lose an event of the unknown kind %s", c.r.id, kind)
+	}
+	for call := range ids.CallsOf(e) { // a step under way has no other trace
+		c.addCall(call.Seq)
+	}
+	return nil
+}
+
+func (c *cutCheck) addCall(seq uint64) {
+	if c.stop == "" {
+		c.asked = max(c.asked, seq)
+	}
+	c.reaction = c.reaction || seq > c.asked
+}
+
+// addWork takes an event that begins or ends a step, a request, a child, a send or a wait.
+func (c *cutCheck) addWork(at event.Revision, kind string, data []byte, kept bool) {
+	record := readRecord(data)
+	work := "step " + record.name // the open work lacks the steps of a cleanup
+	if o := c.open.ops[record.seq]; o != nil {
+		work = o.String()
+	}
+	c.addCall(max(record.seq, record.asked))
+	failed := isFailure(kind, &record, data) && !(kept && c.open.forgotten[at])
+	done := outcomes[kind] && kind != workflows.KindStepFailed && !isFailure(kind, &record, data)
+	switch {
+	case kept && failed:
+		c.keptErrors = append(c.keptErrors, textIn(member(data, "error").raw, "message"))
+	case kept && done && kind != workflows.KindEvent:
+		c.finished = work
+	case kept:
+	case kind == workflows.KindStepResolved && member(data, "kept").kind == 0 && !c.carried[record.seq]:
+		c.risk(workflows.RiskDecided, c.r, "a person has completed the %s of run %s, and it would run again", work, c.r.id)
+	case done && c.op.retry != nil && !c.carried[record.seq] && !slices.Contains(c.cleanup, record.name):
+		c.risk(workflows.RiskUndone, c.r, "run %s would forget its finished %s, which may have undone earlier work", c.r.id, work)
+	}
+	if failed && !kept && !c.open.forgotten[at] {
+		c.stop = cmp.Or(c.stop, "the failure of the "+work)
+	}
+}
+
+// checkUpdates finds the updates whose callers have an answer that the new run does not stand by. The end of
+// a run answers all its open updates with an error.
+func (c *cutCheck) checkUpdates() *decisions {
+	seen := new(decisions)
+	for _, u := range c.updates {
+		switch {
+		case u.answerIsKept:
+		case u.kept || c.op.retry != nil:
+			seen.reopened = append(seen.reopened, u.id)
+			c.risk(workflows.RiskDecided, c.r, "the update %s of run %s would be carried out, although its caller has an answer already, perhaps an error", u.name, c.r.id)
+		default:
+			seen.dropped = append(seen.dropped, u.id)
+			c.risk(workflows.RiskDecided, c.r, "run %s would forget the update %s, although its caller has an answer already", c.r.id, u.name)
+		}
+	}
+	return seen
+}
+
+// checkUndone finds a reset that keeps finished work, and cuts off the work that may have undone it.
+func (c *cutCheck) checkUndone() {
+	// If the reset keeps the reason for a compensation, the run only compensates again.
+	message := textIn(member(c.end, "error").raw, "message")
+	endsAgain := c.keptCancel || !c.reaction && slices.ContainsFunc(c.keptErrors, func(kept string) bool { return kept != "" && strings.Contains(message, kept) })
+	switch {
+	case c.finished == "" || endsAgain:
+	case member(c.end, "compensated").kind != 0:
+		c.plan.refusal = c.need(workflows.RiskUndone, c.r, "run %s would keep its work up to the %s as done, although a compensation may have undone it", c.r.id, c.finished)
+	case c.reaction:
+		c.risk(workflows.RiskUndone, c.r, "run %s would keep its work up to the %s as done, although the work after %s may have undone it", c.r.id, c.finished, c.stop)
+	}
+}
+
+// checkRepeats lists the work that a reset begins again.
+func (c *cutCheck) checkRepeats() error {
+	for _, o := range c.open.open() {
+		if c.carried[o.seq] || !o.takesEffect() {
+			continue
+		}
+		c.risk(workflows.RiskRepeat, c.r, "the %s would run again with a new idempotency key", o)
+		if o.sort != sortChild {
+			continue
+		}
+		if err := c.readChild(c.r, o, new(begunWork)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkDecisions adds a risk if a person has ended a run or its failure. cancelIsFine says that a cancel is
+// carried over, or was only the parent's.
+func (p *planner) checkDecisions(r *run, cancelIsFine bool) error {
+	dismissed, err := isDismissed(p.v, r)
+	if err != nil {
+		return err
+	}
+	end, err := outcomeOf(p.v, r.number)
+	reason := textIn(end.failure, "message")
+	switch {
+	case dismissed:
+		p.risk(workflows.RiskDecided, r, "a person has dismissed run %s, and its work would be done nevertheless", r.id)
+	case r.status == statusTerminated && reason != parentEnded && r.next == 0:
+		p.risk(workflows.RiskDecided, r, "run %s was terminated, and its work would be done nevertheless", r.id)
+	case (r.is(flagCanceling) || r.status == statusCanceled) && !cancelIsFine:
+		p.risk(workflows.RiskDecided, r, "run %s was canceled, and its work would be done nevertheless", r.id)
+	}
+	return err
+}
+
+// checkChildDecisions is checkDecisions for a child that its parent's repair revives.
+func (p *planner) checkChildDecisions(o *operation, child *run) error {
+	var cancel *log.Record
+	reason := ""
+	err := eachRecord(p.v, child, func(at *log.Record, e *event.Event) error {
+		if cancel == nil && e.Type == workflows.HistoryPrefix+workflows.KindCancelRequested {
+			cancel, reason = at, textIn(e.Data, "reason")
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	byPolicy := reason == parentEnded || reason == parentReset || cancel == nil && closePolicyOf(o) == closeCancel
+	byCode := o.cancelAt != 0 && (cancel == nil || o.cancelAt < cancel.Position)
+	return p.checkDecisions(child, byPolicy || byCode)
+}

@@ -1,0 +1,137 @@
+package workflows
+
+import (
+	"iter"
+	"math/bits"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+)
+
+// Risks is a set of the kinds of harm that a retry or a reset could do.
+type Risks uint8
+
+// The kinds of risks.
+const (
+	// RiskRepeat says that work which has begun gets another effect id, or that an at-most-once step runs again.
+	RiskRepeat Risks = 1 << iota
+	// RiskUndone says that finished work is kept, although the run may have undone it after a failure or a cancel.
+	RiskUndone
+	// RiskDecided says that a dismissal, a cancel, a person's result or the answer to an update is overruled.
+	RiskDecided
+	// RiskReplaced says that a parent or a later run may have done the work.
+	RiskReplaced
+	// RiskUnknown says that edri cannot judge a part of the history.
+	RiskUnknown
+
+	// AllRisks has all kinds.
+	AllRisks Risks = 1<<iota - 1
+)
+
+var riskNames = [...]string{"repeat", "undone", "decided", "replaced", "unknown"}
+
+// Risk is one harm that a retry or a reset could do.
+type Risk struct {
+	Kind Risks  `json:"kind"`
+	Run  string `json:"run"` // the id of the run whose work is at risk, which may be a child
+	Why  string `json:"why"` // for people
+}
+
+// ParseRisks returns the kinds with these names.
+func ParseRisks(names ...string) (set Risks, _ error) {
+	for _, name := range names {
+		i := slices.Index(riskNames[:], name)
+		if i < 0 {
+			return 0, event.Errorf(event.CodeInvalid, "accept: %+q is no risk; the risks are %s", name, strings.Join(riskNames[:], ", "))
+		}
+		set |= 1 << i
+	}
+	return set, nil
+}
+
+// Kinds yields each kind in the set.
+func (r Risks) Kinds() iter.Seq[Risks] {
+	return func(yield func(Risks) bool) {
+		for kind := RiskRepeat; kind <= RiskUnknown; kind <<= 1 {
+			if r&kind != 0 && !yield(kind) {
+				return
+			}
+		}
+	}
+}
+
+// Names returns the names of the kinds.
+func (r Risks) Names() (names []string) {
+	for kind := range r.Kinds() {
+		names = append(names, riskNames[bits.TrailingZeros8(uint8(kind))])
+	}
+	return names
+}
+
+// String joins the names with commas.
+func (r Risks) String() string { return strings.Join(r.Names(), ",") }
+
+// MarshalText implements encoding.TextMarshaler.
+func (r Risks) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (r *Risks) UnmarshalText(text []byte) (err error) {
+	*r, err = ParseRisks(strings.FieldsFunc(string(text), func(c rune) bool { return c == ',' })...)
+	return err
+}
+
+// Left returns the risks of a list that the set does not cover, and their kinds.
+func (r Risks) Left(risks []Risk) (left []Risk, kinds Risks) {
+	for _, risk := range risks {
+		if r&risk.Kind == 0 {
+			left, kinds = append(left, risk), kinds|risk.Kind
+		}
+	}
+	return left, kinds
+}
+
+// Check returns check_failed if the set does not cover all risks of a list.
+func (r Risks) Check(risks []Risk) error {
+	left, kinds := r.Left(risks)
+	if kinds == 0 {
+		return nil
+	}
+	var reasons []string
+	for kind := range kinds.Kinds() { // one example of each
+		reasons = append(reasons, left[slices.IndexFunc(left, func(risk Risk) bool { return risk.Kind == kind })].Why)
+	}
+	return event.Errorf(event.CodeCheckFailed, "%s. If that is right, add --accept %s", strings.Join(reasons, "; "), kinds)
+}
+
+// SkippedRuns are the runs that a bulk repair has skipped for one kind of risk.
+type SkippedRuns struct {
+	Runs uint64 `json:"runs"`
+	// ID and Number name the first of them. The id is empty if that run is forgotten.
+	ID     string `json:"id,omitempty"`
+	Number uint64 `json:"number,string"`
+}
+
+// Skipped counts the runs that a bulk repair has skipped, by risk. A run may count for several kinds.
+type Skipped struct {
+	Repeat   SkippedRuns `json:"repeat,omitzero"`
+	Undone   SkippedRuns `json:"undone,omitzero"`
+	Decided  SkippedRuns `json:"decided,omitzero"`
+	Replaced SkippedRuns `json:"replaced,omitzero"`
+	Unknown  SkippedRuns `json:"unknown,omitzero"`
+}
+
+// Of returns the field of one kind.
+func (s *Skipped) Of(kind Risks) *SkippedRuns {
+	return [...]*SkippedRuns{&s.Repeat, &s.Undone, &s.Decided, &s.Replaced, &s.Unknown}[bits.TrailingZeros8(uint8(kind))]
+}
+
+// Risks returns the kinds for which a run was skipped.
+func (s *Skipped) Risks() (set Risks) {
+	for kind := range AllRisks.Kinds() {
+		if s.Of(kind).Runs > 0 {
+			set |= kind
+		}
+	}
+	return set
+}
