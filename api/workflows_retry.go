@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
@@ -61,7 +62,13 @@ func (s *service) retryPaused(ctx context.Context, m *edriv1.RetryRun) (*edriv1.
 	if err != nil {
 		return nil, err
 	}
-	body, err := proto.Marshal(&edriv1.RetryRun{Id: m.Id, Number: m.Number, Note: m.Note})
+	op := &edriv1.RetryRun{Id: m.Id, Number: m.Number, Note: m.Note}
+	v := s.cfg.Node.View()
+	if v.Feature >= feature.ProtectedCalls { // below it, no pause needs an acceptance
+		op.Accept = m.Accept
+	}
+	v.Close()
+	body, err := proto.Marshal(op)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,8 @@ import (
 
 // callIDs has the hashes of a run's steps, requests, children, spawns, sent signals and delayed events.
 //
-//  1. A call that the history records keeps its hash, even if new code changes its input.
+//  1. A call that the history records keeps its hash, even if new code changes its input. For the
+//     exception, see callinputs_astray.go.
 //  2. Any other call gets ids.Call with the lowest count whose hash no call of the run has.
 //  3. After a reset, all unfinished calls get hashes from the reset's key.
 //
@@ -35,6 +36,7 @@ type callIDs struct {
 type callID struct {
 	hash  ids.Hash
 	name  uint32         // ids.NameSum
+	value uint32         // ids.RecordedCall.Value
 	input uint64         // ids.InputSum
 	at    event.Revision // where the replayed history records it; 0: nowhere
 }
@@ -42,18 +44,22 @@ type callID struct {
 // callData tells a call from the run's other calls of the same kind and name.
 type callData struct {
 	name   uint32 // ids.NameSum
+	value  uint32
 	digest ids.Hash
 }
 
-func (d *callData) id() callID { return callID{name: d.name, input: ids.InputSum(d.digest)} }
+func (d *callData) id() callID {
+	return callID{name: d.name, value: d.value, input: ids.InputSum(d.digest)}
+}
 
 // callKinds are parts of hashes, and never change.
 var callKinds = [...]string{opStep: "step", opRequest: "request", opChild: "child", opSend: "send"}
 
 // identify gives a call its hash. chosen has any id, stream or subject that the code chose.
 func (m *machine) identify(o *op, input []byte, chosen ...string) {
-	o.data = &callData{ids.NameSum(o.name), ids.CallDigest(callKinds[o.kind], o.name, input, chosen...)}
 	m.unfinished.made = append(m.unfinished.made, o.seq)
+	digest, value := ids.CallDigest(callKinds[o.kind], o.name, input, chosen...)
+	o.data = &callData{ids.NameSum(o.name), value, digest}
 	m.findShifted(o)
 	m.askInput(o)
 	m.ids.give(o)
@@ -110,6 +116,17 @@ func (c *callIDs) forget(seq uint64) {
 	clear(c.counts)
 }
 
+// release frees the hash of a call whose number new code has given to other work, so that the call finds it again.
+func (c *callIDs) release(hash ids.Hash) {
+	for _, id := range c.bySeq {
+		if id.hash == hash {
+			return
+		}
+	}
+	delete(c.taken, hash)
+	clear(c.counts)
+}
+
 // begin takes the key of the run's first event, unless the replay has read a reset already.
 func (c *callIDs) begin(s *Started) {
 	if c.key.IsZero() {
@@ -131,13 +148,19 @@ func keyOr(key, number string, at int64) ids.Hash {
 func (m *machine) readIDs(kind string, e *event.Recorded) {
 	c := &m.ids
 	for call := range ids.CallsOf(&e.Event) {
-		id := callID{call.Hash, call.Name, call.Input, e.Revision}
+		id := callID{call.Hash, call.Name, call.Value, call.Input, e.Revision}
 		m.inputs.read(call.Seq, id)
 		if o := m.ops[call.Seq]; o == nil || o.data == nil || ids.NameSum(o.name) == call.Name {
-			if old, ok := c.bySeq[call.Seq]; ok && m.followsRetriedFailure(old.at) {
-				c.replaced = append(c.replaced, old)
-			}
+			old := c.bySeq[call.Seq]
 			c.set(call.Seq, id)
+			switch {
+			case old.at == 0:
+			case m.followsRetriedFailure(old.at):
+				c.replaced = append(c.replaced, old)
+			case old.hash != id.hash:
+				c.release(old.hash)
+				m.forgetHeartbeats(call.Seq, e.Revision)
+			}
 		}
 		c.highest = max(c.highest, call.Seq)
 		m.unfinished.recorded = append(m.unfinished.recorded, id)
@@ -145,6 +168,7 @@ func (m *machine) readIDs(kind string, e *event.Recorded) {
 	if m.decoding.countedFrom == 0 && ids.BeginsCounting(&e.Event) {
 		m.decoding.countedFrom = e.Revision
 	}
+	m.inputs.protection.read(kind, e)
 	if kind == KindInputChanged {
 		m.inputs.noted = append(m.inputs.noted, identityOf(e.Data).Name)
 	}

@@ -69,7 +69,11 @@ func (m *machine) takeUnrecorded(begun uint64) (calls []ids.RecordedCall) {
 		case m.halted() && seq > begun:
 		case !m.hashed() && m.ops[seq] == nil: // an older worker may have finished thousands
 		default:
-			calls = append(calls, ids.RecordedCall{Seq: seq, Hash: id.hash, Name: id.name, Input: id.input})
+			call := ids.RecordedCall{Seq: seq, Hash: id.hash, Name: id.name, Input: id.input}
+			if o := m.ops[seq]; o != nil && o.kind == opStep && o.data != nil && m.run.Feature >= feature.ProtectedCalls {
+				call.Value = o.data.value // the history has the names of all other calls
+			}
+			calls = append(calls, call)
 		}
 	}
 	c.unrecorded = c.unrecorded[:0]

@@ -17,6 +17,9 @@ const (
 	InputChanged = "changed"
 	// InputMoved says that the code passes the recorded input of such a call to another call. The run is paused.
 	InputMoved = "moved"
+	// InputAstray says that a call without a result may lose its effect id, or leave it to other work. The run
+	// is paused until the code fits again, or a retry accepts RiskRepeat.
+	InputAstray = "astray"
 )
 
 // maxInputNotes is how many events of KindInputChanged a history gets.
@@ -35,6 +38,8 @@ type callInputs struct {
 	// displaced has the changed calls by their recorded digests.
 	displaced map[uint64]askedCall
 	noted     []string // the names that have an event of KindInputChanged
+
+	protection protection
 }
 
 type askedCall struct {
@@ -82,7 +87,8 @@ func (m *machine) compareInputs() {
 		return
 	}
 	missing := m.findMissing()
-	d := c.findMoved(c.takeAsked())
+	astray := m.findAstray()
+	d := cmp.Or(c.findMoved(c.takeAsked()), astray)
 	if c.strict {
 		d = cmp.Or(d, missing, c.firstChange())
 	}

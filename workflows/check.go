@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/edri-io/edri/internal/base/checking"
@@ -30,6 +31,8 @@ type CheckResult struct {
 	Error string `json:"error,omitempty"` // why the replay failed
 	// GoesOn says that Error is only about a changed input, which does not pause the run.
 	GoesOn bool `json:"goes_on,omitempty"`
+	// Astray says that Error is about an effect id that may go astray: InputAstray or InputMoved.
+	Astray bool `json:"astray,omitempty"`
 }
 
 const (
@@ -69,6 +72,7 @@ func (r *Runner) checkInstead(check *checking.Check) error {
 	if known == files {
 		next = returnWithin
 	}
+	results = slices.DeleteFunc(results, func(r CheckResult) bool { return checking.IsOfFailedRun(r.File) && !r.Astray })
 	bad := 0
 	for _, result := range results {
 		if result.Error != "" && !result.GoesOn {
@@ -106,6 +110,7 @@ func (r *Runner) replayFolder(dir string) (files int, results []CheckResult, err
 			result.Error = failed.Error()
 			d, ok := errors.AsType[*Divergence](failed)
 			result.GoesOn = ok && d.Input == InputChanged
+			result.Astray = ok && (d.Input == InputAstray || d.Input == InputMoved)
 		}
 		results = append(results, result)
 		return nil

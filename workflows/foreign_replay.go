@@ -64,7 +64,8 @@ func (c *foreignCode) replay(history iter.Seq2[event.Recorded, error], now time.
 func (c *foreignCode) restart() *foreignCode {
 	m := c.m
 	c.copy.Drop()
-	*m = machine{def: m.def, run: m.run, co: newCoroutines(0), ops: make(map[uint64]*op), replay: replay{undone: m.replay.undone, rules: m.replay.rules}, inputs: callInputs{strict: m.inputs.strict}}
+	inputs := callInputs{strict: m.inputs.strict, protection: m.inputs.protection}
+	*m = machine{def: m.def, run: m.run, co: newCoroutines(0), ops: make(map[uint64]*op), replay: replay{undone: m.replay.undone, rules: m.replay.rules}, inputs: inputs}
 	m.root = &scope{m: m}
 	m.code = newForeignCode(m, m.def.worker.Open())
 	return m.code

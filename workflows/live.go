@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
@@ -256,6 +257,7 @@ func (r *live) load() bool {
 	}
 	m := newMachine(r.def, r.run, r.h.cfg.StuckAfter)
 	m.inputs.strict = r.h.forgetful
+	m.inputs.protection.on = !r.h.forgetful && r.run.Feature >= feature.ProtectedCalls // else nobody could accept the pause
 	m.replay.tellForeign = func() { r.post(func() {}) }
 	r.h.watch(m)
 	if r.run.Advance > 0 {

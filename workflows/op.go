@@ -95,6 +95,9 @@ func (o *op) resolve(result json.RawMessage, err error) {
 	}
 	o.done, o.result, o.err = true, result, err
 	o.data = nil
+	if failed := o.m.inputs.protection.failed; failed != nil && err != nil {
+		failed[o.seq] = true
+	}
 	o.phase = o.m.arrivals.phase()
 	o.m.arrivals.resolved = max(o.m.arrivals.resolved, o.phase)
 	delete(o.m.ops, o.seq)

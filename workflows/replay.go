@@ -141,14 +141,20 @@ type Divergence struct {
 	Revision event.Revision `json:"revision"`
 	Recorded string         `json:"recorded"`
 	Asked    string         `json:"asked"`
-	// Input is InputChanged or InputMoved if only the inputs of calls differ.
+	// Input is InputChanged, InputMoved or InputAstray if only the digests of calls differ.
 	Input string `json:"input,omitempty"`
+	// Risk says what could happen if a person accepts an InputAstray.
+	Risk string `json:"risk,omitempty"`
 }
 
 const reasonDivergence = "divergence"
 
 func (d *Divergence) Error() string {
-	return fmt.Sprintf("the workflow's code diverges from the history at revision %d: recorded %s, asked for %s", d.Revision, d.Recorded, d.Asked)
+	text := fmt.Sprintf("the workflow's code diverges from the history at revision %d: recorded %s, asked for %s", d.Revision, d.Recorded, d.Asked)
+	if d.Risk != "" {
+		text += "; " + d.Risk
+	}
+	return text
 }
 
 // diverge halts the machine.
@@ -176,7 +182,7 @@ func open(ops []*op) []*op {
 // Check replays a recorded history with other code. It returns a *Divergence if the code asks for
 // another operation than the recorded one, or passes it another input. It returns an *Error if the code
 // panics or cannot decode a recorded value. A run can continue with the code if the error is nil,
-// or a Divergence with InputChanged.
+// or a Divergence with InputChanged. For a failed run, InputAstray says that its retry would be paused.
 func Check(d Defined, history []event.Recorded) error {
 	def := d.definition()
 	if def.err != nil {
@@ -190,6 +196,10 @@ func Check(d Defined, history []event.Recorded) error {
 	defer m.close()
 	if slices.ContainsFunc(history, func(e event.Recorded) bool { return ids.BeginsCounting(&e.Event) }) {
 		m.replay.rules = replayrules.HashedIDs // see announcesCounts
+	}
+	m.inputs.protection.on = true
+	if slices.ContainsFunc(history, func(e event.Recorded) bool { return e.Type == HistoryPrefix+KindFailed }) {
+		m.inputs.protection.failed = map[uint64]bool{}
 	}
 	events := func(yield func(event.Recorded, error) bool) {
 		for _, e := range history {
@@ -205,6 +215,11 @@ func Check(d Defined, history []event.Recorded) error {
 		return err
 	}
 	m.callLeft(time.Time{})
+	if m.halt != nil && m.halt.reason == reasonDivergence && len(m.inputs.protection.failed) > 0 {
+		if d := m.findAstray(); d != nil { // a retry cuts off the code's reaction to the failure, which may differ
+			return d
+		}
+	}
 	if m.halt != nil {
 		return m.halt.err
 	}

@@ -196,7 +196,7 @@ func (m *machine) applyStep(in input, r StepRecord) {
 	if r.Input != nil {
 		o.inputRecorded = bytes.Equal(r.Input, o.step.input)
 	}
-	if r.Heartbeat != nil {
+	if r.Heartbeat != nil && (in.at == 0 || in.at >= m.inputs.protection.renewed[o.seq]) {
 		o.heartbeat = r.Heartbeat
 	}
 	o.claims = o.claims && in.kind == KindStepHeartbeat

@@ -29,6 +29,7 @@ func TestMain(m *testing.M) {
 		"edri":    main,
 		"fulfil":  func() { workerMain(fulfilScript) },
 		"fulfil2": func() { workerMain(fulfilOtherwise) },
+		"payroll": payrollMain,
 		"shop":    shopMain,
 		"stranger": func() {
 			workerMain(workflows.Define("other", 1, func(workflows.Context, int) (int, error) { return 0, nil }))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/checking"
 	"github.com/edri-io/edri/internal/ui/explain"
 )
 
@@ -33,6 +34,9 @@ The exit code is 1 if a run could not continue: the code diverges from the histo
 panics, cannot decode a recorded value, or lacks the run's workflow. It is also 1 if the
 code passes another input to a recorded step. Such a run would continue. If you meant the
 change, such as a new field, give --allow-changed-inputs.
+
+Without --filter, PROGRAM also replays the unresolved failed runs. They fail the check only
+if a retry could give a step's effect id to other work. Other differences are warnings.
 
 --dir saves the histories as DIR/TYPE/NUMBER.jsonl. Without PROGRAM, the command only
 saves them. A test can then replay them:
@@ -77,6 +81,12 @@ output lists each run with its file and any error.
 		}
 		if len(program) == 0 {
 			return a.tellKept(runs)
+		}
+		if !cmd.Flags().Changed("filter") {
+			defer os.RemoveAll(filepath.Join(into, checking.FailedFolder))
+			if err := a.exportFailedRuns(ctx, into, limit, runs); err != nil {
+				return err
+			}
 		}
 		return a.replayWith(ctx, into, program, runs, check)
 	})

@@ -120,6 +120,7 @@ func newCheckedJSON(file, failed string, runs map[string]client.RunID) checkedJS
 // cannot go on, for programs of all. The error says how many runs could not go on.
 func (a *app) tellReplayed(dir string, replayed map[string]workflows.CheckResult, runs map[string]client.RunID, allowChanged bool) error {
 	var good, bad, changed uint64
+	var differences []string // of failed runs
 	out := newListWriter(a.stdout, a.output)
 	walk := func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || filepath.Ext(path) != ".jsonl" {
@@ -131,6 +132,12 @@ func (a *app) tellReplayed(dir string, replayed map[string]workflows.CheckResult
 		}
 		result, known := replayed[file]
 		failed := result.Error
+		if checking.IsOfFailedRun(file) && !result.Astray {
+			if failed != "" {
+				differences = append(differences, fmt.Sprintf("look at the failed run %s before you retry it: %s", runName(runs[file]), failed))
+			}
+			return nil
+		}
 		if !known {
 			failed = "the program has no code for it"
 		}
@@ -164,6 +171,7 @@ func (a *app) tellReplayed(dir string, replayed map[string]workflows.CheckResult
 	if bad > 0 {
 		return fmt.Errorf("%s cannot continue with this code, %d can", event.FormatCount(bad, "run"), good)
 	}
+	a.warnOfFailedRuns(differences)
 	if changed > 0 && !allowChanged {
 		return fmt.Errorf("%s would continue with other inputs than recorded; if you meant that, give --allow-changed-inputs", event.FormatCount(changed, "run"))
 	}

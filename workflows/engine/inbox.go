@@ -287,7 +287,7 @@ func (w *work) setPausedAs(actor string, r *run, kind string, paused bool, reaso
 
 // retry executes retry_run. It refuses a run that a person paused: nothing has failed there that
 // could be tried anew.
-func (w *work) retry(o noteOp) ([]byte, error) {
+func (w *work) retry(o retryPausedOp) ([]byte, error) {
 	r, err := w.running(o.target)
 	if err != nil {
 		return nil, err
@@ -298,7 +298,7 @@ func (w *work) retry(o noteOp) ([]byte, error) {
 	if !r.is(flagBlocked) {
 		return nil, event.Errorf(event.CodeCheckFailed, "run %s was paused by request and not by a failure: resume it", r.name())
 	}
-	if err := w.setPaused(r, workflows.KindResumed, false, o.note, nil); err != nil {
+	if err := w.setPaused(r, workflows.KindResumed, false, o.note, o.details()); err != nil {
 		return nil, err
 	}
 	w.deliverFrom(w.tx.Actor(), r, workflows.KindRetryRequested, noteData(o.note, nil))

@@ -56,6 +56,9 @@ func (p *planner) planPaused(r *run) error {
 	if len(p.ask.Results) > 0 {
 		return event.Errorf(event.CodeCheckFailed, "run %s has not failed; give its step a result with 'edri workflow complete'", r.name())
 	}
+	if why := lastPause(p.v, r).risk; why != "" {
+		p.risk(workflows.RiskRepeat, r, "%s (the run pauses again unless you accept this or deploy the earlier code)", why)
+	}
 	open, err := readOpenWork(p.v, r, r.history[len(r.history)-1].To, nil)
 	for _, o := range open.open() {
 		if o.sort == sortStep && !o.running {

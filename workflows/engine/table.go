@@ -1,8 +1,11 @@
 package engine
 
 import (
+	"bytes"
+
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
@@ -35,7 +38,8 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.TerminateRun, "terminate_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).terminate))).Spares().NeedsIn(controls),
 		core.Op(ops.PauseRun, "pause_run", decodePause, checkPause, execute(m, byID(core.Control, (*work).pause))).
 			NeedsIn(func(v *core.View, o pauseOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
-		core.Op(ops.RetryRun, "retry_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).retry))).NeedsIn(controls),
+		core.Op(ops.RetryRun, "retry_run", decodeRetryPaused, checkRetryPaused, execute(m, byID(core.Control, (*work).retry))).SinceFor(levelOfRetryPaused).
+			NeedsIn(func(v *core.View, o retryPausedOp) ([]core.Right, error) { return controls(v, o.noteOp) }),
 		core.Op(ops.RetryStep, "retry_step", decodeRetryStep, checkRetryStep, execute(m, byID(core.Control, (*work).retryStep))).Since(feature.RetryNow).
 			NeedsIn(func(v *core.View, o retryStepOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
 		core.Op(ops.ResetRun, "reset_run", decodeReset, checkReset, execute(m, byID(core.Control, (*work).reset))).SinceFor(levelOfReset).NeedsIn(rightsToReset),
@@ -150,6 +154,9 @@ func levelOfRecord(r *record) uint32 {
 	}
 	if end.expected {
 		return feature.KeepFailures
+	}
+	if bytes.Contains(r.calls, []byte(ids.ValuePrefix)) {
+		return feature.ProtectedCalls
 	}
 	if r.calls != nil || string(r.kind) == workflows.KindIDsRecorded || string(r.kind) == workflows.KindInputChanged {
 		return feature.RunKeys

@@ -142,6 +142,7 @@ type pauseEvent struct {
 	stamp  int64
 	reason string
 	fault  string // of the code, such as an exception; empty: the reason says all
+	risk   string // that a person can accept, see workflows.Divergence
 }
 
 // lastPause reads why a failure has paused a run. A damaged journal has its own alarm, and must not
@@ -168,6 +169,7 @@ func lastPause(v *core.View, r *run) pauseEvent {
 	if asked := textIn(details.raw, "asked"); asked != "" {
 		text = "the code asks for " + asked + ", but the history has " + textIn(details.raw, "recorded")
 	}
+	p.risk = textIn(details.raw, "risk")
 	p.fault = cutText(gist.Fault(p.reason, text))
 	return p
 }

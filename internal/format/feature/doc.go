@@ -230,6 +230,9 @@ const (
 	// FilterLosses makes a subscription keep a replaced filter, and adds the operation that tells how many
 	// events the new one skips.
 	FilterLosses = 6
+	// ProtectedCalls lets a history record a sum of a step's input without its name, and the risks that the
+	// retry of a paused run accepts.
+	ProtectedCalls = 6
 	// RepairRisks marks a dismissed run, lets a repair keep the answers of updates and take an older run of an
 	// id, and lets a bulk repair accept and count risks.
 	RepairRisks = 6

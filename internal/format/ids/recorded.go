@@ -1,6 +1,7 @@
 package ids
 
 import (
+	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
 	"hash/crc32"
@@ -15,17 +16,19 @@ import (
 // Spaces separate the calls:
 //
 //	SEQ:HASH:NAME:INPUT    the call's number in decimal; its hash, NameSum and InputSum in hexadecimal
+//	=VALUE                 the sum of the input alone, in hexadecimal, for the call that follows
 //
-// INPUT may be absent. The word CountsUndecoded may stand first.
+// INPUT and VALUE may be absent. VALUE is a word of its own, because older workers skip the words that they
+// do not know. The word CountsUndecoded may stand first.
 const CallsAttribute = "callids"
 
 // CountsUndecoded says that, from this event on, the history counts the values that the code could not decode.
 const CountsUndecoded = "decoded"
 
-// One attribute has at most MaxRecordedCalls, which take at most MaxRecordedBytes.
+// A worker writes at most MaxRecordedCalls into one attribute, so that it fits an event. A node takes MaxRecordedBytes.
 const (
-	MaxRecordedCalls = 1000
-	MaxRecordedBytes = 80*MaxRecordedCalls + len(CountsUndecoded)
+	MaxRecordedCalls = 800
+	MaxRecordedBytes = 80_000 + len(CountsUndecoded)
 )
 
 // RecordedCall is a call of a run's code, as the history records it.
@@ -36,6 +39,16 @@ type RecordedCall struct {
 	Name uint32
 	// Input is the InputSum; 0: it is not recorded.
 	Input uint64
+	// Value is the sum of the input alone; 0: it is not recorded. It shows whether new code has renamed a step.
+	Value uint32
+}
+
+// ValuePrefix begins the word for RecordedCall.Value.
+const ValuePrefix = "="
+
+func valueSum(input []byte) uint32 {
+	sum := sha256.Sum256(input)
+	return max(1, binary.BigEndian.Uint32(sum[:]))
 }
 
 // InputSum shortens a CallDigest. It shows whether new code passes another input.
@@ -51,6 +64,10 @@ func FormatCalls(calls []RecordedCall) string {
 		if i > 0 {
 			b = append(b, ' ')
 		}
+		if c.Value != 0 {
+			b = strconv.AppendUint(append(b, ValuePrefix...), uint64(c.Value), 16)
+			b = append(b, ' ')
+		}
 		b = strconv.AppendUint(b, c.Seq, 10)
 		b = hex.AppendEncode(append(b, ':'), c.Hash[:])
 		b = strconv.AppendUint(append(b, ':'), uint64(c.Name), 16)
@@ -64,7 +81,10 @@ func FormatCalls(calls []RecordedCall) string {
 // ValidCalls reports whether text can be the value of CallsAttribute.
 func ValidCalls(text string) bool {
 	for field := range strings.SplitSeq(text, " ") {
-		if _, ok := parseCall(field); !ok && field != CountsUndecoded {
+		if field == CountsUndecoded || parseValue(field) != 0 {
+			continue
+		}
+		if _, ok := parseCall(field); !ok {
 			return false
 		}
 	}
@@ -87,12 +107,26 @@ func callsText(e *event.Event) string {
 // ParseCalls is the inverse of FormatCalls. It skips invalid calls.
 func ParseCalls(text string) iter.Seq[RecordedCall] {
 	return func(yield func(RecordedCall) bool) {
+		var value uint32
 		for field := range strings.FieldsSeq(text) {
-			if c, ok := parseCall(field); ok && !yield(c) {
+			c, ok := parseCall(field)
+			c.Value = value
+			if ok && !yield(c) {
 				return
 			}
+			value = parseValue(field)
 		}
 	}
+}
+
+// parseValue returns 0 for any other word.
+func parseValue(field string) uint32 {
+	if text, ok := strings.CutPrefix(field, ValuePrefix); ok {
+		if value, err := strconv.ParseUint(text, 16, 32); err == nil {
+			return uint32(value)
+		}
+	}
+	return 0
 }
 
 func parseCall(field string) (RecordedCall, bool) {
@@ -109,5 +143,5 @@ func parseCall(field string) (RecordedCall, bool) {
 	seq, seqErr := strconv.ParseUint(seqText, 10, 64)
 	name, nameErr := strconv.ParseUint(nameText, 16, 32)
 	hash, ok := Parse(hashText)
-	return RecordedCall{seq, hash, uint32(name), input}, ok && seqErr == nil && nameErr == nil && inputErr == nil
+	return RecordedCall{Seq: seq, Hash: hash, Name: uint32(name), Input: input}, ok && seqErr == nil && nameErr == nil && inputErr == nil
 }

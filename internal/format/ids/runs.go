@@ -54,13 +54,14 @@ func CountedCause(key Hash, seq uint64, id []byte) string {
 }
 
 // CallDigest hashes what a run's code asks for: the kind of the call, its name, its input as JSON,
-// and any chosen id, stream or subject.
-func CallDigest(kind, name string, input []byte, chosen ...string) Hash {
-	parts := append(make([][]byte, 0, 8), []byte(kind), []byte(name), Canonical(input))
+// and any chosen id, stream or subject. It also returns a sum of the input alone, which is never 0.
+func CallDigest(kind, name string, input []byte, chosen ...string) (digest Hash, value uint32) {
+	input = Canonical(input)
+	parts := append(make([][]byte, 0, 8), []byte(kind), []byte(name), input)
 	for _, text := range chosen {
 		parts = append(parts, []byte(text))
 	}
-	return derive("digest", parts...)
+	return derive("digest", parts...), valueSum(input)
 }
 
 // Call returns the hash of a run's call. count is the number of the run's earlier calls with the digest.

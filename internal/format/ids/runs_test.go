@@ -14,12 +14,13 @@ import (
 func TestTheRecipesOfRunsNeverChange(t *testing.T) {
 	input := []byte(`{"total":7.50,"items":["l\u00e4mp",null,{"b":true,"a":1e3}]}`)
 	key := RunKey(event.Epoch{1}, []byte("invoice 7"), []byte("fulfil"), input)
-	call := Call(key, CallDigest("child", "ship", input, "chosen"), 1)
+	digest, _ := CallDigest("child", "ship", input, "chosen")
+	call := Call(key, digest, 1)
 	got := strings.Join([]string{
 		key.String(), RunKey(event.Epoch{2}, []byte("invoice 7"), []byte("fulfil"), input).String(),
 		KeylessRun(7, 9).String(), ContinuedCause(key), CountedCause(key, 2, []byte("o/1")),
 		Step("o/1", call), StartCause(call, "", 3), StartCause(call, "3", 0),
-		FormatCalls([]RecordedCall{{2, call, NameSum("ship"), InputSum(call)}}),
+		FormatCalls([]RecordedCall{{2, call, NameSum("ship"), InputSum(call), 0}}),
 	}, "\n")
 	const want = `06800d3c3d7656672377a9e584162f8e
 36001b3d4afe4f8ff557db8c8907bcc3
@@ -74,7 +75,7 @@ func FuzzCanonical(f *testing.F) {
 }
 
 func TestTheLongestListOfCallsIsReadAgain(t *testing.T) {
-	calls := slices.Repeat([]RecordedCall{{Seq: 1<<64 - 1, Hash: Hash{1}, Name: 1<<32 - 1, Input: 1<<64 - 1}}, MaxRecordedCalls)
+	calls := slices.Repeat([]RecordedCall{{Seq: 1<<64 - 1, Hash: Hash{1}, Name: 1<<32 - 1, Input: 1<<64 - 1, Value: 1<<32 - 1}}, MaxRecordedCalls)
 	text := FormatCalls(calls)
 	e := event.Event{Extensions: map[string]event.Value{CallsAttribute: event.String(text)}}
 	if got := slices.Collect(CallsOf(&e)); !ValidCalls(text) || !slices.Equal(got, calls) {

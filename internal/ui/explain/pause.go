@@ -29,6 +29,7 @@ type Pause struct {
 type pauseDetails struct {
 	Revision        event.Revision
 	Recorded, Asked string
+	Risk            string
 	Text, Stack     string
 	Reason, Signal  string
 }
@@ -94,7 +95,12 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 		row("event", fmt.Sprint(d.Revision))
 		row("recorded", d.Recorded)
 		row("asked", d.Asked)
-		mend("before that", revisionBefore(r.History, d.Revision))
+		if d.Risk == "" {
+			mend("before that", revisionBefore(r.History, d.Revision))
+			break
+		}
+		row("risk", d.Risk)
+		next = []string{fixFirst + next[0], "or accept the risk: " + on("retry").Flag("accept", workflows.RiskRepeat.String()).String()}
 	case d.Text != "":
 		row("why", gist.Fault(p.Reason, d.Text))
 		for i, line := range Frames(d.Stack) {
