@@ -61,6 +61,12 @@ func (m *machine) lacksStep(inputs []recorded) bool {
 	})
 }
 
+// forgetsLoss reports whether inputs have the loss of a worker that a retry forgets. In one call with an
+// earlier retry, the code would hear of that loss last, and it would block the step's new attempt for good.
+func (m *machine) forgetsLoss(inputs []recorded) bool {
+	return slices.ContainsFunc(inputs, func(r recorded) bool { return r.kind == KindWorkerLost && m.replay.undone[r.revision] != 0 })
+}
+
 // isFull reports whether the calls can be played before the next input is taken.
 func (t *tape) isFull(next string) bool {
 	if len(t.calls) == 0 || next == KindReset {
@@ -194,7 +200,8 @@ func (m *machine) playEnd(t *tape, now time.Time) {
 				return
 			}
 			played = called
-			if !m.lacksStep(t.inputs[begin:]) && !m.hasPassed() { // joined calls may number their steps in another order
+			// Joined calls may number their steps in another order.
+			if rest := t.inputs[begin:]; !m.lacksStep(rest) && !m.hasPassed() && !m.forgetsLoss(rest) {
 				break
 			}
 		}
