@@ -129,9 +129,8 @@ func decodeStartBulk(body []byte) (b bulk, _ error) {
 		case 4:
 			f.SetString(&b.note)
 		case 5:
-			var name string
-			f.SetString(&name)
-			kind, err := workflows.ParseRisks(name)
+			f.WantBytes()
+			kind, err := workflows.ParseRisks(string(f.Bytes))
 			f.Fail(err)
 			b.Accept |= kind
 		default:

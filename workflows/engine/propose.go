@@ -186,6 +186,9 @@ func (ask Reset) Plan(v *core.View) (Plan, error) {
 	if err := p.planReset(r, ask.Revision, ask.DropSignals, nil); err != nil {
 		return Plan{}, err
 	}
+	if r.parent != 0 && r.status == statusCompleted {
+		p.plan.Warnings = append(p.plan.Warnings, fmt.Sprintf("the parent of run %s keeps its first result, even if the new run fails or undoes that work", r.id))
+	}
 	switch err := p.checkStillWanted(r, r); {
 	case event.CodeOf(err) == event.CodeCheckFailed:
 		p.risk(workflows.RiskReplaced, r, "%s", event.AsError(err).Message)

@@ -82,7 +82,7 @@ func (n *ending) add(revision event.Revision, e *event.Event) error {
 		workflows.KindAttributesSet, workflows.KindVersionMarked:
 		n.stopping = n.stopping || kind == workflows.KindVersionMarked && textIn(e.Data, "change") == replayrules.ChangeCleanup
 		n.cuts = append(n.cuts, n.last)
-	case workflows.KindCalled:
+	case workflows.KindCalled, workflows.KindIDsRecorded:
 	case workflows.KindSignal, workflows.KindUpdate, workflows.KindCancelRequested, workflows.KindRetryRequested,
 		workflows.KindWorkerLost, workflows.KindStepHeartbeat, workflows.KindPermitGranted:
 		n.addInput(revision, kind, e)

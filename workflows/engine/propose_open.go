@@ -124,7 +124,9 @@ func (w *openWork) add(at *log.Record, kind string, data []byte) {
 	case workflows.KindReset:
 		if member(data, "retry").kind == 0 && kept {
 			for _, o := range w.ops {
-				o.position, o.unknown = 0, false
+				if !o.failed { // else the reset has kept its failure, and has not repeated it
+					o.position, o.unknown = 0, false
+				}
 			}
 		}
 	case workflows.KindUpdate, workflows.KindCancelRequested:

@@ -78,17 +78,22 @@ func (p *planner) readBegun(r *run, work *begunWork) (before uint64, _ error) {
 	}
 	for _, o := range all.sorted() {
 		work.add(o, p.ask.Repeat)
-		switch o.sort {
-		case sortChild:
-			err = p.readChild(r, o, work)
-		case sortSpawn:
-			err = p.readChain(r, o.run, work)
-		}
-		if err != nil {
+		if err := p.readStarted(r, o, work); err != nil {
 			return 0, err
 		}
 	}
 	return all.continues, nil
+}
+
+// readStarted adds the work of the run that an operation has started, if there is one.
+func (p *planner) readStarted(r *run, o *operation, work *begunWork) error {
+	switch o.sort {
+	case sortChild:
+		return p.readChild(r, o, work)
+	case sortSpawn:
+		return p.readSpawn(r, o, work)
+	}
+	return nil
 }
 
 // readChild adds the work of a child that starts over, and the risks of overruling decisions about it.
@@ -106,6 +111,20 @@ func (p *planner) readChild(parent *run, o *operation, work *begunWork) error {
 	return p.readChain(parent, child.number, work)
 }
 
+// readSpawn is readChild for a spawned run, which may have continued as new or been repaired since.
+func (p *planner) readSpawn(maker *run, o *operation, work *begunWork) error {
+	last := o.run
+	r, err := ifKnown(viewRun(p.v, last))
+	for r != nil && r.next != 0 {
+		last = r.next
+		r, err = ifKnown(viewRun(p.v, last))
+	}
+	if r != nil {
+		err = p.checkDecisions(r, false)
+	}
+	return first(err, p.readChain(maker, last, work))
+}
+
 // readChain adds the work of a run that maker has started, and of the runs that it continues.
 func (p *planner) readChain(maker *run, number uint64, work *begunWork) error {
 	for number != 0 && !work.read[number] {
@@ -117,6 +136,11 @@ func (p *planner) readChain(maker *run, number uint64, work *begunWork) error {
 		if r == nil {
 			p.risk(workflows.RiskUnknown, maker, "run %s has started a run that is forgotten, and would repeat work that is no longer known", maker.id)
 			return err
+		}
+		if r.status == statusContinued { // it passes a cancel on, but not a dismissal
+			if err := p.checkDecisions(r, true); err != nil {
+				return err
+			}
 		}
 		if number, err = p.readBegun(r, work); err != nil {
 			return err

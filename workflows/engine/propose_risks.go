@@ -59,6 +59,7 @@ type cutCheck struct {
 	cleanup []string        // steps that the planner has asked about
 	carried map[uint64]bool // operations that a retry goes on with
 
+	retried  []string // steps and requests whose failures the plan forgets
 	updates  []acceptedUpdate
 	finished string // the last work that the plan keeps as done
 	// stop is the first failure or cancel that is cut off. asked counts the operations before it.
@@ -68,6 +69,7 @@ type cutCheck struct {
 	// The errors of the failures that the plan keeps, and whether it keeps a cancel.
 	keptErrors []string
 	keptCancel bool
+	cutCancel  bool
 	end        []byte // the data of the run's last event, if its code has ended it
 }
 
@@ -108,7 +110,11 @@ func (p *planner) checkRisks(r *run, op *resetOp, open *openWork, cleanup []stri
 	if p.depth > 0 {
 		return nil // only the parent knows who has canceled its child
 	}
-	return p.checkDecisions(r, c.keptCancel || op.retry != nil && op.retry.flags&planCanceling != 0)
+	carriesCancel := c.keptCancel || op.retry != nil && op.retry.flags&planCanceling != 0
+	if c.cutCancel && !carriesCancel { // after an earlier reset, only the history knows the cancel
+		p.riskCancel(r)
+	}
+	return p.checkDecisions(r, carriesCancel)
 }
 
 func (c *cutCheck) add(at event.Revision, e *event.Event) error {
@@ -121,6 +127,11 @@ func (c *cutCheck) add(at event.Revision, e *event.Event) error {
 		c.keptCancel = true
 	case kind == workflows.KindCancelRequested:
 		c.stop = cmp.Or(c.stop, "its cancel")
+		c.cutCancel = true
+	case kind == workflows.KindReset && kept && member(e.Data, "retry").kind == 0:
+		for _, work := range c.retried {
+			c.risk(workflows.RiskRepeat, c.r, "the %s has failed before a reset, and would run again with a new idempotency key", work)
+		}
 	case kind == workflows.KindUpdate:
 		c.updates = append(c.updates, acceptedUpdate{id: textIn(e.Data, "id"), name: textIn(e.Data, "name"), kept: kept})
 	case kind == workflows.KindUpdateCompleted:
@@ -153,6 +164,9 @@ func (c *cutCheck) addWork(at event.Revision, kind string, data []byte, kept boo
 	work := "step " + record.name // the open work lacks the steps of a cleanup
 	if o := c.open.ops[record.seq]; o != nil {
 		work = o.String()
+	}
+	if kind != workflows.KindChildFailed && slices.Contains(c.op.failures, uint64(at)) {
+		c.retried = append(c.retried, work)
 	}
 	c.addCall(max(record.seq, record.asked))
 	failed := isFailure(kind, &record, data) && !(kept && c.open.forgotten[at])
@@ -212,10 +226,7 @@ func (c *cutCheck) checkRepeats() error {
 			continue
 		}
 		c.risk(workflows.RiskRepeat, c.r, "the %s would run again with a new idempotency key", o)
-		if o.sort != sortChild {
-			continue
-		}
-		if err := c.readChild(c.r, o, new(begunWork)); err != nil {
+		if err := c.readStarted(c.r, o, new(begunWork)); err != nil {
 			return err
 		}
 	}
@@ -237,9 +248,13 @@ func (p *planner) checkDecisions(r *run, cancelIsFine bool) error {
 	case r.status == statusTerminated && reason != parentEnded && r.next == 0:
 		p.risk(workflows.RiskDecided, r, "run %s was terminated, and its work would be done nevertheless", r.id)
 	case (r.is(flagCanceling) || r.status == statusCanceled) && !cancelIsFine:
-		p.risk(workflows.RiskDecided, r, "run %s was canceled, and its work would be done nevertheless", r.id)
+		p.riskCancel(r)
 	}
 	return err
+}
+
+func (p *planner) riskCancel(r *run) {
+	p.risk(workflows.RiskDecided, r, "run %s was canceled, and its work would be done nevertheless", r.id)
 }
 
 // checkChildDecisions is checkDecisions for a child that its parent's repair revives.
@@ -257,5 +272,8 @@ func (p *planner) checkChildDecisions(o *operation, child *run) error {
 	}
 	byPolicy := reason == parentEnded || reason == parentReset || cancel == nil && closePolicyOf(o) == closeCancel
 	byCode := o.cancelAt != 0 && (cancel == nil || o.cancelAt < cancel.Position)
+	if cancel != nil && !byPolicy && !byCode {
+		p.riskCancel(child)
+	}
 	return p.checkDecisions(child, byPolicy || byCode)
 }
