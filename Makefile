@@ -202,7 +202,7 @@ soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hou
 	EDRI_SOAK=1 $(GO) test -count=1 -v -run Bucket ./internal/base/objects
 	EDRI_SOAK=1 $(GO) test -count=1 -v -run Spark ./internal/ui/export
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 1h -run 'RandomStatements|ExactUnderKills' ./internal/ui/sqldb ./cmd/edri
-	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -run CancelAtAnyPoint ./workflows
+	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./workflows/internal/simulator
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h -run OutcomesWithout ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h -run TheArchiveRestores ./consensus -sim.seeds 5000

@@ -107,7 +107,8 @@ var layers = map[string]string{
 	// For tests.
 	"core/coretest":           "event core",
 	"managers/managerstest":   "BASE managers",
-	"workflows/workflowstest": "MACHINES PROTO internal/node/machines managers workflows workflows/wire",
+	"workflows/workflowstest": "MACHINES PROTO internal/node/machines managers workflows workflows/wire workflows/internal/hooks",
+	"workflows/internal/...":  "event workflows workflows/engine workflows/internal/hooks",
 	"client/clienttest":       "SDK managers/managerstest workflows/workflowstest",
 	"server/servertest":       "BASE server",
 	"integration/...":         "BASE SDK internal/ui/console server bench integration/...",

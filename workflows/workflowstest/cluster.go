@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine"
+	"github.com/edri-io/edri/workflows/internal/hooks"
 	"github.com/edri-io/edri/workflows/wire"
 )
 
@@ -24,6 +25,7 @@ var _ workflows.Cluster = (*Cluster)(nil)
 
 // Cluster is a cluster in memory: the replicated state of a real node, with its state machines.
 type Cluster struct {
+	hooksHolder
 	state  *core.State
 	mux    *core.Mux
 	engine *engine.Engine
@@ -33,6 +35,8 @@ type Cluster struct {
 	// returns from a call leaves a cluster at rest, until its alarm.
 	mu       sync.Mutex
 	index    uint64 // of the last entry
+	epoch    event.Epoch
+	entries  []hooks.Entry // nil: they are not kept
 	timers   *timers.Leader
 	leader   *engine.Leader
 	alarm    *time.Timer // when the loops have something to do next
@@ -49,9 +53,19 @@ type Cluster struct {
 
 // NewCluster returns an empty cluster. It need not be closed.
 func NewCluster() *Cluster {
-	logger := slog.New(slog.DiscardHandler)
-	set := machines.New(event.DefaultLimits(), logger)
-	c := &Cluster{engine: set.Workflows, advanced: make(map[uint64]uint64), handlers: make(map[string]Handler), values: make(map[string]any)}
+	c := &Cluster{epoch: event.Epoch{15: 1}, advanced: make(map[uint64]uint64), handlers: make(map[string]Handler), values: make(map[string]any)}
+	c.hooksHolder = hooks.NewHolder(c.makeHooks)
+	c.node = &node{cluster: c}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.beginLocked(c.openLocked())
+	return c
+}
+
+// openLocked makes an empty state, and returns its state machines.
+func (c *Cluster) openLocked() *machines.Set {
+	set := machines.New(event.DefaultLimits(), slog.New(slog.DiscardHandler))
+	c.engine, c.index = set.Workflows, 0
 	var err error
 	if c.mux, err = core.NewMux(append(set.List(), starter(set.Workflows))...); err == nil {
 		c.state, err = core.Open("", core.Config{InMemory: true, Machines: c.mux})
@@ -59,14 +73,15 @@ func NewCluster() *Cluster {
 	if err != nil {
 		panic(err) // it depends on nothing that varies
 	}
-	c.node = &node{cluster: c}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.applyLocked(core.LeadCommit("test", epoch, 0))
+	return set
+}
+
+// beginLocked starts the first leader of an epoch.
+func (c *Cluster) beginLocked(set *machines.Set) {
+	c.applyLocked(core.LeadCommit("test", c.epoch, 0))
 	c.applyLocked(core.FeatureCommit(core.FeatureLevel, 0))
-	c.timers = set.Timers.Lead(c.node, logger)
+	c.timers = set.Timers.Lead(c.node, slog.New(slog.DiscardHandler))
 	c.leadLocked()
-	return c
 }
 
 // leadLocked begins the term of a leader.

@@ -10,9 +10,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows/engine"
+	"github.com/edri-io/edri/workflows/internal/hooks"
 )
-
-var epoch = event.Epoch{15: 1}
 
 // node is the cluster as the leader's loops see a node. They run while Cluster.mu is held.
 type node struct {
@@ -75,10 +74,18 @@ func (n *node) ClearAlarms(string, []string) {}
 
 // applyLocked executes a sealed commit as an entry of its own, and returns its result.
 func (c *Cluster) applyLocked(commit []byte) []byte {
-	c.index++
 	now := c.node.Now()
-	header := core.EntryHeader{Feature: core.FeatureLevel, Epoch: epoch, Now: now, Stamp: now}
-	outcomes, err := c.state.Apply(c.index, 1, core.EncodeEntry(header, [][]byte{commit}))
+	header := core.EntryHeader{Feature: core.FeatureLevel, Epoch: c.epoch, Now: now, Stamp: now}
+	entry := core.EncodeEntry(header, [][]byte{commit})
+	if c.entries != nil {
+		c.entries = append(c.entries, hooks.Entry{Epoch: c.epoch, Data: entry})
+	}
+	return c.applyEntryLocked(entry)
+}
+
+func (c *Cluster) applyEntryLocked(entry []byte) []byte {
+	c.index++
+	outcomes, err := c.state.Apply(c.index, 1, entry)
 	if err != nil {
 		panic(err) // here a real node ends
 	}

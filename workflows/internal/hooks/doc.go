@@ -1,0 +1,43 @@
+// Package hooks lets the simulator reach into a workflowstest.Cluster, without public names for that.
+//
+// The cluster embeds a [Holder], whose only method is unexported. So only [Of] can call it.
+package hooks
+
+import (
+	"context"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows/engine"
+)
+
+// Hooks are the parts of a cluster in memory that users' tests do not need.
+type Hooks struct {
+	Engine *engine.Engine
+	Node   engine.Node
+	// Execute commits one encoded operation.
+	Execute func(ctx context.Context, op int32, body []byte) error
+	// Settle lets the leader do the work that calls of Engine and Node have left for it.
+	Settle func()
+	// Restore replaces the state of an unused cluster with the result of some entries, in a new epoch. The
+	// cluster then keeps its entries. Call Of again afterwards.
+	Restore func(entries []Entry) error
+	// Entries returns the entries that Restore got, and all later ones. Each prefix is a backup.
+	Entries func() []Entry
+}
+
+// Entry is an entry of the cluster's log.
+type Entry struct {
+	Epoch event.Epoch
+	Data  []byte
+}
+
+// Holder gives the type that embeds it to Of.
+type Holder struct{ get func() Hooks }
+
+// NewHolder returns a Holder of the hooks that get returns.
+func NewHolder(get func() Hooks) Holder { return Holder{get} }
+
+func (h Holder) hooks() Hooks { return h.get() }
+
+// Of returns the hooks of a cluster.
+func Of(cluster interface{ hooks() Hooks }) Hooks { return cluster.hooks() }

@@ -1,0 +1,112 @@
+package simulator
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/unfinished"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine"
+)
+
+// harms has the rules that a repair with a risk may break.
+var harms = map[workflows.Risks][]rule{
+	workflows.RiskRepeat:   {bookedTwice, refundOwed},
+	workflows.RiskUndone:   {notPaid, undoneByChild, refundedTwice},
+	workflows.RiskDecided:  {uncanceled, undismissed, updatedTwice, twoAnswers},
+	workflows.RiskReplaced: {bookedTwice, begunTwice, refundOwed},
+	workflows.RiskUnknown:  {bookedTwice, begunTwice, refundOwed, uncanceled, undismissed}, // a forgotten run starts again
+}
+
+// gaps has the rule that each kind of unfinished work breaks.
+var gaps = map[string]rule{
+	unfinished.CompensationOwed:   refundOwed,
+	unfinished.CompensationFailed: refundOwed,
+	unfinished.StepNotBegun:       notBooked,
+	unfinished.StepFailing:        notBooked,
+}
+
+// consent is what a person says about the risks of a repair.
+type consent struct {
+	accept workflows.Risks
+	strict bool // else other risks are only warnings
+}
+
+// covers returns the kinds of risks that the person knows of, if the repair goes on.
+func (c consent) covers() workflows.Risks {
+	if c.strict {
+		return c.accept
+	}
+	return workflows.AllRisks
+}
+
+func (c consent) String() string { return field("accept", c.accept) + field("strict", c.strict) }
+
+// excuseRisks excuses the harms of some kinds of risks in the repair of r.
+func (w *world) excuseRisks(r *run, risks []workflows.Risk, kinds workflows.Risks) {
+	for _, risk := range risks {
+		named := r
+		if risk.Run != r.ID {
+			named = w.lastWhere(func(other *run) bool { return other.ID == risk.Run && other.flow.order() == r.flow.order() })
+		}
+		if risk.Kind&kinds == 0 || named == nil {
+			continue
+		}
+		w.log("  risk %v for %v: %s", risk.Kind, named, risk.Why)
+		w.excuse(fmt.Sprint("the risk ", risk.Kind), named.flow.first().walk(), harms[risk.Kind]...)
+		if risk.Kind == workflows.RiskRepeat {
+			w.excuse("a run that goes on beside its repeat", w.wiresToCome(named.flow.first()), begunTwice)
+		}
+		if risk.Kind == workflows.RiskUndone { // the plan says that a cleanup with the same input gets the same id
+			w.excuse("a cleanup that is cut off", named.flow.find(lock), sharedID)
+		}
+	}
+}
+
+// wiresToCome returns the at-most-once steps that no repair can name: they are still ahead of a run that outlives flow.
+func (w *world) wiresToCome(flow *part) (wires []*part) {
+	for _, p := range flow.walk()[1:] {
+		if p.is(spawn) || p.onClose == workflows.CloseAbandon {
+			wires = append(wires, where(p.find(wire), func(p *part) bool { return w.bank.balance(p) == 0 })...)
+		}
+	}
+	return wires
+}
+
+// excuseReset excuses the repeats that a reset asks for. It covers a second refund only if the plan names that step.
+func (w *world) excuseReset(r *run, to event.Revision, plan *engine.Plan) {
+	cutOff := where(r.flow.walk(), func(p *part) bool { return !r.hasEnded(p, to) })
+	repeats := strings.Join(plan.Repeats, " ")
+	for _, other := range w.runs {
+		if strings.Contains(repeats, "child "+other.ID+",") {
+			cutOff = append(cutOff, other.flow.walk()...)
+		}
+	}
+	w.excuse("a reset", cutOff, bookedTwice, begunTwice, refundOwed)
+	named := where(r.flow.find(book, lock), func(p *part) bool { return strings.Contains(repeats, p.refundName()) })
+	w.excuse("a reset's warning", named, refundedTwice)
+	if strings.Contains(strings.Join(plan.Warnings, " "), "keeps its first result") {
+		w.excuse("a reset's warning", r.flow.walk(), undoneByChild, refundedTwice)
+	}
+}
+
+// excuseUnfinished excuses the unfinished work that a person can see, or has dismissed.
+func (w *world) excuseUnfinished(r *run) {
+	if isRunning(r) || !w.isShown(r) {
+		return
+	}
+	own := where(r.flow.walk(), func(p *part) bool {
+		return p.flow() == r.flow || w.facts.has(fact{kind: promised, flow: r.flow, work: p})
+	})
+	for _, u := range r.details.Unfinished {
+		if broken, ok := gaps[u.Kind]; ok {
+			w.excuse("listed unfinished work", own, broken)
+		}
+	}
+}
+
+func (r *run) leaves(kind string) bool {
+	return slices.ContainsFunc(r.details.Unfinished, func(u workflows.Unfinished) bool { return u.Kind == kind })
+}

@@ -1,0 +1,108 @@
+package simulator
+
+import (
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/workflows"
+)
+
+// These scenarios are too rare for the seeds of make test-all.
+
+var noRisks = consent{strict: true}
+
+func (g *generator) failing(k kind) *part {
+	p := g.part(k)
+	p.fault = answerLost
+	return p
+}
+
+// playScript plays an order whose steps take five seconds, with the acts of a script.
+func playScript(t *testing.T, parts func(*generator) []*part, script func(*world)) {
+	t.Parallel()
+	g := newGenerator(0, time.Second)
+	s := newScenario(g.part(order, parts(g)...))
+	for _, p := range where(s.program.walk(), (*part).isStep) {
+		p.takes, p.onCancel = 5*time.Second, ignores
+	}
+	r := inWorld(t, s, func(w *world) {
+		script(w)
+		w.playActs()
+	})
+	if len(r.breaches) > 0 {
+		t.Error(describe(s, r))
+	}
+}
+
+// resetLater waits a minute, and tries to reset the first flow of a kind to its last event of a kind.
+func (w *world) resetLater(flow kind, eventKind string) {
+	w.pass(time.Minute)
+	r := w.lastRun(w.program.find(flow)[0])
+	events := r.events(eventKind)
+	w.log("reset %v: %v", r, w.resetTo(r, events[len(events)-1], noRisks))
+}
+
+func TestASecondRetryRunsAStepThatHasLostItsWorkers(t *testing.T) {
+	playScript(t, func(g *generator) []*part { return []*part{g.failing(charge)} }, func(w *world) {
+		w.do(act{verb: retry, after: time.Minute})
+		w.do(act{verb: crash, after: time.Second})
+		w.do(act{verb: crash, after: time.Second})
+		w.do(act{verb: retry, after: time.Minute})
+	})
+}
+
+func TestARetryKnowsThatAResetHasChangedTheIDOfAFailedStep(t *testing.T) {
+	playScript(t, func(g *generator) []*part { return []*part{g.failing(charge)} }, func(w *world) {
+		w.resetLater(order, workflows.KindStepFailed)
+		w.do(act{verb: retryAll, after: time.Minute, consent: noRisks})
+	})
+}
+
+func TestARetryContinuesAChildWhoseFailureAResetHasKept(t *testing.T) {
+	playScript(t, func(g *generator) []*part { return []*part{g.part(child, g.failing(charge))} }, func(w *world) {
+		w.resetLater(order, workflows.KindChildFailed)
+		w.do(act{verb: endOutage, after: time.Minute})
+		w.do(act{verb: retry, target: 1, consent: noRisks})
+		w.pass(time.Minute)
+		if r := w.lastRun(w.program.parts[0]); !r.is(workflows.Completed) {
+			w.breach(notRetried, r.flow, "it is %s", r.Status)
+		}
+	})
+}
+
+func TestASecondResetKnowsTheCancelThatTheFirstHasKept(t *testing.T) {
+	playScript(t, func(g *generator) []*part { return []*part{g.part(charge)} }, func(w *world) {
+		w.do(act{verb: cancel, after: time.Second})
+		w.resetLater(order, workflows.KindStepCompleted)
+		w.resetLater(order, workflows.KindStarted)
+	})
+}
+
+func TestAResetKnowsOfACanceledSpawn(t *testing.T) {
+	playScript(t, func(g *generator) []*part { return []*part{g.part(spawn, g.part(charge), g.part(charge))} }, func(w *world) {
+		w.do(act{verb: cancel, after: time.Second})
+		w.resetLater(order, workflows.KindStarted)
+	})
+}
+
+func TestAResetKnowsOfADismissedChildThatHasContinued(t *testing.T) {
+	playScript(t, func(g *generator) []*part { return []*part{g.part(child, g.part(unawaited), g.part(continued))} }, func(w *world) {
+		w.do(act{verb: dismiss, after: time.Second})
+		w.resetLater(order, workflows.KindStarted)
+	})
+}
+
+func TestTheResetOfACompletedChildWarnsThatItsParentKeepsTheResult(t *testing.T) {
+	playScript(t, func(g *generator) []*part { return []*part{g.part(child, g.part(book), g.part(sleep))} }, func(w *world) {
+		w.resetLater(child, workflows.KindStepCompleted)
+		w.do(act{verb: cancel, after: time.Second / 2})
+	})
+}
+
+func TestARetryKeepsTheRecordedIDOfAStoppedChildsFirstStep(t *testing.T) {
+	playScript(t, func(g *generator) []*part { return []*part{g.part(child, g.part(charge))} }, func(w *world) {
+		w.do(act{verb: terminate, target: 1, after: 2 * time.Second})
+		w.do(act{verb: deploy, after: time.Minute})
+		w.do(act{verb: retry})
+	})
+}

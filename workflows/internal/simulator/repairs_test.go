@@ -1,0 +1,161 @@
+package simulator
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine"
+)
+
+func (w *world) retry(a act) error {
+	fits := func(r *run) bool { return r.Next == 0 && (r.is(workflows.Failed) || r.Paused) }
+	return w.onRun(a, fits, func(r *run) error {
+		ask := engine.Retry{Run: r.ID, Number: r.Number, Accept: a.consent.accept, Strict: a.consent.strict}
+		switch a.variant % 6 {
+		case 0, 1:
+			w.decideWires(&ask)
+		case 2:
+			for _, p := range r.flow.find(wire) {
+				w.log("  repeat %s", p.label)
+				w.excuse("a step that is named", []*part{p}, begunTwice)
+				ask.Repeat = append(ask.Repeat, p.stepName())
+			}
+		}
+		return w.executeRetry(ask)
+	})
+}
+
+// decideWires is the person who looks into the books before a retry.
+func (w *world) decideWires(ask *engine.Retry) {
+	ask.Results = map[string]string{}
+	for _, p := range w.program.find(wire) {
+		if w.bank.balance(p) > 0 {
+			ask.Results[p.label] = strconv.Quote(p.label)
+		} else {
+			ask.Repeat = append(ask.Repeat, p.label)
+		}
+	}
+}
+
+func (w *world) executeRetry(ask engine.Retry) error {
+	plan, err := w.hooks.Engine.PlanRetry(w.t.Context(), w.hooks.Node.View, ask)
+	if err != nil {
+		return err
+	}
+	op, err := plan.Op()
+	if err != nil {
+		return err
+	}
+	w.excuseRisks(w.run(ask.Number), plan.Risks, consent{ask.Accept, ask.Strict}.covers())
+	if op == nil {
+		return w.execute(ops.RetryRun, &edriv1.RetryRun{Id: ask.Run, Number: ask.Number, Accept: ask.Accept.Names()})
+	}
+	return w.hooks.Execute(w.t.Context(), ops.ResetRun, op)
+}
+
+func (w *world) reset(a act) error {
+	isLast := func(r *run) bool { return r == w.lastWhere(func(other *run) bool { return other.ID == r.ID }) }
+	return w.onRun(a, isLast, func(r *run) error {
+		to, _ := choose(a.variant, r.history)
+		return w.resetTo(r, to, a.consent)
+	})
+}
+
+func (w *world) resetTo(r *run, to event.Recorded, c consent) error {
+	w.log("  to revision %d, %s", to.Revision, to.Type)
+	v := w.hooks.Node.View()
+	plan, err := engine.Reset{Run: r.ID, Number: r.Number, Revision: to.Revision, Accept: c.accept, Strict: c.strict}.Plan(v)
+	v.Close()
+	if err != nil {
+		return err
+	}
+	op, err := plan.Op()
+	if err != nil {
+		return err
+	}
+	w.excuseRisks(r, plan.Risks, c.covers()&^workflows.RiskRepeat)
+	w.excuseReset(r, to.Revision, &plan)
+	return w.hooks.Execute(w.t.Context(), ops.ResetRun, op)
+}
+
+// complete gives an at-most-once step its result, if the bank has booked it.
+func (w *world) complete(a act) error {
+	p, ok := choose(a.target, where(w.program.find(wire), func(p *part) bool {
+		r := w.lastRun(p.flow())
+		return r != nil && isRunning(r) && !r.hasResult(p) && w.bank.balance(p) > 0
+	}))
+	if !ok {
+		return errNoTarget
+	}
+	w.log("complete %s", p.label)
+	return w.cluster.CompleteStep(w.t.Context(), w.lastRun(p.flow()).ID, p.stepName(), 0, p.label)
+}
+
+func (w *world) dismiss(a act) error {
+	return w.onRun(a, func(r *run) bool { return r.listed && !isRunning(r) }, w.dismissRun)
+}
+
+func (w *world) dismissRun(r *run) error {
+	err := w.execute(ops.DismissRun, &edriv1.DismissRun{Id: r.ID, Number: r.Number})
+	if err == nil {
+		w.decide(dismissed, r)
+	}
+	return err
+}
+
+// repairAll starts a bulk repair, and waits for its end.
+func (w *world) repairAll(a act) error {
+	if w.lastWhere(func(r *run) bool { return r.listed && !r.forgotten }) == nil {
+		return errNoTarget
+	}
+	w.log("%s%v", a.verb, a.consent)
+	w.must(w.execute(ops.StartBulkRepair, &edriv1.StartBulkRepair{Workflow: workflowName, Dismiss: a.verb == dismissAll, Accept: a.consent.accept.Names()}))
+	before := *w // for the goroutines of the repair
+	before.runs = copyRuns(w.runs)
+	stop := w.background(func(ctx context.Context) {
+		w.hooks.Engine.RepairInBulk(ctx, w.hooks.Node, func(string) (engine.Repairer, error) { return repairer{&before}, nil })
+	})
+	defer stop()
+	running := func(b workflows.BulkProgress) bool { return b.State == workflows.BulkRunning }
+	for wait := time.Microsecond; slices.ContainsFunc(w.failures().Repairs, running); wait *= 2 {
+		if wait > time.Minute {
+			w.breach(stuck, w.program, "the bulk repair does not end")
+			break
+		}
+		w.pass(wait)
+	}
+	return nil
+}
+
+// repairer does for a bulk repair what a node's API does.
+type repairer struct{ *world }
+
+var _ engine.StrictRepairer = repairer{}
+
+func (r repairer) Repair(ctx context.Context, u engine.Unresolved, dismiss bool, note string) error {
+	switch {
+	case dismiss:
+		return r.dismissRun(r.run(u.Number))
+	case u.State == workflows.FailureRetrying:
+		return r.execute(ops.RetryStep, &edriv1.RetryStep{Id: u.ID, Number: u.Number})
+	}
+	return r.RetryStrictly(ctx, u, 0, note)
+}
+
+func (r repairer) RetryStrictly(_ context.Context, u engine.Unresolved, accept workflows.Risks, _ string) (err error) {
+	for range 3 {
+		err = r.executeRetry(engine.Retry{Run: u.ID, Number: u.Number, Accept: accept, Strict: true})
+		if event.CodeOf(err) != event.CodeRevisionConflict { // else a child has changed meanwhile
+			break
+		}
+	}
+	return err
+}
+
+func (repairer) Close() error { return nil }

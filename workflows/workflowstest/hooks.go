@@ -1,0 +1,60 @@
+package workflowstest
+
+import (
+	"context"
+	"slices"
+
+	"github.com/google/uuid"
+
+	"github.com/edri-io/edri/api/edriv1/wire"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows/internal/hooks"
+)
+
+// hooksHolder gives the embedded field an unexported name.
+type hooksHolder = hooks.Holder
+
+func (c *Cluster) makeHooks() hooks.Hooks {
+	return hooks.Hooks{
+		Engine: c.engine, Node: c.node, Settle: c.settle, Restore: c.restore,
+		Execute: func(ctx context.Context, op int32, body []byte) error {
+			_, err := c.commit(ctx, wire.AppendOp(nil, op, body, nil))
+			return err
+		},
+		Entries: func() []hooks.Entry {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			return slices.Clip(c.entries)
+		},
+	}
+}
+
+// restore implements hooks.Hooks.Restore.
+func (c *Cluster) restore(entries []hooks.Entry) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.leader.End()
+	set := c.openLocked()
+	for _, e := range entries {
+		if err := c.enterEpochLocked(e.Epoch); err != nil {
+			return err
+		}
+		c.applyEntryLocked(e.Data)
+	}
+	if err := c.enterEpochLocked(event.Epoch(uuid.New())); err != nil {
+		return err
+	}
+	c.entries = append([]hooks.Entry{}, entries...)
+	c.beginLocked(set)
+	return nil
+}
+
+// enterEpochLocked begins a lineage if the state has another epoch.
+func (c *Cluster) enterEpochLocked(epoch event.Epoch) (err error) {
+	if c.index > 0 && epoch != c.epoch {
+		_, _, err = c.state.BeginLineage(core.Lineage{Epoch: epoch, Self: core.Member{ServerID: "test"}})
+	}
+	c.epoch = epoch
+	return err
+}
