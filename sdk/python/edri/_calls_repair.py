@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from ._calls import Base
@@ -13,7 +13,7 @@ from ._json import to_json
 from ._ops import encode_run
 from ._options import checked
 from ._reader import read_events
-from ._transport import Tries
+from ._transport import Tries, logger
 from ._values import Message, Recorded, Run
 
 # A node may have a worker replay the run before it answers.
@@ -36,6 +36,8 @@ class RepairPreview:
     """The work that is done again, as lines for people."""
     undecided: Mapping[str, str]
     """The work that may have taken effect, by its name, with the reason. A retry needs each in repeat or results."""
+    risks: Mapping[str, list[str]] = field(default_factory=dict)
+    """What could go wrong, as lines for people, by kind: repeat, undone, decided, replaced or unknown."""
 
 
 @checked
@@ -57,21 +59,22 @@ class RepairCalls(Base):
         step: str = "",
         repeat: Sequence[str] = (),
         results: Mapping[str, Any] | None = None,
+        accept: Sequence[str] = (),
+        strict: bool = False,
     ) -> Run:
         """Gives the failed work of a failed or paused run new attempts, with the same effect ids.
 
         Returns the run that goes on, which for a failed run is a new one. step limits the retry to one name.
         Work that may have taken effect must be named: in repeat to run it again, or in results to give its result.
+        accept names the kinds of risks that you take. Any other risk is logged, or with strict refuses the retry.
         """
         state = await self._state(run)
-        if state["status"] != "FAILED" and not step and not results:
+        if state["status"] != "FAILED" and not (step or results or accept or strict):
             await self._check_decided(_numbered(state), repeat)
             await self._execute({"retryRun": {**_numbered(state), "note": note}})
             return _with_number(run, state["number"])
         request = {**_numbered(state), "note": note, **_choices(step, repeat, results)}
-        if results:  # an older node would ignore them, and repeat the work
-            await self._preview({"retry": request})
-        return await self._replace(run, "Workflows/Retry", request)
+        return await self._repair(run, "retry", {**request, **_policy(accept, strict)})
 
     async def retry_now(self, run: Run | str, *, seq: int = 0) -> None:
         """Ends the backoff of a run's failed steps, or of the step with this number."""
@@ -86,20 +89,29 @@ class RepairCalls(Base):
         seq: int = 0,
         revision: int = 0,
         drop_signals: bool = False,
+        accept: Sequence[str] = (),
+        strict: bool = False,
     ) -> Run:
         """Replaces a run by a new one, which repeats the work after a point with new effect ids.
 
         The point is before the first step with a name or a number, or after the history's event with a revision.
         The new run gets the later signals again, unless drop_signals is set.
+        accept and strict are as in retry. A reset always accepts "repeat". After a compensation it needs "undone".
         """
         request = {**await self._point(run, step, seq, revision), "reason": reason, "dropSignals": drop_signals}
-        return await self._replace(run, "Workflows/Reset", request)
+        return await self._repair(run, "reset", {**request, **_policy(accept, strict)})
 
     async def preview_retry(
-        self, run: Run | str, *, step: str = "", repeat: Sequence[str] = (), results: Mapping[str, Any] | None = None
+        self,
+        run: Run | str,
+        *,
+        step: str = "",
+        repeat: Sequence[str] = (),
+        results: Mapping[str, Any] | None = None,
+        accept: Sequence[str] = (),
     ) -> RepairPreview:
         """Tells what retry would repeat, or raises its error. It changes nothing."""
-        return await self._preview({"retry": {**encode_run(run), **_choices(step, repeat, results)}})
+        return await self._preview({"retry": {**encode_run(run), **_choices(step, repeat, results), **_policy(accept)}})
 
     async def preview_reset(self, run: Run | str, *, step: str = "", seq: int = 0, revision: int = 0) -> RepairPreview:
         """Tells what reset would repeat, or raises its error. It changes nothing."""
@@ -144,26 +156,47 @@ class RepairCalls(Base):
             await events.aclose()
         raise Error("not_found", f"the history of run {state['id']} has no step {step or seq!r}")
 
-    async def _preview(self, request: Message) -> RepairPreview:
+    async def _preview(self, request: Message, strict: bool = False) -> RepairPreview:
         try:
             answer = await self._transport.call("Repairs/Preview", request, wait=_WAIT_SECONDS)
         except Error as error:
             if error.message.startswith("HTTP 404"):
                 raise Error("unimplemented", "this needs all nodes to be upgraded") from error
             raise
-        return RepairPreview(answer.get("repeats", []), {u["name"]: u["why"] for u in answer.get("undecided", [])})
+        if strict and not answer.get("checksRisks"):
+            raise Error("unimplemented", "a strict repair needs all nodes to be upgraded")
+        risks: dict[str, list[str]] = {}
+        for risk in answer.get("risks", []):
+            risks.setdefault(risk["kind"], []).append(risk["why"])
+        undecided = {u["name"]: u["why"] for u in answer.get("undecided", [])}
+        return RepairPreview(answer.get("repeats", []), undecided, risks)
+
+    async def _repair(self, run: Run | str, kind: str, request: Message) -> Run:
+        """Retries or resets a run, and warns of the risks that the request does not accept."""
+        try:
+            risks = (await self._preview({kind: request}, "strict" in request)).risks
+        except Error as error:
+            # An older node would ignore results and strict, and repeat the work.
+            if error.code != "unimplemented" or request.get("results") or "strict" in request:
+                raise
+            risks = {}
+        repaired = await self._replace(run, "Workflows/" + kind.title(), request)
+        _warn(risks, request.get("accept", []) + (["repeat"] if kind == "reset" else []))
+        return repaired
 
     async def _check_decided(self, run: Message, repeat: Sequence[str]) -> None:
         request = {"retry": {**run, **_choices("", repeat, None)}}
         try:
-            undecided = (await self._preview(request)).undecided
+            preview = await self._preview(request)
         except Error as error:
             if error.code in ("check_failed", "unimplemented"):  # no failure has paused it, or the node cannot tell
                 return
             raise
+        undecided = preview.undecided
         if undecided:
             reasons = "; ".join(undecided.values())
             raise Error("check_failed", f"{reasons}: to run it again, retry with repeat={[*undecided]}")
+        _warn(preview.risks, [])
 
     async def _replace(self, run: Run | str, procedure: str, request: Message) -> Run:
         """The request has the run's number, so a repeat cannot replace the new run too."""
@@ -186,6 +219,18 @@ def _numbered(state: Message) -> Message:
 def _choices(step: str, repeat: Sequence[str], results: Mapping[str, Any] | None) -> Message:
     encoded = {name: to_json(result) for name, result in (results or {}).items()}
     return {"step": step, "repeat": [repeat] if isinstance(repeat, str) else list(repeat), "results": encoded}
+
+
+def _policy(accept: Sequence[str], strict: bool = False) -> Message:
+    """Leaves out the defaults, since older nodes lack these fields."""
+    policy = {"accept": [accept] if isinstance(accept, str) else list(accept), "strict": strict}
+    return {name: value for name, value in policy.items() if value}
+
+
+def _warn(risks: Mapping[str, list[str]], accepted: list[str]) -> None:
+    for kind, reasons in risks.items():
+        if kind not in accepted:
+            logger.warning("the repair has the risk %s: %s", kind, "; ".join(reasons))
 
 
 def _with_number(run: Run | str, number: str) -> Run:

@@ -86,6 +86,22 @@ class Repairs(AppCase):
         self.assertEqual(await self.aio.retry(run, repeat=["pay"]), run)
         self.assertEqual(await self.finish(run), Receipt(2))
 
+    async def test_a_risk_refuses_a_strict_repair_and_is_else_a_warning(self):
+        run = await self.begin("declined", retry=edri.RetryPolicy(attempts=1))
+        await self.reaches("failed")
+        self.assertIn("at most once", (await self.aio.preview_retry(run)).risks["repeat"][0])
+        with self.fails("check_failed"):
+            await self.aio.retry(run, strict=True)
+        with self.fails("unimplemented"):
+            await (await self.faulty_async("Repairs/Preview", "missing")).retry(run, strict=True)
+        with self.assertLogs("edri", "WARNING") as logs:
+            again = await self.aio.retry(run)
+        self.assertIn("risk repeat", str(logs.output))
+        await self.aio.terminate(again)
+        with self.fails("check_failed"):
+            await self.aio.reset(again, step="pay", strict=True)
+        await self.finish(await self.aio.reset(again, step="pay", strict=True, accept=["decided"]))
+
     async def test_a_backoff_can_be_ended(self):
         run = await self.begin("busy", retry=edri.RetryPolicy(initial=3600))
         await self.reaches("step.failed")

@@ -18,7 +18,14 @@ const beginnings = new Set(
     .map((kind) => "edri.workflow." + kind),
 );
 
-export interface RetryOptions {
+export interface RiskOptions {
+  /** The kinds of risks that you take: repeat, undone, decided, replaced or unknown. A reset always takes repeat. */
+  accept?: readonly string[];
+  /** Any other risk refuses the repair. By default it is a warning. */
+  strict?: boolean;
+}
+
+export interface RetryOptions extends RiskOptions {
   note?: string;
   /** Work that runs again although it may have taken effect: by a step's name, a child's id, or RUN#SEQ. */
   repeat?: readonly string[];
@@ -33,7 +40,7 @@ export type ResetOptions = ({ step: string } | { seq: number } | { revision: num
   reason?: string;
   /** By default the new run gets the later signals again. */
   dropSignals?: boolean;
-};
+} & RiskOptions;
 
 /** What a retry or a reset would do. */
 export interface RepairPreview {
@@ -41,6 +48,8 @@ export interface RepairPreview {
   repeats: string[];
   /** The work that may have taken effect, by its name, with the reason. A retry needs each in repeat or results. */
   undecided: Record<string, string>;
+  /** What could go wrong, as lines for people, by kind. It is absent if the node is too old to know risks. */
+  risks?: Record<string, string[]>;
 }
 
 export class Repairs {
@@ -57,17 +66,16 @@ export class Repairs {
   async retry(run: Run | string, options: RetryOptions): Promise<Run<never>> {
     const state = await this.#state(run);
     const hasResults = Object.keys(options.results ?? {}).length > 0;
-    if (state.status !== "FAILED" && !options.step && !hasResults) {
+    if (state.status !== "FAILED" && !options.step && !hasResults && !options.accept && !options.strict) {
       await this.#checkDecided(numbered(state), options.repeat);
       await this.sessions.commit([{ retryRun: { ...numbered(state), note: options.note } }]);
       return numbered(state);
     }
-    if (hasResults) await this.previewRetry(numbered(state), options); // an older node would ignore them
-    return this.#replace("Workflows/Retry", encodeRetry(numbered(state), options));
+    return this.#repair("retry", encodeRetry(numbered(state), options), hasResults);
   }
 
   async reset(run: Run | string, options: ResetOptions): Promise<Run<never>> {
-    return this.#replace("Workflows/Reset", await this.#encodeReset(run, options));
+    return this.#repair("reset", await this.#encodeReset(run, options), false);
   }
 
   async previewRetry(run: Run | string, options: RetryOptions): Promise<RepairPreview> {
@@ -98,10 +106,11 @@ export class Repairs {
     return this.transport.call("Workflows/Get", { ...encodeRun(run), consistency: linearizable });
   }
 
-  async #encodeReset(run: Run | string, { step, seq, revision, reason, dropSignals }: Message): Promise<Message> {
+  async #encodeReset(run: Run | string, options: Message): Promise<Message> {
+    const { step, seq, revision, reason, dropSignals, accept, strict } = options;
     if ([step, seq, revision].filter(Boolean).length !== 1)
       throw new TypeError("give exactly one of step, seq and revision");
-    const request = { ...numbered(await this.#state(run)), revision, reason, dropSignals };
+    const request = { ...numbered(await this.#state(run)), revision, reason, dropSignals, accept, strict };
     if (revision) return request;
     for await (const event of this.history<Message>(numbered(request))) {
       if (beginnings.has(event.type) && event.data?.[step ? "name" : "seq"] === (step || seq)) return request;
@@ -112,21 +121,38 @@ export class Repairs {
 
   async #preview(request: Message): Promise<RepairPreview> {
     try {
-      const { repeats = [], undecided = [] } = await this.transport.call("Repairs/Preview", request, { waitMs });
-      return { repeats, undecided: Object.fromEntries(undecided.map(({ name, why }: Message) => [name, why])) };
+      return decodePreview(await this.transport.call("Repairs/Preview", request, { waitMs }));
     } catch (error) {
       const missing = error instanceof EdriError && error.detail.startsWith("HTTP 404");
       throw missing ? new EdriError("unimplemented", "this needs all nodes to be upgraded") : error;
     }
   }
 
+  /** Retries or resets a run, and warns of the risks that the request does not accept. */
+  async #repair(kind: "retry" | "reset", request: Message, hasResults: boolean): Promise<Run<never>> {
+    // An older node would ignore results and strict, and repeat the work.
+    const { risks } = await this.#preview({ [kind]: request }).catch((error: unknown) => {
+      if (hasResults || !hasCode(error, "unimplemented")) throw error;
+      return decodePreview({});
+    });
+    if (request.strict && !risks) throw new EdriError("unimplemented", "strict needs all nodes to be upgraded");
+    const repaired = await this.#replace(kind === "retry" ? "Workflows/Retry" : "Workflows/Reset", request);
+    this.#warn(risks, [...(request.accept ?? []), ...(kind === "reset" ? ["repeat"] : [])]);
+    return repaired;
+  }
+
+  #warn(risks: RepairPreview["risks"], accepted: string[]): void {
+    for (const [kind, reasons] of Object.entries(risks ?? {}))
+      if (!accepted.includes(kind)) this.transport.warn(`edri: the repair has the risk ${kind}:`, reasons.join("; "));
+  }
+
   async #checkDecided(run: Run | string, repeat?: readonly string[]): Promise<void> {
-    const { undecided } = await this.previewRetry(run, { repeat }).catch((error: unknown) => {
+    const { undecided, risks } = await this.previewRetry(run, { repeat }).catch((error: unknown) => {
       if (!hasCode(error, "check_failed", "unimplemented")) throw error;
-      return { undecided: {} }; // no failure has paused it, or the node cannot tell
+      return decodePreview({}); // no failure has paused it, or the node cannot tell
     });
     const names = Object.keys(undecided);
-    if (names.length === 0) return;
+    if (names.length === 0) return this.#warn(risks, []);
     const reasons = Object.values(undecided).join("; ");
     throw new EdriError("check_failed", `${reasons}: to run it again, retry with repeat: ${JSON.stringify(names)}`);
   }
@@ -150,7 +176,14 @@ function numbered({ id, number }: Message): Run<never> {
   return { id, number: Number(number) };
 }
 
-function encodeRetry(run: Run | string, { note, step, repeat, results = {} }: RetryOptions): Message {
+function decodePreview({ repeats = [], undecided = [], risks = [], checksRisks }: Message): RepairPreview {
+  const byKind: Record<string, string[]> = {};
+  for (const { kind, why } of risks) (byKind[kind] ??= []).push(why);
+  const byName = Object.fromEntries(undecided.map(({ name, why }: Message) => [name, why]));
+  return { repeats, undecided: byName, risks: checksRisks ? byKind : undefined };
+}
+
+function encodeRetry(run: Run | string, { note, step, repeat, results = {}, accept, strict }: RetryOptions): Message {
   const encoded = Object.entries(results).map(([name, result]) => [name, toJSON(result ?? null)]);
-  return { ...encodeRun(run), note, step, repeat, results: Object.fromEntries(encoded) };
+  return { ...encodeRun(run), note, step, repeat, results: Object.fromEntries(encoded), accept, strict };
 }

@@ -101,8 +101,9 @@ const schedule = is.shape<types.Schedule>({
 });
 
 const results = optional(is.recordOf(anything));
-const retry = { run, options: options<RetryOptions>({ note: text, repeat: o.texts, step: condition(is.text), results }) };
-const point = is.shape<ResetOptions>({ step: text, seq: integer, revision: integer, reason: text, dropSignals: flag });
+const risks = { accept: o.texts, strict: flag };
+const retry = { run, options: options<RetryOptions>({ note: text, repeat: o.texts, step: condition(is.text), results, ...risks }) };
+const point = is.shape<ResetOptions>({ step: text, seq: integer, revision: integer, reason: text, dropSignals: flag, ...risks });
 
 /** The methods of Client that return no promise. */
 export const iterators = "read follow readBatches followBatches entries watch readUpload runs history".split(" ");

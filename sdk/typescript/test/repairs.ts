@@ -76,6 +76,18 @@ test("a paused step with an unknown outcome must be named", async (t) => {
   deepEqual(await finish(t, run), 2);
 });
 
+test("a risk refuses a strict repair until it is accepted", async (t) => {
+  const { run, reaches } = await begin(t, "declined", { attempts: 1 });
+  await reaches("failed");
+  match(String((await t.client.previewRetry(run)).risks?.repeat), /at most once/);
+  await rejects(t.client.retry(run, { strict: true }), { code: "check_failed" });
+  await rejects((await t.faulty("Repairs/Preview", "missing")).retry(run, { strict: true }), { code: "unimplemented" });
+  const again = await t.client.retry(run, { strict: true, accept: ["repeat"] });
+  await t.client.terminate(again);
+  await rejects(t.client.reset(again, { step: "pay", strict: true }), { code: "check_failed" });
+  await finish(t, await t.client.reset(again, { step: "pay", strict: true, accept: ["decided"] }));
+});
+
 test("a backoff can be ended", async (t) => {
   const { run, reaches } = await begin(t, "busy", { initial: "1h" });
   await reaches("step.failed");
