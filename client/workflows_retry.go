@@ -125,7 +125,7 @@ func checkPreview(p RepairPreview, err error, strict bool) error {
 func (c *Client) warnOfRisks(p RepairPreview, accept workflows.Risks) {
 	left, _ := accept.Left(p.Risks)
 	for _, risk := range left {
-		c.urgent.Warn("the repair has taken a risk: "+risk.Why, "risk", risk.Kind)
+		c.urgent.Warn("the repair has a risk: "+risk.Why, "risk", risk.Kind)
 	}
 }
 

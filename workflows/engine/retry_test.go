@@ -10,6 +10,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
@@ -135,4 +136,14 @@ func TestARetryNeedsARightToAChildOnlyToGiveItData(t *testing.T) {
 	equal(t, "to go on", needs("c"), "report or not_found")
 	equal(t, "with a result", needs("c", entry{kind: []byte(workflows.KindStepResolved)}), "payout or denied")
 	equal(t, "for another run", needs("stranger"), "payout or not_found")
+}
+
+func TestApplyRefusesARetryThatHasNotSeenADismissal(t *testing.T) {
+	p := plantAtLevel(t, feature.RepairRisks)
+	p.must(&edriv1.Op{Op: &edriv1.Op_StartRun{StartRun: &edriv1.StartRun{Type: "report", Id: "r"}}})
+	p.failByStep("r")
+	stale := p.plannedRetry("r")
+	p.must(&edriv1.Op{Op: &edriv1.Op_DismissRun{DismissRun: &edriv1.DismissRun{Id: "r"}}})
+	equal(t, "the stale plan", p.refused(stale), event.CodeRevisionConflict)
+	p.must(p.plannedRetry("r"))
 }

@@ -74,3 +74,37 @@ func TestADialogConfirmsTheRetryOfAChildThatCleanedUp(t *testing.T) {
 	}
 	h.expect(h.do("run.retry", "run", run, "repeat:tidy", "on", "repeat:c", "on"), http.StatusOK)
 }
+
+func TestRetryAllSaysWhyItSkipsRunsAndOffersToAcceptThat(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	h := open(t)
+	charge := workflows.NewStep("charge", func(context.Context, string) (string, error) { return "", nil })
+	order := workflows.Define("order", 1, func(ctx workflows.Context, _ string) (string, error) {
+		_, _ = charge.Do(ctx, "")
+		workflows.Compensate(ctx, func(ctx workflows.Context) error { return workflows.Sleep(ctx, time.Millisecond) })
+		return "", errors.New("sold out")
+	})
+	runner, err := workflows.NewRunner(workflows.Config{}, order)
+	h.must(err)
+	var worker sync.WaitGroup
+	worker.Go(func() { _ = runner.Run(t.Context(), h.client) })
+	t.Cleanup(worker.Wait)
+	for _, id := range []string{"a", "b"} {
+		_, err = order.Start(t.Context(), h.client, "", workflows.StartOptions{ID: id})
+		h.must(err)
+	}
+	h.await("failures", "2 unresolved")
+
+	const why = "the step charge would run again with a new idempotency key"
+	a, b := fmt.Sprint("a/", h.run("a").Number), fmt.Sprint("b/", h.run("b").Number)
+	h.expect(h.get("do/run.retry?run="+a), http.StatusOK, "Accept this risk", why)
+	h.expect(h.do("runs.retry", "run", a, "run", b), http.StatusOK, "Skipped 2 runs", why)
+	h.expect(h.do("runs.retry", "type", "order", "group", "all"), http.StatusOK)
+	h.expect(h.await("failures", why), http.StatusOK, "2 runs were skipped for the risk repeat", "Accept and retry")
+	f, err := h.client.Failures(t.Context(), "order")
+	h.must(err)
+	h.expect(h.get(fmt.Sprint("do/runs.retry?type=order&group=all&after=", f.Repairs[0].Number)), http.StatusOK, "Accept this risk", why)
+	h.expect(h.do("runs.retry", "type", "order", "group", "all", "accept:repeat", "on"), http.StatusOK)
+	h.await("failures", "Retried 2 runs")
+}

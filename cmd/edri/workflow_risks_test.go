@@ -1,0 +1,43 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/workflows"
+)
+
+func TestRepairsOfManyRunsSkipRisks(t *testing.T) {
+	slow.Test(t)
+	r, bank := newRestorable(t), payrollBank{booked: map[string]string{}, stop: func() {}}
+	bank.deploy(r, "pay:ann", losesAnswerFor("ann"))
+	r.says(6, "workflow start payroll --id p --wait")
+	r.says(exitOK, "workflow dismiss p")
+	r.says(exitOK, `workflow retry --filter id="p"`, "is skipped: a person has dismissed", "skipped 1 for the risk decided")
+	r.says(exitOK, `workflow reset --filter id="p" --step pay`, "skipped 1 for the risk decided")
+	r.says(4, "workflow retry p --strict", "add --accept decided")
+	r.says(2, "workflow retry p --accept all", "is no risk")
+	r.says(exitOK, "workflow retry p", "goes on as", "warning: risk decided")
+	r.says(6, "workflow wait p")
+
+	// The older runs of an id take turns, and keep their effect ids.
+	r.says(6, "workflow start payroll --id p --wait")
+	bank.deploy(r, "pay:ann", losesAnswerFor(""))
+	r.says(exitOK, "workflow start payroll --id p --wait")
+	r.says(1, "workflow retry-all payroll", "2 runs were skipped for the risk replaced", "--accept replaced")
+	r.says(exitOK, "workflow retry-all payroll --accept replaced", "Retried 2 runs")
+	r.says(exitOK, "workflow wait p")
+	bank.has(t, "ann ann ann")
+}
+
+func TestOnlyAYesTakesARisk(t *testing.T) {
+	for answer, takes := range map[string]bool{"y\n": true, "Yes\r\n": true, "\n": false, "no\n": false, "": false} {
+		var asked strings.Builder
+		a := app{stdin: strings.NewReader(answer), stderr: &asked}
+		err := a.askToTake(t.Context(), []workflows.Risk{{Kind: workflows.RiskUndone, Why: "it was refunded"}})
+		if (err == nil) != takes || !strings.Contains(asked.String(), "risk undone: it was refunded") {
+			t.Errorf("the answer %q to %q gives %v", answer, &asked, err)
+		}
+	}
+}
