@@ -146,7 +146,8 @@ func (l *repeatList) around(run client.RunID, choice riskChoice, replace func() 
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.meaning != "" {
+	_, kinds := l.implied.Left(preview.Risks)
+	if l.meaning != "" && kinds&workflows.RiskRepeat == 0 { // else the ids may not stay
 		fmt.Fprintln(&text, l.meaning)
 		l.meaning = ""
 	}

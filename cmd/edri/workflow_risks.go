@@ -84,7 +84,7 @@ type riskChoice struct {
 func (f *riskFlags) choose(ctx context.Context, preview explain.Previewer) (c riskChoice, err error) {
 	many, asks := f.many(), f.asks()
 	c = riskChoice{accept: f.accept, strict: f.strict}
-	if asks {
+	if asks || many {
 		c.preview, err = preview.WithAllRisks(f.accept)
 	} else {
 		c.preview, err = preview(f.accept)

@@ -31,6 +31,16 @@ func TestRepairsOfManyRunsSkipRisks(t *testing.T) {
 	bank.has(t, "ann ann ann")
 }
 
+func TestARetryGivesAFailedStepItsResult(t *testing.T) {
+	slow.Test(t)
+	r, bank := newRestorable(t), payrollBank{booked: map[string]string{}, stop: func() {}}
+	bank.deploy(r, "pay:ann", losesAnswerFor("ann"))
+	r.says(6, "workflow start payroll --id p --wait")
+	r.says(4, "workflow retry p --strict --result pya=1", "the result for pya belongs to no")
+	r.says(exitOK, "workflow retry p --strict --result pay=1")
+	r.says(exitOK, "workflow wait p") // the step would fail again
+}
+
 func TestOnlyAYesTakesARisk(t *testing.T) {
 	for answer, takes := range map[string]bool{"y\n": true, "Yes\r\n": true, "\n": false, "no\n": false, "": false} {
 		var asked strings.Builder

@@ -127,6 +127,7 @@ type planner struct {
 	verdicts map[uint64]verdict // by run
 	trials   []trial            // if there are any, the plan is void
 	counts   map[string]int     // of equal lines of plan.Repeats
+	resolved []string           // the names in ask.Results that the plan uses
 	depth    int
 	older    bool // the run's id has had later runs
 	wentOn   *run // an ancestor that has gone on without the run; nil: none

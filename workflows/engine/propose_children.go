@@ -81,7 +81,7 @@ func (p *planner) retryChild(parent *run, open *openWork, o *operation, child *r
 		case cut != 0:
 		case n.compensated:
 			return p.restartChild(parent, open, o, child, "has compensated")
-		case len(doubtful) > 0 && p.ask.Accept&workflows.RiskRepeat != 0 && len(p.ask.Results) == 0:
+		case len(doubtful) > 0 && p.ask.Accept&workflows.RiskRepeat != 0 && len(p.ask.Results) == 0 && !p.verdicts[child.number].unheard:
 			return p.restartChild(parent, open, o, child, "did more work after its failure")
 		case len(doubtful) > 0:
 			return p.decideChild(parent, open, o, "did more work after its failure, and can only start again from its beginning"), nil
@@ -175,10 +175,22 @@ func (p *planner) checkStillWanted(r, child *run) error {
 	if parent == nil {
 		return nil
 	}
-	if err := first(p.checkNotCutOff(r, child, parent), p.checkNotRestarted(r, parent), p.noteFallback(child, parent), p.checkDecisions(parent, false)); err != nil {
+	if err := first(p.checkNotCutOff(r, child, parent), p.checkNotRestarted(r, parent), p.noteFallback(child, parent), p.checkDecisions(parent, false), p.checkIDNotReused(r, parent)); err != nil {
 		return err
 	}
 	return p.checkStillWanted(r, parent)
+}
+
+// checkIDNotReused adds a risk if an ancestor of r has not succeeded, and its id has been started again.
+func (p *planner) checkIDNotReused(r, ancestor *run) error {
+	if ancestor.next != 0 || ancestor.status == statusCompleted {
+		return nil
+	}
+	last, err := findRun(p.v, target{id: ancestor.id})
+	if err == nil && last.number != ancestor.number {
+		p.risk(workflows.RiskReplaced, r, "run %s works for %s, and a later run with that id may have done its work", r.name(), ancestor.name())
+	}
+	return err
 }
 
 // checkNotCutOff refuses the retry of r if parent was reset to before the start of child.

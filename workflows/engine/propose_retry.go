@@ -39,7 +39,7 @@ func (p *planner) planRetry() error {
 	case cut == 0 && p.verdicts[r.number].unheard:
 		return event.Errorf(event.CodeCheckFailed, "%s. If that work did not depend on the failure, retry while an up-to-date worker is connected",
 			event.AsError(notRetried(r.name(), p.ask.Step, n.more)).Message)
-	case cut == 0 && n.more == "" && !n.compensated:
+	case cut == 0 && (n.more == "" && !n.compensated || p.ask.Step != "" || len(p.ask.Results) > 0):
 		return notRetried(r.name(), p.ask.Step, n.more)
 	case p.wentOn != nil:
 		p.confirm(workflows.RiskReplaced, r, string(r.id), p.whyReplaced(r))
@@ -48,6 +48,11 @@ func (p *planner) planRetry() error {
 		return p.startOver(r, notRetried(r.name(), p.ask.Step, n.more))
 	}
 	p.plan.op, err = p.continueRun(r, n, causes, cut)
+	for _, name := range slices.Sorted(maps.Keys(p.ask.Results)) {
+		if !slices.Contains(p.resolved, name) {
+			p.risk(workflows.RiskUnknown, r, "the result for %s belongs to no failed or doubtful work of run %s, so the work that it means could run again", name, r.id)
+		}
+	}
 	return err
 }
 
@@ -245,7 +250,7 @@ func (p *planner) continueOperation(r *run, open *openWork, o *operation) (keptW
 }
 
 func (p *planner) continueStep(r *run, open *openWork, o *operation) {
-	if o.unknown {
+	if o.unknown || o.failed && p.hasResult(r, o) {
 		why := fmt.Sprintf("step %s runs at most once, and may have taken effect", o.name)
 		result, repeat := p.decide(r, o, why)
 		if result != nil {
@@ -267,6 +272,7 @@ func (p *planner) decide(r *run, o *operation, why string) (result []byte, repea
 	exact := fmt.Sprintf("%s#%d", r.id, o.seq)
 	for _, name := range [...]string{exact, o.name} {
 		if result, ok := p.ask.Results[name]; ok {
+			p.resolved = append(p.resolved, name)
 			return []byte(cmp.Or(result, "null")), false
 		}
 		if p.repeatsByName(name, o) {
@@ -275,6 +281,13 @@ func (p *planner) decide(r *run, o *operation, why string) (result []byte, repea
 	}
 	p.plan.Undecided = append(p.plan.Undecided, Undecided{Name: exact, Why: why})
 	return nil, false
+}
+
+// hasResult reports whether the person has given a result for the work.
+func (p *planner) hasResult(r *run, o *operation) bool {
+	_, exact := p.ask.Results[fmt.Sprintf("%s#%d", r.id, o.seq)]
+	_, named := p.ask.Results[o.name]
+	return exact || named
 }
 
 // names reports whether the person has named the work, to have it run again.

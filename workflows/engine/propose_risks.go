@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/workflows"
 )
@@ -59,9 +60,10 @@ type cutCheck struct {
 	cleanup []string        // steps that the planner has asked about
 	carried map[uint64]bool // operations that a retry goes on with
 
-	retried  []string // steps and requests whose failures the plan forgets
-	updates  []acceptedUpdate
-	finished string // the last work that the plan keeps as done
+	retried      []string // steps and requests whose failures the plan forgets
+	updates      []acceptedUpdate
+	finished     string // the last work that the plan keeps as done
+	cutsFinished bool   // other work that was done is cut off
 	// stop is the first failure or cancel that is cut off. asked counts the operations before it.
 	stop     string
 	asked    uint64
@@ -102,8 +104,7 @@ func (p *planner) checkRisks(r *run, op *resetOp, open *openWork, cleanup []stri
 		op.decisions = seen
 	}
 	if op.retry == nil {
-		c.checkUndone()
-		if err := c.checkRepeats(); err != nil {
+		if err := first(c.checkUndone(), c.checkRepeats()); err != nil {
 			return err
 		}
 	}
@@ -171,6 +172,7 @@ func (c *cutCheck) addWork(at event.Revision, kind string, data []byte, kept boo
 	c.addCall(max(record.seq, record.asked))
 	failed := isFailure(kind, &record, data) && !(kept && c.open.forgotten[at])
 	done := outcomes[kind] && kind != workflows.KindStepFailed && !isFailure(kind, &record, data)
+	c.cutsFinished = c.cutsFinished || done && !kept
 	switch {
 	case kept && failed:
 		c.keptErrors = append(c.keptErrors, textIn(member(data, "error").raw, "message"))
@@ -206,17 +208,27 @@ func (c *cutCheck) checkUpdates() *decisions {
 }
 
 // checkUndone finds a reset that keeps finished work, and cuts off the work that may have undone it.
-func (c *cutCheck) checkUndone() {
-	// If the reset keeps the reason for a compensation, the run only compensates again.
-	message := textIn(member(c.end, "error").raw, "message")
-	endsAgain := c.keptCancel || !c.reaction && slices.ContainsFunc(c.keptErrors, func(kept string) bool { return kept != "" && strings.Contains(message, kept) })
-	switch {
-	case c.finished == "" || endsAgain:
-	case member(c.end, "compensated").kind != 0:
-		c.plan.refusal = c.need(workflows.RiskUndone, c.r, "run %s would keep its work up to the %s as done, although a compensation may have undone it", c.r.id, c.finished)
-	case c.reaction:
-		c.risk(workflows.RiskUndone, c.r, "run %s would keep its work up to the %s as done, although the work after %s may have undone it", c.r.id, c.finished, c.stop)
+func (c *cutCheck) checkUndone() error {
+	if c.finished == "" || c.keptCancel { // a canceled run only compensates again
+		return nil
 	}
+	const why = "run %s would keep its work up to the %s as done, although %s may have undone it"
+	compensated := member(c.end, "compensated").kind != 0
+	// If the reset keeps the error with which the run has ended, the run will probably end so again.
+	message := textIn(member(c.end, "error").raw, "message")
+	endsAgain := !c.reaction && slices.ContainsFunc(c.keptErrors, func(kept string) bool { return kept != "" && strings.Contains(message, kept) })
+	// Only the end that the code makes records a compensation. A run that is stuck or was stopped may be amid one.
+	owed, err := parseUnfinished(c.v.Get(machineName, numberKey(kindUnfinished, c.r.number)))
+	stuck := c.end == nil && (c.r.status != statusRunning || c.r.marked(markFailing) || c.r.is(flagBlocked))
+	switch {
+	case compensated && !endsAgain:
+		c.plan.refusal = c.need(workflows.RiskUndone, c.r, why, c.r.id, c.finished, "a compensation")
+	case c.reaction:
+		c.risk(workflows.RiskUndone, c.r, why, c.r.id, c.finished, "the work after "+c.stop)
+	case compensated, stuck && c.cutsFinished && len(owed.only(unfinished.CompensationOwed)) > 0:
+		c.risk(workflows.RiskUndone, c.r, why, c.r.id, c.finished, "a compensation")
+	}
+	return err
 }
 
 // checkRepeats lists the work that a reset begins again.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
-	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
@@ -144,6 +143,23 @@ func TestApplyRefusesARetryThatHasNotSeenADismissal(t *testing.T) {
 	p.failByStep("r")
 	stale := p.plannedRetry("r")
 	p.must(&edriv1.Op{Op: &edriv1.Op_DismissRun{DismissRun: &edriv1.DismissRun{Id: "r"}}})
-	equal(t, "the stale plan", p.refused(stale), event.CodeRevisionConflict)
+	equal(t, "the stale plan", p.code(stale), "revision_conflict")
 	p.must(p.plannedRetry("r"))
+}
+
+func TestTheChildOfARunWhoseIDStartedAgainMayBeReplaced(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	o.beginFamily(closeAbandon)
+	o.failByStep("parent")
+	o.failByStep("child")
+	risks := func() string {
+		plan, err := new(Engine).PlanRetry(t.Context(), o.core.View, Retry{Run: "child"})
+		equal(t, "the error", err, nil)
+		_, kinds := workflows.Risks(0).Left(plan.Risks)
+		return kinds.String()
+	}
+	equal(t, "the risks", risks(), "")
+	o.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
+	equal(t, "the risks after a new start", risks(), "replaced")
 }

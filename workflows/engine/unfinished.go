@@ -89,7 +89,7 @@ func (w *work) unfinishedOf(r *run) (unfinishedWork, error) {
 	return parseUnfinished(w.tx.Get(numberKey(kindUnfinished, r.number)))
 }
 
-// putUnfinished sets the work of a run that has not ended.
+// putUnfinished sets the work of a run. That of an ended run may only shrink, because of its index.
 func (w *work) putUnfinished(r *run, list unfinishedWork) {
 	if len(list) == 0 {
 		w.dropUnfinished(r)
@@ -156,13 +156,23 @@ func (w *work) countUnreadFailure(r *run, e *entry) error {
 }
 
 // passUnfinished moves the work to the run that takes over, which may be terminated before its first report.
+// A reset may charge again, and its compensations would undo only the new charge. So r stays listed for its debts.
 func (w *work) passUnfinished(r, next *run, retry bool) error {
 	list, err := w.unfinishedOf(r)
-	if !retry { // a reset gives new effect ids
-		list = slices.DeleteFunc(list, func(u workflows.Unfinished) bool { return u.Kind == unfinished.CauseCompensated })
+	hadEnded := next.first == next.number
+	var stays, moves unfinishedWork
+	for _, u := range list {
+		switch {
+		case retry:
+			moves = append(moves, u)
+		case u.Kind == unfinished.CompensationFailed, u.Kind == unfinished.CallDropped, u.Kind == unfinished.CompensationOwed && hadEnded:
+			stays = append(stays, u)
+		case u.Kind != unfinished.CauseCompensated || next.events > 1: // else all work gets new effect ids
+			moves = append(moves, u)
+		}
 	}
 	next.marks &^= markUnfinished | markOutlives | markExpected | markCompensated
-	w.dropUnfinished(r)
-	w.putUnfinished(next, list)
+	w.putUnfinished(r, stays)
+	w.putUnfinished(next, moves)
 	return err
 }

@@ -101,7 +101,12 @@ func TestATerminatedChildThatOwesARefundIsUnresolved(t *testing.T) {
 	o.expectCounts("[{order unfinished 1 0}]")
 	equal(t, "the text", o.unresolved().Groups[0].Example.Error, "compensation refund is owed")
 
-	o.must(&edriv1.Op{Op: &edriv1.Op_ResetRun{ResetRun: &edriv1.ResetRun{Id: "child", Revision: 1, DropSignals: true}}})
+	owing := o.run("child").Number
+	o.must(resetRun("child", 0, 1))
+	o.must(o.owingAdvance("child"))
+	o.expectCounts("[{order unfinished 1 0}]") // the new run would refund only its own charge
+	o.must(&edriv1.Op{Op: &edriv1.Op_DismissRun{DismissRun: &edriv1.DismissRun{Id: "child", Number: owing}}})
+	o.must(resetRun("child", 0, 1))
 	o.expectCounts("[]")
 	o.must(terminateRun("child", "before its first advance"))
 	o.expectCounts("[{order unfinished 1 0}]")

@@ -128,12 +128,12 @@ func (c *Cluster) Resume(id string) error {
 
 // Reset replaces the latest run with the id by a new run, and returns the new number. The new run
 // keeps the history up to and including revision, and receives later signals again. A revision at
-// which the code has ended is invalid.
+// which the code has ended is invalid. It accepts all risks.
 func (c *Cluster) Reset(id string, revision event.Revision) (number uint64, err error) {
 	return c.repair(func() (engine.Plan, error) {
 		v := c.state.View()
 		defer v.Close()
-		return engine.PlanReset(v, id, 0, revision, false, "")
+		return engine.Reset{Run: id, Revision: revision, Accept: workflows.AllRisks}.Plan(v)
 	})
 }
 
