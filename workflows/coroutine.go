@@ -66,7 +66,7 @@ type coroutine struct {
 	panic any
 	stack []byte
 
-	lastRead *childFailure // the last that it has read
+	lastRead *callFailure // the last that it has read
 }
 
 func newCoroutines(limit time.Duration) *coroutines {

@@ -180,11 +180,11 @@ func (c *foreignCode) obey(d *foreign.Did, replay bool) (more bool) {
 	for _, u := range d.Undecoded {
 		m.takeUndecoded(u)
 	}
-	m.unfinished.take(d.Unfinished)
 	records := len(m.out)
 	for i := 0; i < len(d.Do) && !m.halted(); i++ {
 		c.do(&d.Do[i], replay, d.Bytes/len(d.Do))
 	}
+	m.takeUnfinished(d.Unfinished) // it may name the ops of this answer
 	if len(m.out) > records {
 		c.outBytes += d.Bytes
 	}

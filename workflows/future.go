@@ -23,7 +23,9 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 		if co.looks {
 			panic("a query or a validator must not change the run, nor wait")
 		}
+		f.beginWait()
 		co.park(func() bool { return o.isReady() || s.isOver() && o.outlastsWait() })
+		f.endWait()
 	}
 	if !o.isReady() {
 		return result, s.err
@@ -47,7 +49,9 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 
 // Ready reports whether Get would not wait.
 func (f *Future[T]) Ready() bool {
-	f.o.m.enter()
+	if !f.o.m.enter().looks {
+		f.o.awaited = true // as in a condition of Await
+	}
 	return f.o.isReady()
 }
 
@@ -56,6 +60,23 @@ func (f *Future[T]) ready() bool { return f.o.isReady() }
 func (f *Future[T]) failure() error {
 	f.o.readError()
 	return f.o.err
+}
+
+func (f *Future[T]) beginWait() { f.o.awaited, f.o.lostRace = true, false }
+func (f *Future[T]) endWait()   { f.o.lostRace = !f.o.done }
+
+// contender is an Awaitable that notes the waits for it, so that the loser of a race is no unfinished work.
+type contender interface {
+	beginWait()
+	endWait()
+}
+
+func eachContender(of []Awaitable, f func(contender)) {
+	for _, a := range of {
+		if c, ok := a.(contender); ok {
+			f(c)
+		}
+	}
 }
 
 // Awaitable is a Future or a Channel.
@@ -82,6 +103,7 @@ func FirstN(ctx Context, n int, of ...Awaitable) ([]int, error) {
 	if n > len(of) {
 		panic(fmt.Sprintf("waits for %d of %d", n, len(of)))
 	}
+	eachContender(of, contender.beginWait)
 	enough := func() bool {
 		found := 0
 		for _, a := range of {
@@ -100,9 +122,11 @@ func FirstN(ctx Context, n int, of ...Awaitable) ([]int, error) {
 		co.park(func() bool { return s.isOver() || enough() })
 		co.signals = nil
 		if !enough() {
+			eachContender(of, contender.endWait)
 			return nil, s.err
 		}
 	}
+	eachContender(of, contender.endWait)
 	ready := make([]int, 0, n)
 	for i, a := range of {
 		if a.ready() {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/unfinished"
 )
 
 type opKind uint8
@@ -50,8 +51,10 @@ type op struct {
 	then     func() // called when it is done
 	opened   asked
 	closing  Command // of a child that was asked to end
-	// childFailure is the failure that err reports, of a child or a coroutine; nil: none.
-	childFailure *childFailure
+	// failure is the failure that err reports, of a step, a child or a coroutine; nil: none.
+	failure *callFailure
+	// awaited: code has waited for it. lostRace: the last such wait has ended without it.
+	awaited, lostRace bool
 
 	// Of steps and requests.
 	begun   bool      // of a step: its turn has come
@@ -95,6 +98,9 @@ func (o *op) resolve(result json.RawMessage, err error) {
 	}
 	o.done, o.result, o.err = true, result, err
 	o.data = nil
+	if o.kind == opStep && err != nil && !o.canceled && !o.lostRace {
+		o.m.noteFailure(o, unfinished.StepFailureUnread, err)
+	}
 	if failed := o.m.inputs.protection.failed; failed != nil && err != nil {
 		failed[o.seq] = true
 	}

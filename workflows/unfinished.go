@@ -11,7 +11,7 @@ import (
 // such work is an unresolved failure, whatever its status.
 type Unfinished struct {
 	// Kind is compensation_owed, compensation_failed, child_failure_unread, step_not_begun, step_failing,
-	// call_dropped or cause_compensated. A later release may add kinds.
+	// step_failure_unread, child_not_awaited, call_dropped or cause_compensated. A later release may add kinds.
 	Kind  string `json:"kind"`
 	Name  string `json:"name,omitempty"` // of the step, or of the child's workflow; empty: not known
 	Count uint64 `json:"count"`
@@ -21,6 +21,8 @@ var unfinishedTexts = map[string]struct{ subject, predicate string }{
 	unfinished.CompensationOwed:   {"compensation", "is owed"},
 	unfinished.CompensationFailed: {"compensation", "has failed"},
 	unfinished.ChildFailureUnread: {"child", "has failed, and the code has not read its error"},
+	unfinished.ChildNotAwaited:    {"child", "was never awaited, and the run's end has terminated it"},
+	unfinished.StepFailureUnread:  {"step", "has failed, and the code has not read its error"},
 	unfinished.StepNotBegun:       {"step", "was called, but the run ended before it began"},
 	unfinished.StepFailing:        {"step", "has failed, and the run ended before its next attempt"},
 	unfinished.CallDropped:        {"call", "of earlier code may have taken effect, and the new code has not repeated it"},

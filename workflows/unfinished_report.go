@@ -20,20 +20,20 @@ const maxUnfinishedNames = 4
 
 // unfinishedWork is what a machine knows of the work that is not finished.
 type unfinishedWork struct {
-	counts   map[workName]int         // of compensations, and of unread failures of children
-	names    []string                 // of the compensations of foreign code
-	children map[uint64]*childFailure // by seq
-	recorded []callID                 // the calls that the replayed history records after its last reset
-	made     []uint64                 // the numbers of the calls that the code has made
+	counts   map[workName]int        // of compensations, and of unread failures
+	names    []string                // of the compensations of foreign code
+	failures map[uint64]*callFailure // of foreign code, by seq
+	recorded []callID                // the calls that the replayed history records after its last reset
+	made     []uint64                // the numbers of the calls that the code has made
 }
 
 type workName struct{ kind, name string }
 
-// childFailure is the failure of a child that the cluster leaves to its parent.
-type childFailure struct {
-	workflow string
-	err      error
-	unread   bool
+// callFailure is the failure of a step, or of a child that the cluster leaves to its parent.
+type callFailure struct {
+	workName
+	err    error // only of Go code
+	unread bool
 }
 
 func (u *unfinishedWork) add(kind, name string, n int) {
@@ -52,59 +52,78 @@ func (u *unfinishedWork) add(kind, name string, n int) {
 
 // noteChildFailure counts the failure of a child as unread.
 func (m *machine) noteChildFailure(o *op, status Status, err *Error) {
-	if status != Failed && status != TimedOut || m.code != nil && !m.def.reportsUnfinished {
+	if status != Failed && status != TimedOut {
 		return
 	}
 	refused := err.Type == ErrorNotFound || err.Type == ErrorInvalid || err.Type == ErrorQuota
 	if o.onClose() == CloseAbandon && !refused {
 		return // the child itself stays unresolved
 	}
-	u := &m.unfinished
-	if u.children == nil {
-		u.children = map[uint64]*childFailure{}
+	m.noteFailure(o, unfinished.ChildFailureUnread, err)
+}
+
+// seesReads reports whether the machine learns what the code awaits and reads. Older SDKs do not tell.
+func (m *machine) seesReads() bool { return m.code == nil || m.def.reportsUnfinished }
+
+// noteFailure counts the failure of an op as unread.
+func (m *machine) noteFailure(o *op, kind string, err error) {
+	if !m.seesReads() {
+		return
 	}
-	o.childFailure = &childFailure{workflow: o.name, err: err}
-	u.children[o.seq] = o.childFailure
-	u.setRead(o.childFailure, false)
+	u, f := &m.unfinished, &callFailure{workName: workName{kind, o.name}}
+	u.setRead(f, false)
+	if m.code == nil {
+		o.failure, f.err = f, err
+		return
+	}
+	if u.failures == nil {
+		u.failures = map[uint64]*callFailure{}
+	}
+	u.failures[o.seq] = f
 }
 
 // setRead says whether the code has read a failure, which may be nil.
-func (u *unfinishedWork) setRead(f *childFailure, read bool) {
+func (u *unfinishedWork) setRead(f *callFailure, read bool) {
 	if f == nil || f.unread != read {
 		return
 	}
 	f.unread = !read
 	if read {
-		u.add(unfinished.ChildFailureUnread, f.workflow, -1)
+		u.add(f.kind, f.name, -1)
 	} else {
-		u.add(unfinished.ChildFailureUnread, f.workflow, 1)
+		u.add(f.kind, f.name, 1)
 	}
 }
 
 // readError notes that Go code has read the error of an op.
 func (o *op) readError() {
-	if o.childFailure != nil && !o.m.co.current.looks {
-		o.m.co.current.lastRead = o.childFailure
-		o.m.unfinished.setRead(o.childFailure, true)
+	if o.failure != nil && !o.m.co.current.looks {
+		o.m.co.current.lastRead = o.failure
+		o.m.unfinished.setRead(o.failure, true)
 	}
 }
 
-// passOn makes a child's failure unread again if a coroutine returns it, until the code reads the coroutine's result.
+// passOn makes a failure unread again if a coroutine returns it, until the code reads the coroutine's result.
 func (u *unfinishedWork) passOn(coroutine *op, err error) {
 	if f := coroutine.m.co.current.lastRead; f != nil && errors.Is(err, f.err) {
-		coroutine.childFailure = f
-		u.setRead(f, false)
+		coroutine.failure = f
+		u.setRead(f, coroutine.lostRace && f.kind == unfinished.StepFailureUnread)
 	}
 }
 
-// take takes the changes that an SDK reports.
-func (u *unfinishedWork) take(changes []foreign.Unfinished) {
+// takeUnfinished takes the changes that an SDK reports.
+func (m *machine) takeUnfinished(changes []foreign.Unfinished) {
+	u := &m.unfinished
 	for _, c := range changes {
 		switch c.Kind {
 		case unfinished.CompensationOwed, unfinished.CompensationFailed:
 			u.add(c.Kind, u.boundedName(c.Name), c.Add)
-		case unfinished.ChildFailureUnread:
-			u.setRead(u.children[c.Seq], c.Add < 0)
+		case unfinished.ChildFailureUnread: // also of a step
+			u.setRead(u.failures[c.Seq], c.Add < 0)
+		case unfinished.ChildNotAwaited:
+			if o := m.ops[c.Seq]; o != nil {
+				o.awaited = c.Add < 0
+			}
 		}
 	}
 }
@@ -131,14 +150,18 @@ func (r *live) reportUnfinished(a *Advance) {
 		end = endOf(a)
 	}
 	succeeds := end != nil && (end.Status == Completed || end.Status == Continued)
+	omitted := unfinished.StepFailureUnread
+	if succeeds {
+		omitted = unfinished.CompensationOwed
+	}
 	var report unfinishedWork
 	for w, n := range r.m.unfinished.counts {
-		if !succeeds || w.kind != unfinished.CompensationOwed {
+		if w.kind != omitted {
 			report.add(w.kind, w.name, n)
 		}
 	}
 	if end != nil && r.m.halt == nil {
-		r.reportOpenSteps(&report, succeeds)
+		r.reportOpenCalls(&report, succeeds)
 		if n := r.m.droppedCalls(); n > 0 {
 			report.add(unfinished.CallDropped, "", n)
 		}
@@ -149,9 +172,11 @@ func (r *live) reportUnfinished(a *Advance) {
 	}
 }
 
-func (r *live) reportOpenSteps(report *unfinishedWork, succeeds bool) {
+func (r *live) reportOpenCalls(report *unfinishedWork, succeeds bool) {
 	for _, o := range r.m.ops {
 		switch {
+		case o.kind == opChild && succeeds && o.isForgottenChild():
+			report.add(unfinished.ChildNotAwaited, o.name, 1)
 		case o.kind != opStep || o.canceled:
 		case o.state == opBackoff || o.state == opBlocked:
 			if succeeds {
@@ -161,6 +186,11 @@ func (r *live) reportOpenSteps(report *unfinishedWork, succeeds bool) {
 			report.add(unfinished.StepNotBegun, o.name, 1)
 		}
 	}
+}
+
+// isForgottenChild reports whether the run's end terminates an open child that the code has neither awaited nor canceled.
+func (o *op) isForgottenChild() bool {
+	return o.m.seesReads() && !o.awaited && !o.canceled && o.scope.err == nil && o.onClose() == CloseTerminate
 }
 
 // hasBegun reports whether an attempt of an open step is known to have begun.

@@ -70,6 +70,11 @@ func TestAWorkerReportsUnfinishedWork(t *testing.T) {
 	inBranch := func(ctx flow) *workflows.Future[int] {
 		return workflows.Go(ctx, func(ctx flow) (int, error) { return payout.RunChild(ctx, 0) })
 	}
+	broken := workflows.NewStep("broken", func(context.Context, int) (int, error) { return 0, down }, workflows.StepOptions{Retry: workflows.Retry{Initial: time.Second, Attempts: 2}})
+	brokenBranch := func(ctx flow) *workflows.Future[int] {
+		return workflows.Go(ctx, func(ctx flow) (int, error) { return broken.Do(ctx, 0) })
+	}
+	late := workflows.ChildOptions{Delay: time.Hour}
 	for name, test := range map[string]struct {
 		want string
 		code func(flow) error
@@ -89,6 +94,15 @@ func TestAWorkerReportsUnfinishedWork(t *testing.T) {
 		"last step":       {"step_not_begun:pay:1", func(ctx flow) error { pay.Start(ctx, 0); return nil }},
 		"loser of a race": {"", func(ctx flow) error { pay.Start(ctx, 5); return wait(ctx) }},
 		"failing step":    {"step_failing:flaky:1", func(ctx flow) error { flaky.Start(ctx, 0); return wait(ctx) }},
+		"unread steps":    {"step_failure_unread:broken:2", func(ctx flow) error { broken.Start(ctx, 0); brokenBranch(ctx); return wait(ctx) }},
+		"caught steps":    {"", func(ctx flow) error { _ = workflows.All(ctx, broken.Start(ctx, 0), brokenBranch(ctx)); return nil }},
+		"failed anyway":   {"", func(ctx flow) error { broken.Start(ctx, 0); _ = wait(ctx); return down }},
+		"last child":      {"child_not_awaited:payout:1", func(ctx flow) error { payout.StartChild(ctx, 0, late); return nil }},
+		"canceled child":  {"", func(ctx flow) error { payout.StartChild(ctx, 0, late).Cancel(ctx, ""); return nil }},
+		"failing losers": {"", func(ctx flow) error {
+			_, _ = workflows.First(ctx, pay.Start(ctx, 0), broken.Start(ctx, 0), brokenBranch(ctx), payout.StartChild(ctx, 0, late))
+			return wait(ctx)
+		}},
 		"many names": {"step_not_begun:s00:1 step_not_begun:s01:1 step_not_begun:s02:1 step_not_begun:s03:1 step_not_begun::46", func(ctx flow) error {
 			for i := range 50 {
 				takesMinutes(fmt.Sprintf("s%02d", i)).Start(ctx, 0)

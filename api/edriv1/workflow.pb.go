@@ -2086,7 +2086,7 @@ func (x *AdvanceRun) GetUnfinished() []*UnfinishedWork {
 // UnfinishedWork counts the work of one kind and name that a run leaves undone.
 type UnfinishedWork struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// compensation_owed, compensation_failed, child_failure_unread, step_not_begun, step_failing, call_dropped or cause_compensated.
+	// For example compensation_owed or step_failing. docs/workflows-operating.md lists the kinds.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// Of the step, or of the child's workflow; empty: not known.
 	Name          string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`

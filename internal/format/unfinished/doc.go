@@ -10,6 +10,10 @@ const (
 	CompensationFailed = "compensation_failed"
 	// ChildFailureUnread is a child that has failed or timed out, and whose error the code has not read.
 	ChildFailureUnread = "child_failure_unread"
+	// ChildNotAwaited is a child that no code has waited for, and that the run's success has terminated.
+	ChildNotAwaited = "child_not_awaited"
+	// StepFailureUnread is a step that has failed for good, and whose error the code had not read when the run succeeded.
+	StepFailureUnread = "step_failure_unread"
 	// StepNotBegun is a step that the code has called, and whose first attempt has not begun.
 	StepNotBegun = "step_not_begun"
 	// StepFailing is a step that waited for its next attempt when the run succeeded.

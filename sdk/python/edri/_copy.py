@@ -328,7 +328,7 @@ class Copy(Loop):
         if self.undecoded:
             reports = b',"undecoded":' + to_json(self.undecoded).encode()
             self.undecoded = []
-        if changes := self.unfinished.take():
+        if changes := self.unfinished.take(self.awaited_children):
             reports += b',"unfinished":' + to_json(changes).encode()
         last = b'{"did":{"copy":%d,"do":[%b]%b%b}}\n' % (self.number, joined[sent_bytes:], awaits, reports)
         return b"".join([*lines, last]) if lines else last

@@ -49,6 +49,8 @@ class TaskLoop(TurnLoop):
         self.owing: dict[Task[Any], object] = {}
         """Tasks whose cancel was absorbed by a step that succeeded or by cleanup code, with the wait in which that happened."""
         self.hashed = self.watched = 0
+        self.awaited_children: set[int] = set()
+        """The numbers of the children that code has waited for in this turn."""
 
     def current_task(self) -> Task[Any] | None:
         task: Any = asyncio.current_task(self)
@@ -135,6 +137,8 @@ class Task(asyncio.Task[T]):
     """It was created by asyncio.shield, or in without_cancel."""
     _stopped = False
     """It has got a cancel that no timeout or group takes back."""
+    _lost_race = False
+    """A wait for it has ended before it did."""
 
     def __init__(self, coroutine: Coroutine[Any, Any, T], loop: TaskLoop, number: int, **options: Any) -> None:
         self._number = number
@@ -162,6 +166,14 @@ class Task(asyncio.Task[T]):
             self._owe()
             return True
         return self._cancel(msg)
+
+    def remove_done_callback(self, fn: Callable[[Any], object], /) -> int:
+        self._lost_race = not self.done()
+        return super().remove_done_callback(fn)
+
+    def add_done_callback(self, fn: Callable[[Any], object], /, **options: Any) -> None:
+        self._lost_race = False
+        super().add_done_callback(fn, **options)
 
     def cancelling(self) -> int:
         """Leaves out cancels that wait for the end of cleanup code, so that a timeout in there raises TimeoutError."""
@@ -252,6 +264,7 @@ class Operation(Future[T]):
     _works = True
     """It is no timer, and no wait for an event."""
     _on_close = ""
+    _lost_race = False
 
     def __init__(
         self, loop: TaskLoop, command: Command, decode: Callable[[Any], T], reports: bool = False, origin: Origin = UNNAMED
@@ -276,6 +289,16 @@ class Operation(Future[T]):
             self._loop.cancel_operation(self._number, forget=not self._reports)
             self._asked = True
         return self._reports or super().cancel(msg)
+
+    def add_done_callback(self, fn: Callable[[Any], object], /, **options: Any) -> None:
+        self._lost_race = False
+        if self._on_close:
+            self._loop.awaited_children.add(self._number)
+        super().add_done_callback(fn, **options)
+
+    def remove_done_callback(self, fn: Callable[[Any], object], /) -> int:
+        self._lost_race = not self.done()
+        return super().remove_done_callback(fn)
 
     def _withdraw(self) -> bool:
         """Cancels the operation if the host has not heard of it."""

@@ -197,7 +197,8 @@ class Loop(TaskLoop):
         """A step or a wait has begun already. A task around it would lose its result at an early cancel."""
         if options.get("name") is not None:
             future.set_name(options["name"])
-        future.add_done_callback(lambda _: None)  # a Watch ends only while it is awaited
+        if not getattr(future, "_on_close", ""):  # a child would count as awaited
+            future.add_done_callback(lambda _: None)  # a Watch ends only while it is awaited
         return cast("Task[Any]", future)
 
     def _new_task(self, coro: Any, options: Message) -> Task[Any]:

@@ -1,10 +1,12 @@
-"""Tells the host of compensations, and of the failures of children that the code has read."""
+"""Tells the host of compensations, of the children that the code awaits, and of the failures that it has read."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from contextlib import suppress
 from itertools import islice
 from typing import Any
+from weakref import ref
 
 from ._define import Step
 from ._failure import describe, leaves
@@ -12,7 +14,8 @@ from ._values import Message
 
 OWED = "compensation_owed"
 FAILED = "compensation_failed"
-_UNREAD = "child_failure_unread"
+_UNREAD = "child_failure_unread"  # also of a step
+_NOT_AWAITED = "child_not_awaited"
 
 _MAX_CHANGES = 5000
 _MAX_NAME_CHARACTERS = 200
@@ -23,36 +26,50 @@ def compensation_name(function: Callable[..., object]) -> str:
     return "" if name == "<lambda>" else describe(name)[:_MAX_NAME_CHARACTERS]
 
 
+def mark_losers(futures: Iterable[Any]) -> None:
+    """Waits for the open steps, children and tasks for no time, since a race may be decided before it waits."""
+    for future in futures:
+        if hasattr(future, "_lost_race") and not future.done():
+            future.add_done_callback(id)
+            future.remove_done_callback(id)
+
+
 class Unfinished:
     """The changes of a copy's unfinished work. asyncio clears a future's _log_traceback when its exception is read."""
 
     def __init__(self) -> None:
         self._changes: dict[tuple[str, str, int], int] = {}
-        self._children: dict[int, tuple[int, BaseException]] = {}
-        """The number and the exception of each failed child, by the id of that exception."""
+        self._failures: dict[int, tuple[int, bool, ref[BaseException]]] = {}
+        """Each failed call's number, whether it is a step, and its exception, by the id of that exception."""
         self._holders: dict[int, list[Any]] = {}
-        """The futures that hold each unread failure, by the child's number."""
+        """The futures that hold each unread failure, by the call's number."""
 
     def add(self, kind: str, name: str, count: int, seq: int = 0) -> None:
         key = kind, name, seq
         self._changes[key] = self._changes.get(key, 0) + count
 
     def operation_failed(self, operation: Any) -> None:
-        if getattr(operation, "_on_close", "") and operation._log_traceback:
-            self._children[id(operation._exception)] = operation._number, operation._exception
-            self._holders[operation._number] = [operation]
+        if getattr(operation, "_reports", False) and operation._log_traceback:
+            is_step = not operation._on_close
+            with suppress(TypeError):  # a built-in exception has no weak reference
+                self._failures[id(operation._exception)] = operation._number, is_step, ref(operation._exception)
+            self._holders[operation._number] = [] if is_step and operation._lost_race else [operation]
 
     def task_failed(self, task: Any) -> None:
-        """A task that only passes a child's failure on has not dealt with it."""
+        """A task that only passes a failure on has not dealt with it."""
         for error in leaves(task._exception):
-            if child := self._children.get(id(error)):
-                seq = child[0]
+            if failure := self._failures.get(id(error)):
+                seq, is_step, exception = failure
+                if exception() is not error or (is_step and task._lost_race):
+                    continue
                 if seq not in self._holders:
                     self.add(_UNREAD, "", 1, seq)
                 self._holders.setdefault(seq, []).append(task)
 
-    def take(self) -> list[Message]:
-        """Returns the changes that the host does not know yet."""
+    def take(self, awaited_children: set[int]) -> list[Message]:
+        """Returns the changes that the host does not know yet, and empties the set."""
+        while awaited_children:
+            self.add(_NOT_AWAITED, "", -1, awaited_children.pop())
         if not self._changes and not self._holders:
             return []
         for seq, holders in list(self._holders.items()):

@@ -33,7 +33,7 @@ from ._raised import Origin
 from ._replay import condition_holds
 from ._seconds import Seconds
 from ._types import type_name
-from ._unfinished import OWED, compensation_name
+from ._unfinished import OWED, compensation_name, mark_losers
 from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
 
 if TYPE_CHECKING:
@@ -280,6 +280,7 @@ def first(*futures: F) -> Task[F]:
     async def race() -> F:
         if not any(future.done() for future in futures):
             await asyncio.wait(futures, return_when=asyncio.FIRST_COMPLETED)
+        mark_losers(futures)
         return next(future for future in futures if future.done())
 
     return _copy("first").create_task(race())

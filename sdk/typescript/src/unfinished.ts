@@ -1,6 +1,6 @@
-// Tells the host of compensations, and of the failures of children that the code has read.
+// Tells the host of compensations, of the children that the code awaits, and of the failures that it has read.
 //
-// A child's failure counts as read unless Node reports it as an unhandled rejection.
+// A failure counts as read unless Node reports it as an unhandled rejection.
 
 import { failureOf } from "./failures.js";
 
@@ -14,8 +14,21 @@ interface Change {
   add: number;
 }
 
-/** The numbers of failed children, by their errors and by the promises that were rejected with these. */
-const children = new WeakMap<object, number>();
+/** The numbers of failed steps and children, by their errors and by the promises that were rejected with these. */
+const failed = new WeakMap<object, number>();
+
+const onFirstWait = new WeakMap<object, () => void>();
+
+/** Both `await` and `then` read a promise's constructor. A subclass would change the order in which code wakes. */
+const watchedPromise: object = Object.create(Promise.prototype, {
+  constructor: {
+    get(this: object) {
+      onFirstWait.get(this)?.();
+      onFirstWait.delete(this);
+      return Promise;
+    },
+  },
+});
 
 export class Unfinished {
   readonly #changes = new Map<string | number, Change>();
@@ -26,21 +39,26 @@ export class Unfinished {
     this.#changes.set(key, { kind, name: name.slice(0, maxNameLength), add: before + add });
   }
 
-  childFailed(seq: number, error: object): void {
-    children.set(error, seq);
+  watchChild(seq: number, promise: object): void {
+    onFirstWait.set(promise, () => this.#changes.set(`awaited ${seq}`, { kind: "child_not_awaited", seq, add: -1 }));
+    Object.setPrototypeOf(promise, watchedPromise);
+  }
+
+  callFailed(seq: number, error: object): void {
+    failed.set(error, seq);
     this.#setRead(seq, true);
   }
 
   unhandled(reason: unknown, promise: object): void {
     const failure = failureOf(reason);
-    const seq = failure && children.get(failure);
+    const seq = failure && failed.get(failure);
     if (seq === undefined) return;
-    children.set(promise, seq);
+    failed.set(promise, seq);
     this.#setRead(seq, false);
   }
 
   handled(promise: object): void {
-    const seq = children.get(promise);
+    const seq = failed.get(promise);
     if (seq !== undefined) this.#setRead(seq, true);
   }
 

@@ -27,19 +27,28 @@ export class Waits {
   }
 
   operation(command: Message, { signal }: Cancelable, read = (value: unknown) => value, throws?: readonly ErrorClass[]) {
-    return this.wait(signal, undefined, "", this.begins(command, read, throws));
+    const begun: { seq?: number } = {};
+    const promise = this.wait(signal, undefined, "", this.begins(command, read, throws, begun));
+    if (command.op === "child" && begun.seq) this.#copy.unfinished.watchChild(begun.seq, promise);
+    return promise;
   }
 
-  begins(command: Message, read: (value: unknown) => unknown, throws?: readonly ErrorClass[]): Begin {
+  begins(
+    command: Message,
+    read: (value: unknown) => unknown,
+    throws?: readonly ErrorClass[],
+    begun?: { seq?: number },
+  ): Begin {
     const copy = this.#copy;
     const outcome = (seq: number, { value, error }: Message): unknown => {
       if (!error) return value;
       const failure = errorOf(copy, command, error, throws);
-      if (command.op === "child") copy.unfinished.childFailed(seq, failure);
+      if (command.op === "child" || command.op === "step") copy.unfinished.callFailed(seq, failure);
       throw failure;
     };
     return (settle) => {
       const seq = copy.begin(command);
+      if (begun) begun.seq = seq;
       const awaited: Awaited = { op: command.op, onClose: command.onClose };
       const forget = () => copy.branches.awaited.delete(seq) && copy.operations.delete(seq);
       copy.branches.awaited.set(seq, awaited);

@@ -19,10 +19,18 @@ const order = workflow("order", 1, { expectedErrors: ["declined"] }, async (ctx,
   if (how === "no await") void ctx.run(book, true);
   else await ctx.run(book, how === "completes");
 });
+const starter = workflow("starter", 1, async (ctx, how: string) => {
+  const call: Promise<unknown> = how.includes("step")
+    ? ctx.run(book, false)
+    : ctx.child("payout", null, { delay: 30_000 });
+  if (how === "raced child") await Promise.race([call, ctx.sleep(1000)]);
+  await ctx.sleep(5000);
+  if (how === "read step") await Promise.allSettled([call]);
+});
 
 let warnings = "";
 const cluster = await testCluster({
-  workflows: [order, parent, payout],
+  workflows: [order, parent, payout, starter],
   steps: [book],
   warn: (_, error) => void (warnings += String(error)),
 });
@@ -39,6 +47,11 @@ async function unresolved(type: string): Promise<string[]> {
 test("the failure of a child counts until the code reads it", async () => {
   for (const id of ["child", "branch", "read child", "read branch", "read at once"]) await client.start(parent, id, { id });
   deepEqual(await unresolved("parent"), ["branch", "child"]);
+});
+
+test("a call that nobody awaits", async () => {
+  for (const how of ["child", "raced child", "read step", "step"]) await client.start(starter, how, { id: `a ${how}` });
+  deepEqual(await unresolved("starter"), ["a child", "a step"]);
 });
 
 test("compensations and expected errors", async () => {

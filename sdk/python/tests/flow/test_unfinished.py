@@ -52,6 +52,16 @@ async def order(how: str) -> None:
         await book(how == "completes")
 
 
+@app.workflow()
+async def starter(how: str) -> None:
+    call = book(False) if "step" in how else flow.child(payout, delay=30)
+    if how == "raced child":
+        await flow.first(call, flow.sleep(1))
+    await asyncio.sleep(5)
+    if how == "read step":
+        await asyncio.gather(call, return_exceptions=True)
+
+
 class Unfinished(unittest.TestCase):
     def unresolved(self, cluster):
         cluster.sleep(60)
@@ -63,6 +73,12 @@ class Unfinished(unittest.TestCase):
             for how in ways + ["read " + how for how in ways]:
                 cluster.client.start(parent, how, id=how)
             self.assertEqual(self.unresolved(cluster), ways)
+
+    def test_a_call_that_nobody_awaits(self):
+        with testing.Cluster(app) as cluster:
+            for how in ["child", "raced child", "read step", "step"]:
+                cluster.client.start(starter, how, id=how)
+            self.assertEqual(self.unresolved(cluster), ["child", "step"])
 
     def test_compensations_and_expected_errors(self):
         with testing.Cluster(app) as cluster:
