@@ -19,12 +19,14 @@ import (
 	"github.com/edri-io/edri/internal/ui/console"
 	"github.com/edri-io/edri/internal/ui/console/consoletest"
 	"github.com/edri-io/edri/server/servertest"
+	"github.com/edri-io/edri/workflows"
 )
 
 var (
 	buttonPattern = regexp.MustCompile(`data-action="([^"]*)" data-args="([^"]*)"([^>]*)>`)
 	linkPattern   = regexp.MustCompile(`<a [^>]*href="/console/([^"]*)`)
 	tickPattern   = regexp.MustCompile(`<input type="checkbox" name="run" value="([^"]*)" aria-label="Select (?:waiting|blocked|retrying)-[23]"`)
+	riskPattern   = regexp.MustCompile(`name="(accept:[a-z]+)"`)
 	formPattern   = regexp.MustCompile(`data-do="([^"]*)" data-args="([^"]*)"`)
 	// spared finds the arguments of buttons for the own rights of the test, and for runs without handlers.
 	spared       = regexp.MustCompile(`admin|harness|type=pack`)
@@ -63,6 +65,7 @@ func TestWhatAPageOffersSucceeds(t *testing.T) {
 				t.Fatalf("the test must know all ready-made roles: %v, %v", list.Roles, err)
 			}
 			h.showRunningRepair("fulfil")
+			h.forgetAFailure()
 			for _, g := range group {
 				user := h.as(g.role)
 				done := user.takeOffers(user.followLinks(slices.Concat(scene.Paths, scene.HostilePaths)))
@@ -73,6 +76,13 @@ func TestWhatAPageOffersSucceeds(t *testing.T) {
 			}
 		})
 	}
+}
+
+// forgetAFailure lets retention delete a run that has timed out.
+func (h *harness) forgetAFailure() {
+	h.must(h.client.Define(h.t.Context(), workflows.Definition{Name: "brief", Version: 1, RetentionAge: time.Millisecond}))
+	_, _, err := h.client.StartRun(h.t.Context(), workflows.Start{Type: "brief", Timeout: time.Millisecond})
+	h.must(err)
 }
 
 // followLinks opens the overview, and each of the paths that the user may see. It follows one link of each
@@ -170,6 +180,9 @@ func (h *harness) confirm(dialog reply) reply {
 	kind, _, _ := strings.Cut(name, ".")
 	for _, f := range fieldPattern.FindAllStringSubmatch(dialog.Body, -1) {
 		form.Set(f[1], cmp.Or(typed[name+" "+f[1]], html.UnescapeString(f[2]+f[3]), typed[kind+" "+f[1]], typed[f[1]], html.UnescapeString(f[4])))
+	}
+	for _, risk := range riskPattern.FindAllStringSubmatch(dialog.Body, -1) {
+		form.Set(risk[1], "true")
 	}
 	form.Set("once", rand.Text())
 	return h.send(http.MethodPost, "do/"+name, form)

@@ -153,7 +153,7 @@ func refuseBadInput(h *harness) {
 		}
 	}
 	h.expect(h.get("subscription?name=invoices"), http.StatusOK, "Dead letters 9")
-	h.expect(h.get("runs?type=fulfil"), http.StatusOK, "13 all 10 running")
+	h.expect(h.get("runs?type=fulfil"), http.StatusOK, "13 all", "unresolved 10 running")
 }
 
 // findChild follows the link to a child whose id a later run has taken.

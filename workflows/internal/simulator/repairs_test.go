@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
@@ -33,12 +34,14 @@ func (w *world) retry(a act) error {
 
 // decideWires is the person who looks into the books before a retry.
 func (w *world) decideWires(ask *engine.Retry) {
+	asked, _ := w.hooks.Engine.PlanRetry(w.t.Context(), w.hooks.Node.View, *ask) // the retry itself reports an error
 	ask.Results = map[string]string{}
 	for _, p := range w.program.find(wire) {
-		if w.bank.balance(p) > 0 {
-			ask.Results[p.label] = strconv.Quote(p.label)
-		} else {
+		isAbout := func(u engine.Undecided) bool { return strings.Contains(u.Why, "step "+p.label+" ") }
+		if w.bank.balance(p) <= 0 {
 			ask.Repeat = append(ask.Repeat, p.label)
+		} else if slices.ContainsFunc(asked.Undecided, isAbout) {
+			ask.Results[p.label] = strconv.Quote(p.label)
 		}
 	}
 }
