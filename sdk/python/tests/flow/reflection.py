@@ -18,7 +18,7 @@ NO_OPTIONS = {
 # Any value is data. The encoder of operations names their classes itself.
 DATA = re.compile(r"(Any|object|In|P\.\w+|(builtins\.)?type\[T\]|Op|Append \| .*)( \| None)?")
 # These only pass their arguments on, or belong to asyncio.
-PASSING_ON = {"execute", "Event.of", "Task.cancel"}
+PASSING_ON = {"execute", "Event.of", "Task.cancel", "Task.add_done_callback", "Task.remove_done_callback"}
 
 ALIASES = {
     "Types": "str Sequence[str]",
