@@ -45,6 +45,7 @@ func Compensate(ctx Context, undo func(Context) error) {
 	m.enterChanging()
 	m.undo = append(m.undo, undo)
 	m.unfinished.add(unfinished.CompensationOwed, "", 1)
+	m.co.leaveIfAbandoned() // the worker reports that count even if the code gets stuck next
 }
 
 // compensate calls the functions given to Compensate, the last first, and returns the run's
