@@ -29,7 +29,7 @@ func run(m *testing.M) int {
 		}
 		return 0
 	}
-	flag.Parse() // for cluster.Build
+	flag.Parse()                                         // for cluster.Build
 	if disk := os.Getenv("EDRI_TEST_DISK"); disk != "" { // make test keeps other packages' files in memory
 		_ = os.Setenv("TMPDIR", disk) // fails only for a malformed name
 	}
