@@ -176,7 +176,8 @@ test("a type prefix selects, and settings that are left out stay", async ({ clie
     stop.abort();
     return Promise.reject(new Error(event.type));
   }, stop);
-  match(JSON.stringify((await take(client.follow({ stream: name + "/dead" }), 1))[0].data), new RegExp(name + "\\.c"));
+  const [dead] = await take(client.follow({ stream: name + "/dead", types: ["edri.deadletter"] }), 1);
+  match(JSON.stringify(dead.data), new RegExp(name + "\\.c"));
   deepEqual((await client.waitHandled(name)).dead.length, 1);
   deepEqual([await client.unsubscribe(name), await client.unsubscribe(name)], [true, false]);
 });
