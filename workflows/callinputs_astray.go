@@ -16,7 +16,7 @@ import (
 //  2. The call has another input, although finished calls of its name exist and are all unchanged. If the
 //     code skips an item of a list, the next item gets its id.
 
-// protection has what a replay needs to find those signs.
+// protection is the state with which a replay notices that an effect id goes astray.
 type protection struct {
 	// on is false for queries and trials, which begin no work.
 	on bool

@@ -97,7 +97,7 @@ type Did struct {
 	Bytes int `json:"-"`
 }
 
-// Unfinished changes a count of unfinished work. Name is that of a compensation, and Seq that of a child or a step.
+// Unfinished changes a count of unfinished work. Name identifies a compensation. Seq identifies a child or a step.
 type Unfinished struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
