@@ -4999,7 +4999,10 @@ type ReadResponse struct {
 	Position uint64 `protobuf:"varint,4,opt,name=position,proto3" json:"position,omitempty"`
 	// In the first response of a forward read without from and cursor: the beginning of its stream is
 	// deleted, or events after since may be.
-	Warning       string `protobuf:"bytes,5,opt,name=warning,proto3" json:"warning,omitempty"`
+	Warning string `protobuf:"bytes,5,opt,name=warning,proto3" json:"warning,omitempty"`
+	// Why the where may select other events than its author means: no event had a path, or values could not be
+	// compared. They come at the end of a read, or when a tail has caught up, and replace the earlier list.
+	WhereWarnings []string `protobuf:"bytes,6,rep,name=where_warnings,json=whereWarnings,proto3" json:"where_warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5067,6 +5070,13 @@ func (x *ReadResponse) GetWarning() string {
 		return x.Warning
 	}
 	return ""
+}
+
+func (x *ReadResponse) GetWhereWarnings() []string {
+	if x != nil {
+		return x.WhereWarnings
+	}
+	return nil
 }
 
 type RecordedEvent struct {
@@ -7542,6 +7552,7 @@ type Subscription struct {
 	BlockingKey string `protobuf:"bytes,16,opt,name=blocking_key,json=blockingKey,proto3" json:"blocking_key,omitempty"`
 	// Why the filter may select nothing, and what to write instead: it is valid, but names
 	// an attribute that hardly any event has. Create and Seek also say if events after the start are deleted.
+	// From feature level 6 on, it has the where_warnings of ReadResponse too.
 	Warnings []string `protobuf:"bytes,17,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// Where it was asked for.
 	Backlog *SubscriptionBacklog `protobuf:"bytes,18,opt,name=backlog,proto3" json:"backlog,omitempty"`
@@ -9741,13 +9752,14 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\bprogress\x18\x15 \x01(\bR\bprogress\x12\x19\n" +
 	"\bevent_id\x18\x16 \x01(\tR\aeventId\x12\x19\n" +
 	"\bhide_own\x18\x17 \x01(\bR\ahideOwn\x12\x14\n" +
-	"\x05where\x18\x18 \x01(\tR\x05where\"\x9e\x01\n" +
+	"\x05where\x18\x18 \x01(\tR\x05where\"\xc5\x01\n" +
 	"\fReadResponse\x12.\n" +
 	"\x06events\x18\x01 \x03(\v2\x16.edri.v1.RecordedEventR\x06events\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x10\n" +
 	"\x03end\x18\x03 \x01(\x04R\x03end\x12\x1a\n" +
 	"\bposition\x18\x04 \x01(\x04R\bposition\x12\x18\n" +
-	"\awarning\x18\x05 \x01(\tR\awarning\"\xfa\x01\n" +
+	"\awarning\x18\x05 \x01(\tR\awarning\x12%\n" +
+	"\x0ewhere_warnings\x18\x06 \x03(\tR\rwhereWarnings\"\xfa\x01\n" +
 	"\rRecordedEvent\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x16\n" +

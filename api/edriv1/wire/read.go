@@ -8,6 +8,7 @@ const (
 	responseEnd     protowire.Number = 3
 	responseLooked  protowire.Number = 4
 	responseWarning protowire.Number = 5
+	responseWhere   protowire.Number = 6
 
 	recordedPosition protowire.Number = 1
 	recordedRevision protowire.Number = 2
@@ -152,4 +153,22 @@ func ResponseWarning(b []byte) string {
 		}
 	}
 	return ""
+}
+
+// AppendWhereWarnings appends the warnings about a where to the ReadResponse in dst.
+func AppendWhereWarnings(dst []byte, warnings []string) []byte {
+	for _, warning := range warnings {
+		dst = protowire.AppendString(protowire.AppendTag(dst, responseWhere, protowire.BytesType), warning)
+	}
+	return dst
+}
+
+// WhereWarnings returns the warnings about a where in a ReadResponse that SplitResponse accepts.
+func WhereWarnings(b []byte) (warnings []string) {
+	for f := Walk(b); f.Next(); {
+		if m, ok := f.Bytes(responseWhere); ok {
+			warnings = append(warnings, string(m))
+		}
+	}
+	return warnings
 }

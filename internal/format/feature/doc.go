@@ -252,4 +252,10 @@ const (
 	SuspectSteps = 6
 	// PlainNumbers lets a number in an event's data also end the waits for its plain form: 4711.0 matches 4711.
 	PlainNumbers = 6
+	// WhereConverts makes a new where of a subscription or an export convert strings to numbers and times, and
+	// use the stamp of an event without a time.
+	WhereConverts = 6
+	// WhereFindings adds the operation that saves the findings of a subscription's where, and lets the cursor
+	// of a read carry findings.
+	WhereFindings = 6
 )

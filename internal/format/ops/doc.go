@@ -152,6 +152,7 @@ const (
 	// Package router. The leader's own.
 	SetIDForm    = 128
 	TallySkipped = 129
+	SaveFindings = 130
 
 	// Package workflows/engine. AdvanceBulkRepair is the leader's own.
 	DismissRun        = 192
