@@ -152,6 +152,7 @@ func (s *service) writeBatch(ctx context.Context, w http.ResponseWriter, scan *s
 	if scan.warning != "" {
 		w.Header().Set(warningHeader, scan.warning)
 	}
+	w.Header()[whereWarningHeader] = scan.takeWhereWarnings()
 	w.Header().Set("Content-Type", mediaBatch)
 	w.Header().Set(cursorHeader, scan.cursor())
 	_, _ = w.Write(append(body, ']', '\n')) // a caller who is gone needs no answer

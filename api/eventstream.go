@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
@@ -72,6 +73,9 @@ func (s *service) writeEventStream(w http.ResponseWriter, r *http.Request, reque
 		progress: func(dst []byte) []byte {
 			if scan.warning != "" {
 				dst = sse.AppendWarning(dst, scan.takeWarning())
+			}
+			for _, warning := range scan.takeWhereWarnings() {
+				dst = fmt.Appendf(dst, "event: where_warning\ndata: %s\n\n", warning)
 			}
 			return sse.AppendID(dst, at(scan.looked))
 		},

@@ -52,7 +52,7 @@ func (s *service) writeLines(w http.ResponseWriter, r *http.Request, scan *scan,
 			if scan.warning != "" {
 				dst = event.AppendQuoted(append(dst, `,"warning":`...), scan.takeWarning())
 			}
-			return append(dst, lineEnd...)
+			return append(appendWhereWarnings(dst, scan.takeWhereWarnings()), lineEnd...)
 		},
 	})
 	switch {
@@ -60,6 +60,9 @@ func (s *service) writeLines(w http.ResponseWriter, r *http.Request, scan *scan,
 		w.Header().Set(cursorHeader, scan.cursor())
 		if scan.warning != "" {
 			w.Header().Set(http.TrailerPrefix+warningHeader, scan.warning)
+		}
+		for _, warning := range scan.takeWhereWarnings() {
+			w.Header().Add(http.TrailerPrefix+whereWarningHeader, warning)
 		}
 	case !begun:
 		w.Header().Del("Trailer")
@@ -147,7 +150,7 @@ func (t *textRead) catchUp(ctx context.Context) error {
 			return len(text) - before, err
 		})
 		*buffer = text
-		searching := t.scan.search != nil && !caughtUp
+		searching := t.scan.search != nil && !caughtUp || t.scan.hasWhereWarnings()
 		if err == nil && (events > 0 || searching || t.scan.over() || time.Since(t.sent) >= t.service.progress) {
 			t.service.metrics.eventsRead.Add(float64(events))
 			err = t.send(ctx, text)

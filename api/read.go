@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	origins "github.com/edri-io/edri/internal/origin"
 	"github.com/edri-io/edri/log"
 )
@@ -24,7 +25,7 @@ func init() {
 }
 
 func (s *service) read(ctx context.Context, r *connect.Request[readFrame], stream *connect.ServerStream[responseFrame]) error {
-	scan, err := s.begin(ctx, r.Msg, false)
+	scan, err := s.begin(ctx, r, false)
 	if err != nil {
 		return err
 	}
@@ -34,7 +35,7 @@ func (s *service) read(ctx context.Context, r *connect.Request[readFrame], strea
 }
 
 func (s *service) tail(ctx context.Context, r *connect.Request[readFrame], stream *connect.ServerStream[responseFrame]) error {
-	scan, err := s.begin(ctx, r.Msg, true)
+	scan, err := s.begin(ctx, r, true)
 	if err != nil {
 		return err
 	}
@@ -45,12 +46,27 @@ func (s *service) tail(ctx context.Context, r *connect.Request[readFrame], strea
 
 // begin decodes the request, waits until the node is fresh enough, and returns
 // the read at its beginning.
-func (s *service) begin(ctx context.Context, f *readFrame, tail bool) (*scan, error) {
-	request, err := f.Message()
+func (s *service) begin(ctx context.Context, r *connect.Request[readFrame], tail bool) (*scan, error) {
+	request, err := r.Msg.Message()
 	if err != nil {
 		return nil, invalid(err)
 	}
-	return s.beginScan(ctx, callerOf(ctx), request, tail)
+	begun, err := s.beginScan(ctx, callerOf(ctx), request, tail)
+	if err != nil || begun.search == nil {
+		return begun, err
+	}
+	strict := r.Header().Get(filter.StrictHeader)
+	if strict == "true" || strict == "" && !tail && readsLikeAnExport(request) {
+		begun.search.where = begun.search.where.Strict()
+	}
+	return begun, nil
+}
+
+// readsLikeAnExport recognizes the reads of an export by an older command line. That export cannot ask
+// for a strict where, but its filter must keep its meaning.
+func readsLikeAnExport(r *edriv1.ReadRequest) bool {
+	return r.Progress && r.From != 0 && len(r.Epoch) > 0 && r.Limit == 0 && !r.Reverse &&
+		r.Consistency == edriv1.Consistency_CONSISTENCY_LINEARIZABLE
 }
 
 // hiddenStream is read in the place of a stream that the reader may not see: errors would tell that
@@ -121,7 +137,7 @@ func (s *service) checkEpoch(want []byte) error {
 // was made, perhaps on a node that is further than this one: without it a read
 // that goes on here would leave out the events between.
 func (s *service) reached(cursor string) (event.Position, error) {
-	c, err := log.ParseCursor(cursor, s.epoch())
+	c, err := log.ParseCursor(filter.JournalCursor(cursor), s.epoch())
 	if err != nil {
 		return 0, err
 	}
@@ -157,7 +173,7 @@ func (s *service) copyEvents(ctx context.Context, scan *scan, send func(response
 		s.metrics.eventsRead.Add(float64(events))
 		// A tail that is often woken for nothing never waits long enough in follow to say how far it is.
 		due := scan.tail && time.Since(last) >= scan.patience(s.progress)
-		if events > 0 || sent == 0 || scan.over() || !caughtUp || !scan.tail || due {
+		if events > 0 || sent == 0 || scan.over() || !caughtUp || !scan.tail || due || scan.hasWhereWarnings() {
 			response = scan.appendProgress(response)
 			if sent == 0 {
 				response = wire.AppendResponseEnd(response, uint64(scan.end()))

@@ -9,6 +9,8 @@ import (
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/node/wake"
 	"github.com/edri-io/edri/log"
 )
@@ -74,6 +76,9 @@ func newScan(node Reader, r *edriv1.ReadRequest, tail bool) (*scan, error) {
 	v := node.View()
 	defer v.Close()
 	s := &scan{node: node, query: q, search: search, epoch: v.Epoch, tail: tail, left: r.Limit, tells: r.Progress, most: batchPositions}
+	if search != nil {
+		search.inCursor = v.Feature >= feature.WhereFindings
+	}
 	s.deletions = v.Journal().Deletions()
 	s.left = cmp.Or(s.left, math.MaxUint64)
 	s.lo, s.hi = q.From, v.Journal().Last()
@@ -119,13 +124,18 @@ func (s *scan) checkWhole(v *core.View, from event.Position) error {
 }
 
 func (s *scan) resume(text string) error {
-	c, err := log.ParseCursor(text, s.epoch)
+	c, err := log.ParseCursor(filter.JournalCursor(text), s.epoch)
 	if err != nil {
 		return err
 	}
 	c.Filter = s.search.mixInto(c.Filter)
 	if _, err := c.Resume(s.query); err != nil {
 		return err
+	}
+	if s.search != nil {
+		if s.search.findings, err = s.search.where.FindingsAt(text); err != nil {
+			return err
+		}
 	}
 	if err := s.countFrom(c.Began); err != nil {
 		return err
@@ -264,6 +274,7 @@ func (s *scan) appendProgress(response []byte) []byte {
 		response = wire.AppendResponsePosition(response, uint64(s.looked))
 	}
 	s.told = s.looked
+	response = wire.AppendWhereWarnings(response, s.takeWhereWarnings())
 	return wire.AppendResponseWarning(response, s.takeWarning())
 }
 
@@ -277,8 +288,12 @@ func (s *scan) patience(usual time.Duration) time.Duration {
 }
 
 func (s *scan) cursor() string {
-	return log.EncodeCursor(log.Cursor{
+	cursor := log.EncodeCursor(log.Cursor{
 		Epoch: s.epoch, Position: s.looked, Reverse: s.query.Reverse,
 		Filter: s.search.mixInto(s.query.Hash()), Began: s.began(),
 	})
+	if s.search != nil && s.search.inCursor {
+		return s.search.findings.ExtendCursor(cursor)
+	}
+	return cursor
 }

@@ -28,6 +28,11 @@ type search struct {
 	hash  [sha256.Size]byte // of text
 	began int64             // relative times count from here; 0: it has none
 	slots *searchSlots      // of which the batch has one
+
+	findings filter.Findings
+	inCursor bool     // all nodes can read a cursor with findings
+	caughtUp bool     // a tail has reached the journal's end before
+	warnings []string // until the reader is told
 }
 
 // newSearch returns nil for an empty text.
@@ -36,7 +41,7 @@ func newSearch(text string, now int64) (*search, error) {
 	if where == nil {
 		return nil, err
 	}
-	s := &search{text: text, where: where, hash: sha256.Sum256([]byte(text))}
+	s := &search{text: text, where: where, findings: where.NewFindings(), hash: sha256.Sum256([]byte(text))}
 	if where.IsRelative() {
 		s.began = now
 	}
@@ -62,7 +67,8 @@ func (s *scan) began() int64 {
 // countFrom gives relative times the meaning that they had in the read which the scan continues.
 func (s *scan) countFrom(began int64) (err error) {
 	if s.began() != 0 && began != 0 {
-		s.search, err = newSearch(s.search.text, began)
+		s.search.began = began
+		s.search.where, err = filter.ParseWhere(s.search.text, time.Unix(0, began))
 	}
 	return err
 }
@@ -94,14 +100,19 @@ func (s *searchSlots) release() { <-s.taken }
 
 // batch is scan.batch, for which a search waits for a slot. The batch is empty if ctx ends meanwhile.
 func (s *service) batch(ctx context.Context, scan *scan, emit func(*log.Record) (int, error)) (events int, caughtUp bool, err error) {
-	if scan.search != nil {
-		if !s.searchSlots.take(ctx) {
-			return 0, false, nil
-		}
-		defer s.searchSlots.release()
-		scan.search.slots = s.searchSlots
+	if scan.search == nil {
+		return scan.batch(emit)
 	}
-	return scan.batch(emit)
+	if !s.searchSlots.take(ctx) {
+		return 0, false, nil
+	}
+	defer s.searchSlots.release()
+	scan.search.slots = s.searchSlots
+	events, caughtUp, err = scan.batch(emit)
+	if err == nil && (caughtUp || scan.over()) {
+		scan.warnOfFindings()
+	}
+	return events, caughtUp, err
 }
 
 // searchBatch is a search during one batch. A tail that sleeps does not keep its memory.
@@ -121,7 +132,7 @@ func (s *search) newBatch() *searchBatch {
 
 func (b *searchBatch) selects(r *log.Record) (bool, error) {
 	b.read += len(r.Event)
-	if b.where.Excludes(r.Event, &b.cache) {
+	if b.findings.Skips(b.where, r.Event, &b.cache) {
 		return false, nil
 	}
 	h, err := event.ScanHeader(r.Event)
@@ -130,7 +141,9 @@ func (b *searchBatch) selects(r *log.Record) (bool, error) {
 		return false, fmt.Errorf("decode event at position %d: %v", r.Position, err)
 	}
 	b.cache.Reset()
-	return b.where.Matches(&h, r.Stream, &b.cache), nil
+	selected := b.where.Matches(&h, r.Stream, r.Stamp, &b.cache)
+	b.findings.Note(b.where, &h, r.Position, &b.cache)
+	return selected, nil
 }
 
 // spent reports whether the batch must end. b may be nil.

@@ -74,5 +74,5 @@ func (s *service) changeSubscription(ctx context.Context, op int32, body []byte,
 	if _, err := s.execute(ctx, wire.AppendOp(nil, op, body, nil)); err != nil {
 		return nil, err
 	}
-	return s.subscription(name)
+	return s.subscription(ctx, name)
 }

@@ -19,14 +19,14 @@ func init() {
 	unaryAtLeader(edriv1connect.SubscriptionsListProcedure, (*service).listSubscriptions, filtered)
 }
 
-func (s *service) subscription(name string) (*edriv1.Subscription, error) {
+func (s *service) subscription(ctx context.Context, name string) (*edriv1.Subscription, error) {
 	v := s.cfg.Node.View()
 	defer v.Close()
 	info, err := s.cfg.Router.Describe(v, name)
 	if err != nil {
 		return nil, err
 	}
-	return s.subscriptionMessage(v, &info)
+	return s.subscriptionMessage(ctx, v, &info)
 }
 
 func (s *service) getSubscription(ctx context.Context, f *wire.Frame[edriv1.GetSubscriptionRequest]) (*edriv1.Subscription, error) {
@@ -49,7 +49,7 @@ func (s *service) getSubscription(ctx context.Context, f *wire.Frame[edriv1.GetS
 	if err != nil {
 		return nil, err
 	}
-	m, err := s.subscriptionMessage(v, &info)
+	m, err := s.subscriptionMessage(ctx, v, &info)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func (s *service) listSubscriptions(ctx context.Context, f *wire.Frame[edriv1.Li
 	}
 	response := &edriv1.ListSubscriptionsResponse{More: more}
 	for i := range infos {
-		m, err := s.subscriptionMessage(v, &infos[i])
+		m, err := s.subscriptionMessage(ctx, v, &infos[i])
 		if err != nil {
 			return nil, err
 		}
@@ -144,7 +144,7 @@ func (s *service) listSubscriptions(ctx context.Context, f *wire.Frame[edriv1.Li
 	return response, nil
 }
 
-func (s *service) subscriptionMessage(v *core.View, i *router.Info) (*edriv1.Subscription, error) {
+func (s *service) subscriptionMessage(ctx context.Context, v *core.View, i *router.Info) (*edriv1.Subscription, error) {
 	config, err := configMessage(&i.Config)
 	if err != nil {
 		return nil, err
@@ -156,7 +156,7 @@ func (s *service) subscriptionMessage(v *core.View, i *router.Info) (*edriv1.Sub
 		OldestPosition: uint64(i.Oldest), OldestStamp: i.OldestStamp,
 		Members: uint32(i.Live.Members), InFlight: uint32(i.Live.InFlight), Matched: uint64(i.Live.Matched),
 		Blocked:  i.Live.Blocked || i.Pending >= i.Config.MaxPending,
-		Warnings: i.Config.Filter.Warnings(),
+		Warnings: append(i.Config.Filter.Warnings(), i.WhereWarnings(examplesFor(callerOf(ctx), v))...),
 	}
 	if i.Config.Target != nil && s.cfg.TargetError != nil {
 		m.TargetError = s.cfg.TargetError(i.Config.Name)

@@ -39,7 +39,12 @@ func clientOf[Req, Res any](n *server, via connect.HTTPClient, procedure string)
 }
 
 func (p download[Req, Res]) open(ctx context.Context, n *server, request *Req) (*connect.ServerStreamForClient[Res], error) {
-	return clientOf[Req, Res](n, n.over(n.http), string(p)).CallServerStream(ctx, connect.NewRequest(request))
+	return p.openRequest(ctx, n, connect.NewRequest(request))
+}
+
+// openRequest is open for a request with headers.
+func (p download[Req, Res]) openRequest(ctx context.Context, n *server, request *connect.Request[Req]) (*connect.ServerStreamForClient[Res], error) {
+	return clientOf[Req, Res](n, n.over(n.http), string(p)).CallServerStream(ctx, request)
 }
 
 // open returns a stream that is aborted when ctx ends.

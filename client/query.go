@@ -61,10 +61,15 @@ type Query struct {
 	//	data.customer = "c-17" and data.items[*].price > 9.5 and time >= "2026-03-01"
 	//
 	// Its fields are paths into JSON data, id, type, source, subject, stream, ext.NAME and the event's
-	// own time. It has =, !=, <, <=, >, >=, in (a, b), prefix, contains, exists FIELD, and, or and not. A missing
+	// time. It has =, !=, <, <=, >, >=, in (a, b), prefix, contains, exists FIELD, and, or and not. A missing
 	// value, or a value of another type, is neither equal, less nor greater. A relative time such as "1d" counts
 	// from the beginning of the read, also after a Cursor.
+	//
+	// <, <=, > and >= compare a number and a numeric string as numbers, and two strings that are times as times.
+	// An event without a time is compared by its stamp. See also Reader.OnWhereWarnings.
 	Where string
+	// StrictWhere gives Where its meaning from before feature level 6, without these conversions and the stamp.
+	StrictWhere bool
 }
 
 // Types is a list of event types. It is not a slice, so that Query values can be compared with ==.

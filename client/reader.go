@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"slices"
+	"strconv"
 	"strings"
 
 	"connectrpc.com/connect"
@@ -12,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
@@ -70,7 +72,8 @@ type Reader struct {
 	progress func(event.Position)
 	looked   event.Position
 
-	warn func(string)
+	warn        func(string)
+	warnOfWhere func([]string)
 
 	current event.Recorded
 	err     error
@@ -85,6 +88,11 @@ func newReader(ctx context.Context, c *Client, q Query, tail bool) *Reader {
 	}
 	r.warn = func(warning string) {
 		c.urgent.Warn("a read lacks deleted events", "stream", q.Stream, "warning", warning)
+	}
+	r.warnOfWhere = func(warnings []string) {
+		for _, warning := range warnings {
+			c.urgent.Warn("a read may select other events than you mean", "warning", warning)
+		}
 	}
 	r.ctx, r.cancel = c.until(ctx)
 	return r
@@ -120,6 +128,11 @@ func (r *Reader) OnProgress(f func(event.Position)) { r.progress = f }
 // query's Stream, or may have deleted events after its Since, From or Cursor, also during the read.
 // Without f, Config.Logger gets the warning. To get an error for a Stream instead, set From. Call OnWarning before Next.
 func (r *Reader) OnWarning(f func(warning string)) { r.warn = f }
+
+// OnWhereWarnings has Next call f if no event had a path of the query's Where, or if values could not be
+// compared. That happens at the end of a read, or when a tail has caught up. The counts include the events
+// before the query's Cursor. Without f, Config.Logger gets the warnings. Call OnWhereWarnings before Next.
+func (r *Reader) OnWhereWarnings(f func(warnings []string)) { r.warnOfWhere = f }
 
 // Event returns the current event.
 func (r *Reader) Event() event.Recorded { return r.current }
@@ -211,9 +224,12 @@ func (r *Reader) connect() bool {
 	if r.tail {
 		procedure = eventsTail
 	}
-	request := r.query.request()
-	request.Progress = r.progress != nil
-	stream, err := procedure.open(r.ctx, r.server, request)
+	request := connect.NewRequest(r.query.request())
+	request.Msg.Progress = r.progress != nil
+	if r.query.Where != "" {
+		request.Header().Set(filter.StrictHeader, strconv.FormatBool(r.query.StrictWhere))
+	}
+	stream, err := procedure.openRequest(r.ctx, r.server, request)
 	if err != nil {
 		r.again(fromRPC(err), answered(err))
 		return false
@@ -239,6 +255,11 @@ func (r *Reader) accept(b []byte) bool {
 	}
 	if warning := wire.ResponseWarning(b); warning != "" {
 		r.warn(warning)
+	}
+	if r.query.Where != "" {
+		if warnings := wire.WhereWarnings(b); warnings != nil {
+			r.warnOfWhere(warnings)
+		}
 	}
 	r.pause.succeeded()
 	r.tried, r.older = tries{}, nil

@@ -54,7 +54,8 @@ type SubscriptionInfo struct {
 	Blocked     bool
 	BlockingKey string
 
-	// Warnings say why the filter may select nothing, and suggest a better one.
+	// Warnings say why the filter may select nothing, and suggest a better one. They also name the paths of
+	// Where that no event had, and the values that it could not compare.
 	Warnings []string
 
 	// TargetError says why the leader cannot hand events to the Target at present; empty: it can.
@@ -124,7 +125,11 @@ func (c *Client) replacingConfig(ctx context.Context, s event.Subscription) (con
 func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start managers.Start) error {
 	made, was, err := c.ensureSubscription(ctx, s, start)
 	for _, warning := range made.Warnings {
-		c.cfg.Logger.Warn("a subscription may select nothing", "subscription", s.Name, "reason", warning)
+		if strings.HasPrefix(warning, "where:") {
+			c.urgent.Warn("a subscription may select other events than you mean", "subscription", s.Name, "reason", warning)
+		} else {
+			c.cfg.Logger.Warn("a subscription may select nothing", "subscription", s.Name, "reason", warning)
+		}
 	}
 	if err != nil || was == nil || was.Config.GetVersion() != s.Version {
 		return err

@@ -54,6 +54,7 @@
 //	'i' BE8 generation                   key and forms of effect ids
 //	'o' BE8 generation, BE8 position     recipe of a dead letter that was redriven after a seek
 //	'f' BE8 generation, BE8 stamp        a replaced filter, and how many of its events are skipped
+//	'w' BE8 generation                   the findings of its where
 //	'e'                                  mark of the last deletion of a subscription
 //	'r' BE8 position                     request: state, deadline, gather, responses, claims
 //	'l' BE8 position                     call, at its first attempt; at a later attempt: the way to it

@@ -18,6 +18,7 @@ const (
 	kindBlock        = 'q'
 	kindForms        = 'i'
 	kindOldFilter    = 'f'
+	kindFindings     = 'w'
 	kindRecipe       = 'o'
 	kindDeletion     = 'e'
 	kindDead         = 'd'

@@ -289,6 +289,7 @@ func (d *dispatcher) tick() error {
 		d.tickQuestions(now)
 		d.tickAside(now)
 		d.tickChanges(now)
+		d.saveFindings(now)
 		d.checkpoint()
 		if err := d.sweep(); err != nil {
 			return err

@@ -111,7 +111,7 @@ func (d *dispatcher) admitRequest(body []byte) *event.Error {
 	if len(stream) == 0 {
 		stream = h.DefaultStream()
 	}
-	for range d.matcher.matching(&h, string(stream)) {
+	for range d.matcher.matching(&h, string(stream), d.node.Now()) {
 		return nil
 	}
 	if d.inbox.behind() {

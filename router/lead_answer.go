@@ -116,7 +116,7 @@ func (d *dispatcher) answer(v *core.View, p event.Position) error {
 	if err != nil || r.Deadline <= d.node.Now() {
 		return err // its timer ends it
 	}
-	for q := range d.matcher.matching(&h, rec.Stream) {
+	for q := range d.matcher.matching(&h, rec.Stream, rec.Stamp) {
 		if q.Linked && q.ID != u.id && d.linksAreDone(u.id, &rec, &h, &r.claims) {
 			continue
 		}

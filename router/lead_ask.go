@@ -165,7 +165,7 @@ func (s *questions) expects(typ string, now int64) bool { return now < max(s.all
 // have no credit now. Links are asked only if no member here answers the type.
 func (d *dispatcher) answerer(a *question) (m *Member, there bool) {
 	linked := false
-	for q := range d.matcher.matching(&a.header, a.record.Stream) {
+	for q := range d.matcher.matching(&a.header, a.record.Stream, a.record.Stamp) {
 		linked = linked || q.Linked
 		if q.Paused || q.Linked {
 			continue

@@ -20,6 +20,8 @@ type Info struct {
 	// that event; 0: there is none.
 	LastFailure Attempt
 	LastFailed  event.Position
+
+	findings findings
 }
 
 // Live is how a subscription is in the leader's memory.
@@ -68,6 +70,9 @@ func (r *Router) List(v *core.View, prefix, after string, limit int) (list []Inf
 func (r *Router) describe(v *core.View, s Subscription) (Info, error) {
 	info := Info{Subscription: s, Live: r.live(s.Config.Name)}
 	err := info.addPending(v)
+	if err == nil {
+		info.findings, err = r.findingsOf(v, &s)
+	}
 	if err == nil {
 		err = info.addLastDead(v)
 	}

@@ -58,7 +58,7 @@ func (d *dispatcher) loadChanges(v *core.View, q *queue) (added []*filterChange,
 			continue
 		}
 		c := &filterChange{oldFilter: row, written: row.skipTally, wanted: d.node.Now()}
-		if err := c.was.configure(q.Config.Name, row.config); err != nil {
+		if err := c.was.configure(q.Config.Name, row.config, q.meaning); err != nil {
 			return nil, err
 		}
 		d.changes[q] = append(d.changes[q], c)
@@ -209,11 +209,11 @@ func (d *dispatcher) countBatch(q *queue, c *filterChange, later []*filterChange
 func (q *queue) skips(c *filterChange, later []*filterChange, rec *log.Record, cache *filter.Cache) (bool, error) {
 	cache.Reset()
 	h, err := event.ScanHeader(rec.Event)
-	if err != nil || !matches(&c.was, &h, rec.Stream, cache) {
+	if err != nil || !matches(&c.was, &h, rec.Stream, rec.Stamp, cache) {
 		return false, err
 	}
 	for _, next := range later {
-		selected := matches(&next.was, &h, rec.Stream, cache)
+		selected := matches(&next.was, &h, rec.Stream, rec.Stamp, cache)
 		switch {
 		case rec.Position <= next.passed: // that filter has judged it
 			return !selected, nil
@@ -221,5 +221,5 @@ func (q *queue) skips(c *filterChange, later []*filterChange, rec *log.Record, c
 			return false, nil
 		}
 	}
-	return !matches(&q.Subscription, &h, rec.Stream, cache), nil
+	return !matches(&q.Subscription, &h, rec.Stream, rec.Stamp, cache), nil
 }

@@ -81,7 +81,7 @@ func (d *dispatcher) staysHome(rec *log.Record, h *event.Header, c *claims) bool
 	if !c.holder.IsZero() {
 		return false
 	}
-	for q := range d.matcher.matching(h, rec.Stream) {
+	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
 		if q.handles(h.Type) {
 			return true
 		}
@@ -116,7 +116,7 @@ func (d *dispatcher) carrier(v *core.View, q *queue, it *item, rec *log.Record, 
 
 // mayBeAnswered reports whether a subscription may answer an unclaimed request.
 func (d *dispatcher) mayBeAnswered(rec *log.Record, h *event.Header, c *claims) bool {
-	for q := range d.matcher.matching(h, rec.Stream) {
+	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
 		switch {
 		case !q.Linked && rec.Origin != "":
 			// It may have committed effects without a response. No other cluster may get the request then.
@@ -179,7 +179,7 @@ func (d *dispatcher) linksAreDone(id uint64, rec *log.Record, h *event.Header, c
 	if c.holder.IsZero() {
 		return d.staysHome(rec, h, c)
 	}
-	for q := range d.matcher.matching(h, rec.Stream) {
+	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
 		if q.ID == id {
 			return q.Linked
 		}
@@ -238,7 +238,7 @@ func (d *dispatcher) staysHomeAt(p event.Position) (bool, error) {
 // carrierOf returns the next member of a link that may be asked for an unrecorded request. there: a member
 // may be asked later.
 func (d *dispatcher) carrierOf(a *question) (m *Member, there bool) {
-	for q := range d.matcher.matching(&a.header, a.record.Stream) {
+	for q := range d.matcher.matching(&a.header, a.record.Stream, a.record.Stamp) {
 		if !q.Linked || q.Paused {
 			continue
 		}

@@ -30,7 +30,7 @@ func (d *dispatcher) waitsForHome(v *core.View, rec *log.Record, h *event.Header
 	}
 	young := d.node.Now() < rec.Stamp+int64(homeFirst)
 	patient := d.node.Now() < rec.Stamp+min(int64(homeRetries), (r.Deadline-rec.Stamp)/2)
-	for q := range d.matcher.matching(h, rec.Stream) {
+	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
 		if q.Linked {
 			continue
 		}
@@ -78,7 +78,7 @@ func (d *dispatcher) waitsForLinks(v *core.View, rec *log.Record, h *event.Heade
 	if !takesTurns(v, r) {
 		return false
 	}
-	for q := range d.matcher.matching(h, rec.Stream) {
+	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
 		if it := q.open[rec.Position]; q.Linked && it != nil && it.state == stateLeased {
 			return true
 		}

@@ -51,6 +51,9 @@ func (d *dispatcher) open(v *core.View, s Subscription, now int64) error {
 	if err := d.loadForms(v, q); err != nil {
 		return err
 	}
+	if err := q.loadFindings(v); err != nil {
+		return err
+	}
 	if _, err := d.loadChanges(v, q); err != nil {
 		return err
 	}
@@ -122,6 +125,10 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 		d.matcher.remove(old)
 		old.Config, old.Paused, old.Note = s.Config, s.Paused, s.Note
 		old.where, old.Actor = s.where, s.Actor
+		old.meaning = s.meaning
+		if err := old.loadFindings(v); err != nil {
+			return err
+		}
 		old.order = parseOrderKey(s.Config.OrderingKey)
 		if err := old.loadBarriers(v); err != nil {
 			return err

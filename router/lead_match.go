@@ -47,17 +47,23 @@ func without(list []*queue, q *queue) []*queue {
 }
 
 // matching yields each queue that wants an event of a stream.
-func (m *matcher) matching(h *event.Header, stream string) iter.Seq[*queue] {
-	return m.matchingWith(h, stream, new(filter.Cache))
+func (m *matcher) matching(h *event.Header, stream string, stamp int64) iter.Seq[*queue] {
+	return func(yield func(*queue) bool) {
+		var cache filter.Cache
+		for q := range m.candidates(h) {
+			if matches(&q.Subscription, h, stream, stamp, &cache) && !yield(q) {
+				return
+			}
+		}
+	}
 }
 
-// matchingWith is matching with the caller's cache, which it resets.
-func (m *matcher) matchingWith(h *event.Header, stream string, cache *filter.Cache) iter.Seq[*queue] {
+// candidates yields each queue that may want events of a header's type.
+func (m *matcher) candidates(h *event.Header) iter.Seq[*queue] {
 	return func(yield func(*queue) bool) {
-		cache.Reset()
 		for _, list := range [...][]*queue{m.byType[string(h.Type)], m.others} {
 			for _, q := range list {
-				if matches(&q.Subscription, h, stream, cache) && !yield(q) {
+				if !yield(q) {
 					return
 				}
 			}

@@ -21,8 +21,10 @@ import (
 // are changed by the dispatcher's goroutine alone.
 type queue struct {
 	Subscription
-	order orderKey
-	ids   queueIDs
+	order    orderKey
+	ids      queueIDs
+	findings findings
+	saved    savedFindings
 	// expectedUntil: a link's queue is new or a member has gone, and a member may come before this time.
 	expectedUntil int64
 	// Members of the previous leader may come back until rejoinUntil. lastJoin is when a member last

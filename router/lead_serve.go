@@ -35,8 +35,9 @@ func (d *dispatcher) feed() (more bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		for q := range d.matcher.matchingWith(&h, rec.Stream, &cache) {
-			if !q.live || rec.Position <= q.matched {
+		cache.Reset()
+		for q := range d.matcher.candidates(&h) {
+			if !q.live || rec.Position <= q.matched || !q.findings.matches(&q.Subscription, &rec, &h, &cache) {
 				continue
 			}
 			if err := d.give(v, q, &rec, &h); err != nil {
@@ -224,6 +225,8 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 	if query.From > query.To {
 		return nil
 	}
+	findings := q.findings // others read the original under the lock
+	defer func() { q.findings = findings }()
 	d.mu.Unlock()
 	defer d.mu.Lock()
 	r := v.Journal().Read(query)
@@ -236,7 +239,7 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 			q.aheadTo = rec.Position - 1
 			return nil
 		}
-		selected, err := selects(&q.Subscription, rec, &cache)
+		selected, err := findings.selects(&q.Subscription, &rec, &cache)
 		if err != nil {
 			return err
 		}

@@ -9,17 +9,22 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// matches reports whether a subscription selects an event of a stream. It selects events that
-// edri makes itself, such as dead letters, only if its filter names their type: else a handler
-// could cause its own events without end. The cache must have seen no other event since its reset.
-func matches(s *Subscription, h *event.Header, stream string, cache *filter.Cache) bool {
+// matches reports whether a subscription selects an event of a stream. The cache must have seen no other
+// event since its reset.
+func matches(s *Subscription, h *event.Header, stream string, stamp int64, cache *filter.Cache) bool {
+	return passesFilter(s, h, stream) && s.where.Matches(h, stream, stamp, cache)
+}
+
+// passesFilter is matches without the where. Events that edri makes itself, such as dead letters, pass
+// only if the filter names their type: else a handler could cause its own events without end.
+func passesFilter(s *Subscription, h *event.Header, stream string) bool {
 	if prefix := reserved(h.Type); prefix != "" && !names(&s.Config.Filter, prefix) {
 		return false
 	}
-	return s.Config.Selects(h, stream) && s.where.Matches(h, stream, cache)
+	return s.Config.Selects(h, stream)
 }
 
-// parseWhere refuses relative times, which each leader would fix differently.
+// parseWhere gives relative times no "now", which each leader would fix differently.
 func parseWhere(s *event.Subscription) (*filter.Where, error) {
 	return filter.ParseWhere(s.Where, time.Time{})
 }
@@ -70,5 +75,5 @@ func selects(s *Subscription, rec log.Record, cache *filter.Cache) (bool, error)
 	}
 	cache.Reset()
 	h, err := event.ScanHeader(rec.Event)
-	return err == nil && matches(s, &h, rec.Stream, cache), err
+	return err == nil && matches(s, &h, rec.Stream, rec.Stamp, cache), err
 }

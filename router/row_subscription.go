@@ -14,11 +14,13 @@ const (
 	flagPaused = 1 << iota
 	flagLinked
 	flagPausedBy
+	flagConverts
 )
 
 // subscription is the row of a subscription:
 //
-//	version | uvarint generation | uvarint id | flags | uvarint length, note | with flagPausedBy: uvarint length, principal | config
+//	version | uvarint generation | uvarint id | flags | uvarint length, note | with flagPausedBy: uvarint length, principal |
+//	with flagConverts: uvarint length, strict where | config
 //
 // The actor stands before it, see wire.AppendActor.
 // The config is the edri.v1.SubscriptionConfig as it came.
@@ -29,6 +31,7 @@ type subscription struct {
 	paused     bool
 	pausedBy   string
 	linked     bool // a link has made it
+	meaning    whereMeaning
 	note       []byte
 	config     []byte
 }
@@ -47,9 +50,15 @@ func (s *subscription) append(dst []byte) []byte {
 	if s.pausedBy != "" {
 		flags |= flagPausedBy
 	}
+	if s.meaning.converts {
+		flags |= flagConverts
+	}
 	dst = wire.AppendText(append(dst, flags), s.note)
 	if s.pausedBy != "" {
 		dst = wire.AppendText(dst, s.pausedBy)
+	}
+	if s.meaning.converts {
+		dst = wire.AppendText(dst, s.meaning.except)
 	}
 	return append(dst, s.config...)
 }
@@ -65,6 +74,9 @@ func parseSubscription(row []byte) (subscription, error) {
 	s.note = r.Text()
 	if flags&flagPausedBy != 0 {
 		s.pausedBy = string(r.Text())
+	}
+	if flags&flagConverts != 0 {
+		s.meaning = whereMeaning{converts: true, except: string(r.Text())}
 	}
 	s.config = r.Rest()
 	return s, r.Done(errRow, "subscription")

@@ -44,6 +44,7 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 	}
 	id := tx.Incarnation()
 	s = subscription{actor: []byte(tx.Principal()), generation: id, id: id, linked: o.linked, config: config}
+	s.meaning.converts = tx.Feature() >= feature.WhereConverts
 	if err := begin(tx, o.name, &s, cursor); err != nil {
 		return nil, err
 	}
@@ -115,6 +116,9 @@ func (m *Machine) configure(tx *core.Tx, name []byte, s subscription, config []b
 	}
 	if err := keepOldFilter(tx, &s, config, byStart); err != nil {
 		return nil, err
+	}
+	if !s.meaning.converts && tx.Feature() >= feature.WhereConverts {
+		s.meaning = whereMeaning{converts: true, except: was.Where}
 	}
 	s.config, s.actor = config, []byte(tx.Principal())
 	putSubscription(tx, name, &s)
@@ -216,6 +220,9 @@ func end(tx *core.Tx, generation uint64) error {
 	tx.Delete(numberKey(kindProgress, generation))
 	if tx.Feature() >= feature.DeliveryIDs {
 		tx.Delete(numberKey(kindForms, generation))
+	}
+	if tx.Feature() >= feature.WhereFindings {
+		tx.Delete(numberKey(kindFindings, generation))
 	}
 	if err := deleteOldFilters(tx, generation); err != nil {
 		return err

@@ -53,6 +53,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 		core.Op(ops.Checkpoint, "checkpoint", decodeCheckpoint, nil, m.checkpoint).Spares(),
 		core.Op(ops.SetIDForm, "set_id_form", decodeSetForm, nil, setForm).Spares().Since(feature.DeliveryIDs),
 		core.Op(ops.TallySkipped, "tally_skipped", decodeTally, nil, tallySkipped).Since(feature.FilterLosses),
+		core.Op(ops.SaveFindings, "save_findings", decodeFindings, nil, putFindings).Since(feature.WhereFindings),
 		core.Op(ops.Sweep, "sweep", decodeSweep, nil, m.sweep).Spares(),
 		core.Op(ops.Release, "release", decodeRelease, nil, m.release).Spares(),
 		core.Op(ops.Answer, "answer", decodeAnswer, nil, m.answer),

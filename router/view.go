@@ -32,7 +32,8 @@ type Subscription struct {
 	// PausedBy is the principal who has paused it; empty: nobody with a name.
 	PausedBy string
 
-	where *filter.Where // of Config.Where
+	where   *filter.Where // of Config.Where
+	meaning whereMeaning
 }
 
 // SubscriptionOf returns the subscription of a name, false if there is none.
@@ -77,7 +78,7 @@ func readSubscription(v *core.View, name string, row []byte) (Subscription, erro
 		return Subscription{}, err
 	}
 	out := Subscription{Actor: string(s.actor), Generation: s.generation, ID: s.id, Paused: s.paused, PausedBy: s.pausedBy, Note: string(s.note), Wire: bytes.Clone(s.config), Linked: s.linked}
-	if err := out.configure(name, s.config); err != nil {
+	if err := out.configure(name, s.config, s.meaning); err != nil {
 		return Subscription{}, err
 	}
 	row, err = v.Get(machineName, numberKey(kindProgress, s.generation))
@@ -93,13 +94,17 @@ func readSubscription(v *core.View, name string, row []byte) (Subscription, erro
 }
 
 // configure reads a stored config.
-func (s *Subscription) configure(name string, config []byte) (err error) {
+func (s *Subscription) configure(name string, config []byte, meaning whereMeaning) (err error) {
 	s.Config, err = readConfig(name, config)
 	if err == nil {
 		s.where, err = parseWhere(&s.Config)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: config of %q: %v", errRow, name, err)
+	}
+	s.meaning = meaning
+	if meaning.isStrict(s.Config.Where) {
+		s.where = s.where.Strict()
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func Standings(v *core.View, subscriptions []Subscription, r *log.Record) (list 
 	}
 	var cache filter.Cache
 	for i := range subscriptions {
-		if s := &subscriptions[i]; matches(s, &h, r.Stream, &cache) {
+		if s := &subscriptions[i]; matches(s, &h, r.Stream, r.Stamp, &cache) {
 			standing, err := standingOf(v, s, r.Position)
 			if err != nil {
 				return nil, err

@@ -106,7 +106,7 @@ func Maker(v *core.View, list []Subscription, cause event.Position, id string) (
 	}
 	var cache filter.Cache
 	for i := range list {
-		if !matches(&list[i], &h, rec.Stream, &cache) {
+		if !matches(&list[i], &h, rec.Stream, rec.Stamp, &cache) {
 			continue
 		}
 		key, err := effectKeyIn(v, list[i].Generation, &rec, &h)

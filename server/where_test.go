@@ -39,6 +39,8 @@ var whereTable = []struct{ where, want string }{
 	{`data.total > 9007199254740992`, "b"},
 	{`data.items[*].sku = "y" or data["odd name"] = null`, "ab"},
 	{`time >= "2020-03-01" and time < "2020-04-01"`, "a"},
+	{`data.total > 70 and data.total < 71`, "ad"},
+	{`time > "2021-01-01" and not exists time`, "bcdef"},
 	{`stream = "orders" and not exists data.total`, "ef"},
 }
 

@@ -26,13 +26,17 @@ the next page is printed to standard error.
   data.a.b, data.a[0], data["odd name"]   a value in JSON data
   data.a[*].b                             any element of an array
   id, type, source, subject, stream       a text, as is the extension ext.NAME
-  time                                    the event's own time; --since is the commit's
+  time                                    the event's own time, or else its commit's
 
 Compare with =, !=, <, <=, >, >=, in (a, b), prefix and contains, or write exists FIELD.
 Join with and, or, not and parentheses. Values are "texts", exact numbers, true, false,
 null, and times such as "2026-12-18 10:00" in UTC or "1d" ago. A missing value, or a value
 of another type, is neither equal, less nor greater; a != b means not (a = b). A condition
-may have 8 KiB and 8 different paths.`,
+may have 8 KiB and 8 different paths.
+
+<, <=, > and >= compare a number and a string such as "70.50" as numbers, and two strings
+that are times as times. A warning names each path that no event had, and values that
+could not be compared.`,
 		Example: `  edri events query --stream order/1
   edri events query --type-prefix order. --since 1d --reverse --limit 10
   edri events query --type order.placed --where 'data.total > 100 and time >= "2026-03-01"'
@@ -63,7 +67,10 @@ func (a *app) query(ctx context.Context, q client.Query) error {
 	r := c.OpenRead(ctx, q)
 	defer r.Close()
 	r.OnWarning(func(warning string) { a.warn([]string{warning}) })
-	if q.Where != "" { // a search may take long to find its first event
+	var warnings []string
+	r.OnWhereWarnings(func(list []string) { warnings = list })
+	defer func() { a.warn(warnings) }() // below the events
+	if q.Where != "" {                  // a search may take long to find its first event
 		r.OnProgress(func(event.Position) { answered() })
 	}
 	for r.Next() {

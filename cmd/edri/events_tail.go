@@ -72,6 +72,7 @@ func (a *app) follow(ctx context.Context, c *client.Client, q client.Query, last
 	r := c.OpenTail(ctx, q)
 	defer r.Close()
 	r.OnWarning(func(warning string) { a.warn([]string{warning}) })
+	r.OnWhereWarnings(a.warn)
 	for r.Next() {
 		e := r.Event()
 		if err := out.event(&e); err != nil {
@@ -105,11 +106,14 @@ func (a *app) showLast(ctx context.Context, c *client.Client, q *client.Query, l
 			before.Limit = min(last, q.Limit)
 		}
 		var found []event.Recorded
-		for e, err := range c.Read(ctx, before) {
-			if err != nil {
-				return false, err
-			}
-			found = append(found, e)
+		r := c.OpenRead(ctx, before)
+		defer r.Close()
+		r.OnWhereWarnings(a.warn)
+		for r.Next() {
+			found = append(found, r.Event())
+		}
+		if err := r.Err(); err != nil {
+			return false, err
 		}
 		for _, e := range slices.Backward(found) {
 			if err := out.event(&e); err != nil {

@@ -89,7 +89,7 @@ func (c *Cluster) Call(ctx context.Context, e event.Event) (event.Event, error) 
 func (c *Cluster) send(e event.Event) (<-chan event.Event, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !slices.ContainsFunc(c.sortedLocked(), func(s *subscription) bool { return s.selects(&e, cmp.Or(e.Subject, e.Source)) }) {
+	if !slices.ContainsFunc(c.sortedLocked(), func(s *subscription) bool { return s.selects(&e, cmp.Or(e.Subject, e.Source), time.Now()) }) {
 		return nil, event.Errorf(event.CodeNoResponder, "no subscription selects type %s", e.Type)
 	}
 	if e.Extensions == nil {

@@ -103,16 +103,16 @@ func (c *Cluster) sortedLocked() []*subscription {
 func (c *Cluster) matchLocked(s *subscription) {
 	for ; int(s.cursor) < len(c.events); s.cursor++ {
 		e := &c.events[s.cursor]
-		if strings.HasPrefix(e.Type, "edri.") || !s.selects(&e.Event, e.Stream) {
+		if strings.HasPrefix(e.Type, "edri.") || !s.selects(&e.Event, e.Stream, e.Stamp) {
 			continue
 		}
 		s.pending = append(s.pending, &pending{position: e.Position, key: s.keyOf(e)})
 	}
 }
 
-func (s *subscription) selects(e *event.Event, stream string) bool {
+func (s *subscription) selects(e *event.Event, stream string, stamp time.Time) bool {
 	h, err := event.ScanHeader(event.AppendEvent(nil, e))
-	return err == nil && s.Selects(&h, stream) && s.where.Matches(&h, stream, new(filter.Cache))
+	return err == nil && s.Selects(&h, stream) && s.where.Matches(&h, stream, stamp.UnixNano(), new(filter.Cache))
 }
 
 func (s *subscription) keyOf(e *event.Recorded) string {

@@ -21,10 +21,12 @@ type Cache struct {
 	time   time.Time
 	timed  bool // time is set
 	work   int
+	doubts []doubtful // of the last filter
 
 	// Memory that is reused after Reset.
-	texts  [][]byte
-	values []value
+	texts    [][]byte
+	values   []value
+	operands []operand
 }
 
 // found has the values of a field.
@@ -33,11 +35,14 @@ type found struct {
 	values   []value
 	bytes    int // of the values' texts
 	searches int
+	kinds    kindSet
+	operands []operand // see operandsOf
 }
 
 // Reset empties the cache for another event.
 func (c *Cache) Reset() {
 	c.fields, c.values = c.fields[:0], c.values[:0]
+	c.operands = c.operands[:0]
 	c.timed = false
 	clear(c.index)
 }
@@ -73,6 +78,7 @@ func (c *Cache) lookup(f *field, h *event.Header, stream string) *found {
 	added := found{key: f.key, values: c.values[before:]}
 	for i := range added.values {
 		added.bytes += len(added.values[i].text) + 1
+		added.kinds |= added.values[i].kind.set()
 	}
 	c.work += len(added.values) * comparisonWork
 	c.fields = append(c.fields, added)
@@ -94,6 +100,22 @@ func (c *Cache) appendValues(f *field, h *event.Header, stream string) {
 			c.values = append(c.values, valueOf(text))
 		}
 	}
+}
+
+// operandsOf converts the values of a field, once. Of a long list it returns only the extremes.
+func (c *Cache) operandsOf(f *found) []operand {
+	switch {
+	case f.operands != nil:
+	case len(f.values) > few:
+		f.operands = extremes(f.values)
+	default:
+		before := len(c.operands)
+		for _, v := range f.values {
+			c.operands = append(c.operands, operandOf(v))
+		}
+		f.operands = c.operands[before:]
+	}
+	return f.operands
 }
 
 // candidates returns the values that must be compared with want. It sorts a long list that is searched

@@ -18,13 +18,19 @@
 //	data.a[*].b                             the comparison holds for any element
 //	id, type, source, subject, stream       text
 //	ext.NAME                                the canonical text of an extension
-//	time                                    the event's own time
+//	time                                    the event's own time; a comparison uses the stamp if it has none
 //
 // No event makes a filter fail. Data has no fields unless its content type is JSON, and all of it is valid
 // JSON in UTF-8, at most 10,000 levels deep. Of repeated names the last counts. Numbers are compared
 // as decimal text, so they are never rounded or expanded. Texts are compared by their bytes.
 //
+// In a Where, <, <=, > and >= convert: a number and a text that is a number compare as numbers, and two
+// texts that are times compare as times. Equality never converts.
+//
 // Subscriptions store their filters as text. So a filter that was valid must stay valid, with the same meaning.
+// Where.Strict gives the meaning of the filters that were stored before conversions.
+//
+// Findings count the events in which a Where met doubtful values, and Where.Warnings puts them into words.
 //
 // A Where and a Path never change, and goroutines may share them. A Cache belongs to one goroutine.
 package filter

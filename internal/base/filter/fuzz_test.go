@@ -23,7 +23,7 @@ func FuzzParseWhere(f *testing.F) {
 			t.Fatal(err)
 		}
 		opposite, _ := ParseWhere("not ("+text+")", testNow) // it may be too long or too deep
-		if w != nil && opposite != nil && w.Matches(h, "s", new(Cache)) == opposite.Matches(h, "s", new(Cache)) {
+		if w != nil && opposite != nil && w.Matches(h, "s", testNow.UnixNano(), new(Cache)) == opposite.Matches(h, "s", testNow.UnixNano(), new(Cache)) {
 			t.Errorf("%s and its opposite agree", text)
 		}
 	})
@@ -99,6 +99,8 @@ func TestDamagedDataIsReadAsEncodingJSONReadsIt(t *testing.T) {
 		checkAgainstEncodingJSON(t, "data[0]", []byte("[1,"+strings.Repeat("[", depth)+strings.Repeat("]", depth+1)))
 	}
 }
+
+var decimal = regexp.MustCompile(`^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$`)
 
 var longExponent = regexp.MustCompile(`[eE].{5}`)
 

@@ -1,6 +1,9 @@
 package filter
 
-import "bytes"
+import (
+	"bytes"
+	"time"
+)
 
 // Excludes reports whether an encoded event lacks a text that the filter requires. That is several times
 // faster than Matches, which decides if the result is false. The cache only counts the work.
@@ -28,8 +31,20 @@ func (c *condition) needle() (longest []byte) {
 		}
 	case Equal, Prefix, Contains:
 		if c.field.kind == fieldData && len(c.values) == 1 && c.values[0].kind == kindText {
-			return c.values[0].text
+			return stemOf(c.values[0].text)
 		}
 	}
 	return longest
+}
+
+// stemOf returns the beginning that a text shares with the usual other spellings of its number or time. An
+// event with such a spelling does not match, but needs a warning.
+func stemOf(text []byte) []byte {
+	if _, ok := readTime(text); ok {
+		return text[:len(time.DateOnly)]
+	}
+	if isDecimal(text) && bytes.Contains(text, []byte(".")) {
+		return bytes.TrimSuffix(bytes.TrimRight(text, "0"), []byte("."))
+	}
+	return text
 }

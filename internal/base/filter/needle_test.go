@@ -20,7 +20,7 @@ func TestOnlyAnEventThatCannotMatchIsExcluded(t *testing.T) {
 		}
 		for _, data := range []string{`{"a":"tea","n":2}`, `{"a":"t\u0065a","n":2}`, `{"a":"t\"a"}`, `{"a":["tea"]}`, `{"a":"milk","n":2e1}`} {
 			h := headerOf(t, event.Event{Data: []byte(data)})
-			if w.Excludes(h.Data, new(Cache)) && w.Matches(h, "tea", new(Cache)) {
+			if w.Excludes(h.Data, new(Cache)) && w.Matches(h, "tea", testNow.UnixNano(), new(Cache)) {
 				t.Errorf("%s excludes %s, which it matches", where, data)
 			}
 		}

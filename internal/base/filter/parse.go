@@ -46,6 +46,8 @@ func (o Op) Accepts(order int) bool {
 	return false
 }
 
+func (o Op) orders() bool { return Less <= o && o <= MoreEqual }
+
 // Builder gives the syntax a meaning. It makes conditions of type C.
 type Builder[C any] interface {
 	// Compare returns a condition that holds if it holds for any of the values. Exists has no values.

@@ -13,7 +13,9 @@ type value struct {
 	kind valueKind
 	// A number is sign × 0.text × 10^exponent. Its text begins and ends with a digit other than 0, and
 	// may contain a point, which means nothing. Zero has no sign, text or exponent.
+	// A time has its seconds since 1970 in exponent.
 	sign     int8
+	nanos    int32
 	exponent int64
 	text     []byte
 }
@@ -27,7 +29,15 @@ const (
 	kindFalse
 	kindNull
 	kindNested // an object or array, which only exists
+	kindTime   // only as the meaning of a text
 )
+
+// kindSet has a bit for each valueKind.
+type kindSet uint8
+
+func (k valueKind) set() kindSet { return 1 << k }
+
+func (s kindSet) has(k valueKind) bool { return s&k.set() != 0 }
 
 // An exponent in data counts as at most maxDataExponent. That changes no result, because the
 // exponents of filters are far smaller.
@@ -136,6 +146,8 @@ func compare(a, b value) int {
 	switch {
 	case a.kind != b.kind:
 		return cmp.Compare(a.kind, b.kind)
+	case a.kind == kindTime:
+		return cmp.Or(cmp.Compare(a.exponent, b.exponent), cmp.Compare(a.nanos, b.nanos))
 	case a.kind != kindNumber:
 		return bytes.Compare(a.text, b.text)
 	case a.sign != b.sign:

@@ -1,7 +1,6 @@
 package filter
 
 import (
-	"slices"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -10,17 +9,45 @@ import (
 // Where is a filter on events. A nil *Where selects every event.
 type Where struct {
 	root     *condition
+	fields   []field // each once, in the order of the text
 	relative bool
+	converts bool
+	strict   bool
 	needle   []byte // see Excludes
 }
 
-// IsRelative reports whether the filter has a time that counts back from now, such as "1d".
+// IsRelative reports whether the filter has a time that counts back, such as "1d".
 func (w *Where) IsRelative() bool { return w != nil && w.relative }
 
-// Matches reports whether the filter selects an event of a stream. The cache must be empty, or have seen
-// only this event.
-func (w *Where) Matches(h *event.Header, stream string, cache *Cache) bool {
-	return w == nil || w.root.holds(h, stream, cache)
+// Converts reports whether Strict may change the filter's results.
+func (w *Where) Converts() bool { return w != nil && w.converts }
+
+// Strict returns the filter with its meaning from before feature level 6: a string is never a number or
+// a time, and a stamp does not replace a missing time.
+func (w *Where) Strict() *Where {
+	if w == nil {
+		return nil
+	}
+	strict := *w
+	strict.strict = true
+	return &strict
+}
+
+// Matches reports whether the filter selects an event of a stream. The stamp is in nanoseconds since 1970.
+// The cache must be empty, or have seen only this event.
+func (w *Where) Matches(h *event.Header, stream string, stamp int64, cache *Cache) bool {
+	if w == nil {
+		return true
+	}
+	cache.doubts = cache.doubts[:0]
+	return w.root.holds(h, evaluation{stream: stream, stamp: stamp, strict: w.strict}, cache)
+}
+
+// evaluation has the inputs of a condition beside the event's header.
+type evaluation struct {
+	stream string
+	stamp  int64
+	strict bool
 }
 
 // condition is a Where, or a part of one.
@@ -28,9 +55,16 @@ type condition struct {
 	op    Op
 	parts []*condition // of And, Or and Not
 
-	field  field
-	values []value     // sorted
-	times  []time.Time // in place of values, for the field time
+	field    field
+	values   []value     // sorted
+	kinds    kindSet     // that the author expects in the field
+	times    []time.Time // in place of values, for the field time
+	instants []value     // of Equal: the times that its values spell, sorted
+
+	// bound is the value of an ordering. With beforeStamp, it means the time that lies age before each event's stamp.
+	bound       operand
+	beforeStamp bool
+	age         time.Duration
 }
 
 // field is a part of an event.
@@ -38,6 +72,11 @@ type field struct {
 	kind  fieldKind
 	key   string // the name of an attribute, or keyOf(steps); unique among all fields
 	steps []step
+
+	name   string // as the filter writes it
+	index  int    // in Where.fields
+	isPath bool   // into the data or the extensions, so it may be misspelt
+	trace  []byte // an event that has the path contains these bytes, or an escape
 }
 
 type fieldKind uint8
@@ -49,38 +88,48 @@ const (
 	fieldTime
 )
 
-func (c *condition) holds(h *event.Header, stream string, cache *Cache) bool {
-	switch c.op {
-	case And, Or:
-		for _, part := range c.parts {
-			if part.holds(h, stream, cache) == (c.op == Or) {
-				return c.op == Or
-			}
-		}
-		return c.op == And
-	case Not:
-		return !c.parts[0].holds(h, stream, cache)
-	}
-	cache.work += comparisonWork
-	if c.field.kind == fieldTime {
-		return c.holdsAt(cache.timeOf(h))
-	}
-	have := cache.lookup(&c.field, h, stream)
-	switch {
-	case c.op == Exists || len(have.values) == 0:
-		return len(have.values) > 0
-	case c.op == Contains:
-		cache.work += have.bytes
-		return c.op.holdsForAny(have.values, c.values[0])
-	case len(have.values) < len(c.values): // only Equal has several values
-		return slices.ContainsFunc(have.values, func(v value) bool { return Equal.holdsForAny(neighbors(c.values, v), v) })
-	}
-	return slices.ContainsFunc(c.values, func(want value) bool { return c.op.holdsForAny(have.candidates(want), want) })
+// doubtful is a comparison on whose doubt an event's result depends.
+type doubtful struct {
+	condition *condition
+	doubt     doubt
 }
 
-func (c *condition) holdsAt(have time.Time) bool {
-	if have.IsZero() {
-		return false
+// holds evaluates the condition, and appends its doubts to the cache.
+func (c *condition) holds(h *event.Header, e evaluation, cache *Cache) (holds bool) {
+	switch c.op {
+	case And, Or:
+		return c.partsHold(h, e, cache)
+	case Not:
+		return !c.parts[0].holds(h, e, cache)
 	}
-	return c.op == Exists || slices.ContainsFunc(c.times, func(want time.Time) bool { return c.op.Accepts(have.Compare(want)) })
+	cache.work += comparisonWork
+	var d doubt
+	if c.field.kind == fieldTime {
+		holds, d = c.compareTime(cache.timeOf(h), e)
+	} else {
+		holds, d = c.compareValues(cache.lookup(&c.field, h, e.stream), e, cache)
+	}
+	if d != noDoubt {
+		cache.doubts = append(cache.doubts, doubtful{c, d})
+	}
+	return holds
+}
+
+// partsHold evaluates And or Or. If a part decides without a doubt, the doubts of the others do not matter.
+func (c *condition) partsHold(h *event.Header, e evaluation, cache *Cache) bool {
+	deciding := c.op == Or
+	result := !deciding
+	outer := len(cache.doubts)
+	for _, part := range c.parts {
+		before := len(cache.doubts)
+		if part.holds(h, e, cache) != deciding {
+			continue
+		}
+		result = deciding
+		if len(cache.doubts) == before {
+			cache.doubts = cache.doubts[:outer]
+			break
+		}
+	}
+	return result
 }

@@ -1,7 +1,6 @@
 package filter
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -12,15 +11,14 @@ import (
 // maxPaths bounds the different paths of a Where. Each takes one pass over an event's data.
 const maxPaths = 8
 
-var decimal = regexp.MustCompile(`^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$`)
-
-// ParseWhere reads a filter on events, and returns nil for "". Relative times count back from now; a zero now
-// refuses them. An error is an *event.Error that names the column.
+// ParseWhere reads a filter on events, and returns nil for "". Relative times count back from now. A zero now
+// refuses them for the field time; for other fields they then count back from each event's stamp.
+// An error is an *event.Error that names the column.
 func ParseWhere(text string, now time.Time) (*Where, error) {
 	if text == "" {
 		return nil, nil
 	}
-	b := &whereBuilder{now: now}
+	b := &whereBuilder{now: now, equalKinds: map[string]kindSet{}}
 	root, err := Parse("where", text, b)
 	if err != nil {
 		return nil, err
@@ -28,13 +26,23 @@ func ParseWhere(text string, now time.Time) (*Where, error) {
 	if root == nil {
 		return nil, event.Errorf(event.CodeInvalid, "where: has only white space; leave it out to select all events")
 	}
-	return &Where{root: root, relative: b.relative, needle: root.needle()}, nil
+	for _, c := range b.equals { // a = 7 or a = "7" expects both types
+		if c.kinds != kindNull.set() {
+			c.kinds = b.equalKinds[c.field.key]
+		}
+	}
+	return &Where{root: root, fields: b.fields, relative: b.relative, converts: b.converts, needle: root.needle()}, nil
 }
 
 type whereBuilder struct {
 	now      time.Time
 	relative bool
+	converts bool
 	paths    []string
+	fields   []field
+
+	equals     []*condition
+	equalKinds map[string]kindSet // of their values, by the field's key
 }
 
 // Join implements Builder.
@@ -47,6 +55,12 @@ func (b *whereBuilder) Compare(name Token, op Op, values []Token) (*condition, e
 	f, err := b.field(name)
 	if err != nil {
 		return nil, err
+	}
+	f.name = name.Text
+	f.index = slices.IndexFunc(b.fields, func(known field) bool { return known.key == f.key })
+	if f.index < 0 {
+		f.index = len(b.fields)
+		b.fields = append(b.fields, f)
 	}
 	c := &condition{op: op, field: f}
 	for _, t := range values {
@@ -65,7 +79,41 @@ func (b *whereBuilder) Compare(name Token, op Op, values []Token) (*condition, e
 		}
 	}
 	c.values = sortValues(c.values)
+	switch {
+	case f.kind == fieldTime:
+		b.converts = b.converts || op != Exists
+	case op.orders():
+		b.setBound(c)
+	case op == Equal:
+		b.addEqual(c)
+	}
 	return c, nil
+}
+
+func (b *whereBuilder) setBound(c *condition) {
+	c.bound = operandOf(c.values[0])
+	if c.bound.meant.kind == kindText {
+		text := string(c.bound.text)
+		if at, err := event.ParseTime(text); err == nil {
+			c.bound.meant = timeValue(at)
+		} else if age, err := event.ParseDuration(text); err == nil && age >= 0 {
+			c.bound.meant = timeValue(b.now.Add(-age))
+			c.age, c.beforeStamp = age, b.now.IsZero()
+			b.relative = true
+		}
+	}
+	b.converts = b.converts || c.bound.meant.kind != kindText
+}
+
+func (b *whereBuilder) addEqual(c *condition) {
+	b.equals = append(b.equals, c)
+	b.equalKinds[c.field.key] |= c.kinds
+	for _, v := range c.values {
+		if meant := operandOf(v).meant; meant.kind == kindTime {
+			c.instants = append(c.instants, meant)
+		}
+	}
+	c.instants = sortValues(c.instants)
 }
 
 func (b *whereBuilder) field(t Token) (field, error) {
@@ -94,7 +142,12 @@ func (b *whereBuilder) field(t Token) (field, error) {
 }
 
 func (b *whereBuilder) path(t Token) (field, error) {
-	f := field{kind: fieldData, key: keyOf(t.steps), steps: t.steps}
+	f := field{kind: fieldData, key: keyOf(t.steps), steps: t.steps, isPath: true}
+	for _, s := range t.steps {
+		if s.kind == toMember {
+			f.trace = []byte(s.name + `"`)
+		}
+	}
 	if !slices.Contains(b.paths, f.key) {
 		b.paths = append(b.paths, f.key)
 	}
@@ -116,7 +169,7 @@ func extension(t Token) (field, error) {
 	if byName.CheckAttributes() != nil {
 		return field{}, t.Errorf("%s is not an extension of the stored event; select by stream, position, actor or commit time instead", name)
 	}
-	return field{kind: fieldAttribute, key: name}, nil
+	return field{kind: fieldAttribute, key: name, isPath: true, trace: []byte(name)}, nil
 }
 
 func (b *whereBuilder) addTime(c *condition, t Token) error {
@@ -143,7 +196,7 @@ func (c *condition) addValue(t Token) error {
 	case t.Kind == Text:
 	case c.op == Prefix || c.op == Contains:
 		return t.Errorf("prefix and contains take a text in quotation marks; for an element of an array write data.list[*] = %s", t.Text)
-	case decimal.MatchString(t.Text):
+	case isDecimal(v.text):
 		v = numberOf(v.text)
 		if v.hasHugeExponent() {
 			return t.Errorf("the exponent of %s is too large", t.Text)
@@ -156,5 +209,9 @@ func (c *condition) addValue(t Token) error {
 		v = valueOf(v.text)
 	}
 	c.values = append(c.values, v)
+	c.kinds |= v.kind.set()
+	if v.kind == kindTrue || v.kind == kindFalse {
+		c.kinds |= kindTrue.set() | kindFalse.set()
+	}
 	return nil
 }

@@ -56,7 +56,7 @@ func TestWhereSelects(t *testing.T) {
 	} {
 		for _, text := range filters {
 			w := mustParse(t, text)
-			if w.Matches(h, "order/7", new(Cache)) != want || w.Matches(h, "order/7", &shared) != want {
+			if w.Matches(h, "order/7", testNow.UnixNano(), new(Cache)) != want || w.Matches(h, "order/7", testNow.UnixNano(), &shared) != want {
 				t.Errorf("%s: want %v", text, want)
 			}
 		}
@@ -66,7 +66,7 @@ func TestWhereSelects(t *testing.T) {
 		{Data: []byte(strings.Repeat("[", 1<<20))},
 	} {
 		shared.Reset()
-		if mustParse(t, `exists data or exists data.customer or time < "1s"`).Matches(headerOf(t, e), "s", &shared) {
+		if mustParse(t, `exists data or exists data.customer or time < "1s"`).Matches(headerOf(t, e), "s", testNow.UnixNano(), &shared) {
 			t.Errorf("%q with %.300s has fields", e.DataContentType, e.Data)
 		}
 	}
@@ -127,7 +127,7 @@ func TestAPathIsFoundOnceForAllFilters(t *testing.T) {
 	h := headerOf(t, event.Event{Data: fmt.Appendf(nil, `[%q]`, strings.Repeat("x", size))})
 	var cache Cache
 	for i := range 100 {
-		mustParse(t, fmt.Sprintf(`data[%d] = %d or data[%[1]d] < 0`, i%paths, i)).Matches(h, "s", &cache)
+		mustParse(t, fmt.Sprintf(`data[%d] = %d or data[%[1]d] < 0`, i%paths, i)).Matches(h, "s", testNow.UnixNano(), &cache)
 	}
 	if got := cache.Work() / size; got != paths {
 		t.Errorf("got %d passes over the data, want %d", got, paths)
@@ -142,7 +142,7 @@ func TestSortedElementsGiveTheSameAnswers(t *testing.T) {
 		for _, op := range []string{"=", "<", "<=", ">", ">=", "prefix", "contains"} {
 			for v := range strings.FieldsSeq(`-3 -2 0 5 7 8 "" "a" "b" "bb" "d" "e" true false null`) {
 				w, err := ParseWhere("data[*] "+op+" "+v, testNow)
-				if err == nil && w.Matches(h, "s", &sorted) != w.Matches(h, "s", new(Cache)) {
+				if err == nil && w.Matches(h, "s", testNow.UnixNano(), &sorted) != w.Matches(h, "s", testNow.UnixNano(), new(Cache)) {
 					t.Errorf("%s %s: the answers differ", op, v)
 				}
 			}
@@ -160,6 +160,6 @@ func BenchmarkMatches(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		cache.Reset()
-		w.Matches(h, "s", &cache)
+		w.Matches(h, "s", testNow.UnixNano(), &cache)
 	}
 }

@@ -68,7 +68,7 @@ func (v *visit) selection() url.Values {
 			name, value = name+"_prefix", begin
 		}
 		setPairs(s, []any{name, value})
-		named = named || value != "" && !f.isTime
+		named = named || value != "" && !f.isTime && f.Name != "where"
 	}
 	if own := v.query.Get("own"); own == "hide" || own == "" && !named {
 		s.Set(hideOwn, "true")

@@ -102,14 +102,13 @@ func newTally(ownTime bool, groupBy string) (*tally, error) {
 
 func (t *tally) add(e *event.Recorded) {
 	at := e.Stamp
-	if t.ownTime {
+	if t.ownTime && !e.Time.IsZero() {
 		at = e.Time
 	}
-	if at.IsZero() {
+	if t.ownTime && e.Time.IsZero() {
 		t.timeless++
-	} else {
-		t.include(at)
 	}
+	t.include(at)
 	t.count(&t.all, e.Position, at)
 	if t.groups == nil {
 		return
@@ -130,9 +129,7 @@ func (t *tally) count(s *series, p event.Position, at time.Time) {
 	s.hits++
 	s.last = p
 	s.newest = max(s.newest, p)
-	if !at.IsZero() {
-		s.bars[barWidths[t.width].bar(at)]++
-	}
+	s.bars[barWidths[t.width].bar(at)]++
 }
 
 // include widens the bars until at most maxBars of them reach over all times.

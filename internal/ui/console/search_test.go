@@ -58,7 +58,7 @@ func TestWhereSelectsRowsCountsAndDownloads(t *testing.T) {
 	if got := strings.Count(h.follow(page, "Download").Body, "\n"); got != 52 {
 		t.Errorf("the download has %d lines, want 52", got)
 	}
-	if got := h.attribute(page, `data-copy="(edri [^"]*)"`); got != `edri events query --where 'data.country = "fr" and data.n > 23'` {
+	if got := h.attribute(page, `data-copy="(edri [^"]*)"`); got != `edri events query --where 'data.country = "fr" and data.n > 23' --hide-own` {
 		t.Errorf("got the command %s", got)
 	}
 	examples := regexp.MustCompile(`<dt><code>(.*?)</code>`).FindAllStringSubmatch(page.Body, -1)
@@ -162,4 +162,18 @@ func TestAKeptSearchForgetsDeletedEvents(t *testing.T) {
 
 	h.must(h.client.PurgeStream(t.Context(), "order/fr", 34))
 	h.expect(h.get("events?stream=order/fr"), http.StatusOK, "800 events", "Events are missing")
+}
+
+func TestADoubtfulWhereWarns(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	h := open(t)
+	_, err := h.client.CreateSubscription(t.Context(), event.Subscription{Name: "s", Where: "data.n > 1"}, managers.Start{}) // waits for the level
+	h.must(err)
+	h.importOrders(3)
+	path := searchPath("where", `data.country > 1 or data.typo = 1`)
+	h.expect(h.get(path), http.StatusOK, "no event has data.typo (3 events searched)", `could not be compared in 3 events, such as "de"`)
+	h.importOrders(3)
+	h.expect(h.get(path), http.StatusOK, "(6 events searched)", "could not be compared in 6 events")
+	h.expectRows(h.get(searchPath("where", `data.n > 1`)), "Where:", "")
 }

@@ -20,6 +20,7 @@ import (
 const (
 	checkpointFolder   = "_export" // query engines skip names with a leading underscore
 	checkpointVersion  = 1
+	convertingVersion  = 2 // its where is not strict, so an older edri must not continue it
 	maxCheckpointBytes = 16 << 20
 	claimSuffix        = "-0000000000.json"
 )
@@ -89,7 +90,7 @@ func (c *checkpoints) get(ctx context.Context, o objects.Object) (saved checkpoi
 	if err != nil {
 		return saved, err
 	}
-	if json.Unmarshal(text, &saved) != nil || saved.Version != checkpointVersion {
+	if json.Unmarshal(text, &saved) != nil || saved.Version != checkpointVersion && saved.Version != convertingVersion {
 		return saved, fmt.Errorf("%s is damaged, or a newer edri has written it; upgrade, or export to an empty destination", o.Name)
 	}
 	return saved, nil

@@ -68,6 +68,7 @@ type run struct {
 
 	state  checkpoint
 	epoch  event.Epoch
+	search search
 	looked event.Position // the selected events after state.Through and up to here are in the spool
 	spool  *spool         // nil without such events
 	news   bool           // the spool has an event that the export itself has not caused
@@ -104,6 +105,7 @@ func isTransient(err error) bool {
 // export goes on from the destination's checkpoint.
 func (r *run) export(ctx context.Context) error {
 	defer r.dropSpool()
+	defer r.warnOfWhere()
 	if err := r.resume(ctx); err != nil {
 		return err
 	}
@@ -210,6 +212,7 @@ func (r *run) flush(ctx context.Context) error {
 	if err := r.check(ctx); err != nil {
 		return err
 	}
+	r.warnOfWhere()
 	if s := r.spool; s != nil {
 		r.state.Pending = s.File
 		r.state.Pending.Name = fmt.Sprintf("day=%s/%s-%012d-%012d.parquet", s.day.Format(time.DateOnly), r.epoch, s.First, s.Last)

@@ -38,6 +38,8 @@ func (r *run) readToGap(ctx context.Context, to event.Position, until time.Time,
 	q.Until = time.Time{} // the node would report progress beyond it
 	q.Epoch = r.epoch
 	q.Consistency = client.Linearizable
+	q.StrictWhere = r.state.Version != convertingVersion
+	q.Cursor = r.search.cursor
 	reader := r.client.OpenRead(ctx, q)
 	defer reader.Close()
 	var gap error
@@ -46,7 +48,13 @@ func (r *run) readToGap(ctx context.Context, to event.Position, until time.Time,
 			gap = r.warned(warning)
 		}
 	})
-	reader.OnProgress(func(p event.Position) { r.looked = max(r.looked, p) })
+	reader.OnWhereWarnings(r.noteWhereWarnings)
+	reader.OnProgress(func(p event.Position) {
+		r.looked = max(r.looked, p)
+		if q.Where != "" && p >= q.From {
+			r.search.cursor = reader.Cursor()
+		}
+	})
 	for reader.Next() && gap == nil {
 		e := reader.Event()
 		if !until.IsZero() && e.Stamp.After(until) {

@@ -11,7 +11,6 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/origin"
@@ -19,8 +18,7 @@ import (
 
 // claim takes the destination, unless this run could not continue its export.
 func (r *run) claim(ctx context.Context) error {
-	// A relative time would select other events in each run.
-	if _, err := filter.ParseWhere(r.Query.Where, time.Time{}); err != nil {
+	if err := r.parseWhere(); err != nil {
 		return err
 	}
 	// The read finds mistakes in the filter before the destination is bound to that filter.
@@ -29,10 +27,12 @@ func (r *run) claim(ctx context.Context) error {
 	q.To = 1
 	q.Reverse = true
 	q.Consistency = client.Linearizable
-	for _, err := range r.client.Read(ctx, q) {
-		if err != nil {
-			return err
-		}
+	probe := r.client.OpenRead(ctx, q)
+	probe.OnWhereWarnings(func([]string) {}) // one event says nothing
+	probe.Next()
+	probe.Close()
+	if err := probe.Err(); err != nil {
+		return err
 	}
 	if _, err := r.load(ctx); err != nil {
 		return err
@@ -55,7 +55,11 @@ func (r *run) load(ctx context.Context) ([]objects.Object, error) {
 		return nil, err
 	}
 	if r.state.Version == 0 {
-		r.state = checkpoint{Version: checkpointVersion, Filter: r.Filter, Since: r.Query.Since, Lineage: lineage.Append(nil), Through: max(r.Query.From, 1) - 1}
+		r.state = checkpoint{Filter: r.Filter, Since: r.Query.Since, Lineage: lineage.Append(nil), Through: max(r.Query.From, 1) - 1}
+		r.state.Version, err = r.newVersion(ctx)
+		if err != nil {
+			return nil, err
+		}
 		r.state.Rights, err = r.rights(ctx)
 		if err != nil {
 			return nil, err
@@ -145,6 +149,7 @@ func (r *run) resume(ctx context.Context) error {
 		return err
 	}
 	r.looked = r.state.Through
+	r.search.cursor = ""
 	r.flushed = time.Now()
 	if err := r.tidy(ctx, list); err != nil {
 		return err

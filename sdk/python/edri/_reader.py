@@ -56,8 +56,8 @@ async def read_batches(
                     if first and not events:
                         transport.epochs.saw_empty_read(attempt.epoch, query.get("stream", ""))
                     first = False
-                    if "warning" in mark:
-                        logger.warning("read of %s: %s", query.get("stream") or "the history", mark["warning"])
+                    for warning in filter(None, [mark.get("warning"), *mark.get("where_warnings", [])]):
+                        logger.warning("read of %s: %s", query.get("stream") or "the history", warning)
                     for event in events:
                         reached = _place(query, event.position)
                         transport.epochs.saw(attempt.epoch, stream_name(event.stream), event.revision)

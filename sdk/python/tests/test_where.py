@@ -30,6 +30,12 @@ class Where(AppCase):
         with self.fails("invalid"):
             next(self.client.follow(self.name, where="total > 2"))
 
+    def test_a_doubtful_read_warns(self):
+        self.order("3.50", "n/a")
+        with self.assertLogs("edri", "WARNING") as logs:
+            self.assertEqual(totals(self.client.read(self.name, where=f'{LARGE} and time > "1d"')), ["3.50"])
+        self.assertIn('data.total could not be compared in 1 event, such as "n/a"', logs.output[0])
+
     def test_a_read_passes_an_older_node(self):
         self.order(1, 3)
         client = self.faulty("/v1/events", "no-where", *control("/servers").split(","))

@@ -62,7 +62,9 @@ export async function* readBatches<T>(
         }
         if (first && stream && !events.length) transport.epochs.sawEmptyRead(options.tries.epoch, stream);
         first = false;
-        if (mark.warning) transport.warn(`edri: read of ${stream ?? "the history"}`, new Error(mark.warning));
+        for (const warning of [mark.warning, ...(mark.where_warnings ?? [])]) {
+          if (warning) transport.warn(`edri: read of ${stream ?? "the history"}`, new Error(warning));
+        }
         for (const event of events) {
           reached = place(event);
           transport.epochs.sawStream(options.tries.epoch, event.edristream, Number(event.edrirevision));

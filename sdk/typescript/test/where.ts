@@ -1,5 +1,5 @@
 // Conditions on the data of events.
-import { deepEqual, rejects } from "node:assert/strict";
+import { deepEqual, match, rejects } from "node:assert/strict";
 import { env } from "node:process";
 import { eventType, handler, type Recorded, work } from "edri";
 import { type Case, control, take, test } from "./harness.js";
@@ -25,6 +25,16 @@ test("reads and tails select by where, and resume", async (t) => {
   deepEqual(totals(rest.flatMap(({ events }) => events)), [4, 5]);
   await rejects(take(t.client.readBatches({ stream, cursor })), { code: "invalid" });
   await rejects(take(t.client.follow({ stream, where: "total > 2" })), { code: "invalid" });
+});
+
+test("a doubtful read warns", async (t) => {
+  await order(t, 1, 3);
+  const warnings: unknown[] = [];
+  const client = t.connect({ warn: (_, error) => warnings.push(error) });
+  await take(client.read({ stream: t.name, where }));
+  deepEqual(warnings.length, 0);
+  await take(client.read({ stream: t.name, where: "data.Total > 2" }));
+  match(String(warnings), /no event has data.Total \(2 events searched\)/);
 });
 
 test("a read with where passes an older node", async (t) => {

@@ -1,0 +1,113 @@
+package filter
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// doubt is a reason why a comparison may not give the result that its author means. Cursors and rows
+// store these numbers.
+type doubt uint8
+
+const (
+	noDoubt         doubt = iota
+	otherType             // the two values have no common type
+	numbersAsText         // two strings are numbers, and their bytes have another order
+	onlyOneTime           // one of two strings is a time, so their bytes decide
+	sameTime              // two unequal strings are the same time
+	needsConversion       // the filter is strict
+	doubtKinds
+)
+
+// compareTime evaluates a condition on the field time.
+func (c *condition) compareTime(have time.Time, e evaluation) (bool, doubt) {
+	if c.op == Exists {
+		return !have.IsZero(), noDoubt
+	}
+	if have.IsZero() {
+		if e.strict {
+			return false, needsConversion
+		}
+		have = time.Unix(0, e.stamp)
+	}
+	return slices.ContainsFunc(c.times, func(want time.Time) bool { return c.op.Accepts(have.Compare(want)) }), noDoubt
+}
+
+// compareValues evaluates a condition on any other field.
+func (c *condition) compareValues(have *found, e evaluation, cache *Cache) (bool, doubt) {
+	switch {
+	case c.op == Exists || len(have.values) == 0:
+		return len(have.values) > 0, noDoubt
+	case c.op.orders() && (have.kinds | c.kinds).has(kindText):
+		return c.orderAny(cache.operandsOf(have), e)
+	case c.holdsAsWritten(have, cache):
+		return true, noDoubt
+	case have.kinds&^c.kinds&^kindNull.set() != 0 && c.kinds != kindNull.set():
+		return false, otherType
+	case len(c.instants) > 0 && slices.ContainsFunc(cache.operandsOf(have), c.hasInstant):
+		return false, sameTime
+	}
+	return false, noDoubt
+}
+
+func (c *condition) holdsAsWritten(have *found, cache *Cache) bool {
+	switch {
+	case c.op == Contains:
+		cache.work += have.bytes
+		return c.op.holdsForAny(have.values, c.values[0])
+	case len(have.values) < len(c.values): // only Equal has several values
+		return slices.ContainsFunc(have.values, func(v value) bool { return Equal.holdsForAny(neighbors(c.values, v), v) })
+	}
+	return slices.ContainsFunc(c.values, func(want value) bool { return c.op.holdsForAny(have.candidates(want), want) })
+}
+
+func (c *condition) hasInstant(o operand) bool {
+	_, found := slices.BinarySearchFunc(c.instants, o.meant, compare)
+	return found
+}
+
+func (c *condition) orderAny(list []operand, e evaluation) (holdsForAny bool, first doubt) {
+	want := c.bound
+	if c.beforeStamp {
+		want.meant = timeValue(time.Unix(0, e.stamp).Add(-c.age))
+	}
+	for i := range list {
+		holds, d := c.order(&list[i], &want, e.strict)
+		if holds && d == noDoubt {
+			return true, noDoubt
+		}
+		holdsForAny = holdsForAny || holds
+		first = cmp.Or(first, d)
+	}
+	return holdsForAny, first
+}
+
+func (c *condition) order(have, want *operand, strict bool) (bool, doubt) {
+	sameType := have.kind == want.kind
+	asWritten := sameType && c.op.Accepts(compare(have.value, want.value))
+	if have.meant.kind != want.meant.kind {
+		switch {
+		case !sameType && have.kind != kindNull:
+			return false, otherType
+		case sameType && (want.meant.kind == kindTime || have.meant.kind == kindTime && !beginsWithYear(want.text)):
+			return asWritten, onlyOneTime
+		}
+		return asWritten, noDoubt
+	}
+	asMeant := c.op.Accepts(compare(have.meant, want.meant))
+	switch {
+	case sameType && asWritten == asMeant:
+		return asWritten, noDoubt
+	case sameType && want.meant.kind == kindNumber:
+		return asWritten, numbersAsText
+	case strict:
+		return asWritten, needsConversion
+	}
+	return asMeant, noDoubt
+}
+
+// beginsWithYear recognizes a bound such as "2026-03", whose bytes have the order of times.
+func beginsWithYear(b []byte) bool {
+	return skipDigits(b, 0) == 4 && (len(b) == 4 || b[4] == '-')
+}

@@ -1,0 +1,157 @@
+package filter
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/event"
+)
+
+// searchData searches events without a time, whose stamp is testNow.
+func searchData(t *testing.T, w *Where, data ...string) (hits int, warnings string) {
+	t.Helper()
+	at := func(p event.Position) ([]byte, string, int64) {
+		return event.AppendEvent(nil, &event.Event{ID: "7", Source: "/shop", Type: "t", Data: []byte(data[p-1])}), "s", testNow.UnixNano()
+	}
+	f := w.NewFindings()
+	for i := range data {
+		var cache Cache
+		encoded, stream, stamp := at(event.Position(i + 1))
+		if f.Skips(w, encoded, &cache) {
+			continue
+		}
+		h := headerOf(t, event.Event{Data: []byte(data[i])})
+		if w.Matches(h, stream, stamp, &cache) {
+			hits++
+		}
+		f.Note(w, h, event.Position(i+1), &cache)
+	}
+	if parsed, _ := w.ParseFindings(f.Append(nil)); parsed != f {
+		t.Errorf("parsed %+v, want %+v", parsed, f)
+	}
+	return hits, strings.Join(w.Warnings(&f, true, at), "\n")
+}
+
+func TestConversionsAndWarnings(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		where, data  string
+		hits, strict int
+		warning      string
+	}{
+		{`time >= "1d"`, `1`, 1, 0, ``},
+		{`not exists time`, `1`, 1, 1, ``},
+		{`data > 100`, `"1250.00"|"70.50"|"1E+3"|101|null`, 3, 1, ``},
+		{`data <= "100"`, `100|101`, 1, 0, ``},
+		{`data > 0.3`, `"0.30000000000000000000000000000001"|"0.300"`, 1, 0, ``},
+		{`data > "2020-01-05 12:00"`, `"2020-01-05T08:00:00Z"|"2020-01-05 08:00:00-05"|"2020-01-05T13:00+0200"|"2020-01-06"`, 2, 3, ``},
+		{`data > "1d"`, `"2026-03-01T00:00:00.001Z"|"2026-03-01"`, 1, 2, ``},
+		{`data >= "2026-03"`, `"2026-03-01"|"2026-02-01"`, 1, 1, ``},
+		{`data > "0"`, `"a"|"5"`, 2, 2, ``},
+		{`data = true`, `false|null`, 0, 0, ``},
+		{`data != null`, `1|{}`, 2, 2, ``},
+		{`data = 7 or data = "7"`, `8|"8"|"7"`, 1, 1, ``},
+		{`data > 1 and type = "other"`, `true`, 0, 0, ``},
+		{`data != 1 or type = "order.placed"`, `true`, 1, 1, ``},
+		{`data.a = 1 or data.b = 1`, `{}|{"a":1,"\u0062":2}`, 1, 1, ``},
+		{`data.userid = 7`, `{"userId":7}|{}`, 0, 0, `no event has data.userid (2 events searched)`},
+		{`ext.tenant != "a"`, `1`, 1, 1, `no event has ext.tenant`},
+		{`data > 1 and data < 9`, `"NaN"|"2,5"|3`, 1, 1, `could not be compared in 2 events, such as "2,5" at position 2`},
+		{`data = 501`, `"00501"`, 0, 0, `such as "00501"`},
+		{`data[*] > 5`, `["1","x"]`, 0, 0, `such as "x"`},
+		{`data contains "bug"`, "[\"bug\"]|[\n1]", 0, 0, `2 events, such as [ 1] at position 2; for the elements of an array, write data[*]`},
+		{`data > "100"`, `"70"`, 1, 1, `leave out the quotation marks`},
+		{`data > "2020-01-05"`, `"31/12/2019"|"2021-02-30"`, 2, 2, `as a string in 2 events`},
+		{`data > "yesterday"`, `"2020-01-05"`, 0, 0, `only one side is a time`},
+		{`data = "2020-01-05 12:00"`, `"2020-01-05T12:00:00Z"`, 0, 0, `the same time`},
+	} {
+		w, data := mustParse(t, c.where), strings.Split(c.data, "|")
+		hits, warnings := searchData(t, w, data...)
+		if hits != c.hits || !strings.Contains(warnings, c.warning) || c.warning == "" && warnings != "" || strings.Contains(warnings, "\n") {
+			t.Errorf("%s: got %d hits and %q, want %d and %q", c.where, hits, warnings, c.hits, c.warning)
+		}
+		hits, warnings = searchData(t, w.Strict(), data...)
+		if hits != c.strict || hits != c.hits && (!w.Converts() || !strings.Contains(warnings, "keeps its meaning")) {
+			t.Errorf("strict %s: got %d hits and %q, want %d", c.where, hits, warnings, c.strict)
+		}
+	}
+}
+
+func TestAnAgeInAStoredFilterCountsFromTheStamp(t *testing.T) {
+	t.Parallel()
+	w, err := ParseWhere(`data > "1d"`, time.Time{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if hits, warnings := searchData(t, w, `"2026-03-01 00:01"`, `"2026-02-28"`); hits != 1 || warnings != "" {
+		t.Errorf("got %d hits and %q, want one hit", hits, warnings)
+	}
+}
+
+func TestSkippedEventsHideNoPathAndNoNearMatch(t *testing.T) {
+	t.Parallel()
+	data := append(slices.Repeat([]string{`{}`}, 2*thoroughEvents), `{"a":"x"}`, `{"a":70.5}`)
+	for where, want := range map[string]string{
+		`data.a = "tea"`:   "",
+		`data.b = "tea"`:   "where: no event has data.b (514 events searched)",
+		`data.a = "70.50"`: "where: data.a could not be compared in at least 1 event, such as 70.5 at position 514",
+	} {
+		_, warnings := searchData(t, mustParse(t, where), data...)
+		if got, _, _ := strings.Cut(warnings, ";"); got != want {
+			t.Errorf("%s: got %q, want %q", where, got, want)
+		}
+	}
+}
+
+func TestALongArrayMatchesIfAnElementDoes(t *testing.T) {
+	t.Parallel()
+	random := rand.New(rand.NewPCG(1, 2))
+	values := strings.Fields(`1 5 20 "3" "10" "9" "-4" "100" "a" "" "2020-01-05T23:00-05:00" "2020-01-06" "2020-01-06T01:00+09:00"`)
+	for range 500 {
+		var list []string
+		for range few + 1 {
+			list = append(list, values[random.IntN(len(values))])
+		}
+		test := []string{"<", "<=", ">", ">="}[random.IntN(4)] + values[random.IntN(len(values))]
+		got, _ := searchData(t, mustParse(t, "data[*]"+test), "["+strings.Join(list, ",")+"]")
+		if want, _ := searchData(t, mustParse(t, "data"+test), list...); got != min(want, 1) {
+			t.Fatalf("%v %s: got %d hits, and %d elements match", list, test, got, want)
+		}
+	}
+}
+
+func TestDamagedNumbersAndTimesAreReadAsTheLibraryReadsThem(t *testing.T) {
+	t.Parallel()
+	for _, whole := range []string{"-10.50e+3", "2024-02-29T13:45:40.125-02:30"} {
+		for i := range whole {
+			for _, c := range "019.+-eZx" {
+				for _, text := range []string{whole[:i], whole[i:], fmt.Sprintf("%s%c%s", whole[:i], c, whole[i+1:])} {
+					if isDecimal([]byte(text)) != decimal.MatchString(text) {
+						t.Errorf("isDecimal(%q) is wrong", text)
+					}
+					got, ok := readTime([]byte(text))
+					want, err := event.ParseTime(text)
+					if err == nil && (!ok || !got.Equal(want)) || err != nil && ok && len(text) == len(whole) && i != len(whole)-3 {
+						t.Errorf("%q: got %v, %t; want %v, %v", text, got, ok, want, err)
+					}
+				}
+			}
+		}
+	}
+}
+
+func FuzzFindings(f *testing.F) {
+	for _, seed := range []string{"", "\x01\x04\x00\x00", "\x01\x01\x00\x00\x02\x01\x01\x01", "\x01\x01\x00\x00\x00\x09\x01\x01"} {
+		f.Add([]byte(seed))
+	}
+	w, h := mustParse(f, `data.total = "a" and id = "7"`), headerOf(f, event.Event{Data: []byte(order)})
+	f.Fuzz(func(_ *testing.T, b []byte) {
+		findings, _ := w.ParseFindings(b)
+		findings.Note(w, h, 1, new(Cache))
+		w.Warnings(&findings, true, func(event.Position) ([]byte, string, int64) { return nil, "", 0 })
+	})
+}

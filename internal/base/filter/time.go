@@ -1,0 +1,91 @@
+package filter
+
+import "time"
+
+// readTime reads a time in an event's data. Without a zone it is UTC. Unlike time.Parse, it allocates nothing
+// for a string that is no time. Stored filters depend on these forms, so they never change:
+//
+//	2026-12-18 [ (T | space) 10:00 [:00 [.123]] [ [space] (Z | +01 | +0100 | +01:00) ] ]
+func readTime(b []byte) (time.Time, bool) {
+	if len(b) < len(time.DateOnly) || b[4] != '-' || b[7] != '-' {
+		return time.Time{}, false
+	}
+	r := timeReader{rest: b}
+	year := r.pair(99)*100 + r.pair(99)
+	r.skip('-')
+	month := r.pair(12)
+	r.skip('-')
+	day := r.pair(31)
+	at := time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC)
+	if month == 0 || day == 0 || day > 28 && at.Day() != day {
+		return time.Time{}, false
+	}
+	if r.skip('T') || r.skip(' ') || r.skip('t') {
+		at = at.Add(r.clock() - r.zone())
+	}
+	return at, !r.failed && len(r.rest) == 0
+}
+
+type timeReader struct {
+	rest   []byte
+	failed bool
+}
+
+// skip moves past c, if c is next.
+func (r *timeReader) skip(c byte) bool {
+	if byteAt(r.rest, 0) != c {
+		return false
+	}
+	r.rest = r.rest[1:]
+	return true
+}
+
+// pair reads a number of two digits.
+func (r *timeReader) pair(most int) int {
+	tens, ones := int(byteAt(r.rest, 0)-'0'), int(byteAt(r.rest, 1)-'0')
+	if ones > 9 || tens*10+ones > most {
+		r.failed = true
+		return 0
+	}
+	r.rest = r.rest[2:]
+	return tens*10 + ones
+}
+
+func (r *timeReader) clock() time.Duration {
+	d := time.Duration(r.pair(23)) * time.Hour
+	if !r.skip(':') {
+		r.failed = true
+	}
+	d += time.Duration(r.pair(59)) * time.Minute
+	if !r.skip(':') {
+		return d
+	}
+	d += time.Duration(r.pair(59)) * time.Second
+	if !r.skip('.') {
+		return d
+	}
+	for unit := time.Second / 10; byteAt(r.rest, 0)-'0' <= 9; unit /= 10 {
+		d += unit * time.Duration(r.rest[0]-'0')
+		r.rest = r.rest[1:]
+	}
+	return d
+}
+
+// zone returns the offset from UTC.
+func (r *timeReader) zone() time.Duration {
+	r.skip(' ')
+	if r.skip('Z') || r.skip('z') {
+		return 0
+	}
+	unit := time.Minute
+	if r.skip('-') {
+		unit = -time.Minute
+	} else if !r.skip('+') {
+		return 0
+	}
+	minutes := r.pair(23) * 60
+	if r.skip(':') || len(r.rest) > 0 {
+		minutes += r.pair(59)
+	}
+	return time.Duration(minutes) * unit
+}

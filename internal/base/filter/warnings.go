@@ -1,0 +1,111 @@
+package filter
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/edri-io/edri/event"
+)
+
+// maxShown is how many characters of a path or a value stand in a warning.
+const maxShown = 60
+
+// Examples returns the encoded event at a position, with its stream and stamp. It returns nil if the event
+// is deleted, or if the receiver of the warning may not read it.
+type Examples func(event.Position) (encoded []byte, stream string, stamp int64)
+
+// doubtTexts say what has happened to a field, and what to do about it.
+var doubtTexts = [doubtKinds]struct{ what, advice string }{
+	otherType:       {"could not be compared", `the condition has a value of another type, and "7" is not equal to 7`},
+	numbersAsText:   {"was compared as a string", `"9" is greater than "10"; to compare numbers in the data, leave out the quotation marks`},
+	onlyOneTime:     {"was compared as a string", `only one side is a time such as "2026-12-18 10:00"`},
+	sameTime:        {"is the same time in another spelling", "= compares strings; to compare times, use >= and <="},
+	needsConversion: {"could not be compared", "this filter keeps its meaning from before feature level 6; to get the new meaning, change a subscription's where, such as by parentheses, or export to an empty destination"},
+}
+
+// Warnings returns one line for each finding. withPaths includes the paths that no event had, which says
+// little before a search has ended.
+func (w *Where) Warnings(f *Findings, withPaths bool, examples Examples) (list []string) {
+	if w == nil {
+		return nil
+	}
+	for i, path := range w.fields {
+		if withPaths && f.events > 0 && f.unseen&(1<<i) != 0 {
+			list = append(list, fmt.Sprintf("where: no event has %s (%s searched); check its spelling and case",
+				shown(path.name), event.FormatCount(f.events, "event")))
+		}
+	}
+	for _, c := range f.usedCounts() {
+		list = append(list, w.warningOf(c, f.rough, examples))
+	}
+	return list
+}
+
+func (w *Where) warningOf(c doubtCount, rough bool, examples Examples) string {
+	name, texts := shown(w.fields[c.field].name), doubtTexts[c.doubt]
+	count := event.FormatCount(c.events, "event")
+	if rough {
+		count = "at least " + count
+	}
+	place := "at position " + c.example.String()
+	example := shown(w.exampleOf(c, examples))
+	if example != "" {
+		place = example + " " + place
+	}
+	if strings.HasPrefix(example, "[") {
+		texts.advice = "for the elements of an array, write " + name + "[*]"
+	}
+	return fmt.Sprintf("where: %s %s in %s, such as %s; %s", name, texts.what, count, place, texts.advice)
+}
+
+// exampleOf evaluates a count's last event again, and returns the doubtful value; empty: it is not to be had.
+func (w *Where) exampleOf(c doubtCount, examples Examples) string {
+	encoded, stream, stamp := examples(c.example)
+	h, err := event.ScanHeader(encoded)
+	if err != nil {
+		return ""
+	}
+	e := evaluation{stream: stream, stamp: stamp, strict: w.strict}
+	cache := new(Cache)
+	w.root.holds(&h, e, cache)
+	for _, d := range cache.doubts {
+		if d.condition.field.index == c.field && d.doubt == c.doubt {
+			return d.valueIn(&h, e, cache)
+		}
+	}
+	return ""
+}
+
+func (d doubtful) valueIn(h *event.Header, e evaluation, cache *Cache) string {
+	f := &d.condition.field
+	switch f.kind {
+	case fieldTime:
+		return "the event without a time"
+	case fieldAttribute, fieldStream:
+		return strconv.Quote(string(cache.lookup(f, h, e.stream).values[0].text))
+	}
+	for _, text := range find(nil, h.Data, f.steps) {
+		v := valueOf(text)
+		cache.Reset()
+		if _, why := d.condition.compareValues(&found{values: []value{v}, kinds: v.kind.set()}, e, cache); why == d.doubt {
+			return string(text)
+		}
+	}
+	return ""
+}
+
+// shown makes a text short, and fit for one line of a log or a header.
+func shown(text string) string {
+	short := fmt.Sprintf("%.*s", maxShown, text)
+	if len(short) < len(text) {
+		short += "..."
+	}
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return ' '
+		}
+		return r
+	}, short)
+}

@@ -1,0 +1,55 @@
+package export
+
+import (
+	"context"
+	"time"
+
+	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/internal/format/feature"
+)
+
+// search is the where of a run.
+type search struct {
+	where    *filter.Where
+	cursor   string   // takes the node's findings from one read to the next
+	warnings []string // until the next flush
+	warned   bool
+}
+
+// parseWhere checks the where. A relative time selects other events in each run. In the data it is only
+// a warning, since "1d" may be a plain string there.
+func (r *run) parseWhere() (err error) {
+	r.search.where, err = filter.ParseWhere(r.Query.Where, time.Time{})
+	if r.search.where.IsRelative() {
+		r.Warn(`where: an age such as "1d" is another time in each run of an export; write a time such as "2026-12-18 10:00"`)
+	}
+	return err
+}
+
+// newVersion chooses the meaning of a new export's where. It converts only if all nodes can.
+func (r *run) newVersion(ctx context.Context) (int, error) {
+	if !r.search.where.Converts() {
+		return checkpointVersion, nil
+	}
+	status, err := r.client.Status(ctx)
+	if status.FeatureLevel < feature.WhereConverts {
+		return checkpointVersion, err
+	}
+	return convertingVersion, err
+}
+
+// noteWhereWarnings shows the first warnings at once. Later counts wait, since a follower reads several times a second.
+func (r *run) noteWhereWarnings(warnings []string) {
+	r.search.warnings = warnings
+	if !r.search.warned {
+		r.warnOfWhere()
+	}
+}
+
+func (r *run) warnOfWhere() {
+	for _, warning := range r.search.warnings {
+		r.Warn(warning)
+		r.search.warned = true
+	}
+	r.search.warnings = nil
+}

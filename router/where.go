@@ -1,0 +1,50 @@
+package router
+
+import (
+	"encoding/binary"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
+)
+
+// whereMeaning says which wheres of a subscription are strict (filter.Where.Strict). The where that it had
+// below feature.WhereConverts stays strict, also if a rollback brings it back after a change.
+type whereMeaning struct {
+	converts bool
+	except   string
+}
+
+func (m whereMeaning) isStrict(where string) bool { return !m.converts || where == m.except }
+
+// findingsOp is the leader's operation save_findings. It may be repeated. The row has the same bytes.
+//
+//	version | uvarints: generation, selection, through | filter.Findings
+type findingsOp struct {
+	generation uint64
+	selection  uint64
+	through    event.Position
+	findings   []byte
+}
+
+func (o findingsOp) encode() []byte {
+	b := binary.AppendUvarint([]byte{rowVersion}, o.generation)
+	b = binary.AppendUvarint(b, o.selection)
+	return append(binary.AppendUvarint(b, uint64(o.through)), o.findings...)
+}
+
+func decodeFindings(b []byte) (findingsOp, error) {
+	r := wire.ReadRow(b)
+	r.Version(rowVersion)
+	o := findingsOp{generation: r.Uvarint(), selection: r.Uvarint(), through: event.Position(r.Uvarint()), findings: r.Rest()}
+	return o, r.Done(wire.ErrMalformed, "findings")
+}
+
+// putFindings executes save_findings.
+func putFindings(tx *core.Tx, o findingsOp) ([]byte, error) {
+	_, exists, err := getProgress(tx, o.generation)
+	if exists {
+		tx.Put(numberKey(kindFindings, o.generation), o.encode())
+	}
+	return nil, err
+}
