@@ -37,6 +37,7 @@ own id has the form ID/NUMBER, that run is chosen.`,
 		a.workflowRetryCommand(), a.workflowCompleteCommand(), a.workflowRemoveCommand(), a.workflowWaitCommand(), a.workflowCheckCommand(),
 		a.workflowDefinitionsCommand(), a.workflowVersionsCommand(), a.workflowHostCommand(), a.workflowTestServerCommand(), a.workflowConformCommand(),
 	)
+	acceptWhere(cmd)
 	return cmd
 }
 

@@ -1,0 +1,58 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+)
+
+func (a *app) eventsCountCommand() *cobra.Command {
+	var f filterFlags
+	cmd := &cobra.Command{
+		Use:   "count",
+		Short: "Count events in the history",
+		Long: `Count the events that 'edri events query' lists with the same flags. That includes edri's
+own events, unless you give --hide-own or a type. To count by groups, use 'edri sql'.`,
+		Example: `  edri events count --type order.placed --where 'data.total > 100 and time >= "1d"'`,
+		Args:    cobra.NoArgs,
+		RunE: a.does(func(ctx context.Context, _ []string) error {
+			q, err := f.parse()
+			if err != nil {
+				return err
+			}
+			return a.countEvents(ctx, q)
+		}),
+	}
+	f.register(cmd.Flags())
+	return cmd
+}
+
+func (a *app) countEvents(ctx context.Context, q client.Query) error {
+	c, err := a.connect(a.timeout)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	ctx, answered := a.waitFirst(ctx, q.Consistency, q.MinPosition)
+	defer answered()
+	r := c.OpenRead(ctx, q)
+	defer r.Close()
+	r.OnWarning(func(warning string) { a.warn([]string{warning}) })
+	r.OnWhereWarnings(a.warn)
+	r.OnProgress(func(event.Position) { answered() })
+	var count uint64
+	for r.Next() {
+		count++
+	}
+	if err := r.Err(); err != nil {
+		return tooLong(ctx, err)
+	}
+	if q.Limit > 0 && count == q.Limit {
+		fmt.Fprintln(a.stderr, "go on with --cursor", r.Cursor())
+	}
+	return a.writeDone(map[string]uint64{"count": count}, "%d", count)
+}
