@@ -75,7 +75,7 @@ func (s *service) writeEventStream(w http.ResponseWriter, r *http.Request, reque
 				dst = sse.AppendWarning(dst, scan.takeWarning())
 			}
 			for _, warning := range scan.takeWhereWarnings() {
-				dst = fmt.Appendf(dst, "event: where_warning\ndata: %s\n\n", warning)
+				dst = fmt.Appendf(dst, ": %s\n", warning) // a comment, since simple readers take all data for events
 			}
 			return sse.AppendID(dst, at(scan.looked))
 		},
