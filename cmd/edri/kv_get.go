@@ -27,8 +27,8 @@ func (a *app) kvGetCommand() *cobra.Command {
 		Long: `Print the value of a key. If the value is text without a final newline, one is added.
 A terminal shows control characters as escapes; a file or a pipe gets them unchanged.
 
-With --at, print an earlier value. A number is a position, which the bucket's history
-must reach. For a time or an age, the stream kv/BUCKET also serves. The error is
+With --at, print an earlier value. It takes a position, a time or an age. The value comes
+from the bucket's history, or else from the stream kv/BUCKET. The error is
 not_found if the key had no value then, and compacted if that is no longer known.
 A restored cluster answers from its backup's history, without the lost changes.`,
 		Example: `  edri kv get greeting
@@ -58,8 +58,7 @@ A restored cluster answers from its backup's history, without the lost changes.`
 			if byTime {
 				e, err = past.Get(ctx, c, o)
 			} else {
-				o.At = event.Position(position)
-				e, err = c.Bucket(bucket).Get(ctx, args[0], o)
+				e, err = past.GetAt(ctx, c, event.Position(position), o)
 			}
 			if err != nil {
 				return err

@@ -34,10 +34,11 @@ func ParseKeyTime(text string, now time.Time) (time.Time, error) {
 	return t, err
 }
 
-// PastKey is a key at a commit time.
+// PastKey is a key at a commit time, or at a position.
 type PastKey struct {
 	Bucket, Key string
 	Time        time.Time
+	position    event.Position // replaces Time, unless it is 0
 }
 
 // Get returns the key's value at the time. The error is not_found if the key had none, and compacted if that is
@@ -48,6 +49,22 @@ func (k PastKey) Get(ctx context.Context, c *client.Client, o client.KeyReadOpti
 		return client.KeyEntry{}, err
 	}
 	return k.GetWith(ctx, c, history, o)
+}
+
+// GetAt is Get for a position instead of the time. Position 0 gives the current value.
+func (k PastKey) GetAt(ctx context.Context, c *client.Client, at event.Position, o client.KeyReadOptions) (client.KeyEntry, error) {
+	o.At = at
+	e, err := c.Bucket(k.Bucket).Get(ctx, k.Key, o)
+	code := event.CodeOf(err)
+	if at == 0 || code != event.CodeCompacted && code != event.CodeNotFound { // a deleted bucket still has its events
+		return e, err
+	}
+	k.position = at
+	e, errStream := k.GetWith(ctx, c, nil, o)
+	if errStream != nil && code == event.CodeNotFound {
+		return e, err
+	}
+	return e, errStream
 }
 
 // GetWith is Get for a caller that has read the key's last changes, oldest first. Earlier values come from the
@@ -80,13 +97,20 @@ func (k PastKey) Overdue(e client.KeyEntry) string {
 	return fmt.Sprintf("the key was due to expire at %s, but the cluster had not removed it yet", Time(e.Expires))
 }
 
+func (k PastKey) moment() string {
+	if k.position > 0 {
+		return fmt.Sprintf("position %d", k.position)
+	}
+	return Time(k.Time)
+}
+
 func (k PastKey) noValue(why string) error {
-	return event.Errorf(event.CodeNotFound, "key %q of bucket %q had no value at %s: %s", k.Key, k.Bucket, Time(k.Time), why)
+	return event.Errorf(event.CodeNotFound, "key %q of bucket %q had no value at %s: %s", k.Key, k.Bucket, k.moment(), why)
 }
 
 func (k PastKey) unknown(code event.Code, why string) error {
 	return event.Errorf(code, "the value of key %q at %s is unknown: the history of bucket %q does not reach so far, and %s",
-		k.Key, Time(k.Time), k.Bucket, why)
+		k.Key, k.moment(), k.Bucket, why)
 }
 
 // lastInHistory returns the last change up to the time, or the zero entry if the history begins later.
@@ -109,7 +133,7 @@ func (k PastKey) lastInHistory(ctx context.Context, c *client.Client, history []
 
 // lastInStream returns the last change up to the time, or the zero entry if there was none.
 func (k PastKey) lastInStream(ctx context.Context, c *client.Client, o client.KeyReadOptions) (client.KeyEntry, error) {
-	if k.Time.Unix() <= 0 {
+	if k.position == 0 && k.Time.Unix() <= 0 {
 		return client.KeyEntry{}, nil
 	}
 	q := client.Query{Stream: event.KeyStreamPrefix + k.Bucket, MinPosition: o.MinPosition}
@@ -146,6 +170,7 @@ func (k PastKey) lastInStream(ctx context.Context, c *client.Client, o client.Ke
 func (k PastKey) lastEvent(ctx context.Context, c *client.Client, q client.Query) (event.Recorded, error) {
 	q.Source = keySource
 	q.Until = k.Time
+	q.To = k.position
 	q.Reverse = true
 	q.Types = client.TypesOf(bucketCreated, bucketDeleted)
 	q.Limit = 1
