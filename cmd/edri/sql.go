@@ -33,13 +33,17 @@ runs('FILTER') a --filter. All reads of events end at one position, the paramete
 Keys and runs are read as they are now.
 
 Times are UTC, such as 2026-03-01 10:00:00.5. Compare a time column with a date, RFC 3339
-or datetime('now', '-1 day'). A date means the start of that day.
+or datetime('now', '-1 day'). A date means the start of that day. The column time is null
+if the writer set none. The hidden column _time has the time, or else the stamp.
 
 Numbers: data->>'total' and data->>'$.items[0].price' give values, and fail rather than
 round. Of repeated names they take the first. sum and avg add decimals exactly. Other
 arithmetic on fractions uses floats, as does json_each. For any number of digits, give the
 text data->'total' to decimal_sum, decimal_mul or decimal_cmp. 7 / 2 is 3; write 7 / 2.0.
 A text such as "19.99" is greater than every number; write cast(... as numeric).
+
+More functions: median, percentile(x, 95), stddev_samp, stddev_pop, corr, mode, and
+casefold, which also folds letters outside ASCII.
 
 Deleted events: a statement fails if it names a stream, a first position or a first
 stamp, and some of these events may be deleted. Otherwise it reads the events that are left.
@@ -57,7 +61,7 @@ func (a *app) sqlCommand() *cobra.Command {
 		Use:   "sql [STATEMENTS | @FILE]",
 		Short: "Query events, keys and runs with SQL",
 		Long:  sqlHelp,
-		Example: `  edri sql "select date(time), count(*) from events where type = 'order.placed' group by 1"
+		Example: `  edri sql "select date(_time), count(*) from events where type = 'order.placed' group by 1"
   edri sql "select stream, data->>'total' from events('data.total > 100')" -o csv
   edri sql --db shop.db "create table if not exists orders(position integer primary key, total);
     insert into orders select position, data->>'total' from events where type = 'order.placed'
@@ -114,12 +118,23 @@ func (a *app) sqlScript(args []string) (string, error) {
 	if len(args) > 0 && args[0] != "-" {
 		name, isFile := strings.CutPrefix(args[0], "@")
 		if !isFile {
-			return args[0], nil
+			return decodeScript([]byte(args[0]))
 		}
 		path = name
 	}
 	script, err := a.readInput("statements", path)
-	return string(textfile.Unmark(script)), err
+	if err != nil {
+		return "", err
+	}
+	return decodeScript(script)
+}
+
+func decodeScript(script []byte) (string, error) {
+	text, err := textfile.Decode(script)
+	if err != nil {
+		return "", usagef("statements: %w", err)
+	}
+	return string(text), nil
 }
 
 func (r *sqlRunner) runScript(ctx context.Context, script string) error {

@@ -1,6 +1,7 @@
 package sqldb
 
 import (
+	"errors"
 	"fmt"
 	"iter"
 	"strings"
@@ -17,6 +18,9 @@ const (
 	manyRereadRows = 1_000_000
 )
 
+// listDone is SQLITE_DONE, with which the list of an "in" ends.
+const listDone sqlite3.ErrorCode = 101
+
 // rawText is a column's text as bytes; nil is null.
 type rawText []byte
 
@@ -27,7 +31,8 @@ type cursor[R any] struct {
 	filter    string
 	next      func() (R, error, bool)
 	stop      func()
-	rows      int // of all reads
+	sources   []*source // by column
+	rows      int       // of all reads
 
 	more   bool
 	row    R
@@ -48,6 +53,10 @@ func (c *cursor[R]) Filter(reverse int, plan string, args ...sqlite3.Value) erro
 			return fmt.Errorf("the filter of %s must be a text in single quotes", c.table.name)
 		case name == filterColumn:
 			chosen.filter = arg.Text()
+		case operator == "in":
+			if texts, ok := textsOf(arg); ok {
+				chosen.conditions = append(chosen.conditions, condition{name, operator, texts})
+			}
 		case value == nil:
 			if operator[0] == '>' && c.statement.words.writes() {
 				c.statement.warn("no row has %s %s null; the max of an empty table is null, so put it into coalesce(...)", name, operator)
@@ -111,12 +120,13 @@ func (c *cursor[R]) Close() error {
 
 // Column gives SQLite one value of the row.
 func (c *cursor[R]) Column(ctx sqlite3.Context, n int) error {
-	if n == len(c.values) {
+	if c.table.columns[n].name == filterColumn {
 		ctx.ResultText(c.filter)
 		return nil
 	}
 	if c.values[n] == nil {
-		c.values[n] = c.table.columns[n].value(&c.row)
+		c.values[n] = sqlValue(c.table.columns[n].value(&c.row))
+		c.sources[n].meet(c.values[n])
 		if text, ok := c.values[n].(rawText); ok && c.statement.walksJSON && c.table.columns[n].declared == jsonType {
 			c.statement.warnOfLongNumbers(text)
 		}
@@ -124,7 +134,19 @@ func (c *cursor[R]) Column(ctx sqlite3.Context, n int) error {
 	return setResult(ctx, c.values[n])
 }
 
-// setResult leaves the result null for nil, an empty string and the zero time.
+// sqlValue turns a time into a text. An empty string and the zero time become nil.
+func sqlValue(value any) any {
+	t, isTime := value.(time.Time)
+	switch {
+	case value == "", isTime && t.IsZero():
+		return nil
+	case isTime:
+		return t.UTC().Format(timeLayout)
+	}
+	return value
+}
+
+// setResult leaves the result null for nil.
 func setResult(ctx sqlite3.Context, value any) error {
 	switch v := value.(type) {
 	case int64:
@@ -132,13 +154,7 @@ func setResult(ctx sqlite3.Context, value any) error {
 	case bool:
 		ctx.ResultBool(v)
 	case string:
-		if v != "" {
-			ctx.ResultText(v)
-		}
-	case time.Time:
-		if !v.IsZero() {
-			ctx.ResultText(v.UTC().Format(timeLayout))
-		}
+		ctx.ResultText(v)
 	case rawText:
 		if v != nil {
 			ctx.ResultRawText(v)
@@ -151,6 +167,16 @@ func setResult(ctx sqlite3.Context, value any) error {
 		return v
 	}
 	return nil
+}
+
+// textsOf returns the list of an "in", if it is short and has only texts.
+func textsOf(list sqlite3.Value) (texts []string, ok bool) {
+	const maxTexts = 1000
+	v, err := list.InFirst()
+	for ; err == nil && v.Type() == sqlite3.TEXT && len(texts) < maxTexts; v, err = list.InNext() {
+		texts = append(texts, v.Text())
+	}
+	return texts, errors.Is(err, listDone)
 }
 
 func goValue(v sqlite3.Value) any {

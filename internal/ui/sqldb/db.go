@@ -38,6 +38,8 @@ type DB struct {
 	conn   *sqlite3.Conn
 	arrow  *sqlite3.Stmt // SQLite's own -> operator
 	rows   atomic.Int64
+	// columns has an empty source for each column of the cluster's tables, by table.
+	columns map[string][]source
 
 	current *statement
 
@@ -45,6 +47,7 @@ type DB struct {
 	lineage  origin.Lineage
 	epoch    event.Epoch
 	last     event.Position
+	level    int // the cluster's feature level
 	identity client.Identity
 }
 
@@ -59,10 +62,12 @@ func Open(ctx context.Context, c *client.Client, cfg Config) (*DB, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", cfg.Path, err)
 	}
-	db := &DB{cfg: cfg, client: c, conn: conn}
+	db := &DB{cfg: cfg, client: c, conn: conn, columns: map[string][]source{}}
 	err = errors.Join(
 		conn.BusyTimeout(cfg.Timeout),
 		conn.CreateCollation(timeCollation, db.compareTimes),
+		conn.CreateCollation(timeOrTextCollation, compareTimesOrTexts),
+		db.registerFunctions(),
 		db.registerExtract(),
 		db.registerSum(),
 		eventsTable().register(db),
@@ -149,6 +154,7 @@ func (db *DB) fixLast(ctx context.Context) (err error) {
 		return err
 	}
 	db.lineage = status.Lineage
+	db.level = int(status.FeatureLevel)
 	db.last = 0
 	r := db.client.OpenRead(ctx, client.Query{Stream: "edri/none", Epoch: db.epoch, Consistency: client.Linearizable})
 	defer r.Close()

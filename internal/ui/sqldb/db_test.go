@@ -179,7 +179,7 @@ func TestTimesCompareAsTimes(t *testing.T) {
 		f.wantMistake("select 1 from events where "+wrong, "", "not a time")
 	}
 	f.want("create table copy as select time from events; select count(*) from copy where time > datetime('2026-03-01T11:00Z')", "1")
-	f.wantWarning("select count(*) from copy where time > '2026-03-01T11:00Z'", "compared as text")
+	f.want("select count(*) from copy where time > '2026-03-01T11:00Z'", "1")
 }
 
 func TestNumbersAreNotRoundedInSilence(t *testing.T) {

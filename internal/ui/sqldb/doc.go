@@ -9,5 +9,8 @@
 //  2. One call of [DB.Run] is one transaction. All its reads of events end at one position, :last.
 //  3. A failed read fails the statement, and so do deleted events that the statement asks for (gaps.go).
 //  4. A file records its progress in the transaction of its rows (file.go).
-//  5. Time columns compare as times (times.go). Neither ->> nor sum rounds in silence (extract.go, sum.go).
+//  5. Time columns compare as times (times.go), and so do their copies (times_collate.go).
+//     Neither ->> nor sum rounds in silence (extract.go, sum.go).
+//  6. Warnings change no result. Package flow finds the origins of each operand, the origins keep examples of their
+//     values (sources.go), and doubts.go judges the examples after the statement.
 package sqldb

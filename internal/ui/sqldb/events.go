@@ -6,18 +6,25 @@ import (
 	"iter"
 	"math"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
 	"github.com/edri-io/edri/internal/format/eventrow"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
+
+// timeOrStamp is the hidden column with an event's time, or else its stamp. A column wins over an alias of the same
+// name, so a plain word would change the meaning of existing statements.
+const timeOrStamp = "_time"
 
 func eventsTable() *table[event.Recorded] {
 	type row = event.Recorded
 	return &table[row]{
-		name: "events", filtered: true, ordered: true, size: 1e7, read: readEvents,
+		name: "events", ordered: true, size: 1e7, read: readEvents,
 		rowID: func(e *row) int64 { return int64(e.Position) },
 		columns: []column[row]{
 			{"position", integerType, func(e *row) any { return int64(e.Position) }},
@@ -35,13 +42,23 @@ func eventsTable() *table[event.Recorded] {
 			{"extensions", jsonType, func(e *row) any { return rawText(eventrow.Extensions(e)) }},
 			{"data", jsonType, dataOf},
 			{"bytes", "blob", bytesOf},
+			{filterColumn, hidden, nil},
+			{timeOrStamp, hidden + timeType, timeOrStampOf},
 		},
 		shares: map[string]float64{
 			"position =": 1e-7, "position range": 0.5, "stamp =": 1e-5, "stamp range": 0.5,
 			"stream =": 1e-6, "stream glob": 0.3, "type =": 0.1, "type glob": 0.3,
-			"subject =": 1e-6, "correlation =": 1e-6, "source =": 0.5, "actor =": 0.5, "id =": 0.5,
+			"subject =": 1e-6, "correlation =": 1e-6,
+			"source =": unindexed, "actor =": unindexed, "id =": unindexed, "source in": unindexed, "id in": unindexed,
 		},
 	}
+}
+
+func timeOrStampOf(e *event.Recorded) any {
+	if e.Time.IsZero() {
+		return e.Stamp
+	}
+	return e.Time
 }
 
 func dataOf(e *event.Recorded) any {
@@ -81,10 +98,14 @@ func (s *statement) newEventRead(chosen selection) (eventRead, error) {
 		return r, err
 	}
 	for _, c := range chosen.conditions {
-		switch c.column {
-		case "position":
+		switch {
+		case c.operator == "in":
+			if s.db.level >= feature.Where { // older nodes refuse a where
+				r.selectList(c.column, c.value.([]string))
+			}
+		case c.column == "position":
 			r.boundPosition(c)
-		case "stamp":
+		case c.column == "stamp":
 			r.boundStamp(c.operator, c.value.(time.Time))
 		default:
 			r.selectName(c)
@@ -127,6 +148,21 @@ func (r *eventRead) boundStamp(operator string, t time.Time) {
 		r.Until = t
 	}
 	r.empty = r.empty || !r.Until.IsZero() && r.Since.After(r.Until)
+}
+
+// selectList passes a list of names to the node as a where. It leaves a list that the node would refuse to SQLite.
+func (r *eventRead) selectList(column string, names []string) {
+	var quoted []string
+	for _, name := range names {
+		if event.CheckName(column, name) != nil {
+			return
+		}
+		quoted = append(quoted, explain.FilterText(name))
+	}
+	where := column + " in (" + strings.Join(quoted, ", ") + ")"
+	if _, err := filter.ParseWhere(where, time.Now()); err == nil && r.Where == "" {
+		r.Where = where
+	}
 }
 
 // selectName leaves a name that the node would refuse to SQLite.

@@ -55,19 +55,24 @@ func (s *statement) extract(ctx sqlite3.Context, document, path sqlite3.Value, m
 		}
 	}
 	known.found = known.found || text != ""
-	s.warnOfKind(known, text)
 	switch {
 	case text == "" || text == "null":
 	case text == "true" || text == "false":
 		ctx.ResultBool(text == "true")
+		known.source.meet(text == "true")
 	case text[0] == '{' || text[0] == '[':
 		ctx.ResultText(text)
+		known.source.meet(text)
 		if marksJSON {
 			ctx.ResultSubtype(jsonSubtype)
 		}
 	case text[0] == '"':
-		ctx.ResultRawText(filter.Unquote([]byte(text)))
-	case !setNumber(ctx, text):
+		unquoted := filter.Unquote([]byte(text))
+		ctx.ResultRawText(unquoted)
+		if known.source != nil {
+			known.source.meet(string(unquoted))
+		}
+	case !setNumber(ctx, text, known.source):
 		s.fail(s.mistake(path.Text(), fmt.Sprintf("the number %.60s has too many digits for SQLite", text),
 			"-> keeps its text, for decimal_sum, decimal_mul and decimal_cmp; cast(... -> ... as real) rounds it"))
 	}
@@ -88,22 +93,24 @@ func (db *DB) findWithSQLite(document, path sqlite3.Value) (string, error) {
 
 // jsonPath is a path that a statement has given to ->>.
 type jsonPath struct {
-	text     string
-	compared valueKind // see kindsComparedWith
-	found    bool      // some row had a value
+	source *source // nil if no warning depends on the values
+	found  bool    // some row had a value
 	// member and quoted are set if the path is one plain name.
 	member *filter.Path
 	quoted []byte
 }
 
 func (s *statement) pathOf(path sqlite3.Value) *jsonPath {
+	if path.Type() == sqlite3.INTEGER {
+		return &jsonPath{source: s.sources.live["'"+strconv.Itoa(path.Int())+"'"]}
+	}
 	if path.Type() != sqlite3.TEXT || len(s.paths) >= maxPaths {
 		return &jsonPath{}
 	}
 	if known := s.paths[string(path.RawText())]; known != nil {
 		return known
 	}
-	p := &jsonPath{text: path.Text(), compared: s.words.kindsComparedWith(path.Text())}
+	p := &jsonPath{source: s.sources.live["'"+path.Text()+"'"]}
 	s.paths[path.Text()] = p
 	name := strings.TrimPrefix(path.Text(), "$.")
 	member, err := filter.ParsePath("data." + name)
@@ -132,15 +139,21 @@ func (p *jsonPath) findMember(document sqlite3.Value) string {
 }
 
 // setNumber sets the result to a number of JSON. It returns false if that would lose digits.
-func setNumber(ctx sqlite3.Context, text string) bool {
+func setNumber(ctx sqlite3.Context, text string, from *source) bool {
 	if !strings.ContainsAny(text, ".eE") {
 		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 			ctx.ResultInt64(n)
+			if from != nil {
+				from.meet(n)
+			}
 			return true
 		}
 	}
 	f, exact := parseFloat(text)
 	ctx.ResultFloat(f)
+	if from != nil {
+		from.meet(f)
+	}
 	return exact
 }
 

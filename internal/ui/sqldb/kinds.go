@@ -6,16 +6,17 @@ import (
 	"time"
 )
 
-// SQLite compares values of different kinds without an error: every text is greater than every number, and
-// '7' is not 7. This file finds the usual forms of that mistake in a statement's tokens.
+// This file finds the mistakes with kinds of values that a statement's tokens show, before it runs.
+// For the mistakes that depend on the data, see doubts.go.
 
-// valueKind is a set of the kinds of values.
-type valueKind int
+const arrowWarning = "-> returns JSON text, in which 9 is greater than 10; write ->>"
+
+// constantKind is the kind of a constant in a statement.
+type constantKind int
 
 const (
-	numberKind valueKind = 1 << iota
-	textKind
-	datetimeKind // a text with a space between its date and its time
+	numberConstant constantKind = iota + 1
+	textConstant
 )
 
 func (t token) isNumber() bool { return strings.IndexAny(t.text, "0123456789") == 0 }
@@ -49,7 +50,7 @@ func (ts tokens) startOfPath(arrow int) int {
 }
 
 // comparedWith returns the constant with which the tokens from first to last are compared, and its kind; 0: none.
-func (ts tokens) comparedWith(first, last int) (token, valueKind) {
+func (ts tokens) comparedWith(first, last int) (token, constantKind) {
 	i := last + 1
 	if ts.get(i).is("not") {
 		i++
@@ -67,19 +68,11 @@ func (ts tokens) comparedWith(first, last int) (token, valueKind) {
 	value := ts.get(i)
 	switch {
 	case value.isNumber() && !ts.get(i+1).is("|"), value.is("-", "true", "false"):
-		return value, numberKind
-	case value.is("datetime", "current_timestamp"), value.isText() && hasTimeAfter(value.unquoted(), ' '):
-		return value, textKind | datetimeKind
-	case value.isText() && !ts.get(i+1).computes():
-		return value, textKind
+		return value, numberConstant
+	case value.is("datetime", "current_timestamp"), value.isText() && !ts.get(i+1).computes():
+		return value, textConstant
 	}
 	return token{}, 0
-}
-
-// hasTimeAfter reports whether a text begins with a date and a separator.
-func hasTimeAfter(text string, separator byte) bool {
-	const day = len(time.DateOnly)
-	return len(text) > day && text[day] == separator && beginsWithDate(text)
 }
 
 func beginsWithDate(text string) bool {
@@ -101,7 +94,7 @@ func (s *statement) checkKinds(i int) error {
 		return mistakeAt(s.script, t.at, "this is a subtraction, not a time", "put the date into single quotes")
 	case t.is("date", "time", "datetime", "strftime") && ts.get(i+1).is("("):
 		_, kind := ts.comparedWith(i, ts.closing(i+1))
-		if kind == numberKind {
+		if kind == numberConstant {
 			return mistakeAt(s.script, t.at, t.text+" returns text, which cannot be compared with a number",
 				"put the number into single quotes, or write cast(... as integer)")
 		}
@@ -119,48 +112,13 @@ func (s *statement) checkArrow(i int) error {
 	ts := s.words
 	start := ts.startOfPath(i)
 	value, kind := ts.comparedWith(start, i+1)
-	if kind != 0 && (kind != textKind || !json.Valid([]byte(strings.Trim(value.text, "'")))) {
+	if kind != 0 && (kind != textConstant || !json.Valid([]byte(strings.Trim(value.text, "'")))) {
 		return mistakeAt(s.script, ts[i].at, "-> returns JSON text, which cannot be compared with this value", "write ->>, or use decimal_cmp")
 	}
 	next := ts.get(i + 2)
 	sorted := ts.get(start-2).is("min", "max", "order") && ts.get(start-1).is("(", "by") && !next.computes() && !next.is("collate")
 	if sorted || !ts.get(start-1).computes() && next.is("<", "<=", ">", ">=", "between", "asc", "desc") {
-		s.warn("-> returns JSON text, in which 9 is greater than 10; write ->>")
+		s.warn(arrowWarning)
 	}
 	return nil
-}
-
-// kindsComparedWith returns the kinds of the constants with which the statement compares the values at a path.
-func (ts tokens) kindsComparedWith(path string) (kinds valueKind) {
-	for i, t := range ts {
-		if t.text != "'"+path+"'" {
-			continue
-		}
-		var kind valueKind
-		start := ts.startOfPath(i - 1)
-		switch {
-		case ts.get(i - 1).is("->>"):
-			_, kind = ts.comparedWith(start, i)
-		case ts.get(start - 2).is("json_extract"):
-			_, kind = ts.comparedWith(start-2, i+1)
-		}
-		kinds |= kind
-	}
-	return kinds
-}
-
-// warnOfKind warns if a value, given as JSON, is not of a kind with which the statement compares its path.
-func (s *statement) warnOfKind(p *jsonPath, value string) {
-	if p.compared == 0 || value == "" || strings.IndexByte("n[{", value[0]) >= 0 {
-		return
-	}
-	isText := value[0] == '"'
-	switch {
-	case isText && p.compared&textKind == 0:
-		s.warn("'%s' has the text %.40s, which is greater than every number; write cast(... as numeric), or compare with a text", p.text, value)
-	case !isText && p.compared&numberKind == 0:
-		s.warn("'%s' has the value %.40s, which is less than every text; compare with a value without quotes", p.text, value)
-	case p.compared&datetimeKind != 0 && hasTimeAfter(value[1:], 'T'):
-		s.warn("'%s' has the time %.40s, which is compared as text with a time of another form; put it into datetime(...)", p.text, value)
-	}
 }

@@ -12,16 +12,15 @@ func TestValuesOfDifferentKindsAreNotComparedInSilence(t *testing.T) {
 	f.add("a", "t", `{"n":7,"price":"19.99","ok":true,"due":"2026-03-01T09:00:00Z","a":{"b":1},"none":null}`)
 	const count = "select count(*) from events e where "
 	for condition, warning := range map[string]string{
-		"data->>'price' > 100":                        "greater than every number",
-		"json_extract(e.data, '$.price') in (19.99)":  "greater than every number",
-		"data->>'n' not in ('7')":                     "less than every text",
-		"e.data->'a'->>'b' = '1'":                     "less than every text",
-		"data->>'ok' = 'true'":                        "less than every text",
-		"data->>'due' < datetime('2026-03-01 12:00')": "another form",
-		"data->>'due' < '2026-03-01 12:00'":           "another form",
-		"data->'n' > '10'":                            "write ->>",
-		"1 order by e.data->'n'":                      "write ->>",
-		"(select max(data->'n') from events)":         "write ->>",
+		"data->>'price' > 100":                       "greater than every number",
+		"json_extract(e.data, '$.price') in (19.99)": "greater than every number",
+		"data->>'n' not in ('7')":                    "less than every text",
+		"e.data->'a'->>'b' = '1'":                    "less than every text",
+		"data->>'ok' = 'true'":                       "less than every text",
+		"data->>'due' < '2026-03-01 12:00'":          "another form",
+		"data->'n' > '10'":                           "write ->>",
+		"1 order by e.data->'n'":                     "write ->>",
+		"(select max(data->'n') from events)":        "write ->>",
 	} {
 		f.wantWarning(count+condition, warning)
 	}
@@ -38,6 +37,7 @@ func TestValuesOfDifferentKindsAreNotComparedInSilence(t *testing.T) {
 	for _, right := range []string{
 		"cast(data->>'price' as numeric) < 100", "1 * data->>'price' < 100", "data->>'n' in (7, 8) and data->>'ok' = true",
 		"data->>'due' < '2026-03-02'", "datetime(data->>'due') < '2026-03-01 12:00'", "data->>'n' = '7' or data->>'n' = 7",
+		"data->>'due' < datetime('2026-03-01 12:00')",
 		"strftime('%s', time) - strftime('%s', data->>'due') = 3600", "strftime('%Y', time) = '2026'",
 		"data->'n' = '7' order by data->'a'->>'b' desc", "id || (data->>'n') = '07'", "data->>'none' = 'x' or data->>'n' > -1",
 	} {

@@ -101,12 +101,16 @@ func (s *statement) explain(err error) error {
 // hint takes the parts of SQLite's message before and after the colon.
 func (s *statement) hint(kind, name string) string {
 	switch {
-	case kind == "no such column":
-		return s.columnHint(name)
 	case kind == "no such table":
 		return "the tables are " + strings.Join(s.names(tableNames), ", ")
+	case kind == "no such function" && (token{text: name}).is("stddev", "stdev", "std", "variance"):
+		return "write stddev_samp or var_samp for a sample, and stddev_pop or var_pop for a population"
+	case kind == "no such column" && strings.HasSuffix("."+name, "."+timeOrStamp):
+		return "select * leaves out " + timeOrStamp + " of events; name it there, or write coalesce(time, stamp)"
 	case kind == "no such function":
 		return suggest(name, s.names("select distinct name from pragma_function_list"), "this is SQLite's SQL, with functions such as date(time) and datetime('now')")
+	case kind == "no such column":
+		return s.columnHint(name)
 	case kind == "ambiguous column name":
 		return "write its table before it, as in events." + name
 	case kind == "incomplete input", kind == "unrecognized token":

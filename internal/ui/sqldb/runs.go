@@ -23,7 +23,7 @@ var statuses = []workflows.Status{
 func runsTable() *table[client.Run] {
 	type row = client.Run
 	return &table[row]{
-		name: "runs", filtered: true, size: 1e5, read: readRuns,
+		name: "runs", size: 1e5, read: readRuns,
 		rowID: func(r *row) int64 { return int64(r.Number) },
 		columns: []column[row]{
 			{"id", textType, func(r *row) any { return r.ID }},
@@ -55,6 +55,7 @@ func runsTable() *table[client.Run] {
 			{"fault", textType, func(r *row) any { return r.Fault }},
 			{"failing", jsonType, func(r *row) any { return encoded((*explain.FailingJSON)(r.Failing)) }},
 			{"queued", integerType, func(r *row) any { return r.Queued }},
+			{filterColumn, hidden, nil},
 		},
 		shares: map[string]float64{"id =": 1e-5, "type =": 0.3, "status =": 0.3},
 	}

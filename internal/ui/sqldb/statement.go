@@ -9,6 +9,7 @@ import (
 	"github.com/ncruces/go-sqlite3"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/sqldb/flow"
 )
 
 // Output gets the result of each statement that has columns. End is not called for an incomplete result.
@@ -41,8 +42,10 @@ type statement struct {
 	paths  map[string]*jsonPath
 	// walksJSON is true if the statement has json_each or json_tree.
 	walksJSON bool
-	// zonedTimes are the statement's RFC 3339 texts that no time column has been compared with.
-	zonedTimes map[string]bool
+	// withViews has the tokens of the statement and of its views.
+	withViews tokens
+	uses      flow.Uses
+	sources   sources
 
 	// unseen is the first position that earlier runs of this statement have not read; 0: unknown.
 	unseen event.Position
@@ -59,7 +62,7 @@ type statement struct {
 
 // execute runs one statement of a script.
 func (db *DB) execute(ctx context.Context, script string, words tokens, out Output) error {
-	s := &statement{db: db, script: script, words: words, warned: map[string]bool{}, paths: map[string]*jsonPath{}, zonedTimes: words.zonedTimes()}
+	s := &statement{db: db, script: script, words: words, warned: map[string]bool{}, paths: map[string]*jsonPath{}}
 	s.selected = map[streams]bool{}
 	s.walksJSON = words.has("json_each", "json_tree")
 	s.ctx, s.fail = context.WithCancelCause(ctx)
@@ -75,20 +78,42 @@ func (db *DB) execute(ctx context.Context, script string, words tokens, out Outp
 		return s.explain(err)
 	}
 	s.warnOfPaths()
-	s.warnOfTimes()
 	return nil
+}
+
+// describe checks the statement as it was typed, and returns the columns of its result.
+func (s *statement) describe(sql string) ([]Column, error) {
+	stmt, rest, err := s.db.conn.Prepare(sql)
+	if err != nil {
+		return nil, err
+	}
+	defer stmt.Close()
+	if stmt == nil || rest != "" {
+		return nil, mistakeAt(s.script, s.words.end()-len(rest), "SQLite cannot read this text", "save the statements as UTF-8")
+	}
+	columns := make([]Column, stmt.ColumnCount())
+	for i := range columns {
+		columns[i] = Column{Name: stmt.ColumnName(i), JSON: strings.HasPrefix(strings.ToLower(stmt.ColumnDeclType(i)), "json")}
+	}
+	return columns, nil
 }
 
 func (s *statement) run(out Output) (err error) {
 	defer recoverFromFullMemory(&err)
-	stmt, rest, err := s.db.conn.Prepare(s.script[s.words[0].at:s.words.end()])
+	sql := s.script[s.words[0].at:s.words.end()]
+	columns, err := s.describe(sql)
+	if err != nil {
+		return err
+	}
+	sql, err = s.analyze(sql)
+	if err != nil {
+		return err
+	}
+	stmt, _, err := s.db.conn.Prepare(sql)
 	if err != nil {
 		return err
 	}
 	defer stmt.Close()
-	if stmt == nil || rest != "" {
-		return mistakeAt(s.script, s.words.end()-len(rest), "SQLite cannot read this text", "save the statements as UTF-8")
-	}
 	for i := range stmt.BindCount() {
 		if name := stmt.BindName(i + 1); name != ":last" {
 			return s.mistake(name, "unknown parameter "+name, "the only parameter is :last")
@@ -97,14 +122,18 @@ func (s *statement) run(out Output) (err error) {
 			return err
 		}
 	}
+	if s.words.writes() {
+		if err := s.loadProgress(); err != nil {
+			return err
+		}
+	}
+	if err := s.copyRows(stmt, columns, out); err != nil {
+		return err
+	}
+	s.readStoredColumns(stmt.Status(sqlite3.STMTSTATUS_VM_STEP, false))
+	s.warnOfValues()
 	if !s.words.writes() {
-		return s.copyRows(stmt, out)
-	}
-	if err := s.loadProgress(); err != nil {
-		return err
-	}
-	if err := s.copyRows(stmt, out); err != nil {
-		return err
+		return nil
 	}
 	if err := s.checkTableNames(); err != nil {
 		return err
@@ -125,14 +154,10 @@ func recoverFromFullMemory(err *error) {
 }
 
 // copyRows writes nothing if the statement fails before its first row.
-func (s *statement) copyRows(stmt *sqlite3.Stmt, out Output) error {
+func (s *statement) copyRows(stmt *sqlite3.Stmt, columns []Column, out Output) error {
 	more, err := s.step(stmt)
 	if err != nil || stmt.ColumnCount() == 0 {
 		return err
-	}
-	columns := make([]Column, stmt.ColumnCount())
-	for i := range columns {
-		columns[i] = Column{Name: stmt.ColumnName(i), JSON: strings.HasPrefix(strings.ToLower(stmt.ColumnDeclType(i)), "json")}
 	}
 	if err := out.Begin(columns); err != nil {
 		return err

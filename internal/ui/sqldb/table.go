@@ -15,13 +15,19 @@ const (
 	textType    = "text"
 	jsonType    = "json text"
 	timeType    = "text collate " + timeCollation
+	// hidden comes before the type of a column that * leaves out.
+	hidden = "hidden "
 )
 
 // filterColumn is the hidden column that takes the argument of events('...') and runs('...').
+// It must be the first hidden column.
 const filterColumn = "_filter"
 
 // callCostRows is the cost of one call to the cluster for SQLite's planner.
 const callCostRows = 200
+
+// unindexed is the least share of an = for which the node examines all rows.
+const unindexed = 0.5
 
 // table is a virtual table whose rows come from the cluster.
 type table[R any] struct {
@@ -31,7 +37,6 @@ type table[R any] struct {
 	// SQLite unites the parts of an "or" by the row's identity, which is rowID or else primaryKey.
 	rowID      func(*R) int64
 	primaryKey string
-	filtered   bool    // the table takes a filter as its argument
 	ordered    bool    // read can return the rows in both orders of the first column
 	size       float64 // a guess at the number of rows
 	// shares has the conditions that read wants, such as "type =", with a guess at the share of the rows that remain.
@@ -43,7 +48,7 @@ type table[R any] struct {
 
 type column[R any] struct {
 	name, declared string
-	// value returns a type that setResult knows.
+	// value returns a time.Time, or a type that setResult knows.
 	value func(*R) any
 }
 
@@ -55,6 +60,7 @@ type selection struct {
 }
 
 // condition compares a column with an int64, a float64, a string or a []byte; a time column with a time.Time.
+// The operator "in" has a []string.
 type condition struct {
 	column, operator string
 	value            any
@@ -74,9 +80,9 @@ func (t *table[R]) register(db *DB) error {
 	var parts []string
 	for _, c := range t.columns {
 		parts = append(parts, fmt.Sprintf("%q %s", c.name, c.declared))
-	}
-	if t.filtered {
-		parts = append(parts, filterColumn+" hidden")
+		db.columns[t.name] = append(db.columns[t.name], source{
+			name: t.name + "." + c.name, ownTimes: c.isTime(), isTimeColumn: c.isTime(), isEventTime: c.name == "time",
+		})
 	}
 	end := ")"
 	if t.primaryKey != "" {
@@ -95,13 +101,14 @@ func (t *table[R]) register(db *DB) error {
 func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 	var plan []string
 	rows := t.size
-	needsFilter := t.filtered && info.ColumnsUsed&(1<<len(t.columns)) != 0
+	filter := slices.IndexFunc(t.columns, func(c column[R]) bool { return c.name == filterColumn })
+	needsFilter := filter >= 0 && info.ColumnsUsed&(1<<filter) != 0
 	for i, c := range info.Constraint {
 		if !c.Usable || c.Column < 0 {
 			continue
 		}
 		operator, kind := operatorOf(c.Op)
-		if c.Column == len(t.columns) {
+		if c.Column == filter {
 			if operator != "=" {
 				continue
 			}
@@ -111,11 +118,18 @@ func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 		} else {
 			column := t.columns[c.Column]
 			share := t.shares[column.name+" "+kind]
-			if share == 0 && kind != "" && kind != "glob" && column.declared == timeType {
+			if share == 0 && kind != "" && kind != "glob" && column.isTime() {
 				share = 1 // the cursor refuses a wrong time, even if there are no rows
 			}
-			if share == 0 || !strings.EqualFold(info.Collation(i), collationOf(column.declared)) {
+			if share == 0 || !strings.EqualFold(info.Collation(i), column.collation()) {
 				continue
+			}
+			if share >= unindexed && info.In(i, -1) { // SQLite would read the table for each value of the list
+				if t.shares[column.name+" in"] == 0 {
+					continue
+				}
+				info.In(i, 1)
+				operator = "in"
 			}
 			plan = append(plan, column.name+" "+operator)
 			rows *= share
@@ -139,15 +153,21 @@ func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 
 // Open implements sqlite3.VTab.
 func (t *table[R]) Open() (sqlite3.VTabCursor, error) {
-	return &cursor[R]{table: t, statement: t.db.current, stop: func() {}, values: make([]any, len(t.columns))}, nil
+	c := &cursor[R]{table: t, statement: t.db.current, stop: func() {}, values: make([]any, len(t.columns))}
+	for _, column := range t.db.columns[t.name] {
+		c.sources = append(c.sources, c.statement.sources.live[column.name])
+	}
+	return c, nil
 }
 
 func (t *table[R]) isTime(name string) bool {
-	return slices.ContainsFunc(t.columns, func(c column[R]) bool { return c.name == name && c.declared == timeType })
+	return slices.ContainsFunc(t.columns, func(c column[R]) bool { return c.name == name && c.isTime() })
 }
 
-func collationOf(declared string) string {
-	if declared == timeType {
+func (c column[R]) isTime() bool { return strings.HasSuffix(c.declared, timeType) }
+
+func (c column[R]) collation() string {
+	if c.isTime() {
 		return timeCollation
 	}
 	return "binary"

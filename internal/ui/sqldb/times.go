@@ -4,8 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"maps"
-	"slices"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/event"
@@ -17,6 +16,10 @@ const timeLayout = "2006-01-02 15:04:05.999999999"
 
 // timeCollation compares the time columns of the cluster's tables.
 const timeCollation = "edri_time"
+
+// timeOrTextCollation compares times elsewhere (times_collate.go). It accepts any text, because SQLite passes a
+// written collation on to the expressions around it. EXPLAIN shows at most 18 characters of its name.
+const timeOrTextCollation = "edri_time_or_text"
 
 // compareTimes is timeCollation. It fails the statement if a text is not a time.
 func (db *DB) compareTimes(a, b []byte) int {
@@ -35,17 +38,7 @@ func (s *statement) parseTime(text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	const day = len(time.DateOnly)
-	if len(text) > day && text[day] == ' ' { // RFC 3339 is by far the fastest layout to parse
-		if t, err := time.Parse(time.RFC3339, text[:day]+"T"+text[day+1:]+"Z"); err == nil {
-			return t, nil
-		}
-	}
-	delete(s.zonedTimes, text)
-	if t, err := time.Parse(time.RFC3339, text); err == nil {
-		return t, nil
-	}
-	t, err := event.ParseTime(text)
+	t, err := readTime(text)
 	if err != nil {
 		return t, s.mistake(text, fmt.Sprintf("a time column is compared with %.60q, which is not a time", text),
 			"write '2026-03-01', '2026-03-01T10:00:00+01:00' or datetime('now', '-1 day')")
@@ -53,25 +46,36 @@ func (s *statement) parseTime(text string) (time.Time, error) {
 	return t, nil
 }
 
-// zonedTimes returns the RFC 3339 texts that the statement compares with anything but a value of JSON.
-func (ts tokens) zonedTimes() map[string]bool {
-	found := map[string]bool{}
-	for i, t := range ts {
-		if !t.isText() || !ts.get(i-1).compares() || ts.get(i-3).is("->>") {
-			continue
-		}
-		text := t.unquoted()
-		at, err := event.ParseTime(text)
-		if err == nil && !bytes.HasPrefix(at.UTC().AppendFormat(nil, timeLayout), []byte(text)) {
-			found[text] = true
+func readTime(text string) (time.Time, error) {
+	const day = len(time.DateOnly)
+	if len(text) > day && text[day] == ' ' { // RFC 3339 is by far the fastest layout to parse
+		if t, err := time.Parse(time.RFC3339, text[:day]+"T"+text[day+1:]+"Z"); err == nil {
+			return t, nil
 		}
 	}
-	return found
+	if t, err := time.Parse(time.RFC3339, text); err == nil {
+		return t, nil
+	}
+	return event.ParseTime(text)
 }
 
-// warnOfTimes covers the comparisons without timeCollation, such as with max(time) or with a copy of a time.
-func (s *statement) warnOfTimes() {
-	for _, text := range slices.Sorted(maps.Keys(s.zonedTimes)) {
-		s.warn("'%[1]s' may be compared as text, and times have the form '2026-03-01 10:00:00' here; write datetime('%[1]s')", text)
+// compareTimesOrTexts is timeOrTextCollation.
+func compareTimesOrTexts(a, b []byte) int {
+	return strings.Compare(asOwnTime(string(a)), asOwnTime(string(b)))
+}
+
+// asOwnTime returns a time in timeLayout, and any other text unchanged.
+func asOwnTime(text string) string {
+	f := formOf(text)
+	if f.isDate() {
+		return text + " 00:00:00"
 	}
+	if f.kind != timeKind || f.isOwnTime() {
+		return text
+	}
+	t, err := readTime(text)
+	if err != nil {
+		return text
+	}
+	return t.UTC().Format(timeLayout)
 }

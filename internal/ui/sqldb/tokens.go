@@ -50,6 +50,25 @@ func (ts tokens) has(words ...string) bool {
 	return slices.ContainsFunc(ts, func(t token) bool { return t.is(words...) })
 }
 
+func (ts tokens) count(word string) (n int) {
+	for _, t := range ts {
+		if t.is(word) {
+			n++
+		}
+	}
+	return n
+}
+
+func (ts tokens) testsForNull(column string) bool {
+	for i, t := range ts {
+		next := ts.get(i + 1)
+		if strings.EqualFold(t.unquoted(), column) && (next.is("is", "isnull", "notnull") || next.is("not") && ts.get(i+2).is("null")) {
+			return true
+		}
+	}
+	return false
+}
+
 func (ts tokens) writes() bool { return ts.has("into", "update", "delete", "create", "alter", "drop") }
 
 // readsTable reports whether a name follows the statement's first "from", in a place where a table can be.

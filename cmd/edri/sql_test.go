@@ -1,0 +1,13 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestStatementsInWindows1252AreRefused(t *testing.T) {
+	a := &app{stdin: strings.NewReader("select\n'K\xf6ln'")}
+	if _, err := a.sqlScript(nil); err == nil || !strings.Contains(err.Error(), "line 2 is not UTF-8, but perhaps Windows-1252") {
+		t.Errorf("got %v, want the line and the encoding", err)
+	}
+}

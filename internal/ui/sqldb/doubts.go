@@ -1,0 +1,201 @@
+package sqldb
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/edri-io/edri/internal/ui/sqldb/flow"
+)
+
+// SQLite compares and computes with values of any kind without an error: every text is greater than every number,
+// '9' is greater than '10', and a time minus a time is a number of years. This file warns of such uses.
+
+// startOfTime matches a text such as 2026-03, which is a proper bound for times that are compared as texts.
+var startOfTime = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d{4}(-\d[\d:](-\d[\d:].*)?)?[-.]?$`) })
+
+// warnOfValues runs after the statement, when the sources have their examples.
+func (s *statement) warnOfValues() {
+	for _, c := range s.uses.Comparisons {
+		s.warnOfAbsentTimes(c.Left, c.Right)
+		right := s.examplesOf(c.Right)
+		for _, a := range s.examplesOf(c.Left) {
+			for _, b := range right {
+				if a.kind == b.kind {
+					s.warnOfTextOrder(c, a, b)
+				} else {
+					s.warnOfKinds(c, a, b)
+					s.warnOfKinds(c, b, a)
+				}
+			}
+		}
+	}
+	for _, call := range s.uses.Calls {
+		if isJudged(call.Name) {
+			s.warnOfAbsentTimes(call.Args...)
+		}
+		switch {
+		case slices.Contains(arithmetic, call.Name):
+			s.warnOfArithmetic(call)
+		case slices.Contains(dateFunctions, call.Name):
+			s.warnOfNullDates(call)
+		}
+	}
+	for _, row := range s.uses.Rows {
+		if !slices.ContainsFunc(row, func(in flow.Input) bool { return strings.HasSuffix(s.nameOf(in), ".stamp") }) {
+			s.warnOfAbsentTimes(row)
+		}
+	}
+}
+
+// warnOfAbsentTimes is silent if the statement itself tests for an absent time.
+func (s *statement) warnOfAbsentTimes(operands ...flow.Operand) {
+	for _, in := range slices.Concat(operands...) {
+		from := s.observed(in.Origin)
+		if from != nil && from.isEventTime && from.hadNull && !in.NotNull && !s.withViews.testsForNull("time") {
+			s.warn("%s is null for events without a time of their own; write coalesce(time, stamp), which events has as the column %s",
+				from.name, timeOrStamp)
+		}
+	}
+}
+
+// warnOfKinds judges a number or a time that meets a text of another kind.
+func (s *statement) warnOfKinds(c flow.Comparison, a, text example) {
+	if text.kind == numberKind || text.from.constant && (text.kind == emptyKind || c.Relation >= flow.Sorted && text.kind == wordKind) {
+		return // the statement's own placeholder
+	}
+	ordered := c.Relation == flow.Less || c.Relation == flow.Sorted
+	searched := c.Relation == flow.Equal && a.from.constant != text.from.constant
+	switch a.kind {
+	case numberKind:
+		switch {
+		case searched && (a.isAlsoSearched() || text.isAlsoSearched()):
+		case !ordered && !searched && text.kind != numeralKind:
+		case text.from.constant:
+			s.warn("%v is compared with %v, and a number is less than every text; compare with a value without quotes", a, text)
+		default:
+			s.warn("%v is compared with %v, and a text is greater than every number; write cast(... as numeric), or unixepoch(...) for a time", text, a)
+		}
+	case timeKind:
+		misspelt := searched && text.from.constant && countDigits(text.text()) > 0
+		if (ordered || misspelt) && !startOfTime().MatchString(text.text()) {
+			s.warn("%v is not a time, and is compared with %v; write times as '2026-03-01 10:00', and leave a value out with nullif(..., '')", text, a)
+		}
+	case numeralKind:
+		if c.Relation == flow.Less && a.from.constant && text.kind == emptyKind {
+			s.warn("%v is not a number, and is compared with %v; leave it out with nullif(..., '')", text, a)
+		}
+	}
+}
+
+// isAlsoSearched reports whether the statement also looks for a constant of a value's own type, as in: n = 7 or n = '7'.
+func (e example) isAlsoSearched() bool {
+	if e.kind == numberKind {
+		return e.from.searchedForNumber
+	}
+	return e.from.searchedForText
+}
+
+// warnOfTextOrder judges two values of one kind.
+func (s *statement) warnOfTextOrder(c flow.Comparison, a, b example) {
+	asText := c.Collation == "" || c.Collation == "nocase" || c.Collation == "rtrim"
+	if c.Collation == timeOrTextCollation {
+		asText = !formOf(asOwnTime(a.text())).isOwnTime() || !formOf(asOwnTime(b.text())).isOwnTime()
+	}
+	switch {
+	case !asText:
+	case a.kind == numeralKind && mayDiffer(c.Relation, a, b):
+		s.warn("numbers such as %v are compared as text, in which 9 is greater than 10, and 1.0 is not 1; write cast(... as numeric)", varying(a, b))
+	case a.kind == timeKind && mayDiffer(c.Relation, a, b):
+		s.warn("%v is compared as text with a time of another form, %v; put each into datetime(..., 'subsec')", a, b)
+	}
+}
+
+func varying(a, b example) example {
+	if a.from.constant {
+		return b
+	}
+	return a
+}
+
+// mayDiffer reports whether numerals or times like a and b may have a relation as texts that they lack by their meaning, or the reverse.
+func mayDiffer(relation flow.Relation, a, b example) bool {
+	equality := relation == flow.Equal || relation == flow.Grouped
+	isUTC := func(e example) bool { return e.zone == "" || e.zone == "Z" || e.zone == "+00:00" }
+	switch {
+	case a.from.hasBound(b) || b.from.hasBound(a):
+		asText, meant := orders(a, b)
+		if equality {
+			return (asText == 0) != (meant == 0)
+		}
+		return (asText < 0) != (meant < 0)
+	case a.kind == numeralKind && equality:
+		return a.decimals != b.decimals
+	case a.kind == numeralKind:
+		return a.width != b.width || a.width == 0 || relation == flow.Less && a.decimals < b.decimals
+	case b.isDate() && isUTC(a):
+		return equality && a.midnight
+	case a.isDate() && isUTC(b):
+		return relation != flow.Sorted && b.midnight
+	}
+	// Without a zone, the shorter form of a time only sorts before the longer form of the same time.
+	harmless := a.zone == "" && (relation == flow.Sorted || relation == flow.Less && a.width > b.width)
+	return a.separator != b.separator || a.zone != b.zone || a.width != b.width && !harmless
+}
+
+func (s *statement) warnOfArithmetic(call *flow.Origin) {
+	for i, arg := range call.Args {
+		for _, e := range s.examplesOf(arg) {
+			switch {
+			case i == 1 && strings.HasPrefix(call.Name, "percentile"):
+				if call.Name == "percentile" && 0 < e.number() && e.number() < 1 {
+					s.warn("percentile takes 0 to 100, and got %v; percentile_cont takes 0 to 1", e)
+				}
+			case e.kind == timeKind:
+				s.warn("%q needs numbers, and got the time %v; write unixepoch(...) for seconds, or date(..., '-7 days')", call.Name, e)
+			case e.kind == wordKind, e.kind == emptyKind:
+				s.warn("%q needs numbers, and got %v; leave it out with nullif, or repair it with replace", call.Name, e)
+			case e.kind == numeralKind && e.decimals > 0 && len(e.text()) > floatDigits+1 && len(call.Name) == 1:
+				s.warn("%q rounds %v; decimal_add, decimal_sub and decimal_mul keep all digits", call.Name, e)
+			}
+		}
+	}
+	if call.Name == "/" {
+		s.warnOfDivision(s.examplesOf(call.Args[0]), s.examplesOf(call.Args[1]))
+	}
+}
+
+// warnOfDivision warns if only some rows get a division of integers. JSON writers drop the fraction of 7.0.
+func (s *statement) warnOfDivision(dividends, divisors []example) {
+	isInteger := func(e example) bool {
+		return (e.kind == numberKind || e.kind == numeralKind) && e.decimals == 0 && !e.from.invented
+	}
+	hasFraction := func(e example) bool { return e.decimals > 0 }
+	i := slices.IndexFunc(dividends, func(e example) bool { return isInteger(e) && (e.number() != 0 || !e.from.constant) })
+	if i >= 0 && slices.ContainsFunc(divisors, isInteger) && slices.ContainsFunc(slices.Concat(dividends, divisors), hasFraction) {
+		s.warn("/ drops the remainder of integers such as %v, and keeps it in other rows; write 1.0 * a / b", dividends[i])
+	}
+}
+
+func (s *statement) warnOfNullDates(call *flow.Origin) {
+	var failed []example
+	worked := false
+	for _, args := range s.exampleCalls(call) {
+		var result source
+		s.db.feed(&result, "select "+callText(call.Name, len(args)), args...)
+		worked = worked || !result.hadNull
+		if result.hadNull && !slices.ContainsFunc(args, func(e example) bool { return e.kind == emptyKind }) {
+			failed = args
+		}
+	}
+	if failed == nil || worked && slices.ContainsFunc(failed, func(e example) bool { return e.from.invented }) {
+		return
+	}
+	var shown []string
+	for _, e := range failed {
+		shown = append(shown, e.String())
+	}
+	s.warn("%s(%s) gives null; write times as '2026-03-01 10:00', and modifiers as '-7 days', 'start of month' or 'unixepoch'",
+		call.Name, strings.Join(shown, ", "))
+}

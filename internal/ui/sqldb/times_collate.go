@@ -1,0 +1,102 @@
+package sqldb
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/internal/ui/sqldb/flow"
+)
+
+// SQLite takes a comparison's collation from its left column. A copy of a time column has none, and neither has
+// max(time). So the statement gets "collate" before each operator that would compare such a time as text.
+
+// maxTrials bounds the operators that are tried in one statement. Further comparisons get a warning if they go wrong.
+const maxTrials = 200
+
+// collateTimes returns the statement's SQL with these additions. Bytecode does not tell an operator's place in the
+// text, so it tries each operator, and looks at which comparison gets the collation.
+func (s *statement) collateTimes(sql string) string {
+	const addition = " collate " + timeOrTextCollation + " "
+	wanted := map[[2]string]bool{}
+	for _, c := range s.uses.Comparisons {
+		if c.Collation == "" {
+			for _, pair := range s.unlikeTimes(c) {
+				wanted[pair] = true
+			}
+		}
+	}
+	if len(wanted) == 0 {
+		return sql
+	}
+	isWanted := func(c flow.Comparison) bool {
+		return c.Collation == timeOrTextCollation && slices.ContainsFunc(s.unlikeTimes(c), func(pair [2]string) bool { return wanted[pair] })
+	}
+	// Other programs must be able to open the file, so the collation stays out of its schema.
+	isStored := func(in flow.Instruction) bool { return strings.Contains(in.P4, addition) }
+	collated := sql
+	places := s.words.comparisons()
+	for _, at := range slices.Backward(places[:min(len(places), maxTrials)]) {
+		at -= s.words[0].at
+		code, err := s.db.bytecode(sql[:at] + addition + sql[at:])
+		if err == nil && !slices.ContainsFunc(code, isStored) && slices.ContainsFunc(flow.Analyze(code, 0).Comparisons, isWanted) {
+			collated = collated[:at] + addition + collated[at:]
+		}
+	}
+	return collated
+}
+
+// unlikeTimes returns the names of the inputs where a comparison has a time in timeLayout, and a value that may have another form.
+func (s *statement) unlikeTimes(c flow.Comparison) (pairs [][2]string) {
+	add := func(times, others flow.Operand, datesFit bool) {
+		for _, own := range times {
+			if !s.hasOwnTimes(own) {
+				continue
+			}
+			for _, other := range others {
+				text, _ := other.Value.(string)
+				f := formOf(text)
+				isDate := f.isDate() || other.Name == "date" || other.Name == "current_date"
+				fits := s.hasOwnTimes(other) || datesFit && isDate || other.Kind == flow.Constant && (f.kind != timeKind || f.isOwnTime())
+				if !fits {
+					pairs = append(pairs, [2]string{s.nameOf(own), s.nameOf(other)})
+				}
+			}
+		}
+	}
+	if c.Relation == flow.Equal || c.Relation == flow.Less {
+		add(c.Left, c.Right, c.Relation == flow.Less) // "time < DATE" is right as text, and can use an index
+		add(c.Right, c.Left, false)
+	}
+	return pairs
+}
+
+func (s *statement) hasOwnTimes(in flow.Input) bool {
+	if from := s.observed(in.Origin); from != nil {
+		return from.ownTimes
+	}
+	addsZeros := func(arg flow.Input) bool { return strings.HasPrefix(strings.ToLower(fmt.Sprint(arg.Value)), "subsec") }
+	return in.Name == "current_timestamp" || in.Name == "datetime" && !slices.ContainsFunc(slices.Concat(in.Args...), addsZeros)
+}
+
+// nameOf is the same for an input in each variant of the statement.
+func (s *statement) nameOf(in flow.Input) string {
+	if from := s.observed(in.Origin); from != nil {
+		return from.name
+	}
+	return fmt.Sprint(in.Name, in.Value)
+}
+
+// comparisons returns the offsets of the operators that may compare, unless the statement gives them a collation.
+func (ts tokens) comparisons() (offsets []int) {
+	for i, t := range ts {
+		if !t.compares() && !t.is("in", "is") || ts.get(i-2).is("collate") || ts.get(i+2).is("collate") {
+			continue
+		}
+		if ts.get(i - 1).is("not") {
+			t = ts[i-1]
+		}
+		offsets = append(offsets, t.at)
+	}
+	return offsets
+}
