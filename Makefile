@@ -184,6 +184,11 @@ pictures: build ## Take the pictures of docs/console.md from the demo's cluster 
 	$(GO) build -o $(BIN)/ ./examples/orders ./examples/shop ./integration/demo
 	cd integration/browser && EDRI_PICTURES=$(CURDIR)/docs/console $(GO) test -count=1 -timeout 20m -run TestTakePictures .
 
+.PHONY: pandas
+pandas: ## Install pandas, with which make soak checks the manual's example (needs micromamba)
+	test -x $(BIN)/.pandas/bin/python || \
+	  micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.pandas --override-channels --channel conda-forge python=3.14 'pandas>=2,<4'
+
 .PHONY: spark
 spark: ## Install Spark, with which make soak reads an export (needs micromamba; 2 GB)
 	test -x $(BIN)/.spark/bin/spark-sql || \
@@ -196,6 +201,7 @@ buckets: ## Install SeaweedFS and Garage, the S3 servers that make soak tries be
 
 .PHONY: soak
 soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hours)
+	if command -v micromamba; then $(MAKE) pandas; fi
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
 	if command -v micromamba; then $(MAKE) spark buckets; fi

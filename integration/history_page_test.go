@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,7 +21,15 @@ func TestCommandsOfTheHistoryPageRun(t *testing.T) {
 	s := newShell(t)
 	s.setenv("EDRI_URL", start(t, 1).URLs()[0])
 	last := len(chapters) - 1
-	s.run(t, checkedCommands(t, chapters[:last]))
+	pandas := slices.IndexFunc(chapters, func(c guide.Chapter) bool { return c.Title == "pandas and BI tools" })
+	s.run(t, checkedCommands(t, slices.Concat(chapters[:pandas], chapters[pandas+1:last])))
+	t.Run(chapters[pandas].Title, func(t *testing.T) {
+		python, err := filepath.Abs("../bin/.pandas/bin/python")
+		must(t, err)
+		skipUnless(t, "pandas: run make pandas", python, "--version")
+		s.setenv("PANDAS", python)
+		s.run(t, slices.Insert(checkedCommands(t, chapters[pandas:pandas+1]), 0, `python3() { "$PANDAS" "$@" >printed; }`))
+	})
 	t.Run(chapters[last].Title, func(t *testing.T) {
 		s.env = append(s.env, outside.S3(t).Env()...)
 		s.setenv("DUCKDB", outside.Program(t, "duckdb"))
@@ -41,7 +50,7 @@ func checkedCommands(t *testing.T, chapters []guide.Chapter) (commands []string)
 			for _, command := range b.Commands() {
 				switch {
 				case strings.HasPrefix(command, "edri sql "), strings.HasPrefix(command, "duckdb "):
-					command += " | tee printed && test $(wc -l <printed) -gt 1 && ! grep NULL printed"
+					command += " 2>warned | tee printed && ! grep . warned && test $(wc -l <printed) -gt 1 && ! grep NULL printed"
 				case strings.HasPrefix(command, "edri events query ") && !strings.Contains(command, "; test"):
 					command += " | grep com.example"
 				}
