@@ -1,0 +1,142 @@
+package table
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// decide gives each column its type and style, once all cells are counted.
+func (t *Table) decide() error {
+	var shown []string // the styles that some column proves
+	for _, c := range t.columns {
+		c.Type = c.apparentType()
+		if styles := c.styles(); len(styles) == 1 {
+			shown = append(shown, styles[0])
+		}
+	}
+	for _, c := range t.columns {
+		var err error
+		switch c.Type {
+		case typeNumber:
+			c.style, err = t.decimalOf(c, shown)
+		case typeTime:
+			c.style, err = t.dateOrderOf(c, shown)
+		case typeString:
+			t.explainStrings(c)
+		}
+		if err != nil && !c.eventTime {
+			err = fmt.Errorf("%w, or keep the cells as they are with --string %q", err, c.Name)
+		}
+		if err != nil {
+			return fmt.Errorf("column %q: %w", c.Name, err)
+		}
+	}
+	return nil
+}
+
+// styles returns the styles that fit all numbers or dates of the column.
+func (c *column) styles() []string {
+	switch c.Type {
+	case typeNumber:
+		return c.numbers.possible(decimals)
+	case typeTime:
+		return c.times.possible(dateOrders)
+	}
+	return nil
+}
+
+// only returns the single style that is in both lists, or "".
+func only(styles, shown []string) string {
+	both := slices.DeleteFunc(slices.Clone(styles), func(s string) bool { return !slices.Contains(shown, s) })
+	if len(both) != 1 {
+		return ""
+	}
+	return both[0]
+}
+
+func (t *Table) decimalOf(c *column, shown []string) (string, error) {
+	styles, n := c.styles(), &c.numbers
+	given, proven := t.options.Decimal, only(styles, shown)
+	switch {
+	case slices.Contains(styles, given):
+		return given, nil
+	case len(styles) == 0:
+		return "", fmt.Errorf("%s, but %s, so no --decimal fits: correct the file", n.against[0], n.against[1])
+	case given != "":
+		return "", fmt.Errorf("%s, which does not fit --decimal %s: change that flag", n.against[slices.Index(decimals, given)], given)
+	case len(styles) == 2 && n.ambiguous.line == 0, proven == "point":
+		return "point", nil
+	case proven == "comma" && t.layout.separator == ';': // spreadsheets use the two together
+		return "comma", nil
+	case proven == "" && t.layout.separator == ',' && !strings.Contains(n.ambiguous.cell, ","):
+		return "point", nil
+	case len(styles) == 1:
+		return "", fmt.Errorf("%s, which may have a decimal comma: give --decimal comma", n.against[0])
+	}
+	return "", fmt.Errorf("%s, whose mark may separate decimals or thousands: give --decimal point or --decimal comma", n.ambiguous)
+}
+
+func (t *Table) dateOrderOf(c *column, shown []string) (string, error) {
+	const remedy = "give --date-order dmy, mdy or ymd"
+	styles, given := c.styles(), t.options.DateOrder
+	switch {
+	case c.times.count == 0 && c.values > 0:
+		return "", fmt.Errorf("%s, which is no time such as 2026-03-01 13:45:40+02:00; for Unix times, give --time-unit", c.times.other)
+	case c.eventTime && c.zoneless.line != 0 && t.zone == nil:
+		return "", fmt.Errorf("%s, which has no offset: give --zone, such as UTC or Europe/Berlin", c.zoneless)
+	case slices.Contains(styles, given), given != "" && len(styles) == 0: // cells in another order make bad rows
+		return given, nil
+	case given != "":
+		return "", fmt.Errorf("%s, which does not fit --date-order %s: change that flag", c.times.against[slices.Index(dateOrders, given)], given)
+	case len(styles) == 0:
+		return "", fmt.Errorf("%s, but %s: %s", c.times.against[0], c.times.against[1], remedy)
+	case c.shortYear.line != 0:
+		return "", fmt.Errorf("%s, whose year has two digits: to read it as 1969 to 2068, %s", c.shortYear, remedy)
+	case c.times.ambiguous.line == 0, only(styles, shown) != "":
+		return cmp.Or(only(styles, shown), styles[0]), nil
+	}
+	return "", fmt.Errorf("%s, which may begin with the day or the month: %s", c.times.ambiguous, remedy)
+}
+
+// explainStrings warns of a column of strings in which a reader would expect numbers or times.
+func (t *Table) explainStrings(c *column) {
+	other := c.numbers.other
+	switch {
+	case c.keep, c.values == 0:
+		return
+	case isDigits(strings.TrimPrefix(other.cell, "+")):
+		c.Note = other.String() + ", which a number would not keep"
+		return
+	case 2*c.times.count >= c.values:
+		other = c.times.other
+	case 2*(c.numbers.count+c.amounts) < c.values:
+		return
+	}
+	c.Note = other.String()
+	t.warn("column %q stays strings, because %s; give --null if that means no value, or --string to accept strings", c.Name, other)
+}
+
+// checkHeader fails if the detected header looks like data, or if the first row looks like the header.
+func (t *Table) checkHeader(first record) error {
+	if t.options.HeaderLine != 0 || t.options.Columns != nil {
+		return nil
+	}
+	header := t.layout.header
+	onlyWords := !slices.ContainsFunc(first.cells, func(cell string) bool { return typeOf(cell) != typeString })
+	for i, c := range t.columns {
+		name := trim(header.cells[i])
+		isYear := i > 0 && len(name) == 4 && name >= "1900" && name < "2100" && isDigits(name)
+		if kind := typeOf(name); kind != typeString && kind == c.apparentType() && !isYear {
+			return fmt.Errorf("%s, which does not look like a column's name: give --header-line, or --columns if the file has no header", example{header.line, name})
+		}
+		for _, typed := range []*tally{&c.numbers, &c.times} {
+			isOnlyOther := typed.count > 0 && typed.count == c.values-1 && typed.other.line == first.line
+			if onlyWords && isOnlyOther && !c.keep && !strings.ContainsAny(typed.other.cell, "0123456789") {
+				return unclearHeader(header.line, first.line)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,79 @@
+package table
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/zones"
+)
+
+// Options say how rows become events. Errors name each field as a flag, such as --id-column.
+type Options struct {
+	// Type, Stream and Source are the same for all rows. The default source is /import/TYPE.
+	// With StreamColumn, Stream is a prefix.
+	Type, Stream, Source string
+	// These columns have each row's attributes. They also stay in the data.
+	TypeColumn, StreamColumn, IDColumn, TimeColumn string
+
+	Separator  string   // one character, or "tab"; default: detected
+	Encoding   string   // of a file that is not UTF-8; default Windows-1252
+	HeaderLine uint     // from 1; default: detected
+	Columns    []string // the names, for a file without a header
+	ShortRows  bool     // missing cells at a row's end are empty
+
+	Strings   []string // columns that stay strings
+	Nulls     []string // cells that count as empty
+	Decimal   string   // "point" or "comma"
+	DateOrder string   // "dmy", "mdy" or "ymd"
+	Zone      string   // of times without an offset
+	TimeUnit  string   // "s", "ms", "us" or "ns", if TimeColumn has Unix times
+}
+
+// Check returns the first mistake that shows without the file.
+func (o *Options) Check() error {
+	_, zoneErr := zones.Load(o.Zone)
+	switch {
+	case o.Type != "" && o.TypeColumn != "":
+		return errors.New("give --type or --type-column, not both")
+	case o.HeaderLine != 0 && o.Columns != nil:
+		return errors.New("give --header-line or --columns, not both")
+	case o.Separator != "" && o.separator() == 0:
+		return fmt.Errorf("--separator %q: must be tab, or one ASCII character other than a quote", o.Separator)
+	case encodingNamed(o.Encoding) == nil:
+		return fmt.Errorf("--encoding %q: is unknown; give a name such as windows-1250, macintosh or shift_jis", o.Encoding)
+	case !slices.Contains([]string{"", "point", "comma"}, o.Decimal):
+		return fmt.Errorf("--decimal %q: must be point or comma", o.Decimal)
+	case !slices.Contains([]string{"", "dmy", "mdy", "ymd"}, o.DateOrder):
+		return fmt.Errorf("--date-order %q: must be dmy, mdy or ymd", o.DateOrder)
+	case zoneErr != nil:
+		return fmt.Errorf("--zone %q: is unknown; give a name such as UTC or Europe/Berlin", o.Zone)
+	case o.TimeUnit != "" && (unixUnits[o.TimeUnit] == 0 || o.TimeColumn == ""):
+		return fmt.Errorf("--time-unit %q: must be s, ms, us or ns, and needs --time-column", o.TimeUnit)
+	}
+	sample := event.Event{ID: "1", Source: o.source(), Type: cmp.Or(o.Type, "row")}
+	return cmp.Or(sample.Validate(), event.CheckUnreserved(o.Stream, o.Type))
+}
+
+// source does not depend on the file's name, so a renamed file has the same events.
+func (o *Options) source() string {
+	if o.Source == "" && o.Type != "" {
+		return "/import/" + url.PathEscape(o.Type)
+	}
+	return cmp.Or(o.Source, "/import")
+}
+
+// separator returns 0 if Separator is empty or invalid.
+func (o *Options) separator() byte {
+	switch s := o.Separator; {
+	case s == "tab", s == `\t`:
+		return '\t'
+	case len(s) == 1 && s[0] < utf8.RuneSelf && s != `"` && s != "\n" && s != "\r":
+		return s[0]
+	}
+	return 0
+}
