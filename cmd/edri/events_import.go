@@ -18,7 +18,7 @@ func (a *app) importCommand() *cobra.Command {
 	var cfg importer.Config
 	cmd := &cobra.Command{
 		Use:   "import FILE|-",
-		Short: "Import CloudEvents from a JSON file",
+		Short: "Import events from JSON, CSV or exported Parquet files",
 		Long: `Import CloudEvents in JSON from FILE, or from standard input if FILE is -. Events may be
 one per line, in arrays or spread over several lines. The input may be compressed with
 gzip or zstd. Standard input needs --producer. The text is UTF-8 or UTF-16. Files from cat, pigz, bgzip,
@@ -48,23 +48,36 @@ changes its effect ids. To bring back events that a restore has lost, give --kee
 
 With --strict, the import stops at the first bad line and stores nothing after it. This
 is much slower, because each line waits for the previous one. If the cluster refused the
-line, the next run continues after it.`,
+line, the next run continues after it.
+
+FILE may also be a Parquet file or a folder that 'edri events export' has written.
+
+` + importCSVHelp,
 		Example: `  edri events import events.ndjson
   edri events import history.json.gz
+  edri events import orders.csv --dry-run
+  edri events import orders.csv --type order.placed --id-column order --time-column placed
+  edri events import lake
   journal-export | edri events import - --producer journal`,
 		Args: cobra.ExactArgs(1),
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&cfg.Producer, "producer", "", "name under which the cluster saves the progress; default derived from the file's content; required for standard input")
+	flags.StringVar(&cfg.Producer, "producer", "", "name under which the cluster saves the progress; default derived from the file's content; required for standard input, except for CSV")
 	flags.StringVar(&cfg.Rejected, "rejected", "", "file that collects the bad lines; default FILE.rejected")
 	flags.BoolVar(&cfg.Strict, "strict", false, "stop at the first bad line")
 	flags.BoolVar(&cfg.KeepTimes, "keep-times", false, "add no time to exported events that have none, so that their effect ids stay")
 	flags.BoolVarP(&cfg.Quiet, "quiet", "q", false, "do not show progress")
+	tableOptions := addCSVFlags(flags)
+	dryRun := flags.Bool("dry-run", false, "CSV: show each column's type, the first event and the bad rows, and store nothing")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		if !cmd.Flags().Changed("timeout") {
 			a.timeout = defaultImportTimeout
 		}
 		cfg.Path = args[0]
+		cfg.Table = tableOptions()
+		if *dryRun {
+			return a.previewImport(ctx, cfg)
+		}
 		return a.importFile(ctx, cfg)
 	})
 	return cmd

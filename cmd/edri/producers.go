@@ -67,7 +67,8 @@ func (a *app) producersRemoveCommand() *cobra.Command {
 stay.
 
 If you import the same input again, the import starts at line 1. It stores nothing
-twice, but events that retention or a purge has deleted come back.
+twice, but events that retention or a purge has deleted come back. The exception is a
+CSV file without ids that has grown or changed: all of its rows are stored again.
 
 A running import continues and creates its name again. A program that uses the name with
 client.Producer gets session_expired. If that program starts again at its first event,

@@ -98,6 +98,7 @@ var layers = map[string]string{
 	// Programs.
 	"cmd/...":               "FORMATS SDK internal/ui/... internal/worker/host schema/check gateway server bench traces cmd/internal/...",
 	"cmd/internal/...":      "BASE client cmd/internal/cli",
+	"cmd/internal/importer": "BASE client cmd/internal/cli internal/ui/export internal/ui/table",
 	"cmd/internal/testnode": "BASE internal/virtual consensus server",
 	"cmd/internal/conform":  "FORMATS SDK internal/virtual sdk/conformance cmd/internal/testnode",
 	"sdk/conformance/...":   "SDK",

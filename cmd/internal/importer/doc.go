@@ -1,9 +1,11 @@
-// Package importer stores the CloudEvents of a file or a pipe in a cluster, each event once. It is
+// Package importer stores the events of a file or a pipe in a cluster, each event once. It is
 // the work behind 'edri events import'.
 //
 // The input is decompressed and converted to UTF-8 (text.go), then cut into lines or JSON values
 // (units.go, values.go). One goroutine parses these into batches (lines.go). The goroutine that
 // calls Run commits several batches at once (sender.go) and collects the bad lines (rejected.go).
+// Rows of CSV (table.go) and of Parquet (parquet.go) become lines of JSON first. Rows without ids
+// get their ids from the producer name (table_names.go).
 //
 // Two things keep an event from being stored twice. Each commit saves its last line under a
 // producer name (producer.go), so an import continues after any failure (recover.go). And events

@@ -38,6 +38,9 @@ type history struct {
 	// since tells by source from which commit time on its events are read.
 	since map[string]time.Time
 	known map[uint64]recorded // by identity
+	// stride is how much further back the next read goes than it must. Otherwise an input with the
+	// newest events first would need a read for each line.
+	stride time.Duration
 }
 
 // historian is the part of a client that a history needs.
@@ -54,6 +57,8 @@ const (
 	// early is how long before an event's own time it may have been committed: clocks
 	// are wrong, and some events tell of plans.
 	early = 7 * 24 * time.Hour
+	// maxStride bounds history.stride.
+	maxStride = 365 * 24 * time.Hour
 )
 
 // find returns results for the lines whose events the history has: by index, the result
@@ -191,6 +196,10 @@ func (h *history) cover(ctx context.Context, e *event.Event) error {
 	had, ok := h.since[source]
 	if ok && !since.Before(had) {
 		return nil
+	}
+	if ok && !since.IsZero() {
+		since = since.Add(-h.stride)
+		h.stride = min(h.stride+h.stride/2+time.Second, maxStride)
 	}
 	if !ok && len(h.since) == maxSources {
 		source = ""

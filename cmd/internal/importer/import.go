@@ -10,6 +10,8 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/export"
+	"github.com/edri-io/edri/internal/ui/table"
 )
 
 // Config says what to import. Errors name Producer, Rejected and Strict as flags.
@@ -24,6 +26,8 @@ type Config struct {
 	Quiet    bool // leave out the note that a large file is being hashed
 	// KeepTimes gives no time to exported events that have none.
 	KeepTimes bool
+	// Table is set if the input is CSV.
+	Table *table.Options
 
 	// Note writes one line for the user. Required.
 	Note func(format string, args ...any)
@@ -35,22 +39,41 @@ type Config struct {
 type Import struct {
 	cfg      Config
 	in       *input
+	table    *table.Table // nil unless the input is CSV
 	producer string
 	meter    meter
 }
 
 // Open opens the input. Without Config.Producer it reads the file once, to derive that name.
+// It always reads CSV once. ctx also ends later reads of CSV.
 func Open(ctx context.Context, cfg Config) (*Import, error) {
-	in, err := openInput(cfg.Path, cfg.Stdin)
+	in, err := openInput(ctx, cfg.Path, cfg.Stdin)
 	if err != nil {
 		return nil, err
 	}
-	name, err := in.producerName(ctx, cfg)
+	im := &Import{cfg: cfg, in: in, meter: meter{size: in.size}}
+	if cfg.Table != nil {
+		err = im.scanTable(ctx)
+	}
+	if err == nil {
+		im.producer, err = im.ownName(ctx)
+	}
 	if err != nil {
 		in.close()
 		return nil, err
 	}
-	return &Import{cfg: cfg, in: in, producer: name, meter: meter{size: in.size}}, nil
+	return im, nil
+}
+
+// ownName returns the producer name, as far as it is known without the cluster.
+func (im *Import) ownName(ctx context.Context) (string, error) {
+	switch {
+	case im.table == nil, im.cfg.Producer != "":
+		return im.in.producerName(ctx, im.cfg)
+	case im.numbersRows():
+		return im.tableName().String(), nil
+	}
+	return tablePrefix + im.tableName().all, nil
 }
 
 // Close closes the input.
@@ -62,12 +85,20 @@ func (im *Import) Progress(took time.Duration) string { return im.meter.text(too
 
 // Run stores the events that the cluster lacks. Call it once. The summary is valid after an
 // error too. Bad lines are counted, and are an error only with Config.Strict.
-func (im *Import) Run(ctx context.Context, c *client.Client) (Summary, error) {
+func (im *Import) Run(ctx context.Context, c *client.Client) (_ Summary, err error) {
+	if im.numbersRows() && im.cfg.Producer == "" {
+		if im.producer, err = im.adoptName(ctx, c); err != nil {
+			return Summary{}, err
+		}
+	}
 	o := opener{client: c, name: im.producer, summed: im.cfg.Producer != ""}
 	total, err := im.once(ctx, &o)
 	if errors.Is(err, errChanged) {
 		o.anew, o.opened = true, false
-		total, err = im.again(ctx, &o)
+		total, err = im.again(ctx, &o, total.Last)
+	}
+	if errors.Is(err, errOtherInput) && im.isFirstVersion() {
+		err = nil // the file was imported, and later a longer version of it
 	}
 	if err == nil {
 		err = im.in.checkUnchanged()
@@ -80,25 +111,50 @@ func (im *Import) Run(ctx context.Context, c *client.Client) (Summary, error) {
 	return total, err
 }
 
-// once goes through the input from its beginning.
-func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
+// units begins to read the input. unit is "line", "event" or "row".
+func (im *Import) units(ctx context.Context) (_ units, unit string, _ error) {
+	switch {
+	case im.table != nil:
+		rows, err := im.table.Rows(idPrefix(im.producer))
+		return &rowUnits{rows: rows}, "row", err
+	case im.in.parts != nil:
+		return &parquetUnits{parts: im.in.parts}, "event", nil
+	}
 	text, plain, err := textOf(im.in.reader)
 	if err != nil {
-		return Summary{}, err
+		return nil, "", err
 	}
-	if !plain {
+	switch begin := beginning(text, text.Buffered()); {
+	case isParquet(begin) && !plain:
+		return nil, "", errors.New("the input is a compressed Parquet file: unpack it first")
+	case isParquet(begin):
+		im.meter.forgetSize()
+		content, err := im.in.content(ctx, text)
+		if err != nil {
+			return nil, "", err
+		}
+		events, err := export.NewReader(content, content.Size())
+		return &parquetUnits{events: events}, "event", err
+	case isNamedTable(im.in.path, begin):
+		return nil, "", errCSV
+	case !plain:
 		im.meter.forgetSize()
 	}
 	u, lines, err := unitsOf(text)
+	if lines {
+		return u, "line", err
+	}
+	return u, "event", err
+}
+
+// once goes through the input from its beginning.
+func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
+	u, unit, err := im.units(ctx)
 	if err != nil {
 		return Summary{}, err
 	}
-	unit := "line"
-	if !lines {
-		// Earlier versions counted lines.
-		unit, o.summed = "event", true
-	}
-	o.lines = lines
+	o.lines = unit == "line"
+	o.summed = o.summed || !o.lines // earlier versions counted lines
 	bad := rejects{note: im.cfg.Note, printable: im.cfg.Printable, unit: unit, path: im.in.rejectedPath(im.cfg.Rejected)}
 	sd := &sender{
 		open: o.open, in: u, strict: im.cfg.Strict, report: bad.add, meter: &im.meter,
@@ -106,6 +162,7 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 		history: &history{cluster: o.client, note: im.cfg.Note},
 	}
 	sd.total.unit = unit
+	_, sd.twins = u.(*parquetUnits)
 	err = sd.run(ctx)
 	bad.close()
 	return sd.total, err
@@ -113,7 +170,10 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 
 // again restarts a file whose imported lines have changed, and skips the events that the
 // history has. It refuses if retention has deleted events, because these would come back.
-func (im *Import) again(ctx context.Context, o *opener) (Summary, error) {
+func (im *Import) again(ctx context.Context, o *opener, imported uint64) (Summary, error) {
+	if err := im.checkRowsStay(imported); err != nil {
+		return Summary{}, err
+	}
 	r, err := o.client.Retention(ctx, client.Linearizable)
 	if err != nil {
 		return Summary{}, err
@@ -122,7 +182,7 @@ func (im *Import) again(ctx context.Context, o *opener) (Summary, error) {
 	switch {
 	case err != nil:
 		return Summary{}, err
-	case im.in.file == nil:
+	case im.in.isPipe():
 		return Summary{}, fmt.Errorf("%w: import from a file, or import only the changed lines under another --producer", errChanged)
 	case r.First > 1:
 		return Summary{}, fmt.Errorf("%w, and retention has deleted the oldest events, so duplicates cannot be detected: import only the changed lines", errChanged)

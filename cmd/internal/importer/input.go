@@ -20,9 +20,11 @@ type input struct {
 	file   *os.File // nil: not a plain file
 	size   int64    // 0: not known
 	before os.FileInfo
+	spool  *os.File // a copy of a pipe, if content has made one
+	parts  []string // the files of a folder, which has no reader
 }
 
-func openInput(path string, stdin io.Reader) (*input, error) {
+func openInput(ctx context.Context, path string, stdin io.Reader) (*input, error) {
 	if path == "-" {
 		return &input{path: path, reader: stdin}, nil
 	}
@@ -31,15 +33,13 @@ func openInput(path string, stdin io.Reader) (*input, error) {
 		return nil, fmt.Errorf("open input: %w", err)
 	}
 	info, err := file.Stat()
-	switch {
-	case err != nil:
-		err = fmt.Errorf("open input: %w", err)
-	case info.IsDir():
-		err = cli.Usagef("%s is a folder", path)
-	}
 	if err != nil {
 		_ = file.Close() // nothing was read
-		return nil, err
+		return nil, fmt.Errorf("open input: %w", err)
+	}
+	if info.IsDir() {
+		_ = file.Close()
+		return openFolder(ctx, path)
 	}
 	if !info.Mode().IsRegular() {
 		return &input{path: path, reader: file}, nil
@@ -51,10 +51,45 @@ func (in *input) close() {
 	if in.file != nil {
 		_ = in.file.Close() // only read
 	}
+	if in.spool != nil {
+		_ = in.spool.Close() // it has no name
+	}
+}
+
+// isPipe reports whether the input has no path under which it can be read again.
+func (in *input) isPipe() bool { return in.file == nil && in.parts == nil }
+
+// content gives random access to the input. For a pipe, it copies unread to a temporary file.
+func (in *input) content(ctx context.Context, unread io.Reader) (_ *io.SectionReader, err error) {
+	if in.file != nil {
+		return io.NewSectionReader(in.file, 0, in.size), nil
+	}
+	if in.spool, err = os.CreateTemp("", "edri-import-"); err != nil {
+		return nil, fmt.Errorf("create a temporary file (TMPDIR says where): %w", err)
+	}
+	if err := os.Remove(in.spool.Name()); err != nil {
+		return nil, err
+	}
+	var size int64
+	copied := make(chan error, 1)
+	go func() { // a read of a pipe cannot be interrupted; the goroutine then ends with the process
+		var err error
+		size, err = io.Copy(in.spool, unread)
+		copied <- err
+	}()
+	select {
+	case err := <-copied:
+		return io.NewSectionReader(in.spool, 0, size), err
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
 }
 
 // rewind goes back to the beginning of a file.
 func (in *input) rewind() error {
+	if in.parts != nil {
+		return nil
+	}
 	if _, err := in.file.Seek(0, io.SeekStart); err != nil {
 		return fmt.Errorf("read input: %w", err)
 	}
@@ -72,7 +107,7 @@ func (in *input) producerName(ctx context.Context, cfg Config) (string, error) {
 			return "", cli.Usagef("--producer: %w", err)
 		}
 		return cfg.Producer, nil
-	case in.file == nil:
+	case in.isPipe():
 		return "", cli.Usagef("--producer is required if the input is not a regular file: choose a name for this import")
 	}
 	if in.size >= largeInput && !cfg.Quiet {
@@ -83,7 +118,7 @@ func (in *input) producerName(ctx context.Context, cfg Config) (string, error) {
 
 // rejectedPath is where the bad lines go, empty for nowhere.
 func (in *input) rejectedPath(asked string) string {
-	if asked == "" && in.file != nil {
+	if asked == "" && !in.isPipe() {
 		return in.path + ".rejected"
 	}
 	return asked
@@ -92,15 +127,37 @@ func (in *input) rejectedPath(asked string) string {
 // digestName reads the file once and returns a producer's name for its content.
 func (in *input) digestName(ctx context.Context) (string, error) {
 	digest := sha256.New()
-	if _, err := io.Copy(digest, readerFunc(func(b []byte) (int, error) {
-		if err := ctx.Err(); err != nil {
-			return 0, err
-		}
-		return in.file.Read(b)
-	})); err != nil {
+	if err := in.copyTo(ctx, digest); err != nil {
 		return "", fmt.Errorf("read input: %w", err)
 	}
 	return "import-sha256-" + hex.EncodeToString(digest.Sum(nil)), in.rewind()
+}
+
+func (in *input) copyTo(ctx context.Context, w io.Writer) error {
+	if in.file != nil {
+		_, err := io.Copy(w, cancelable(ctx, in.file))
+		return err
+	}
+	for _, part := range in.parts {
+		file, err := os.Open(part)
+		if err != nil {
+			return err
+		}
+		_, err = io.Copy(w, cancelable(ctx, file))
+		if err := errors.Join(err, file.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func cancelable(ctx context.Context, r io.Reader) io.Reader {
+	return readerFunc(func(b []byte) (int, error) {
+		if err := ctx.Err(); err != nil {
+			return 0, err
+		}
+		return r.Read(b)
+	})
 }
 
 type readerFunc func([]byte) (int, error)

@@ -97,6 +97,9 @@ type batcher struct {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
+// addToSum adds a line to the checksum of a mark. The 1 stands for the line's end.
+func addToSum(sum uint32, text []byte) uint32 { return crc32.Update(sum+1, castagnoli, text) }
+
 // errChanged says that lines which were executed are others now.
 var errChanged = errors.New("lines have changed since they were imported")
 
@@ -114,7 +117,10 @@ func (r *batcher) step(ctx context.Context) bool {
 		return r.end(ctx, err)
 	}
 	at := r.in.place()
-	r.sum = crc32.Update(r.sum+1, castagnoli, text) // the 1 stands for the line's end
+	if at.key == nil {
+		at.key = text
+	}
+	r.sum = addToSum(r.sum, at.key)
 	if r.done.summed && at.number == r.done.line && r.sum&(1<<sumBits-1) != r.done.sum {
 		return r.end(ctx, errChanged)
 	}

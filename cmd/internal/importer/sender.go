@@ -35,6 +35,7 @@ type sender struct {
 	report  func(reject)
 	meter   *meter
 	times   addedTimes
+	twins   bool // see history.acceptTwins
 
 	total Summary
 
@@ -200,7 +201,7 @@ func (sd *sender) send(ctx context.Context, b *batch) error {
 		return err
 	}
 	if len(s.known) == len(b.lines) {
-		return sd.account(s, nil) // nothing is left that the cluster must know of
+		return sd.account(ctx, s, nil) // nothing is left that the cluster must know of
 	}
 	s.result, err = sd.p.Commit(ctx, b.end(), sd.history.searched(), s.ops())
 	if err != nil && len(sd.underway) > 0 {
@@ -244,19 +245,28 @@ func (sd *sender) settle(ctx context.Context) error {
 	sd.last = s.batch.end()
 	sd.total.Last = sd.last.line
 	stored := sd.total.Stored
-	err = sd.account(s, result.Results)
+	err = sd.account(ctx, s, result.Results)
 	sd.history.reached(result.Position, sd.total.Stored-stored)
 	return err
 }
 
 // account counts the outcomes of a batch's lines. The results are those of the lines
 // that the history did not have.
-func (sd *sender) account(s *sent, results []client.OpResult) error {
+func (sd *sender) account(ctx context.Context, s *sent, results []client.OpResult) error {
+	all := make([]client.OpResult, len(s.batch.lines))
 	for i := range s.batch.lines {
 		r, known := s.known[i]
 		if !known {
 			r, results = results[0], results[1:]
 		}
+		all[i] = r
+	}
+	if sd.twins {
+		if err := sd.history.acceptTwins(ctx, s.batch.lines, all); err != nil {
+			return err
+		}
+	}
+	for i, r := range all {
 		switch {
 		case r.Err != nil:
 			if err := sd.badLine(s.batch.lines[i].refused(r.Err)); err != nil {

@@ -28,7 +28,7 @@ type Summary struct {
 	Last    uint64  `json:"last_line,string"`
 	Seconds float64 `json:"seconds"`
 
-	unit string // "event", if the input is not cut into lines
+	unit string // "event" or "row", if the input is not cut into lines
 	sent uint64 // the last line that was sent
 }
 

@@ -54,8 +54,7 @@ func beginning(r *bufio.Reader, n int) []byte {
 }
 
 // errCSV is the error for a table. Only its owner knows the meaning of the columns.
-var errCSV = errors.New(`the input is CSV, and import takes CloudEvents in JSON. Make an event of each row first, with an id, a source and a type, for example: ` +
-	`python3 -c 'import csv,json,sys; [print(json.dumps({"specversion":"1.0","id":r["id"],"source":"/table","type":"row","data":r})) for r in csv.DictReader(sys.stdin)]' <table.csv >events.ndjson`)
+var errCSV = errors.New("the input is CSV: give the events' type with --type or --type-column; --dry-run shows the columns")
 
 // unitsOf cuts text into lines or into JSON values, by how it begins.
 func unitsOf(text *bufio.Reader) (u units, lines bool, err error) {

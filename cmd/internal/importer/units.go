@@ -28,6 +28,7 @@ type place struct {
 	number uint64 // from 1
 	offset int64  // of the input behind it
 	cut    bool   // the input ended before its line did
+	key    []byte // if not nil, the checksum takes it instead of the unit's text
 }
 
 // errUnreadable is of one unit: the others may be good.

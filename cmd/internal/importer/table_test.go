@@ -1,0 +1,144 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/table"
+	"github.com/edri-io/edri/server/servertest"
+)
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}
+
+// site is a folder, and a node whose window forgets all but two events.
+type site struct {
+	*testing.T
+	*client.Client
+	dir string
+}
+
+func newSite(t *testing.T) site {
+	url := servertest.Node(t, map[string]string{"dedup-window": "2"})
+	c := must(client.New(client.Config{Servers: []string{url}, Logger: slog.New(slog.DiscardHandler)}))
+	t.Cleanup(func() { c.Close() })
+	return site{t, c, t.TempDir()}
+}
+
+func (s site) run(ctx context.Context, cfg Config) (Summary, error) {
+	if cfg.Note == nil {
+		cfg.Note = s.Logf
+	}
+	cfg.Printable = strings.TrimSpace
+	im := must(Open(ctx, cfg))
+	defer im.Close()
+	return im.Run(ctx, s.Client)
+}
+
+// csv writes a file, whose rows are given between spaces.
+func (s site) csv(name, rows string) Config {
+	path := filepath.Join(s.dir, name)
+	check(os.WriteFile(path, []byte("item,n\n"+strings.ReplaceAll(rows, " ", "\n")), 0o600))
+	return Config{Path: path, Table: &table.Options{Type: "sale"}}
+}
+
+func (s site) events() (all []event.Recorded) {
+	for e, err := range s.Read(s.Context(), client.Query{HideOwn: true}) {
+		all = append(all, must(e, err))
+	}
+	return all
+}
+
+func TestRowsWithoutIDsAreStoredOnce(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	named, total := "", 0
+	for _, step := range []struct {
+		what, file, rows string
+		asNamed          bool // with the --producer of the last error
+		stored           int
+		err              string
+	}{
+		{what: "equal rows", file: "a", rows: "x,1 x,1 y,2", stored: 3},
+		{what: "another file that begins alike", file: "b", rows: "x,1 x,1 z,3", stored: 3},
+		{what: "repeated", file: "a", rows: "x,1 x,1 y,2"},
+		{what: "renamed and saved again", file: "c", rows: ` "x",1 x,1 , y,2 `},
+		{what: "grown", file: "a", rows: "x,1 x,1 y,2 x,1", stored: 1},
+		{what: "grown into another type", file: "a", rows: "x,1 x,1 y,2 x,1 x,many", stored: 1},
+		{what: "renamed after growing", file: "c", rows: "x,1 x,1 y,2 x,1 x,many"},
+		{what: "the first version", file: "c", rows: "x,1 x,1 y,2"},
+		{what: "renamed and grown", file: "d", rows: "x,1 x,1 z,3 z,4", err: "begins with all rows"},
+		{what: "confirmed", file: "d", rows: "x,1 x,1 z,3 z,4", asNamed: true, stored: 1},
+		{what: "a bad row", file: "e", rows: "e,1 f g,3", stored: 2},
+		{what: "sorted", file: "e", rows: "g,3 f e,1", err: "has changed"},
+		{what: "grown at the top", file: "e", rows: "d,0 e,1 f g,3", err: "has changed"},
+		{what: "corrected", file: "e", rows: "e,1 f,2 g,3", err: "has changed"},
+		{what: "confirmed", file: "e", rows: "e,1 f,2 g,3", asNamed: true, stored: 1},
+		{what: "repeated after the correction", file: "e", rows: "e,1 f,2 g,3"},
+		{what: "a row inserted", file: "e", rows: "e,1 h,0 f,2 g,3", asNamed: true, err: "moved rows"},
+		{what: "replaced", file: "e", rows: "p,1 q,2", stored: 2},
+	} {
+		cfg := s.csv(step.file, step.rows)
+		if step.asNamed {
+			cfg.Producer = named
+		}
+		_, err := s.run(t.Context(), cfg)
+		total += step.stored
+		if got := len(s.events()); got != total || (err == nil) != (step.err == "") || !strings.Contains(fmt.Sprint(err), step.err) {
+			t.Fatalf("%s: %d events and error %v, want %d and %q", step.what, got, err, total, step.err)
+		}
+		if _, rest, ok := strings.Cut(fmt.Sprint(err), tablePrefix); ok {
+			named = tablePrefix + rest
+		}
+	}
+}
+
+func TestATableIsStoredOnceAfterAnInterruptionAndWithoutItsName(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	half := strings.Repeat("x,1 ", 3*maxBatchLines)
+	rows := half + "bad " + half
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	cfg := s.csv("a", rows)
+	cfg.Note = func(string, ...any) { interrupt() } // at the bad row
+	first, err := s.run(ctx, cfg)
+	if err == nil || first.Stored == 0 {
+		t.Fatalf("the interrupted import gives %+v, %v", first, err)
+	}
+	must(s.run(t.Context(), s.csv("b", rows)))
+	check(s.DeleteProducer(t.Context(), first.Producer))
+	last := must(s.run(t.Context(), s.csv("c", rows)))
+	if got := len(s.events()); got != 6*maxBatchLines || last.Duplicates != 6*maxBatchLines {
+		t.Errorf("%d events after %+v", got, last)
+	}
+}
+
+func TestAnInputWithTheNewestEventsFirstNeedsFewReads(t *testing.T) {
+	t.Parallel()
+	h := &history{cluster: &fakeHistory{}}
+	reads := map[time.Time]bool{}
+	for day := range 1000 {
+		check(h.cover(t.Context(), &event.Event{Source: "/s", Time: time.Now().AddDate(0, 0, -day-1)}))
+		reads[h.since["/s"]] = true
+	}
+	if len(reads) > 50 {
+		t.Errorf("%d reads", len(reads))
+	}
+}
