@@ -46,7 +46,7 @@ type host struct {
 	forgetful bool
 
 	clock clock
-	turns sync.WaitGroup // of runs, and of queries
+	turns *turnPool // of runs, and of queries
 	tasks sync.WaitGroup
 
 	base context.Context // of all that outlives the ctx of Run for the grace
@@ -66,7 +66,7 @@ type host struct {
 
 func newHost(r *Runner, c Cluster) *host {
 	return &host{
-		Runner: r, cluster: c, defs: make(map[Workflow]*definition),
+		Runner: r, cluster: c, defs: make(map[Workflow]*definition), turns: newTurnPool(),
 		runs: make(map[uint64]*live), idle: list.New(), emptied: make(chan struct{}),
 	}
 }
@@ -279,7 +279,7 @@ func (h *host) leave() {
 	for _, r := range runs {
 		r.post(r.drop)
 	}
-	h.turns.Wait()
+	h.turns.close()
 	done := make(chan struct{})
 	go func() {
 		h.tasks.Wait()

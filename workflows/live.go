@@ -118,14 +118,13 @@ func (r *live) postOr(f, gone func()) bool {
 	r.box = append(r.box, mail{f, gone})
 	if !r.active {
 		r.active = true
-		r.h.turns.Go(r.turn)
+		r.h.turns.start(r.turn)
 	}
 	return true
 }
 
 // turn does the posted work, and goes on, until the mailbox is empty.
 func (r *live) turn() {
-	growStack()
 	for {
 		r.mu.Lock()
 		box := r.box

@@ -28,7 +28,7 @@ func (h *host) queryCopy(q *Query) {
 	if h.closing {
 		return
 	}
-	h.turns.Go(func() {
+	h.turns.start(func() {
 		result, err := h.replayQuery(q)
 		h.send(Reply{Answer: &Answer{ID: q.ID, Result: result, Err: err}})
 	})
