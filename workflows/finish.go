@@ -89,6 +89,9 @@ func (m *machine) undoAll() (failed []error) {
 	return failed
 }
 
+// hasCompensated reports whether a compensation has asked for any work.
+func (m *machine) hasCompensated() bool { return m.undoing && m.seq > m.beforeUndo }
+
 // finish ends the run.
 func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 	end := &End{Status: Completed, Result: result}
@@ -114,7 +117,7 @@ func (m *machine) finish(result json.RawMessage, err error, next *continued) {
 		if m.cancelled && e.Type == ErrorCanceled {
 			kind, end.Status = KindCanceled, Canceled
 		}
-		record.Compensated = m.undoing && m.seq > m.beforeUndo
+		record.Compensated = m.hasCompensated()
 	}
 	m.co.leaveIfAbandoned()
 	m.endAt = m.emit(kind, mustMarshal(record), *end)

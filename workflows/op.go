@@ -98,6 +98,9 @@ func (o *op) resolve(result json.RawMessage, err error) {
 	}
 	o.done, o.result, o.err = true, result, err
 	o.data = nil
+	if o.kind == opStep && err != nil {
+		o.m.noteStepError(o, err)
+	}
 	if o.kind == opStep && err != nil && !o.canceled && !o.lostRace {
 		o.m.noteFailure(o, unfinished.StepFailureUnread, err)
 	}

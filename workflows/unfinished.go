@@ -10,7 +10,7 @@ import (
 // Unfinished counts the work of one kind and name that a run leaves undone. A run that ends with
 // such work is an unresolved failure, whatever its status.
 type Unfinished struct {
-	// Kind is compensation_owed, compensation_failed, child_failure_unread, step_not_begun, step_failing,
+	// Kind is compensation_owed, compensating, compensation_failed, child_failure_unread, step_not_begun, step_failing,
 	// step_failure_unread, child_not_awaited, call_dropped or cause_compensated. A later release may add kinds.
 	Kind  string `json:"kind"`
 	Name  string `json:"name,omitempty"` // of the step, or of the child's workflow; empty: not known
@@ -19,6 +19,7 @@ type Unfinished struct {
 
 var unfinishedTexts = map[string]struct{ subject, predicate string }{
 	unfinished.CompensationOwed:   {"compensation", "is owed"},
+	unfinished.Compensating:       {"compensation", "has begun, and may have taken effect"},
 	unfinished.CompensationFailed: {"compensation", "has failed"},
 	unfinished.ChildFailureUnread: {"child", "has failed, and the code has not read its error"},
 	unfinished.ChildNotAwaited:    {"child", "was never awaited, and the run's end has terminated it"},

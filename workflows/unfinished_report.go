@@ -25,6 +25,7 @@ type unfinishedWork struct {
 	failures map[uint64]*callFailure // of foreign code, by seq
 	recorded []callID                // the calls that the replayed history records after its last reset
 	made     []uint64                // the numbers of the calls that the code has made
+	steps    failedSteps
 }
 
 type workName struct{ kind, name string }
@@ -100,6 +101,7 @@ func (o *op) readError() {
 	if o.failure != nil && !o.m.co.current.looks {
 		o.m.co.current.lastRead = o.failure
 		o.m.unfinished.setRead(o.failure, true)
+		o.m.co.leaveIfAbandoned() // the worker reports the count even if the code gets stuck next
 	}
 }
 
@@ -166,9 +168,12 @@ func (r *live) reportUnfinished(a *Advance) {
 			report.add(unfinished.CallDropped, "", n)
 		}
 	}
+	if end == nil && r.m.hasCompensated() {
+		report.add(unfinished.Compensating, "", 1)
+	}
 	a.Unfinished = report.items()
 	if end != nil && end.Status == Failed {
-		a.ExpectedError = slices.Contains(r.def.options.ExpectedErrors, end.Err.Type)
+		a.ExpectedError = r.m.expects(end.Err) && !r.m.hasOtherFailure()
 	}
 }
 

@@ -74,6 +74,7 @@ func TestAWorkerReportsUnfinishedWork(t *testing.T) {
 	brokenBranch := func(ctx flow) *workflows.Future[int] {
 		return workflows.Go(ctx, func(ctx flow) (int, error) { return broken.Do(ctx, 0) })
 	}
+	card := workflows.NewStep("card", func(context.Context, int) (int, error) { return 0, workflows.Final(declined) })
 	late := workflows.ChildOptions{Delay: time.Hour}
 	for name, test := range map[string]struct {
 		want string
@@ -82,7 +83,7 @@ func TestAWorkerReportsUnfinishedWork(t *testing.T) {
 		"open":             {"compensation_owed::2", compensates(wait, hang)},
 		"succeeded":        {"", compensates(wait, wait)},
 		"compensated":      {"", compensates(wait, returns(down))},
-		"half compensated": {"compensation_owed::1", compensates(hang, returns(down))},
+		"half compensated": {"compensating::1 compensation_owed::1", compensates(hang, returns(down))},
 		"failed refund":    {"compensation_failed::1 expected", compensates(returns(down), returns(declined))},
 		"unread child":     {"child_failure_unread:payout:1", func(ctx flow) error { payout.StartChild(ctx, 0); return wait(ctx) }},
 		"unread branch":    {"child_failure_unread:payout:1", func(ctx flow) error { inBranch(ctx); return wait(ctx) }},
@@ -102,6 +103,19 @@ func TestAWorkerReportsUnfinishedWork(t *testing.T) {
 		"failing losers": {"", func(ctx flow) error {
 			_, _ = workflows.First(ctx, pay.Start(ctx, 0), broken.Start(ctx, 0), brokenBranch(ctx), payout.StartChild(ctx, 0, late))
 			return wait(ctx)
+		}},
+		"declined after a caught failure": {"expected", func(ctx flow) error {
+			_, _ = broken.Do(ctx, 0)
+			return workflows.All(ctx, card.Start(ctx, 0))
+		}},
+		"declined beside a failure": {"", func(ctx flow) error {
+			_ = workflows.All(ctx, card.Start(ctx, 0), broken.Start(ctx, 0))
+			return declined
+		}},
+		"declined beside a failing step": {"", func(ctx flow) error {
+			flaky.Start(ctx, 0)
+			_ = wait(ctx)
+			return workflows.All(ctx, card.Start(ctx, 0))
 		}},
 		"many names": {"step_not_begun:s00:1 step_not_begun:s01:1 step_not_begun:s02:1 step_not_begun:s03:1 step_not_begun::46", func(ctx flow) error {
 			for i := range 50 {

@@ -14,7 +14,7 @@ import (
 
 // startOver plans the retry of a run that has reacted to its failure, and so cannot go on from there.
 func (p *planner) startOver(r *run, refusal error) error {
-	work := new(begunWork)
+	work := &begunWork{forRetry: true}
 	if _, err := p.readBegun(r, work); err != nil {
 		return err
 	}
@@ -29,7 +29,7 @@ func (p *planner) startOver(r *run, refusal error) error {
 
 // restartChild plans that a child starts afresh. The person decides if that may repeat an at-most-once step.
 func (p *planner) restartChild(parent *run, open *openWork, o *operation, child *run, because string) (keptWork, error) {
-	var work begunWork
+	work := begunWork{forRetry: true}
 	if err := p.readChild(parent, o, &work); err != nil {
 		return keptWork{}, err
 	}
@@ -48,6 +48,8 @@ type begunWork struct {
 	steps []string        // the first few
 	once  []string        // at-most-once steps that the person has not named
 	read  map[uint64]bool // runs
+	// forRetry is false in a reset, which is meant to repeat work.
+	forRetry bool
 }
 
 func (w *begunWork) add(o *operation, named []string) {
@@ -136,6 +138,9 @@ func (p *planner) readChain(maker *run, number uint64, work *begunWork) error {
 		if r == nil {
 			p.risk(workflows.RiskUnknown, maker, "run %s has started a run that is forgotten, and would repeat work that is no longer known", maker.id)
 			return err
+		}
+		if r.status == statusRunning && maker.status != statusRunning && !r.is(flagCanceling) && work.forRetry {
+			p.risk(workflows.RiskReplaced, r, "run %s still runs, and its remaining work could be done twice", r.id)
 		}
 		if r.status == statusContinued { // it passes a cancel on, but not a dismissal
 			if err := p.checkDecisions(r, true); err != nil {

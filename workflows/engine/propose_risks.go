@@ -60,10 +60,9 @@ type cutCheck struct {
 	cleanup []string        // steps that the planner has asked about
 	carried map[uint64]bool // operations that a retry goes on with
 
-	retried      []string // steps and requests whose failures the plan forgets
-	updates      []acceptedUpdate
-	finished     string // the last work that the plan keeps as done
-	cutsFinished bool   // other work that was done is cut off
+	retried  []string // steps and requests whose failures the plan forgets
+	updates  []acceptedUpdate
+	finished string // the last work that the plan keeps as done
 	// stop is the first failure or cancel that is cut off. asked counts the operations before it.
 	stop     string
 	asked    uint64
@@ -172,7 +171,6 @@ func (c *cutCheck) addWork(at event.Revision, kind string, data []byte, kept boo
 	c.addCall(max(record.seq, record.asked))
 	failed := isFailure(kind, &record, data) && !(kept && c.open.forgotten[at])
 	done := outcomes[kind] && kind != workflows.KindStepFailed && !isFailure(kind, &record, data)
-	c.cutsFinished = c.cutsFinished || done && !kept
 	switch {
 	case kept && failed:
 		c.keptErrors = append(c.keptErrors, textIn(member(data, "error").raw, "message"))
@@ -217,15 +215,14 @@ func (c *cutCheck) checkUndone() error {
 	// If the reset keeps the error with which the run has ended, the run will probably end so again.
 	message := textIn(member(c.end, "error").raw, "message")
 	endsAgain := !c.reaction && slices.ContainsFunc(c.keptErrors, func(kept string) bool { return kept != "" && strings.Contains(message, kept) })
-	// Only the end that the code makes records a compensation. A run that is stuck or was stopped may be amid one.
+	// Only the end that the code makes records a compensation. Until then, the worker's report tells of it.
 	owed, err := parseUnfinished(c.v.Get(machineName, numberKey(kindUnfinished, c.r.number)))
-	stuck := c.end == nil && (c.r.status != statusRunning || c.r.marked(markFailing) || c.r.is(flagBlocked))
 	switch {
 	case compensated && !endsAgain:
 		c.plan.refusal = c.need(workflows.RiskUndone, c.r, why, c.r.id, c.finished, "a compensation")
 	case c.reaction:
 		c.risk(workflows.RiskUndone, c.r, why, c.r.id, c.finished, "the work after "+c.stop)
-	case compensated, stuck && c.cutsFinished && len(owed.only(unfinished.CompensationOwed)) > 0:
+	case compensated, len(owed.only(unfinished.Compensating)) > 0:
 		c.risk(workflows.RiskUndone, c.r, why, c.r.id, c.finished, "a compensation")
 	}
 	return err

@@ -160,12 +160,13 @@ func (w *work) countUnreadFailure(r *run, e *entry) error {
 func (w *work) passUnfinished(r, next *run, retry bool) error {
 	list, err := w.unfinishedOf(r)
 	hadEnded := next.first == next.number
+	keepsDebts := hadEnded || next.events == 1 || len(list.only(unfinished.Compensating)) > 0
 	var stays, moves unfinishedWork
 	for _, u := range list {
 		switch {
 		case retry:
 			moves = append(moves, u)
-		case u.Kind == unfinished.CompensationFailed, u.Kind == unfinished.CallDropped, u.Kind == unfinished.CompensationOwed && hadEnded:
+		case u.Kind == unfinished.CompensationFailed, u.Kind == unfinished.CallDropped, u.Kind == unfinished.CompensationOwed && keepsDebts:
 			stays = append(stays, u)
 		case u.Kind != unfinished.CauseCompensated || next.events > 1: // else all work gets new effect ids
 			moves = append(moves, u)

@@ -106,11 +106,21 @@ func TestATerminatedChildThatOwesARefundIsUnresolved(t *testing.T) {
 	o.must(o.owingAdvance("child"))
 	o.expectCounts("[{order unfinished 1 0}]") // the new run would refund only its own charge
 	o.must(&edriv1.Op{Op: &edriv1.Op_DismissRun{DismissRun: &edriv1.DismissRun{Id: "child", Number: owing}}})
-	o.must(resetRun("child", 0, 1))
 	o.expectCounts("[]")
-	o.must(terminateRun("child", "before its first advance"))
+	o.must(resetRun("child", 0, 1)) // an open run that starts over keeps its debt too
 	o.expectCounts("[{order unfinished 1 0}]")
-	o.must(dismissRun("child"))
+}
+
+func TestAResetThatKeepsTheChargeTakesItsRefundAlong(t *testing.T) {
+	t.Parallel()
+	o := setupKeptFailures(t)
+	o.begin(&edriv1.StartRun{Id: "ann", Type: "order"})
+	o.must(o.owingAdvance("ann", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge"}`)))
+	o.must(resetRun("ann", 0, 2))
+	o.expectCounts("[]")
+	o.must(terminateRun("ann", "before its first advance"))
+	o.expectCounts("[{order unfinished 1 0}]")
+	o.must(dismissRun("ann"))
 	o.expectCounts("[]")
 }
 

@@ -8,6 +8,8 @@ const (
 	CompensationOwed = "compensation_owed"
 	// CompensationFailed is a compensation that has returned an error.
 	CompensationFailed = "compensation_failed"
+	// Compensating says that the compensations have begun work, and that the run has not ended since.
+	Compensating = "compensating"
 	// ChildFailureUnread is a child that has failed or timed out, and whose error the code has not read.
 	ChildFailureUnread = "child_failure_unread"
 	// ChildNotAwaited is a child that no code has waited for, and that the run's success has terminated.

@@ -106,3 +106,36 @@ func TestARetryKeepsTheRecordedIDOfAStoppedChildsFirstStep(t *testing.T) {
 		w.do(act{verb: retry})
 	})
 }
+
+// leavesOrder checks that a repair does not replace the order's run.
+func (w *world) leavesOrder(repair func()) {
+	before := w.lastRun(w.program.parts[0])
+	repair()
+	w.pass(time.Second)
+	if after := w.lastRun(w.program.parts[0]); after.Number != before.Number {
+		w.breach(bookedTwice, before.flow, "%v has replaced %v without a question", after, before)
+	}
+}
+
+func TestABulkRetryDoesNotStartOverBesideALiveSpawn(t *testing.T) {
+	playScript(t, func(g *generator) []*part {
+		wait := g.part(sleep)
+		wait.takes = 2 * time.Minute
+		return []*part{g.part(spawn, wait, g.part(wire)), g.part(book), g.failing(charge)}
+	}, func(w *world) {
+		w.pass(time.Minute)
+		w.leavesOrder(func() { w.do(act{verb: retryAll, consent: consent{accept: workflows.RiskRepeat, strict: true}}) })
+	})
+}
+
+func TestAResetAmidOrAfterARefundHasTheRiskUndone(t *testing.T) {
+	for _, after := range []time.Duration{7 * time.Second, time.Minute} {
+		t.Run(after.String(), func(t *testing.T) {
+			playScript(t, func(g *generator) []*part { return []*part{g.part(book), g.part(fail)} }, func(w *world) {
+				w.pass(after)
+				r := w.lastRun(w.program.parts[0])
+				w.leavesOrder(func() { w.log("reset: %v", w.resetTo(r, r.events(workflows.KindStepCompleted)[0], noRisks)) })
+			})
+		})
+	}
+}

@@ -1,0 +1,40 @@
+package workflows
+
+import "slices"
+
+// A run that fails with an expected error is not listed. That must not hide the failure of a parallel step,
+// such as a charge whose answer was lost.
+
+// failedSteps places the last failures of a run's steps among its calls. 0 stands for none.
+type failedSteps struct {
+	expected uint64 // the number of the last step that has failed with an expected error
+	other    uint64 // the number of the run's last call when a step failed in another way
+}
+
+func (m *machine) expects(err *Error) bool {
+	return slices.Contains(m.def.options.ExpectedErrors, err.Type)
+}
+
+// noteStepError is called when a step ends with an error.
+func (m *machine) noteStepError(o *op, err error) {
+	switch {
+	case len(m.def.options.ExpectedErrors) == 0:
+	case m.expects(toError(err)):
+		m.unfinished.steps.expected = o.seq
+	case toError(err).Type != ErrorCanceled || o.hasFailedAttempt():
+		m.unfinished.steps.other = m.seq
+	}
+}
+
+// hasOtherFailure reports whether a step still fails, or has failed since the code called the step with the expected error.
+func (m *machine) hasOtherFailure() bool {
+	for _, o := range m.ops {
+		if o.kind == opStep && o.hasFailedAttempt() {
+			return true
+		}
+	}
+	steps := m.unfinished.steps
+	return steps.expected != 0 && steps.other >= steps.expected
+}
+
+func (o *op) hasFailedAttempt() bool { return o.state == opBackoff || o.attempt > 1 }
