@@ -199,7 +199,7 @@ to keep any finished work.` + singleRiskHelp,
 			ctx = repeats.patient(ctx)
 			point := to
 			point.Reason = reason
-			choice, err := repeats.choose(ctx, func(workflows.Risks) (client.RepairPreview, error) {
+			choice, err := repeats.choose(ctx, run, func(workflows.Risks) (client.RepairPreview, error) {
 				return explain.OrAllWork(c.PreviewReset(ctx, run, point))
 			})
 			if err != nil {

@@ -99,7 +99,7 @@ func retryRun(ctx context.Context, c *client.Client, run client.RunID, with clie
 			return explain.OrAllWork(c.PreviewRetry(ctx, run, with))
 		}
 	}
-	choice, err := repeats.choose(ctx, preview)
+	choice, err := repeats.choose(ctx, run, preview)
 	if err != nil {
 		return "", err
 	}

@@ -81,7 +81,7 @@ type riskChoice struct {
 }
 
 // choose previews a repair, and asks the person or skips the run if it has a risk.
-func (f *riskFlags) choose(ctx context.Context, preview explain.Previewer) (c riskChoice, err error) {
+func (f *riskFlags) choose(ctx context.Context, run client.RunID, preview explain.Previewer) (c riskChoice, err error) {
 	many, asks := f.many(), f.asks()
 	c = riskChoice{accept: f.accept, strict: f.strict}
 	if asks || many {
@@ -92,9 +92,10 @@ func (f *riskFlags) choose(ctx context.Context, preview explain.Previewer) (c ri
 	if err != nil || f.dryRun {
 		return c, err
 	}
+	c.accept |= f.meantByFilter(run, c.preview.Risks)
 	// A risk that comes after the preview must not slip through.
 	c.strict = c.strict || (many || asks) && c.preview.ChecksRisks
-	switch left, kinds := c.preview.Unaccepted(f.accept | f.implied); {
+	switch left, kinds := c.preview.Unaccepted(c.accept | f.implied); {
 	case kinds == 0, len(c.preview.Undecided) > 0: // the repair's refusal names that work
 	case many:
 		err = explain.SkipForRisks(left)
