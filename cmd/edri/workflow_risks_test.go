@@ -51,3 +51,13 @@ func TestOnlyAYesTakesARisk(t *testing.T) {
 		}
 	}
 }
+
+func TestRetryAllSaysWhyItLeavesARunThatTimedOut(t *testing.T) {
+	slow.Test(t)
+	r, bank := newRestorable(t), payrollBank{booked: map[string]string{}, stop: func() {}}
+	bank.deploy(r, "pay:ann", losesAnswerFor(""))
+	r.says(exitOK, "workflow start payroll --wait")
+	bank.stop()
+	r.says(6, "workflow start payroll --run-timeout 1s --wait")
+	r.awaits(exitOK, "workflow retry-all payroll", "1 run has timed out")
+}

@@ -72,7 +72,7 @@ func (ch runChange) askBulk(v *visit, b workflows.BulkRepair, after string) (dia
 		}
 		for _, left := range explain.WhyLeft(v.ctx, v.client, p) {
 			if left.Kind != 0 {
-				d.askRisk(left.Kind, left.Text)
+				d.askRisk(left.Kind, sentence(left.Why)+".")
 			}
 		}
 	}

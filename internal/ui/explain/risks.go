@@ -78,6 +78,7 @@ var RiskMeaning = map[workflows.Risks]string{
 type LeftRuns struct {
 	Kind workflows.Risks // 0: accepting a risk does not help
 	Text string
+	Why  string // the part of Text that says what could happen
 }
 
 // WhyLeft asks the cluster about one example of each kind. A bulk repair keeps no texts, so an erasure need not reach it.
@@ -89,8 +90,9 @@ func WhyLeft(ctx context.Context, c *client.Client, p workflows.BulkProgress) (l
 		if alike, _ := (^kind).Left(preview.Risks); len(alike) > 0 {
 			why = alike[0].Why
 		}
-		list = append(list, LeftRuns{kind, fmt.Sprintf("%s skipped for the risk %s: %s.", event.FormatCount(skipped.Runs, "run was", "runs were"), kind, why)})
+		list = append(list, LeftRuns{kind, fmt.Sprintf("%s skipped for the risk %s: %s.", event.FormatCount(skipped.Runs, "run was", "runs were"), kind, why), why})
 	}
+	list = append(list, leftUncovered(ctx, c, p)...)
 	if p.RefusedID == "" || p.Dismiss {
 		return list
 	}
@@ -105,10 +107,29 @@ func WhyLeft(ctx context.Context, c *client.Client, p workflows.BulkProgress) (l
 		why = event.AsError(err).Message
 	case len(preview.Undecided) > 0:
 		why = preview.Undecided[0].Why
-	case len(list) == 0 && len(preview.Risks) > 0: // the cluster's feature level allows no counts
+	case p.Skipped.Risks() == 0 && len(preview.Risks) > 0: // the cluster's feature level allows no counts
 		why = preview.Risks[0].Why
 	default:
 		return list
 	}
 	return append(list, LeftRuns{Text: fmt.Sprintf("Run %s needs a repair of its own: %s.", p.RefusedID, strings.TrimSuffix(why, "."))})
+}
+
+// leftUncovered counts the unresolved runs for which a bulk retry has nothing to try again.
+func leftUncovered(ctx context.Context, c *client.Client, p workflows.BulkProgress) []LeftRuns {
+	if p.Dismiss {
+		return nil
+	}
+	failures, _ := c.Failures(ctx, p.Workflow) // without them, only this explanation is missing
+	var runs uint64
+	for _, g := range failures.Groups {
+		if !p.Covers(g.State) && (p.Group == "" || p.Group == g.ID) {
+			runs += g.Runs
+		}
+	}
+	if runs == 0 {
+		return nil
+	}
+	const why = " timed out or ended with unfinished work, which a retry cannot repair. Check that work, then reset or dismiss."
+	return []LeftRuns{{Text: event.FormatCount(runs, "run has", "runs have") + why}}
 }
