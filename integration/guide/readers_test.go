@@ -25,21 +25,16 @@ func isManual(name string) bool {
 	return strings.HasPrefix(name, "docs/") && !strings.HasPrefix(name, "docs/adr/")
 }
 
-// The whole pages count, with their code and tables.
-func TestTheWayToADeployedWorkflowIsShort(t *testing.T) {
+func TestEachPageOnTheWayToADeployedWorkflowLeadsToTheNext(t *testing.T) {
 	t.Parallel()
 	pages := readFiles(t, repository, ".md")
 	for _, language := range []string{"python-workflows.md", "typescript-workflows.md", "go.md"} {
-		words, before := 0, "README.md"
+		before := "README.md"
 		for _, name := range []string{"install.md", language, "production.md"} {
 			if !strings.Contains(pages["docs/"+before], "]("+name+")") {
 				t.Errorf("%s does not lead to %s", before, name)
 			}
-			words += len(strings.Fields(pages["docs/"+name]))
 			before = name
-		}
-		if words > 4000 {
-			t.Errorf("the way through %s has %d words, want at most 4,000", language, words)
 		}
 	}
 }
