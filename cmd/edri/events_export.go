@@ -44,19 +44,24 @@ type exportFlags struct {
 	filterFlags
 	filters *pflag.FlagSet // the flags of filterFlags
 	format  string
+	repair  bool
 	config  export.Config
 }
 
 func (a *app) exportCommand() *cobra.Command {
 	f := exportFlags{filters: pflag.NewFlagSet("filters", pflag.ContinueOnError)}
-	cmd := &cobra.Command{
+	var cmd *cobra.Command
+	cmd = &cobra.Command{
 		Use:   "export DEST",
 		Short: "Write events as Parquet files to a folder or a bucket",
-		Long:  exportHelp,
+		Long:  exportHelp + exportRepairHelp,
 		Example: `  edri events export lake --type-prefix order.
   edri events export s3://lake/events --format parquet --follow`,
 		Args: cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
+			if f.repair {
+				return a.repairExport(ctx, cmd, args[0])
+			}
 			cfg, err := f.exportConfig(a.flags.Changed("every"))
 			if err != nil {
 				return err
@@ -79,6 +84,7 @@ func (a *app) exportCommand() *cobra.Command {
 	flags.BoolVar(&f.config.Follow, "follow", false, "go on with new events until interrupted")
 	durationVar(flags, &f.config.Every, "every", export.DefaultEvery, "with --follow, end a file after this time")
 	flags.BoolVar(&f.config.AllowGaps, "allow-gaps", false, "only warn of events that were deleted before their export")
+	flags.BoolVar(&f.repair, "repair", false, "only repair the files that earlier releases have written to DEST")
 	return cmd
 }
 

@@ -29,5 +29,11 @@
 // A new export begins with the events that are left. Later, a read that may lack deleted events is a gap.
 // An erasure does not reach the files.
 //
+// # Files have no page index
+//
+// The library always writes a page index. For a column without bounds, that index says that all values are
+// empty, and Spark then skips the pages. It also cuts long bounds within a character. So each file loses
+// its page index before the upload, and Repair does the same for older files. Row groups keep their statistics.
+//
 // One goroutine does all the work. It keeps one row group in memory.
 package export

@@ -49,13 +49,21 @@ type spool struct {
 	size             int64 // of the file, with an estimate of the open row group
 }
 
-func newSpool() (*spool, error) {
+func unnamedFile() (*os.File, error) {
 	local, err := os.CreateTemp("", "edri-export-")
 	if err != nil {
 		return nil, fmt.Errorf("create a temporary file (TMPDIR says where): %w", err)
 	}
 	if err := os.Remove(local.Name()); err != nil {
 		return nil, errors.Join(err, local.Close())
+	}
+	return local, nil
+}
+
+func newSpool() (*spool, error) {
+	local, err := unnamedFile()
+	if err != nil {
+		return nil, err
 	}
 	writer := parquet.NewGenericWriter[columns](local, parquet.Compression(&parquet.Zstd),
 		// Statistics would repeat whole values, without compression.
@@ -102,7 +110,11 @@ func (s *spool) finish() (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return info.Size(), nil
+	end, err := endWithoutPageIndex(s.local, info.Size())
+	if err != nil || end.footer == nil {
+		return info.Size(), err
+	}
+	return end.writeTo(s.local)
 }
 
 func dayOf(t time.Time) time.Time { return t.UTC().Truncate(24 * time.Hour) }

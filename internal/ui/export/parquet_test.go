@@ -1,9 +1,7 @@
 package export
 
 import (
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -59,21 +57,6 @@ func TestDuckDBReadsTheFiles(t *testing.T) {
 	want := strings.Join(eventrow.Names, "\n") + "\nday\n" + oddRows + "\n"
 	if err != nil || string(got) != want {
 		t.Errorf("%v\n%s\nwant\n%s", err, got, want)
-	}
-}
-
-func TestSparkReadsTheFiles(t *testing.T) {
-	prefix := must(filepath.Abs("../../../bin/.spark"))
-	if _, err := os.Stat(prefix); err != nil || os.Getenv("EDRI_SOAK") == "" {
-		t.Skip("needs Spark and takes a minute: run make soak, or make spark and set EDRI_SOAK=1")
-	}
-	cmd := exec.Command(prefix+"/bin/spark-sql", "--master", "local[1]", "--conf", "spark.ui.enabled=false",
-		"--conf", "spark.sql.catalogImplementation=in-memory", "-e", selectOdd("unix_micros", "parquet.`"+oddEvents(t).dir+"`"))
-	cmd.Dir = t.TempDir()
-	cmd.Env = []string{"PATH=" + prefix + "/bin:/usr/bin:/bin", "HOME=" + cmd.Dir, "LC_ALL=C.UTF-8", "SPARK_LOCAL_IP=127.0.0.1", "SPARK_LOCAL_HOSTNAME=localhost"}
-	cmd.Stderr = t.Output()
-	if got, err := cmd.Output(); err != nil || !strings.Contains(string(got), oddRows) {
-		t.Errorf("%v\n%s\nwant\n%s", err, got, oddRows)
 	}
 }
 

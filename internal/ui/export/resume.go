@@ -182,6 +182,7 @@ func (r *run) tidy(ctx context.Context, list []objects.Object) error {
 			}
 		}
 	}
+	r.warnOfPageIndex(ctx, list)
 	if files < r.state.Files {
 		r.Warn(fmt.Sprintf("the destination has only %d of %s; to get the events of deleted files again, export to an empty destination",
 			files, event.FormatCount(r.state.Files, "exported file")))

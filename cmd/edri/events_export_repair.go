@@ -1,0 +1,49 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/export"
+)
+
+const exportRepairHelp = `
+
+--repair exports nothing and needs no cluster. It removes the wrong page index from the
+files of earlier releases, with which filters in Spark miss rows. Names and rows stay.
+After a kill, run it again.`
+
+func (a *app) repairExport(ctx context.Context, cmd *cobra.Command, place string) (err error) {
+	cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
+		if flag.Changed && flag.Name != "repair" {
+			err = usagef("--repair exports nothing, so it does not take --%s", flag.Name)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	store, err := openDestination(place)
+	if err != nil {
+		return err
+	}
+	var done struct {
+		Files    int `json:"files"`
+		Repaired int `json:"repaired"`
+	}
+	done.Files, err = export.Repair(ctx, store, func(name string, err error) {
+		if err != nil {
+			a.warn([]string{fmt.Sprintf("%s: %v", name, err)})
+			return
+		}
+		done.Repaired++
+		a.note("repaired " + printable(name))
+	})
+	if err != nil {
+		return err
+	}
+	return a.writeDone(done, "checked %s, repaired %d", event.FormatCount(done.Files, "file"), done.Repaired)
+}
