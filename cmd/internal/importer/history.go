@@ -26,6 +26,8 @@ import (
 type history struct {
 	cluster historian
 	note    func(format string, args ...any)
+	// anyTime: the input's times say nothing of commits. A table's may be the dates of bookings.
+	anyTime bool
 
 	asked       bool // the cluster has told the next four fields
 	checked     bool // the cluster holds commits to the invariant
@@ -190,7 +192,7 @@ func (h *history) cover(ctx context.Context, e *event.Event) error {
 		source = ""
 	}
 	since := time.Time{}
-	if e.Time.Before(time.Now()) && !e.Time.IsZero() {
+	if e.Time.Before(time.Now()) && !e.Time.IsZero() && !h.anyTime {
 		since = e.Time.Add(-early)
 	}
 	had, ok := h.since[source]

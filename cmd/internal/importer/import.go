@@ -159,7 +159,7 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 	sd := &sender{
 		open: o.open, in: u, strict: im.cfg.Strict, report: bad.add, meter: &im.meter,
 		times:   addedTimes{off: im.cfg.KeepTimes, note: im.cfg.Note},
-		history: &history{cluster: o.client, note: im.cfg.Note},
+		history: &history{cluster: o.client, note: im.cfg.Note, anyTime: im.table != nil},
 	}
 	sd.total.unit = unit
 	_, sd.twins = u.(*parquetUnits)

@@ -142,3 +142,14 @@ func TestAnInputWithTheNewestEventsFirstNeedsFewReads(t *testing.T) {
 		t.Errorf("%d reads", len(reads))
 	}
 }
+
+func TestARowIsFoundThoughItWasImportedLongBeforeItsTime(t *testing.T) {
+	t.Parallel()
+	f, booked := &fakeHistory{window: 1}, time.Unix(0, 0).AddDate(1, 0, 0)
+	f.append("/s", "1", booked)
+	f.append("/s", "2", booked)
+	h := &history{cluster: f, anyTime: true}
+	if found := must(h.find(t.Context(), []line{lineOf("/s", "1", booked)})); !found[0].Duplicate {
+		t.Errorf("found %v", found)
+	}
+}
