@@ -102,9 +102,11 @@ func (s *statement) readPart(p part, emit func(event.Recorded) bool) error {
 }
 
 // readUntilGap returns a reason if the node ends the read because its next position is deleted.
-func (s *statement) readUntilGap(p part, emit func(event.Recorded) bool) (reason string, _ error) {
+func (s *statement) readUntilGap(p part, emit func(event.Recorded) bool) (reason string, failure error) {
 	r := s.db.client.OpenRead(s.ctx, p.Query)
 	defer r.Close()
+	ended := s.watchWhere(p.Query, r)
+	defer func() { ended(failure == nil) }()
 	var warning string
 	r.OnWarning(func(text string) { warning = text })
 	for more := true; more; warning = "" {

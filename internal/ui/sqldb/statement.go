@@ -58,6 +58,8 @@ type statement struct {
 	resumes bool
 	// unfinished counts the reads with a lower bound that have not reached :last.
 	unfinished int
+
+	searches []*search
 }
 
 // execute runs one statement of a script.
@@ -77,6 +79,7 @@ func (db *DB) execute(ctx context.Context, script string, words tokens, out Outp
 	if err := s.run(out); err != nil {
 		return s.explain(err)
 	}
+	s.warnOfWheres()
 	s.warnOfPaths()
 	return nil
 }
