@@ -111,7 +111,8 @@ func (c *Cache) operandsOf(f *found) []operand {
 	default:
 		before := len(c.operands)
 		for _, v := range f.values {
-			c.operands = append(c.operands, operandOf(v))
+			c.operands = append(c.operands, operand{value: v})
+			c.operands[len(c.operands)-1].meant = meaningOf(v) // in place, which is faster
 		}
 		f.operands = c.operands[before:]
 	}

@@ -68,12 +68,12 @@ func (c *condition) hasInstant(o operand) bool {
 }
 
 func (c *condition) orderAny(list []operand, e evaluation) (holdsForAny bool, first doubt) {
-	want := c.bound
+	want := &c.bound
 	if c.beforeStamp {
-		want.meant = timeValue(time.Unix(0, e.stamp).Add(-c.age))
+		want = &operand{want.value, timeValue(time.Unix(0, e.stamp).Add(-c.age))}
 	}
 	for i := range list {
-		holds, d := c.order(&list[i], &want, e.strict)
+		holds, d := c.order(&list[i], want, e.strict)
 		if holds && d == noDoubt {
 			return true, noDoubt
 		}
@@ -85,6 +85,9 @@ func (c *condition) orderAny(list []operand, e evaluation) (holdsForAny bool, fi
 
 func (c *condition) order(have, want *operand, strict bool) (bool, doubt) {
 	sameType := have.kind == want.kind
+	if !strict && have.meant.kind == want.meant.kind && (!sameType || want.meant.kind != kindNumber) {
+		return c.op.Accepts(compare(have.meant, want.meant)), noDoubt
+	}
 	asWritten := sameType && c.op.Accepts(compare(have.value, want.value))
 	if have.meant.kind != want.meant.kind {
 		switch {
@@ -95,16 +98,13 @@ func (c *condition) order(have, want *operand, strict bool) (bool, doubt) {
 		}
 		return asWritten, noDoubt
 	}
-	asMeant := c.op.Accepts(compare(have.meant, want.meant))
 	switch {
-	case sameType && asWritten == asMeant:
+	case sameType && asWritten == c.op.Accepts(compare(have.meant, want.meant)):
 		return asWritten, noDoubt
 	case sameType && want.meant.kind == kindNumber:
 		return asWritten, numbersAsText
-	case strict:
-		return asWritten, needsConversion
 	}
-	return asMeant, noDoubt
+	return asWritten, needsConversion
 }
 
 // beginsWithYear recognizes a bound such as "2026-03", whose bytes have the order of times.

@@ -12,17 +12,19 @@ type operand struct {
 	meant value
 }
 
-func operandOf(v value) operand {
+func operandOf(v value) operand { return operand{v, meaningOf(v)} }
+
+func meaningOf(v value) value {
 	if v.kind != kindText {
-		return operand{v, v}
-	}
-	if isDecimal(v.text) {
-		return operand{v, numberOf(v.text)}
+		return v
 	}
 	if at, ok := readTime(v.text); ok {
-		return operand{v, timeValue(at)}
+		return timeValue(at)
 	}
-	return operand{v, v}
+	if isDecimal(v.text) {
+		return numberOf(v.text)
+	}
+	return v
 }
 
 func timeValue(t time.Time) value {

@@ -52,10 +52,17 @@ func (w *Where) NewFindings() (f Findings) {
 
 // Skips is Excludes for a search with findings. It skips no event that may have an unseen path.
 func (f *Findings) Skips(w *Where, encoded []byte, cache *Cache) bool {
-	if f.events < thoroughEvents || !w.Excludes(encoded, cache) {
+	if f.events < thoroughEvents || w == nil || len(w.needle) == 0 {
 		return false
 	}
-	for rest := f.unseen; rest != 0; rest &= rest - 1 {
+	required := w.needle
+	if f.unseen&(1<<w.needleField) != 0 { // an event without that path cannot match either
+		required = w.fields[w.needleField].trace
+	}
+	if !lacks(encoded, required, cache) {
+		return false
+	}
+	for rest := f.unseen &^ (1 << w.needleField); rest != 0; rest &= rest - 1 {
 		if bytes.Contains(encoded, w.fields[bits.TrailingZeros64(rest)].trace) {
 			return false
 		}

@@ -10,7 +10,7 @@ func readTime(b []byte) (time.Time, bool) {
 	if len(b) < len(time.DateOnly) || b[4] != '-' || b[7] != '-' {
 		return time.Time{}, false
 	}
-	r := timeReader{rest: b}
+	r := timeReader{text: b}
 	year := r.pair(99)*100 + r.pair(99)
 	r.skip('-')
 	month := r.pair(12)
@@ -23,32 +23,35 @@ func readTime(b []byte) (time.Time, bool) {
 	if r.skip('T') || r.skip(' ') || r.skip('t') {
 		at = at.Add(r.clock() - r.zone())
 	}
-	return at, !r.failed && len(r.rest) == 0
+	return at, !r.failed && r.at == len(b)
 }
 
 type timeReader struct {
-	rest   []byte
+	text   []byte
+	at     int
 	failed bool
 }
 
 // skip moves past c, if c is next.
 func (r *timeReader) skip(c byte) bool {
-	if byteAt(r.rest, 0) != c {
+	if byteAt(r.text, r.at) != c {
 		return false
 	}
-	r.rest = r.rest[1:]
+	r.at++
 	return true
 }
 
 // pair reads a number of two digits.
 func (r *timeReader) pair(most int) int {
-	tens, ones := int(byteAt(r.rest, 0)-'0'), int(byteAt(r.rest, 1)-'0')
-	if ones > 9 || tens*10+ones > most {
-		r.failed = true
-		return 0
+	r.at += 2
+	if r.at <= len(r.text) {
+		ones := int(r.text[r.at-1] - '0')
+		if n := int(r.text[r.at-2]-'0')*10 + ones; ones <= 9 && n <= most {
+			return n
+		}
 	}
-	r.rest = r.rest[2:]
-	return tens*10 + ones
+	r.failed = true
+	return 0
 }
 
 func (r *timeReader) clock() time.Duration {
@@ -64,9 +67,9 @@ func (r *timeReader) clock() time.Duration {
 	if !r.skip('.') {
 		return d
 	}
-	for unit := time.Second / 10; byteAt(r.rest, 0)-'0' <= 9; unit /= 10 {
-		d += unit * time.Duration(r.rest[0]-'0')
-		r.rest = r.rest[1:]
+	for unit := time.Second / 10; byteAt(r.text, r.at)-'0' <= 9; unit /= 10 {
+		d += unit * time.Duration(r.text[r.at]-'0')
+		r.at++
 	}
 	return d
 }
@@ -84,7 +87,7 @@ func (r *timeReader) zone() time.Duration {
 		return 0
 	}
 	minutes := r.pair(23) * 60
-	if r.skip(':') || len(r.rest) > 0 {
+	if r.skip(':') || r.at < len(r.text) {
 		minutes += r.pair(59)
 	}
 	return time.Duration(minutes) * unit

@@ -8,12 +8,13 @@ import (
 
 // Where is a filter on events. A nil *Where selects every event.
 type Where struct {
-	root     *condition
-	fields   []field // each once, in the order of the text
-	relative bool
-	converts bool
-	strict   bool
-	needle   []byte // see Excludes
+	root        *condition
+	fields      []field // each once, in the order of the text
+	relative    bool
+	converts    bool
+	strict      bool
+	needle      []byte // see Excludes
+	needleField int
 }
 
 // IsRelative reports whether the filter has a time that counts back, such as "1d".

@@ -31,7 +31,9 @@ func ParseWhere(text string, now time.Time) (*Where, error) {
 			c.kinds = b.equalKinds[c.field.key]
 		}
 	}
-	return &Where{root: root, fields: b.fields, relative: b.relative, converts: b.converts, needle: root.needle()}, nil
+	w := &Where{root: root, fields: b.fields, relative: b.relative, converts: b.converts}
+	w.needle, w.needleField = root.needle()
+	return w, nil
 }
 
 type whereBuilder struct {
@@ -109,7 +111,7 @@ func (b *whereBuilder) addEqual(c *condition) {
 	b.equals = append(b.equals, c)
 	b.equalKinds[c.field.key] |= c.kinds
 	for _, v := range c.values {
-		if meant := operandOf(v).meant; meant.kind == kindTime {
+		if meant := meaningOf(v); meant.kind == kindTime {
 			c.instants = append(c.instants, meant)
 		}
 	}
