@@ -94,7 +94,7 @@ func readEvents(s *statement, chosen selection) iter.Seq2[event.Recorded, error]
 func (s *statement) newEventRead(chosen selection) (eventRead, error) {
 	last := s.db.last
 	r := eventRead{Query: client.Query{Where: chosen.filter, Reverse: chosen.reverse, To: last, MinPosition: last, Epoch: s.db.epoch}}
-	if _, err := filter.ParseWhere(chosen.filter, time.Now()); err != nil {
+	if err := s.addSearch(chosen.filter); err != nil {
 		return r, err
 	}
 	for _, c := range chosen.conditions {

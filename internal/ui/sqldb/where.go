@@ -1,7 +1,6 @@
 package sqldb
 
 import (
-	"slices"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -22,20 +21,32 @@ type search struct {
 	warnings []string // the node's, about one read
 }
 
+// addSearch checks a where that the user has written. Only such a where gets warnings.
+func (s *statement) addSearch(text string) error {
+	where, err := filter.ParseWhere(text, time.Now())
+	if where != nil && s.searchOf(text) == nil && len(s.searches) < maxSearches {
+		s.searches = append(s.searches, &search{text: text, where: where, findings: where.NewFindings()})
+	}
+	return err
+}
+
+func (s *statement) searchOf(text string) *search {
+	for _, known := range s.searches {
+		if known.text == text {
+			return known
+		}
+	}
+	return nil
+}
+
 // watchWhere collects the findings of a read. Call ended before the reader is closed.
 func (s *statement) watchWhere(q client.Query, r *client.Reader) (ended func(whole bool)) {
-	i := slices.IndexFunc(s.searches, func(known *search) bool { return known.text == q.Where })
+	watched := s.searchOf(q.Where)
 	isProbe := q.Limit != 0
-	if q.Where == "" || isProbe || i < 0 && len(s.searches) == maxSearches {
+	if watched == nil || isProbe {
 		r.OnWhereWarnings(func([]string) {})
 		return func(bool) {}
 	}
-	if i < 0 {
-		where, _ := filter.ParseWhere(q.Where, time.Now()) // newEventRead has checked it
-		i = len(s.searches)
-		s.searches = append(s.searches, &search{text: q.Where, where: where, findings: where.NewFindings()})
-	}
-	watched := s.searches[i]
 	r.OnWhereWarnings(func(warnings []string) { watched.warnings = warnings })
 	return func(whole bool) {
 		findings, _ := watched.where.FindingsAt(r.Cursor()) // the findings of a newer node may be unreadable
@@ -49,9 +60,10 @@ func (s *statement) warnOfWheres() {
 	if s.db.cfg.Warn == nil {
 		return
 	}
+	continues := s.unseen > 0 // a read model's earlier events may have had the paths
 	for _, watched := range s.searches {
-		if watched.reads > 1 || watched.warnings == nil {
-			watched.warnings = watched.where.Warnings(&watched.findings, !watched.stopped, s.encodedEvent)
+		if watched.reads > 1 || watched.warnings == nil || continues {
+			watched.warnings = watched.where.Warnings(&watched.findings, !watched.stopped && !continues, s.encodedEvent)
 		}
 		for _, warning := range watched.warnings {
 			s.db.cfg.Warn(warning)
