@@ -12,9 +12,9 @@ import (
 func guideSites(t *testing.T, f fragments) {
 	routes := func(name string) string { return strings.TrimPrefix(f.take(t, name), "# site.yaml\nroutes:\n") }
 	files := map[string]string{
-		"site.yaml":          "routes:\n  GET /order: {page: order.html, with: {order: key desk/order}}\n" + routes("Paging: yaml") + routes("JSON reads: yaml"),
-		"pages/tickets.html": f.take(t, "Paging: html"),
-		"pages/order.html":   f.take(t, "Functions: html"),
+		"site.yaml":          "routes:\n  GET /order: {page: order.html, with: {order: key desk/order}}\n" + routes("Pagination: yaml") + routes("JSON reads: yaml"),
+		"pages/tickets.html": f.take(t, "Pagination: html"),
+		"pages/order.html":   f.take(t, "Template functions: html"),
 	}
 	guideNotes(t, f)
 	guideLogin(t, f)
@@ -44,9 +44,9 @@ func guideSites(t *testing.T, f fragments) {
 func guideNotes(t *testing.T, f fragments) {
 	files := map[string]string{
 		"site.yaml": f.take(t, "Error pages: yaml") + f.take(t, "Field errors: yaml") +
-			strings.TrimPrefix(f.take(t, "Messages: yaml"), "# site.yaml\nroutes:\n") + "  GET /notes: {page: notes.html}\n",
+			strings.TrimPrefix(f.take(t, "Flash messages: yaml"), "# site.yaml\nroutes:\n") + "  GET /notes: {page: notes.html}\n",
 		"types.yaml":         "set: s\ntypes: {note.written: {data: {required: [by], properties: {by: {}, zip: {type: string, pattern: '^[0-9]{5}$'}, text: {type: string, maxLength: 3}}}}}",
-		"pages/notes.html":   f.take(t, "Messages: html"),
+		"pages/notes.html":   f.take(t, "Flash messages: html"),
 		"pages/missing.html": "Nothing here",
 		"pages/error.html":   f.take(t, "Error pages: html"),
 	}

@@ -27,11 +27,11 @@ func TestFragmentsOfTheSocketsGuideWork(t *testing.T) {
 		t.Fatal(err)
 	}
 	routes := "routes:\n"
-	for _, chapter := range []string{"Sockets", "Uploads", "Tunnels"} {
+	for _, chapter := range []string{"WebSockets", "Uploads", "Tunnels"} {
 		routes += strings.TrimPrefix(f.take(t, chapter+": yaml"), "# site.yaml\nroutes:\n")
 	}
 	g := s.another(t, siteOf(t, map[string]string{"site.yaml": routes, "types.yaml": string(types)}), gateway.Options{})
-	socket, messages := f.take(t, "Sockets: js"), f.take(t, "Sockets: json")
+	socket, messages := f.take(t, "WebSockets: js"), f.take(t, "WebSockets: json")
 	commands, data := f.take(t, "Uploads: sh"), f.take(t, "Uploads: json")
 	chat := f.take(t, "Tunnels: js")
 	for name := range f {

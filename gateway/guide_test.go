@@ -66,14 +66,14 @@ func TestFragmentsOfTheGuideWork(t *testing.T) {
 	f, s := readFragments(t, "gateway.md", "sh", "nginx"), openShop(t)
 	orders := &shop{cluster: s.cluster}
 	orders.url, _ = openGateway(t, s.cluster, siteOf(t, map[string]string{
-		"site.yaml":         f.take(t, "Routes: yaml") + f.take(t, "Other origins: yaml") + f.take(t, "Buckets: yaml"),
-		"pages/orders.html": f.take(t, "Fields: html") + "{{range .orders}}<li>{{.Key}}{{end}}",
+		"site.yaml":         f.take(t, "Routes: yaml") + f.take(t, "CORS and CSRF protection: yaml") + f.take(t, "Buckets: yaml"),
+		"pages/orders.html": f.take(t, "Form fields and validation: html") + "{{range .orders}}<li>{{.Key}}{{end}}",
 		"pages/order.html":  f.take(t, "Live pages: html"),
 		"static/app.css":    "p {color: red}",
 		"types.yaml": "set: shop\ntypes:\n" +
 			"  order.place: {kind: request, data: {type: object, properties: {count: {type: integer}, items: {type: string}}}}",
 	}))
-	problem, script := f.take(t, "Fields: json"), f.take(t, "Event streams: js")
+	problem, script := f.take(t, "Form fields and validation: json"), f.take(t, "Event streams: js")
 	prices, workers := f.take(t, "Live pages: yaml"), f.take(t, "Develop a site: yaml")
 	guideSites(t, f)
 	for name := range f {
