@@ -25,12 +25,7 @@ import (
 func TestTypeScriptWorkers(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	skipUnless(t, "Node 20 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 20))")
-	s, dir := checkOutSDK(t, "typescript")
-	skipUnless(t, "the TypeScript compiler", "npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--fetch-retries=0")
-	s.setenv("npm_config_offline", "true") // npm's cache has the compiler now
-	sdk := typeScriptSDK(dir)
-	sdk.run(t, "node", "node_modules/typescript/bin/tsc", "--noCheck") // TestSDK checks the types
+	s, sdk := compileTypeScriptSDK(t)
 	pipeline := pipelineCommands("cp sdk/typescript/examples/*.ts . && npx tsc --noCheck --module nodenext documents.ts",
 		"node documents.js", `{"by": "desk 1", "approved": true}`)
 	for name, test := range map[string]func(*testing.T){
@@ -62,6 +57,17 @@ func TestTypeScriptWorkers(t *testing.T) {
 
 // typeScriptSDK is the folder of a compiled SDK.
 type typeScriptSDK string
+
+func compileTypeScriptSDK(t *testing.T) (*shell, typeScriptSDK) {
+	t.Helper()
+	skipUnless(t, "Node 20 or later", "node", "-e", "process.exit(+(parseInt(process.versions.node) < 20))")
+	s, dir := checkOutSDK(t, "typescript")
+	skipUnless(t, "the TypeScript compiler", "npm", "install", "--prefix", dir, "--prefer-offline", "--no-audit", "--fetch-retries=0")
+	s.setenv("npm_config_offline", "true") // npm's cache has the compiler now
+	sdk := typeScriptSDK(dir)
+	sdk.run(t, "node", "node_modules/typescript/bin/tsc", "--noCheck") // TestSDK checks the types
+	return s, sdk
+}
 
 func (sdk typeScriptSDK) command(t *testing.T, program string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(within(t, 5*time.Minute), program, args...)
