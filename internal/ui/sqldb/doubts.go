@@ -70,7 +70,7 @@ func (s *statement) warnOfKinds(c flow.Comparison, a, text example) {
 	switch a.kind {
 	case numberKind:
 		switch {
-		case searched && (a.isAlsoSearched() || text.isAlsoSearched()):
+		case searched && expectsBothKinds(a, text):
 		case !ordered && !searched && text.kind != numeralKind:
 		case text.from.constant:
 			s.warn("%v is compared with %v, and a number is less than every text; compare with a value without quotes", a, text)
@@ -89,12 +89,16 @@ func (s *statement) warnOfKinds(c flow.Comparison, a, text example) {
 	}
 }
 
-// isAlsoSearched reports whether the statement also looks for a constant of a value's own type, as in: n = 7 or n = '7'.
-func (e example) isAlsoSearched() bool {
-	if e.kind == numberKind {
-		return e.from.searchedForNumber
+// expectsBothKinds reports whether a search for a constant allows for numbers and texts, as in: n in (7, '7'), or n != 'n/a'.
+func expectsBothKinds(number, text example) bool {
+	from := varying(number, text).from
+	switch {
+	case text.kind != numeralKind:
+		return from.searched[text.value] && slices.ContainsFunc(from.examples, func(e example) bool { return e.value == text.value })
+	case text.from.constant:
+		return from.searched[text.number()]
 	}
-	return e.from.searchedForText
+	return from.searched[number.text()]
 }
 
 // warnOfTextOrder judges two values of one kind.

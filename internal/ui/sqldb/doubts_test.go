@@ -78,6 +78,7 @@ func TestNoAliasViewOrCopyHidesADoubtfulValue(t *testing.T) {
 		{"select x from t union select x from t order by 1", "data->>'code'", "data->>'n'", "compared as text"},
 		{"select p from t where x > '14.11.2023'", "date(time)", "data->>'word'", "not a time"},
 		{"select datetime(x, 'unixepoch') from t", "1700000000000", "data->>'n'", "gives null"},
+		{"select p from t where x in ('9', 35)", "data->>'n'", "null", "less than every text"},
 		{"select max(value) from t, json_each(x)", "data->>'list'", "'[9, 10]'", "compared as text"},
 	} {
 		for _, script := range disguises(c.doubtful, c.question) {

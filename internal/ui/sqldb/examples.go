@@ -176,8 +176,8 @@ type source struct {
 	words        int
 	// bounds are constants that the values are compared with. A value also becomes an example if it compares wrongly with a bound.
 	bounds []bound
-	// These say which constants the statement looks for with = or in.
-	searchedForNumber, searchedForText bool
+	// searched has the constants that the statement looks for with = or in, as strings and float64s.
+	searched map[any]bool
 	// isEventTime is true for the column time of events, and for its copies.
 	isEventTime bool
 	hadNull     bool
@@ -247,6 +247,16 @@ func (s *source) keep(e example) {
 	if !known {
 		s.examples = append(s.examples, e)
 	}
+}
+
+func (s *source) noteSearch(constant example) {
+	if s.searched == nil {
+		s.searched = map[any]bool{}
+	}
+	if constant.kind == numberKind {
+		constant.value = constant.number()
+	}
+	s.searched[constant.value] = true
 }
 
 // hasBound reports whether each value of the source was compared with a constant.

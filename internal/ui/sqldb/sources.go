@@ -106,9 +106,8 @@ func (s *statement) noteConstants(c flow.Comparison, values, constants flow.Oper
 				continue
 			}
 			e := s.sourceOf(constant.Origin).examples[0].converted(constant.Affinity)
-			if c.Relation == flow.Equal && e.kind != emptyKind {
-				from.searchedForNumber = from.searchedForNumber || e.kind == numberKind
-				from.searchedForText = from.searchedForText || e.kind != numberKind
+			if c.Relation == flow.Equal {
+				from.noteSearch(e)
 			}
 			if c.Collation == "" && len(from.bounds) < maxBounds && (e.kind == numeralKind || e.kind == timeKind) {
 				from.bounds = append(from.bounds, bound{example: e})
