@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/client"
@@ -25,8 +26,18 @@ const (
 	noPath      = "00000000" // of a pipe
 )
 
+// ifNew is the remedy for a file that only looks like an imported file.
+const ifNew = "If all of its rows are new events, give --producer with a new name"
+
 func (n tableName) String() string {
 	return fmt.Sprintf(tableFormat, n.header, n.all, n.unordered, n.first, n.last, n.path, n.rows)
+}
+
+func (n tableName) hasPathOf(other tableName) bool { return n.path == other.path && n.path != noPath }
+
+// resembles reports whether two files have the same first row, the same last row, or the same rows in any order.
+func (n tableName) resembles(other tableName) bool {
+	return n.first == other.first || n.last == other.last || n.unordered == other.unordered
 }
 
 func parseTableName(name string) (n tableName, ok bool) {
@@ -70,9 +81,7 @@ type earlierTable struct {
 // It fails if this file may be a version of an imported file, and may as well be another file.
 func (im *Import) adoptName(ctx context.Context, c *client.Client) (string, error) {
 	own := im.tableName()
-	samePath := func(n tableName) bool { return n.path == own.path && n.path != noPath }
 	var related []*earlierTable
-	reused := false
 	for p, err := range c.Producers(ctx, tablePrefix+own.header, client.Linearizable) {
 		n, ok := parseTableName(p.Name)
 		switch {
@@ -80,36 +89,52 @@ func (im *Import) adoptName(ctx context.Context, c *client.Client) (string, erro
 			return "", err
 		case ok && n.all == own.all:
 			return p.Name, nil
-		case !ok:
-		case n.first == own.first, samePath(n):
+		case ok && p.Last > 0 && (n.resembles(own) || n.hasPathOf(own)):
 			related = append(related, &earlierTable{tableName: n, done: markOf(p.Last)})
-			reused = reused || samePath(n)
 		}
 	}
 	if err := im.compare(related); err != nil {
 		return "", err
 	}
-	var longest, changed *earlierTable
+	var longest *earlierTable
 	for _, e := range related {
-		switch {
-		case e.begins && (longest == nil || e.done.line > longest.done.line):
+		if e.begins && (longest == nil || e.done.line > longest.done.line) {
 			longest = e
-		case samePath(e.tableName) && e.done.line > 0 && (e.first == own.first || e.last == own.last || e.unordered == own.unordered):
-			changed = e
 		}
 	}
-	const ifNew = "If all of its rows are new events, give --producer with a new name"
 	switch {
-	case longest != nil && (longest.covers || samePath(longest.tableName)):
-		return longest.String(), nil
-	case longest != nil:
+	case longest == nil:
+		return own.String(), im.checkNew(own, related)
+	case longest.covers:
+	case longest.hasPathOf(own):
+		im.cfg.Note("the file has grown since it was imported: continuing after row %d", longest.done.line)
+	default:
 		return "", fmt.Errorf("the input begins with all rows of an earlier import. %s. To add only the further rows, give --producer %s", ifNew, longest)
-	case changed != nil:
-		return "", fmt.Errorf("the file has changed since it was imported, and its rows have no ids. %s. If you only corrected cells, give --producer %s", ifNew, changed)
-	case reused:
-		im.cfg.Note("warning: a file with other rows was imported from this path before; all rows of this file are stored as new events")
 	}
-	return own.String(), nil
+	return longest.String(), nil
+}
+
+// checkNew judges a file that continues no earlier import. It fails if the file is probably a
+// version of an imported file, and warns if the file may be a version.
+func (im *Import) checkNew(own tableName, related []*earlierTable) error {
+	for _, e := range related {
+		// A name has the hashes of a file's first version only. Later versions show in the number of rows.
+		longer := own.rows > e.rows
+		switch {
+		case longer && own.rows < e.done.line && own.first == e.first:
+			return fmt.Errorf("the input looks like an older version of a file of which %d rows are imported, so nothing was stored. %s", e.done.line, ifNew)
+		case e.hasPathOf(own) && (e.resembles(own) || longer && own.rows == e.done.line):
+			return fmt.Errorf("the file has changed since it was imported, and its rows have no ids. %s. If you only corrected cells, give --producer %s", ifNew, e)
+		}
+	}
+	const allNew = "all rows of this file are stored as new events"
+	switch {
+	case slices.ContainsFunc(related, func(e *earlierTable) bool { return e.resembles(own) }):
+		im.cfg.Note("warning: the file resembles an imported file and shares rows with it; without --id-column, %s", allNew)
+	case len(related) > 0:
+		im.cfg.Note("warning: a file with other rows was imported from this path before; %s", allNew)
+	}
+	return nil
 }
 
 // compare reads the file, and sets begins and covers.

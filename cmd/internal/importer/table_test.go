@@ -73,32 +73,41 @@ func TestRowsWithoutIDsAreStoredOnce(t *testing.T) {
 		what, file, rows string
 		asNamed          bool // with the --producer of the last error
 		stored           int
-		err              string
+		err, note        string
 	}{
 		{what: "equal rows", file: "a", rows: "x,1 x,1 y,2", stored: 3},
-		{what: "another file that begins alike", file: "b", rows: "x,1 x,1 z,3", stored: 3},
+		{what: "another file that begins alike", file: "b", rows: "x,1 x,1 z,3", stored: 3, note: "resembles"},
 		{what: "repeated", file: "a", rows: "x,1 x,1 y,2"},
 		{what: "renamed and saved again", file: "c", rows: ` "x",1 x,1 , y,2 `},
-		{what: "grown", file: "a", rows: "x,1 x,1 y,2 x,1", stored: 1},
-		{what: "grown into another type", file: "a", rows: "x,1 x,1 y,2 x,1 x,many", stored: 1},
-		{what: "renamed after growing", file: "c", rows: "x,1 x,1 y,2 x,1 x,many"},
+		{what: "grown", file: "a", rows: "x,1 x,1 y,2 x,1", stored: 1, note: "has grown"},
+		{what: "grown into another type", file: "a", rows: "x,1 x,1 y,2 x,1 x,many", stored: 1, note: "has grown"},
+		{what: "renamed after growing", file: "c", rows: "x,1 x,1 y,2 x,1 x,many", note: "stays strings"},
 		{what: "the first version", file: "c", rows: "x,1 x,1 y,2"},
+		{what: "the second version", file: "c", rows: "x,1 x,1 y,2 x,1", err: "older version"},
+		{what: "sorted after growing", file: "a", rows: "y,2 x,1 x,1 x,1 x,many", err: "has changed"},
 		{what: "renamed and grown", file: "d", rows: "x,1 x,1 z,3 z,4", err: "begins with all rows"},
 		{what: "confirmed", file: "d", rows: "x,1 x,1 z,3 z,4", asNamed: true, stored: 1},
-		{what: "a bad row", file: "e", rows: "e,1 f g,3", stored: 2},
+		{what: "a bad row", file: "e", rows: "e,1 f g,3", stored: 2, note: "bad row"},
 		{what: "sorted", file: "e", rows: "g,3 f e,1", err: "has changed"},
 		{what: "grown at the top", file: "e", rows: "d,0 e,1 f g,3", err: "has changed"},
 		{what: "corrected", file: "e", rows: "e,1 f,2 g,3", err: "has changed"},
-		{what: "confirmed", file: "e", rows: "e,1 f,2 g,3", asNamed: true, stored: 1},
+		{what: "confirmed", file: "e", rows: "e,1 f,2 g,3", asNamed: true, stored: 1, note: "starting again"},
 		{what: "repeated after the correction", file: "e", rows: "e,1 f,2 g,3"},
 		{what: "a row inserted", file: "e", rows: "e,1 h,0 f,2 g,3", asNamed: true, err: "moved rows"},
-		{what: "replaced", file: "e", rows: "p,1 q,2", stored: 2},
+		{what: "replaced", file: "e", rows: "p,1 q,2", stored: 2, note: "from this path"},
+		{what: "renamed and sorted", file: "f", rows: "q,2 p,1", stored: 2, note: "resembles"},
+		{what: "renamed and grown at the top", file: "g", rows: "o,0 p,1 q,2", stored: 3, note: "resembles"},
 	} {
 		cfg := s.csv(step.file, step.rows)
 		if step.asNamed {
 			cfg.Producer = named
 		}
+		notes := ""
+		cfg.Note = func(format string, args ...any) { notes += fmt.Sprintf(format, args...) }
 		_, err := s.run(t.Context(), cfg)
+		if err == nil && ((notes == "") != (step.note == "") || !strings.Contains(notes, step.note)) {
+			t.Errorf("%s: the notes are %q, want %q", step.what, notes, step.note)
+		}
 		total += step.stored
 		if got := len(s.events()); got != total || (err == nil) != (step.err == "") || !strings.Contains(fmt.Sprint(err), step.err) {
 			t.Fatalf("%s: %d events and error %v, want %d and %q", step.what, got, err, total, step.err)
@@ -127,6 +136,17 @@ func TestATableIsStoredOnceAfterAnInterruptionAndWithoutItsName(t *testing.T) {
 	last := must(s.run(t.Context(), s.csv("c", rows)))
 	if got := len(s.events()); got != 6*maxBatchLines || last.Duplicates != 6*maxBatchLines {
 		t.Errorf("%d events after %+v", got, last)
+	}
+}
+
+func TestAGrownTableDoesNotBringBackPurgedRows(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	must(s.run(t.Context(), s.csv("a", "x,1 y,2 z,3")))
+	must(s.PurgeStreams(t.Context(), "/import/sale"))
+	must(s.run(t.Context(), s.csv("a", "x,1 y,2 z,3 x,4")))
+	if got := s.events(); len(got) != 1 || string(got[0].Data) != `{"item":"x","n":4}` {
+		t.Errorf("the events are %v", got)
 	}
 }
 
