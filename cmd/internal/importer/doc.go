@@ -9,6 +9,6 @@
 //
 // Two things keep an event from being stored twice. Each commit saves its last line under a
 // producer name (producer.go), so an import continues after any failure (recover.go). And events
-// that are older than the deduplication window are looked up in the history first (history.go).
+// that are older than the deduplication window are looked up in the history first (history.go, known.go).
 // An import stays in one epoch: after a restore it fails, and names the lost lines (restore.go).
 package importer

@@ -39,7 +39,7 @@ type history struct {
 
 	// since tells by source from which commit time on its events are read.
 	since map[string]time.Time
-	known map[uint64]recorded // by identity
+	known knownEvents
 	// stride is how much further back the next read goes than it must. Otherwise an input with the
 	// newest events first would need a read for each line.
 	stride time.Duration
@@ -76,9 +76,11 @@ func (h *history) find(ctx context.Context, lines []line) (map[int]client.OpResu
 			return nil, err
 		}
 		f := e.Fingerprint()
-		r, ok := h.known[identityOf(&f)]
+		r, err := h.known.get(identityOf(&f))
 		switch {
-		case !ok:
+		case err != nil:
+			return nil, err
+		case r == 0:
 		case r.content() == contentOf(&f, cmp.Or(stream, e.Subject, e.Source)):
 			found[i] = client.OpResult{Appended: client.Appended{Position: r.position(), Duplicate: true}}
 		default:
@@ -223,15 +225,12 @@ func (h *history) cover(ctx context.Context, e *event.Event) error {
 }
 
 func (h *history) read(ctx context.Context, q client.Query) error {
-	if h.known == nil {
-		h.known = make(map[uint64]recorded)
-	}
 	q.MinPosition = q.To
 	for f, err := range h.cluster.Fingerprints(ctx, q) {
 		if err != nil {
 			return err
 		}
-		h.known[identityOf(&f.Fingerprint)] = newRecorded(f.Position, contentOf(&f.Fingerprint, f.Stream))
+		h.known.put(identityOf(&f.Fingerprint), newRecorded(f.Position, contentOf(&f.Fingerprint, f.Stream)))
 	}
 	return nil
 }

@@ -161,6 +161,7 @@ func (im *Import) once(ctx context.Context, o *opener) (Summary, error) {
 		times:   addedTimes{off: im.cfg.KeepTimes, note: im.cfg.Note},
 		history: &history{cluster: o.client, note: im.cfg.Note, anyTime: im.table != nil},
 	}
+	defer sd.history.known.close()
 	sd.total.unit = unit
 	_, sd.twins = u.(*parquetUnits)
 	err = sd.run(ctx)

@@ -64,10 +64,7 @@ func (in *input) content(ctx context.Context, unread io.Reader) (_ *io.SectionRe
 	if in.file != nil {
 		return io.NewSectionReader(in.file, 0, in.size), nil
 	}
-	if in.spool, err = os.CreateTemp("", "edri-import-"); err != nil {
-		return nil, fmt.Errorf("create a temporary file (TMPDIR says where): %w", err)
-	}
-	if err := os.Remove(in.spool.Name()); err != nil {
+	if in.spool, err = unnamedFile(); err != nil {
 		return nil, err
 	}
 	var size int64
@@ -83,6 +80,18 @@ func (in *input) content(ctx context.Context, unread io.Reader) (_ *io.SectionRe
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
+}
+
+// unnamedFile returns a temporary file that disappears when it is closed, even after a kill.
+func unnamedFile() (*os.File, error) {
+	file, err := os.CreateTemp("", "edri-import-")
+	if err != nil {
+		return nil, fmt.Errorf("create a temporary file (TMPDIR says where): %w", err)
+	}
+	if err := os.Remove(file.Name()); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
 }
 
 // rewind goes back to the beginning of a file.
