@@ -66,7 +66,10 @@ func (t *Table) decimalOf(c *column, shown []string) (string, error) {
 		return "", fmt.Errorf("%s, but %s, so no --decimal fits: correct the file", n.against[0], n.against[1])
 	case given != "":
 		return "", fmt.Errorf("%s, which does not fit --decimal %s: change that flag", n.against[slices.Index(decimals, given)], given)
-	case len(styles) == 2 && n.ambiguous.line == 0, proven == "point":
+	case len(styles) == 2 && n.ambiguous.line == 0:
+		return "point", nil
+	case proven == "point" && (len(styles) == 1 || t.layout.separator != ';'):
+		// Between semicolons, another column is no proof: coordinates have points even in German files.
 		return "point", nil
 	case proven == "comma" && t.layout.separator == ';': // spreadsheets use the two together
 		return "comma", nil

@@ -104,6 +104,7 @@ func TestADoubtNamesTheFlagThatSettlesIt(t *testing.T) {
 	}{
 		{"a;b\nx;1,234", "--decimal", Options{Decimal: "comma"}, `{"a":"x","b":1.234}`},
 		{"a;b\nx;1.234", "--decimal", Options{Decimal: "comma"}, `{"a":"x","b":1234}`},
+		{"lat;people\n52.52;1.234", "--decimal", Options{Decimal: "comma", Strings: []string{"lat"}}, `{"lat":"52.52","people":1234}`},
 		{"a,b\nx,\"1,234\"", "--decimal", Options{Decimal: "point"}, `{"a":"x","b":1234}`},
 		{"a,b\nx,\"1,2\"", "--string", Options{Strings: []string{"b"}}, `{"a":"x","b":"1,2"}`},
 		{"a\n01/02/2024", "--date-order", Options{DateOrder: "mdy"}, `{"a":"2024-01-02"}`},
