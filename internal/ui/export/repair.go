@@ -1,6 +1,7 @@
 package export
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -69,6 +70,14 @@ func repairFile(ctx context.Context, store objects.Store, o objects.Object) (rep
 	size, err := end.writeTo(local)
 	if err != nil {
 		return false, err
+	}
+	// Stores have no conditional write. This check at least notices a change during the download.
+	now, err := endWithoutPageIndex(content, o.Size)
+	if err != nil {
+		return false, fmt.Errorf("check that the file has not changed during the repair: %w", err)
+	}
+	if !bytes.Equal(now.footer, end.footer) {
+		return false, errors.New("the file has changed during the repair; run the same command again")
 	}
 	return true, store.Put(ctx, o.Name, local, size)
 }
