@@ -15,7 +15,7 @@ import (
 
 const importCSVHelp = `With --type or --type-column, FILE is CSV, and each row becomes an event. Begin with
 --dry-run. A column of numbers becomes numbers, but 00501 stays a string. The separator,
-the encoding and the header are detected. If the file is ambiguous or cut off, nothing is
+the encoding and the header are detected. If the file is ambiguous, nothing is
 stored, and the error names the remedy. Without --id-column, a row's id comes from its
 file's content, or --producer, and its number. Such a file may grow only at its end.`
 
