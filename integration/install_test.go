@@ -73,7 +73,7 @@ func TestTheFirstWorkflowIsDeployed(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	typed := func(lines ...string) guide.Block { return guide.Block{Language: "sh", Lines: lines} }
-	program := chapterOf(t, "../docs/python-workflows.md", "Write one").Blocks[0]
+	program := chapterOf(t, "../docs/python-workflows.md", "Write a workflow").Blocks[0]
 	blocks := []guide.Block{typed("export PYTHONDONTWRITEBYTECODE=1 PYTHONPATH='"+pythonSDK(t)+"'", saves(program))}
 	for _, b := range chapterOf(t, productionPage, "Deploy a worker").Blocks {
 		blocks = append(blocks, b, typed("settle"))

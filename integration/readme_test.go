@@ -78,6 +78,27 @@ func TestWorkflowOfTheReadmeRuns(t *testing.T) {
 	s.run(t, commands)
 }
 
+// The README's "events tail" returns only when the order has been billed.
+func TestClusterOfTheReadmeDeliversAfterACrash(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("the consumer needs Python: apt-get install python3")
+	}
+	var commands []string
+	for _, title := range []string{"High availability with three nodes", "Query the history", "Deliver events after a crash"} {
+		commands = append(commands, chapterOf(t, "../README.md", title).Commands()...)
+	}
+	free := freeAddressesFor(t, commands...)
+	for i, command := range commands {
+		commands[i] = free.Replace(command)
+	}
+	s := newShell(t)
+	s.setenv("EDRI_LISTEN", free.Replace("127.0.0.1:7420"))
+	s.setenv("EDRI_RAFT_LISTEN", free.Replace("127.0.0.1:7421"))
+	s.run(t, commands)
+}
+
 // Five commands serve a page, whose order is packed in the end.
 func TestWebPageOfTheShopIsServed(t *testing.T) {
 	slow.Test(t)

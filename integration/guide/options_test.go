@@ -26,15 +26,15 @@ func TestTheGuidesListEveryOptionOfWorkflowsAndSteps(t *testing.T) {
 		page, table, source, name string
 		syntax
 	}{
-		{"workflows.md", "of a workflow", "workflows/define.go", "Options", goStruct},
-		{"workflows.md", "of a step", "workflows/step.go", "StepOptions", goStruct},
-		{"python-workflows.md", "of a workflow", "sdk/python/edri/_app.py", "workflow", pythonMethod},
-		{"python-workflows.md", "of a step", "sdk/python/edri/_app.py", "step", pythonMethod},
-		{"python-workflows.md", "of a step", "sdk/python/edri/_define.py", "with_", pythonMethod},
+		{"workflows.md", "option of a workflow", "workflows/define.go", "Options", goStruct},
+		{"workflows.md", "option of a step", "workflows/step.go", "StepOptions", goStruct},
+		{"python-workflows.md", "option of a workflow", "sdk/python/edri/_app.py", "workflow", pythonMethod},
+		{"python-workflows.md", "option of a step", "sdk/python/edri/_app.py", "step", pythonMethod},
+		{"python-workflows.md", "option of a step", "sdk/python/edri/_define.py", "with_", pythonMethod},
 		{"python-workflows.md", "option of `edri.App`", "sdk/python/edri/_app.py", "__init__", pythonMethod},
-		{"typescript-workflows.md", "of a workflow", "sdk/typescript/src/runs.ts", "WorkflowOptions", tsInterface},
-		{"typescript-workflows.md", "of a step", "sdk/typescript/src/workflow.ts", "StepOptions", tsInterface},
-		{"typescript-workflows.md", "of a step", "sdk/typescript/src/workflow.ts", "StepDefinition", tsInterface},
+		{"typescript-workflows.md", "option of a workflow", "sdk/typescript/src/runs.ts", "WorkflowOptions", tsInterface},
+		{"typescript-workflows.md", "option of a step", "sdk/typescript/src/workflow.ts", "StepOptions", tsInterface},
+		{"typescript-workflows.md", "option of a step", "sdk/typescript/src/workflow.ts", "StepDefinition", tsInterface},
 		{"sdk-reference.md", "[runs]", "sdk/python/edri/_calls_runs.py", "start", syntax{`(?s)def NAME\([^*]*\*,(.*?)\) ->`, pythonMethod.option}},
 	} {
 		page := textOf(t, "docs/"+c.page)
