@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 	"time"
@@ -17,6 +18,7 @@ const (
 	onlyOneTime           // one of two strings is a time, so their bytes decide
 	sameTime              // two unequal strings are the same time
 	needsConversion       // the filter is strict
+	sameNumber            // two unequal strings are the same decimal
 	doubtKinds
 )
 
@@ -45,8 +47,8 @@ func (c *condition) compareValues(have *found, e evaluation, cache *Cache) (bool
 		return true, noDoubt
 	case have.kinds&^c.kinds&^kindNull.set() != 0 && c.kinds != kindNull.set():
 		return false, otherType
-	case len(c.instants) > 0 && slices.ContainsFunc(cache.operandsOf(have), c.hasInstant):
-		return false, sameTime
+	case len(c.meanings) > 0 && (have.kinds | c.kinds).has(kindText):
+		return false, c.otherSpelling(cache.operandsOf(have))
 	}
 	return false, noDoubt
 }
@@ -62,9 +64,21 @@ func (c *condition) holdsAsWritten(have *found, cache *Cache) bool {
 	return slices.ContainsFunc(c.values, func(want value) bool { return c.op.holdsForAny(have.candidates(want), want) })
 }
 
-func (c *condition) hasInstant(o operand) bool {
-	_, found := slices.BinarySearchFunc(c.instants, o.meant, compare)
-	return found
+// otherSpelling returns a doubt if an unequal operand means the same as a value of the condition.
+func (c *condition) otherSpelling(list []operand) doubt {
+	for _, have := range list {
+		i, found := slices.BinarySearchFunc(c.meanings, have, compareMeanings)
+		switch {
+		case !found:
+		case have.kind != c.meanings[i].kind:
+			return otherType
+		case have.meant.kind == kindTime:
+			return sameTime
+		case bytes.ContainsRune(have.text, '.') || bytes.ContainsRune(c.meanings[i].text, '.'): // "007" and "7" are two names
+			return sameNumber
+		}
+	}
+	return noDoubt
 }
 
 func (c *condition) orderAny(list []operand, e evaluation) (holdsForAny bool, first doubt) {
@@ -93,7 +107,7 @@ func (c *condition) order(have, want *operand, strict bool) (bool, doubt) {
 		switch {
 		case !sameType && have.kind != kindNull:
 			return false, otherType
-		case sameType && (want.meant.kind == kindTime || have.meant.kind == kindTime && !beginsWithYear(want.text)):
+		case sameType && (want.meant.kind == kindTime || have.meant.kind == kindTime && !sortsAmongTimes(want.text)):
 			return asWritten, onlyOneTime
 		}
 		return asWritten, noDoubt
@@ -107,7 +121,10 @@ func (c *condition) order(have, want *operand, strict bool) (bool, doubt) {
 	return asWritten, needsConversion
 }
 
-// beginsWithYear recognizes a bound such as "2026-03", whose bytes have the order of times.
-func beginsWithYear(b []byte) bool {
-	return skipDigits(b, 0) == 4 && (len(b) == 4 || b[4] == '-')
+// sortsAmongTimes recognizes the bounds "", "2026" and "2026-03", whose bytes have the order of times.
+func sortsAmongTimes(b []byte) bool {
+	date := []byte("2000-01-01")
+	copy(date, b)
+	_, isDate := readTime(date)
+	return isDate && (len(b) == 0 || len(b) == len("2026") || len(b) == len("2026-03"))
 }

@@ -14,6 +14,8 @@ type operand struct {
 
 func operandOf(v value) operand { return operand{v, meaningOf(v)} }
 
+func compareMeanings(a, b operand) int { return compare(a.meant, b.meant) }
+
 func meaningOf(v value) value {
 	if v.kind != kindText {
 		return v

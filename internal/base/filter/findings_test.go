@@ -68,6 +68,14 @@ func TestConversionsAndWarnings(t *testing.T) {
 		{`data > "2020-01-05"`, `"31/12/2019"|"2021-02-30"`, 2, 2, `as a string in 2 events`},
 		{`data > "yesterday"`, `"2020-01-05"`, 0, 0, `only one side is a time`},
 		{`data = "2020-01-05 12:00"`, `"2020-01-05T12:00:00Z"`, 0, 0, `the same time`},
+		{`data > "2026-3-1"`, `"2026-04-01"`, 0, 0, `only one side is a time`},
+		{`data > "2026-25-03"`, `"2026-04-01"`, 0, 0, `only one side is a time`},
+		{`data > "2026-03-01 10:00 CET"`, `"2026-03-01T01:00Z"`, 1, 1, `only one side is a time`},
+		{`data > "" and data >= "2026"`, `"2026-03-01"|""`, 1, 1, ``},
+		{`data = "1250"`, `"1250.00"|"01250"|"1250"`, 1, 1, `the same number in another spelling in 1 event, such as "1250.00"`},
+		{`data != "7.0"`, `"7"|"8"`, 2, 2, `the same number in another spelling in 1 event`},
+		{`data in (7, "8")`, `"7"|8|9|"9"`, 0, 0, `could not be compared in 2 events`},
+		{`data != 7 and data != "7"`, `"7"|7|8`, 1, 1, ``},
 	} {
 		w, data := mustParse(t, c.where), strings.Split(c.data, "|")
 		hits, warnings := searchData(t, w, data...)

@@ -22,6 +22,7 @@ var doubtTexts = [doubtKinds]struct{ what, advice string }{
 	numbersAsText:   {"was compared as a string", `"9" is greater than "10"; to compare numbers in the data, leave out the quotation marks`},
 	onlyOneTime:     {"was compared as a string", `only one side is a time such as "2026-12-18 10:00"`},
 	sameTime:        {"is the same time in another spelling", "= compares strings; to compare times, use >= and <="},
+	sameNumber:      {"is the same number in another spelling", "= compares strings; to compare numbers, use >= and <= without quotation marks"},
 	needsConversion: {"could not be compared", "this filter keeps its meaning from before feature level 6; to get the new meaning, change a subscription's where, such as by parentheses, or export to an empty destination"},
 }
 

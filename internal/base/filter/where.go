@@ -60,7 +60,7 @@ type condition struct {
 	values   []value     // sorted
 	kinds    kindSet     // that the author expects in the field
 	times    []time.Time // in place of values, for the field time
-	instants []value     // of Equal: the times that its values spell, sorted
+	meanings []operand   // of Equal: its values that mean a number or a time, sorted by that meaning
 
 	// bound is the value of an ordering. With beforeStamp, it means the time that lies age before each event's stamp.
 	bound       operand

@@ -111,11 +111,11 @@ func (b *whereBuilder) addEqual(c *condition) {
 	b.equals = append(b.equals, c)
 	b.equalKinds[c.field.key] |= c.kinds
 	for _, v := range c.values {
-		if meant := meaningOf(v); meant.kind == kindTime {
-			c.instants = append(c.instants, meant)
+		if o := operandOf(v); o.meant.kind == kindTime || o.meant.kind == kindNumber {
+			c.meanings = append(c.meanings, o)
 		}
 	}
-	c.instants = sortValues(c.instants)
+	slices.SortStableFunc(c.meanings, compareMeanings)
 }
 
 func (b *whereBuilder) field(t Token) (field, error) {
