@@ -50,6 +50,11 @@ func TestAStoredWhereKeepsItsMeaningAndWarns(t *testing.T) {
 	s.append("paid")
 	s.wantWarning("keeps its meaning")
 	stored.gets("")
+
+	s.must(seekTo("s", atNow()))
+	s.elect()
+	s.append("paid")
+	s.wantWarning("keeps its meaning")
 }
 
 func TestFindingsOutlastALeaderAndCountEachEventOnce(t *testing.T) {

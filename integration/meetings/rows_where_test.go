@@ -9,15 +9,24 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
+// withoutDrafts selects pieces only while its where keeps the meaning of a feature level. Pieces have no time,
+// and only a where that converts uses their stamps.
+func withoutDrafts(level uint32) event.Subscription {
+	s := subscription(billing, ordered)
+	s.Where = `data != "draft" and time > "2000-01-01"`
+	if level < feature.WhereConverts {
+		s.Where = `data != "draft" and not time > "2000-01-01"`
+	}
+	return s
+}
+
 // filteredDeliveries orders a draft before each piece. The subscription's where must leave the drafts out.
 func filteredDeliveries() row {
 	r := deliveries("filtered deliveries")
-	filtered := subscription(billing, ordered)
-	filtered.Where = `data != "draft"`
 	order := r.order
 	r.define = func(s *site) {
 		if s.level >= feature.Where {
-			s.subscribe(filtered)
+			s.subscribe(withoutDrafts(s.level))
 			return
 		}
 		unfiltered := subscription(billing, ordered)
@@ -36,7 +45,7 @@ func filteredDeliveries() row {
 	r.order = func(s *site, p *piece) {
 		if s.level >= feature.Where {
 			if must(s.Subscription(s.ctx, billing, client.Linearizable)).Description != "" {
-				must(s.UpdateSubscription(s.ctx, filtered, false))
+				must(s.UpdateSubscription(s.ctx, withoutDrafts(s.level), false))
 			}
 			draft := p.event()
 			draft.ID += "-draft"
