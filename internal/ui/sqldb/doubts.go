@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/edri-io/edri/internal/ui/sqldb/flow"
 )
@@ -14,6 +15,16 @@ import (
 
 // startOfTime matches a text such as 2026-03, which is a proper bound for times that are compared as texts.
 var startOfTime = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d{4}(-\d[\d:](-\d[\d:].*)?)?[-.]?$`) })
+
+// sortsAmong reports whether a text is the start of a time of a form.
+func sortsAmong(times form, text string) bool {
+	const day = len(time.DateOnly)
+	hasClock := len(text) > day+1
+	if hasClock && !times.isDate() && text[day] != times.separator || len(text) >= day && !hasMonth(text) {
+		return false
+	}
+	return startOfTime().MatchString(text)
+}
 
 // warnOfValues runs after the statement, when the sources have their examples.
 func (s *statement) warnOfValues() {
@@ -32,7 +43,7 @@ func (s *statement) warnOfValues() {
 		}
 	}
 	for _, call := range s.uses.Calls {
-		if isJudged(call.Name) {
+		if isJudged(call.Name) || isPattern(call.Name) {
 			s.warnOfAbsentTimes(call.Args...)
 		}
 		switch {
@@ -79,7 +90,7 @@ func (s *statement) warnOfKinds(c flow.Comparison, a, text example) {
 		}
 	case timeKind:
 		misspelt := searched && text.from.constant && countDigits(text.text()) > 0
-		if (ordered || misspelt) && !startOfTime().MatchString(text.text()) {
+		if (ordered || misspelt) && !sortsAmong(a.form, text.text()) {
 			s.warn("%v is not a time, and is compared with %v; write times as '2026-03-01 10:00', and leave a value out with nullif(..., '')", text, a)
 		}
 	case numeralKind:
@@ -155,6 +166,9 @@ func (s *statement) warnOfArithmetic(call *flow.Origin) {
 			case i == 1 && strings.HasPrefix(call.Name, "percentile"):
 				if call.Name == "percentile" && 0 < e.number() && e.number() < 1 {
 					s.warn("percentile takes 0 to 100, and got %v; percentile_cont takes 0 to 1", e)
+				}
+				if call.Name == "percentile_disc" && !slices.Contains([]float64{0, 0.5, 1}, e.number()) {
+					s.warn("percentile_disc rounds its rank down, so for %v it may give a lower value than other databases; percentile_cont agrees with them", e)
 				}
 			case e.kind == timeKind:
 				s.warn("%q needs numbers, and got the time %v; write unixepoch(...) for seconds, or date(..., '-7 days')", call.Name, e)

@@ -63,8 +63,14 @@ func formOf(text string) form {
 	return form{kind: numeralKind, width: digits, decimals: len(fraction)}
 }
 
+// hasMonth is false for a date such as 2026-25-03.
+func hasMonth(date string) bool { return date[5:7] <= "12" }
+
 func formOfTime(text string) form {
 	const day = len(time.DateOnly)
+	if !hasMonth(text) {
+		return form{}
+	}
 	if len(text) == day {
 		return form{kind: timeKind, width: day}
 	}

@@ -32,6 +32,8 @@ func isJudged(name string) bool {
 	return slices.Contains(dateFunctions, name) || slices.Contains(textFunctions, name) || slices.Contains(arithmetic, name)
 }
 
+func isPattern(name string) bool { return name == "like" || name == "glob" }
+
 // compute gives a source examples of an origin that is neither a column nor a path. An unknown function gives none.
 func (s *statement) compute(o *flow.Origin, to *source) {
 	invent := func(name string, small, large any) {

@@ -124,6 +124,9 @@ func (t *table[R]) BestIndex(info *sqlite3.IndexInfo) error {
 			if share == 0 || !strings.EqualFold(info.Collation(i), column.collation()) {
 				continue
 			}
+			if info.In(i, -1) && t.db.current.words.collatesList() { // SQLite reports only the column's collation
+				continue
+			}
 			if share >= unindexed && info.In(i, -1) { // SQLite would read the table for each value of the list
 				if t.shares[column.name+" in"] == 0 {
 					continue

@@ -71,6 +71,20 @@ func (ts tokens) testsForNull(column string) bool {
 
 func (ts tokens) writes() bool { return ts.has("into", "update", "delete", "create", "alter", "drop") }
 
+// collatesList reports whether the list or subquery of an "in" names a collation before its "from".
+func (ts tokens) collatesList() bool {
+	for i, t := range ts {
+		if !t.is("in") || !ts.get(i+1).is("(") {
+			continue
+		}
+		list := ts[i:ts.closing(i+1)]
+		if list.get(slices.IndexFunc(list, func(t token) bool { return t.is("collate", "from") })).is("collate") {
+			return true
+		}
+	}
+	return false
+}
+
 // readsTable reports whether a name follows the statement's first "from", in a place where a table can be.
 func (ts tokens) readsTable(name string) bool {
 	for i, t := range ts {
