@@ -42,7 +42,7 @@ func TestCommandsOfTheSecurityPageRun(t *testing.T) {
 	}
 }
 
-const threeSecureNodes = "Three secure nodes"
+const threeSecureNodes = "Enable TLS (mTLS) on a cluster"
 
 // The commands that start three nodes have the addresses of real machines. Where machines_test.go
 // cannot make these, the commands run as far as they can: certificates are made, settings are checked, and the flags of others are read.

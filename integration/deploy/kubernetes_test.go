@@ -63,7 +63,7 @@ func TestKubernetesChaptersRun(t *testing.T) {
 	l.isStoredAt(t, hostOf("edri-0"), hostOf("edri-1"), hostOf("edri-2"))
 
 	s.follow(t, "Back up")
-	s.follow(t, "Restore")
+	s.follow(t, "Restore from a backup file")
 	l.isStoredAt(t, hostOf("edri-0"), hostOf("edri-1"), hostOf("edri-2"))
 }
 
