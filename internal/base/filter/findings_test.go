@@ -61,6 +61,8 @@ func TestConversionsAndWarnings(t *testing.T) {
 		{`data.userid = 7`, `{"userId":7}|{}`, 0, 0, `no event has data.userid (2 events searched)`},
 		{`ext.tenant != "a"`, `1`, 1, 1, `no event has ext.tenant`},
 		{`data > 1 and data < 9`, `"NaN"|"2,5"|3`, 1, 1, `could not be compared in 2 events, such as "2,5" at position 2`},
+		{`data in (7, "8")`, `7|"7"|8|9`, 1, 1, `in 2 events, such as 8`},
+		{`data != 7 and data != "7"`, `7|"7"|8`, 1, 1, ``},
 		{`data = 501`, `"00501"`, 0, 0, `such as "00501"`},
 		{`data[*] > 5`, `["1","x"]`, 0, 0, `such as "x"`},
 		{`data contains "bug"`, "[\"bug\"]|[\n1]", 0, 0, `2 events, such as [ 1] at position 2; for the elements of an array, write data[*]`},
