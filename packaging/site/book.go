@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-//go:embed book.toml manual.css
+//go:embed book.toml manual.css search.js synonyms.js
 var settings embed.FS
 
 // buildSite replaces the folder out.
