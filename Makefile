@@ -225,6 +225,11 @@ generate: $(GENERATORS) ## Generate code from api/edriv1/*.proto, and the consol
 	$(GENERATE)
 	$(GO) run -C packaging/site . -console
 
+# Two packages write the page of the commands, so the tests run one after the other.
+.PHONY: reference
+reference: ## Write docs/reference from the code: commands, settings, metrics, alarms, error codes and site keys
+	EDRI_REFERENCE=write $(GO) test -p 1 -vet=off -count=1 -run '^TestReferenceOf' ./integration/reference ./cmd/edri-server ./cmd/edri
+
 .PHONY: packages
 packages: ## Write PACKAGES.md from the packages' docs
 	$(GO) test ./internal/project -run TestTheListOfPackagesIsCurrent -update

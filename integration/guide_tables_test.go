@@ -33,7 +33,12 @@ func TestEveryMetricIsExplained(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	printed := printedMetrics(t)
+	listed, err := os.ReadFile("../docs/reference/metrics.md")
+	must(t, err)
 	for name, help := range printed {
+		if strings.HasPrefix(name, "edri_") && !strings.Contains(string(listed), "### `"+name+"`") {
+			t.Errorf("a node prints %s, and the reference lacks it", name)
+		}
 		if !strings.Contains(help, " ") {
 			t.Errorf("%s has only the help %q", name, help)
 		}

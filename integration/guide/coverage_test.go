@@ -109,6 +109,8 @@ var runBy = map[blocks]string{
 
 // notRun has the reason why no test runs such blocks.
 var notRun = map[blocks]string{
+	{"reference", "sh"}:                 "the examples of --help; TestReferenceOfCommands checks their flags",
+	{"reference", "text"}:               "the tables of --help",
 	{"README.md", "make"}:               "they build, test and load for minutes; TestMakeCommandsOfTheDocsAreValid reads them",
 	{"performance.md", "make"}:          "they download other systems and measure for minutes; TestMakeCommandsOfTheDocsAreValid reads them",
 	{"concepts.md", "plain"}:            "a picture",
