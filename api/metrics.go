@@ -28,7 +28,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 	m := &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "edri_api_requests_total",
-			Help: "Finished requests, by procedure and gRPC code; a stream counts once.",
+			Help: "Number of finished API requests, by procedure and gRPC status code. A streaming call counts once.",
 		}, []string{"procedure", "code"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "edri_api_request_seconds",
@@ -37,24 +37,24 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		}, []string{"procedure"}),
 		streamed: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "edri_api_stream_commit_seconds",
-			Help:    "Time from a commit's arrival on a CommitStream until its result is sent.",
+			Help:    "Latency of writes that arrive on a CommitStream call, as the writes of Go clients do.",
 			Buckets: buckets,
 		}),
 		open: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "edri_api_streams_open",
-			Help: "Open streams, by procedure.",
+			Help: "Number of open streaming calls, by procedure.",
 		}, []string{"procedure"}),
 		commits: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "edri_api_commits_total",
-			Help: "Commits sent to this node.",
+			Help: "Number of commits (atomic writes) that clients have sent to this node.",
 		}),
 		eventsRead: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "edri_api_events_read_total",
-			Help: "Events sent to readers.",
+			Help: "Number of events that this node has sent to readers.",
 		}),
 		limited: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "edri_api_role_limited_total",
-			Help: "Requests refused by a role's limit, by role.",
+			Help: "Number of requests that a role's rate limit has rejected.",
 		}, []string{"role"}),
 	}
 	if r == nil {

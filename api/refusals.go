@@ -36,11 +36,11 @@ type Refusals struct {
 func NewRefusals(r prometheus.Registerer, logger *slog.Logger) (*Refusals, error) {
 	total := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "edri_api_refused_total",
-		Help: "Requests and commits that lacked a credential or a right, by code.",
+		Help: "Number of requests and commits rejected for a missing credential or permission, by error code.",
 	}, []string{"code"})
 	limited := prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "edri_api_logins_limited_total",
-		Help: "Wrong tokens that got a late answer or overloaded, because their address sent too many.",
+		Help: "Number of failed authentications that were throttled, because their address sent too many wrong tokens.",
 	})
 	for _, c := range []prometheus.Collector{total, limited} {
 		if err := r.Register(c); err != nil {

@@ -47,7 +47,7 @@ func newConnections(cfg Config, members func() []consensus.MemberStatus, start f
 		members: members, start: start,
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "edri_api_connections_refused_total",
-			Help: "API connections closed at once, by the limit that they exceeded.",
+			Help: "Number of refused API connections, by the limit that they exceeded.",
 		}, []string{"limit"}),
 		refusedByGateway: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "edri_gateway_connections_refused_total",
@@ -113,7 +113,7 @@ func (s *Server) otherMembers() []consensus.MemberStatus {
 	return status.Members
 }
 
-var descConnections = gaugeDesc("api_connections", "API connections that count towards the limits.")
+var descConnections = gaugeDesc("api_connections", "Number of open API connections that count towards the connection limits.")
 
 // Describe implements prometheus.Collector.
 func (c *connections) Describe(ch chan<- *prometheus.Desc) {

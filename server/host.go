@@ -55,8 +55,8 @@ func (c hostClient) HasLeader() bool {
 }
 
 var (
-	descHostWorkers = gaugeDesc("host_workers", "Workers in other languages that are connected to this node.")
-	descHostBytes   = gaugeDesc("host_bytes", "Approximate memory that these workers make this node keep.")
+	descHostWorkers = gaugeDesc("host_workers", "Number of SDK workers, such as Python and TypeScript workers, that are connected to this node.")
+	descHostBytes   = gaugeDesc("host_bytes", "Approximate memory that this node uses for its connected SDK workers.")
 )
 
 type hostCollector struct{ host *host.Host }

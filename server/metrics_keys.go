@@ -14,8 +14,8 @@ type keysCollector struct{ node *consensus.Node }
 var _ prometheus.Collector = (*keysCollector)(nil)
 
 var (
-	descBuckets    = gaugeDesc("kv_buckets", "Buckets of keys.")
-	descKeys       = gaugeDesc("kv_keys", "Keys in all buckets.")
+	descBuckets    = gaugeDesc("kv_buckets", "Number of buckets in the key-value store.")
+	descKeys       = gaugeDesc("kv_keys", "Number of keys in all buckets.")
 	descValueBytes = gaugeDesc("kv_value_bytes", "Size of all values, without their history.")
 )
 

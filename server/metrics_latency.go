@@ -17,12 +17,12 @@ var workBuckets = prometheus.ExponentialBuckets(0.001, 2, 23)
 func timeWork(r *router.Router, e *engine.Engine) []prometheus.Collector {
 	waits := prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name:    "edri_router_wait_seconds",
-		Help:    "Time from an event's commit to its first attempt.",
+		Help:    "Time from an event's commit to its first delivery attempt.",
 		Buckets: workBuckets,
 	})
 	deliveries := prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "edri_router_delivery_seconds",
-		Help:    "Time from a delivery to the commit of its settlement, by verb.",
+		Help:    "Time from the delivery of an event until the consumer's response, such as ack or nak, is committed.",
 		Buckets: workBuckets,
 	}, []string{"verb"})
 	var byVerb [len(router.Verbs)]prometheus.Observer
@@ -36,7 +36,7 @@ func timeWork(r *router.Router, e *engine.Engine) []prometheus.Collector {
 
 	steps := prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "edri_workflow_step_seconds",
-		Help:    "Duration of step attempts, by outcome: completed or failed. Only the leader counts.",
+		Help:    "Duration of step attempts, by outcome: completed or failed. Read this metric from the leader.",
 		Buckets: workBuckets,
 	}, []string{"outcome"})
 	completions, failures := steps.WithLabelValues("completed"), steps.WithLabelValues("failed")

@@ -10,8 +10,8 @@ type pushCollector struct {
 
 var (
 	descPushes = gaugeDesc("push_requests_total",
-		"Pushes of this node, by outcome: succeeded, failed (an attempt), or returned (the receiver was down).", "subscription", "outcome")
-	descPushSeconds = gaugeDesc("push_seconds_total", "Time that the pushes of this node took together.", "subscription")
+		"Number of HTTP pushes from this node, by outcome: succeeded, failed, or returned (the receiver was down, so no attempt was counted).", "subscription", "outcome")
+	descPushSeconds = gaugeDesc("push_seconds_total", "Total duration of the HTTP pushes from this node.", "subscription")
 	descPushDown    = gaugeDesc("push_down", "1 if events wait because this node cannot push them.", "subscription")
 )
 

@@ -18,10 +18,10 @@ type queuesCollector struct {
 }
 
 var (
-	descQueueWaiting = gaugeDesc("queue_waiting", "Runs and steps that wait for a permit, on the leader.", "queue")
-	descQueueHeld    = gaugeDesc("queue_held", "Permits that are held, on the leader.", "queue")
-	descQueueOldest  = gaugeDesc("queue_oldest_wait_seconds", "How long the oldest work has waited, on the leader.", "queue")
-	descQueueGranted = gaugeDesc("queue_granted_total", "Permits since the queue was created, on the leader.", "queue")
+	descQueueWaiting = gaugeDesc("queue_waiting", "Number of runs and steps that wait in the queue. Read this metric from the leader.", "queue")
+	descQueueHeld    = gaugeDesc("queue_held", "Number of runs and steps that currently hold a permit of the queue. Read this metric from the leader.", "queue")
+	descQueueOldest  = gaugeDesc("queue_oldest_wait_seconds", "How long the oldest run or step has waited in the queue. Read this metric from the leader.", "queue")
+	descQueueGranted = gaugeDesc("queue_granted_total", "Number of times that the queue has let a run or step start. Read this metric from the leader.", "queue")
 )
 
 // Describe implements prometheus.Collector.

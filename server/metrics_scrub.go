@@ -7,10 +7,10 @@ import (
 )
 
 var (
-	descScrubBytes    = gaugeDesc("scrub_bytes_total", "Bytes that the scrub has read.")
-	descScrubRounds   = gaugeDesc("scrub_rounds_total", "Complete scrub rounds.")
-	descScrubDamaged  = gaugeDesc("scrub_damaged_total", "Damaged files that the scrub has found.")
-	descScrubComplete = gaugeDesc("scrub_complete_timestamp_seconds", "Unix time of the last complete scrub round.")
+	descScrubBytes    = gaugeDesc("scrub_bytes_total", "Bytes read by the background check for data corruption (the scrub).")
+	descScrubRounds   = gaugeDesc("scrub_rounds_total", "Number of completed background checks for data corruption.")
+	descScrubDamaged  = gaugeDesc("scrub_damaged_total", "Number of corrupt files that the background check has found.")
+	descScrubComplete = gaugeDesc("scrub_complete_timestamp_seconds", "Unix time of the last complete background check for data corruption.")
 )
 
 // collectScrub tells how far the background scrub is.
@@ -27,7 +27,7 @@ func collectScrub(ch chan<- prometheus.Metric, s consensus.Scrub) {
 	}
 }
 
-var descQuarantined = gaugeDesc("quarantined_items", "Damaged files and directories in the quarantine.")
+var descQuarantined = gaugeDesc("quarantined_items", "Number of corrupt files and directories in the node's quarantine directory.")
 
 // quarantineCollector counts the node's quarantine at each scrape.
 type quarantineCollector struct{ node *consensus.Node }

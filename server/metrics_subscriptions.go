@@ -18,15 +18,15 @@ type subscriptionsCollector struct {
 var _ prometheus.Collector = (*subscriptionsCollector)(nil)
 
 var (
-	descLag            = gaugeDesc("subscription_lag_positions", "Positions from the oldest unfinished event to the journal's end, matching or not; 0 if none waits.", "subscription")
-	descOldestEvent    = gaugeDesc("subscription_oldest_event_seconds", "Age of the oldest unfinished event, or 0.", "subscription")
-	descOldestAttempts = gaugeDesc("subscription_oldest_event_attempts", "Failed attempts at the oldest unfinished event.", "subscription")
-	descAttempts       = gaugeDesc("subscription_attempts_total", "Finished attempts, by outcome: succeeded (ack, skip) or failed (nak, park, lost).", "subscription", "outcome")
+	descLag            = gaugeDesc("subscription_lag_positions", "Consumer lag: positions from the oldest unfinished event to the cluster's last event, including events that the filter does not select.", "subscription")
+	descOldestEvent    = gaugeDesc("subscription_oldest_event_seconds", "Consumer lag in time: the age of the subscription's oldest unfinished event, or 0.", "subscription")
+	descOldestAttempts = gaugeDesc("subscription_oldest_event_attempts", "Number of failed attempts to handle the subscription's oldest unfinished event.", "subscription")
+	descAttempts       = gaugeDesc("subscription_attempts_total", "Number of finished delivery attempts, by outcome: succeeded (ack, skip) or failed (nak, park, lost).", "subscription", "outcome")
 	descItsDeadLetters = gaugeDesc("subscription_dead_letters_total", "Events of the subscription that became dead letters.", "subscription")
-	descItsMembers     = gaugeDesc("subscription_members", "Members of the subscription.", "subscription")
+	descItsMembers     = gaugeDesc("subscription_members", "Number of connected consumers (members) of the subscription.", "subscription")
 	descIsPaused       = gaugeDesc("subscription_paused", "1 if the subscription is paused.", "subscription")
 	descIsStuck        = gaugeDesc("subscription_stuck", "1 if events wait and none has finished for 5 minutes.", "subscription")
-	descIsBlocked      = gaugeDesc("subscription_blocked", "1 if the subscription has reached max_pending.", "subscription")
+	descIsBlocked      = gaugeDesc("subscription_blocked", "1 if the subscription has reached its limit of pending events (max_pending).", "subscription")
 )
 
 // Describe implements prometheus.Collector.

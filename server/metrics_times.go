@@ -17,12 +17,12 @@ type timesCollector struct {
 var _ prometheus.Collector = (*timesCollector)(nil)
 
 var (
-	descSchedules     = gaugeDesc("schedule_schedules", "Schedules, including paused and ended ones.")
-	descFired         = gaugeDesc("schedule_fired_total", "Fires that this node made as leader, by action: append, request, keys or start.", "action")
-	descLate          = gaugeDesc("schedule_late_total", "Fires more than 1 s late, by action.", "action")
-	descSkipped       = gaugeDesc("schedule_skipped_total", "Fires skipped because an earlier one was still running, by action.", "action")
-	descMissed        = gaugeDesc("schedule_missed_total", "Due times that passed without a leader and were not made up, by action.", "action")
-	descFailed        = gaugeDesc("schedule_failed_total", "Failed fires, by action.", "action")
+	descSchedules     = gaugeDesc("schedule_schedules", "Number of schedules, including paused and ended schedules.")
+	descFired         = gaugeDesc("schedule_fired_total", "Number of scheduled actions that this node executed as the leader, by action: append, request, keys or start.", "action")
+	descLate          = gaugeDesc("schedule_late_total", "Number of scheduled actions that ran more than 1 s late.", "action")
+	descSkipped       = gaugeDesc("schedule_skipped_total", "Number of scheduled actions skipped because the previous action was still running.", "action")
+	descMissed        = gaugeDesc("schedule_missed_total", "Number of scheduled actions that were due while the cluster had no leader, and were not run later.", "action")
+	descFailed        = gaugeDesc("schedule_failed_total", "Number of scheduled actions that failed.", "action")
 	descTimersPending = gaugeDesc("timers_pending", "Timers of delayed events, expiring keys, deadlines and retries, counted up to 100,000.")
 	descTimersOverdue = gaugeDesc("timers_overdue", "Timers that are due and have not fired.")
 )

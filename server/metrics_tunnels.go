@@ -12,11 +12,11 @@ type tunnelsCollector struct{ tunnels *tunnels.Tunnels }
 var _ prometheus.Collector = tunnelsCollector{}
 
 var (
-	descTunnels       = gaugeDesc("tunnels", "Open tunnels by kind, live or kept, on the leader.", "kind")
+	descTunnels       = gaugeDesc("tunnels", "Number of open tunnels, by kind: live, or kept (with stored messages). Read this metric from the leader.", "kind")
 	descTunnelRelayed = gaugeDesc("tunnel_relayed_bytes_total", "Data of live tunnels that this node has passed on.")
-	descTunnelQueued  = gaugeDesc("tunnel_queued_bytes", "Packets of tunnels that wait on this node for their receivers.")
-	descTunnelDropped = gaugeDesc("tunnel_dropped_packets_total", "Packets that found a queue full. Their senders resend them.")
-	descTunnelLost    = gaugeDesc("tunnel_lost_ends_total", "Callers and handlers that stayed away too long, while this node led.")
+	descTunnelQueued  = gaugeDesc("tunnel_queued_bytes", "Size of the tunnel packets that wait on this node for their receivers.")
+	descTunnelDropped = gaugeDesc("tunnel_dropped_packets_total", "Number of tunnel packets dropped because a buffer was full. Their senders resend them.")
+	descTunnelLost    = gaugeDesc("tunnel_lost_ends_total", "Number of tunnel callers and handlers that did not reconnect in time, while this node was the leader.")
 )
 
 // Describe implements prometheus.Collector.

@@ -16,16 +16,16 @@ type workflowsCollector struct {
 var _ prometheus.Collector = (*workflowsCollector)(nil)
 
 var (
-	descRuns            = gaugeDesc("workflow_runs", "Known runs, by status: ended, or running (includes paused runs, counted up to 100,000).", "status")
-	descWorkflowWorkers = gaugeDesc("workflow_workers", "Worker sessions, on the leader.")
-	descWorkflowReady   = gaugeDesc("workflow_ready", "Runs that wait for a worker, on the leader.")
-	descPausedRuns      = gaugeDesc("workflow_paused", "Runs paused by failure or request, on the leader.", "by")
-	descFailingSteps    = gaugeDesc("workflow_failing_steps", "Steps that are being retried, on the leader.")
-	descUnresolved      = gaugeDesc("workflow_unresolved_failures", "Runs that failed, timed out or left unfinished work and are not resolved, on the leader.")
+	descRuns            = gaugeDesc("workflow_runs", "Number of stored workflow runs, by status: ended or running. Running includes paused runs, and is counted up to 100,000.", "status")
+	descWorkflowWorkers = gaugeDesc("workflow_workers", "Number of open sessions of workflow workers. Read this metric from the leader.")
+	descWorkflowReady   = gaugeDesc("workflow_ready", "Number of workflow runs that wait for a worker. Read this metric from the leader.")
+	descPausedRuns      = gaugeDesc("workflow_paused", "Number of paused workflow runs, by cause: failure or request. Read this metric from the leader.", "by")
+	descFailingSteps    = gaugeDesc("workflow_failing_steps", "Number of workflow steps that are being retried. Read this metric from the leader.")
+	descUnresolved      = gaugeDesc("workflow_unresolved_failures", "Number of runs that failed, timed out or left unfinished work, and that nobody has retried, reset or dismissed. Read this metric from the leader.")
 	descForgottenRuns   = gaugeDesc("workflow_forgotten_failures", "Unresolved runs that retention has deleted, and that nobody has dismissed.")
-	descRunFailures     = gaugeDesc("workflow_runs_failed_total", "Runs that failed or timed out in the entries that this node has applied.")
-	descStepFailures    = gaugeDesc("workflow_step_failures_total", "Failed step attempts that this node has applied.")
-	descAdvances        = gaugeDesc("workflow_advances_total", "Advances of runs that this node has applied, including repeats.")
+	descRunFailures     = gaugeDesc("workflow_runs_failed_total", "Number of workflow runs that failed or timed out. Every node counts the same runs.")
+	descStepFailures    = gaugeDesc("workflow_step_failures_total", "Number of failed attempts of workflow steps. Every node counts the same attempts.")
+	descAdvances        = gaugeDesc("workflow_advances_total", "Number of times that workers recorded the progress of a run, including repeated writes.")
 )
 
 // Describe implements prometheus.Collector.

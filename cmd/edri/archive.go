@@ -21,9 +21,9 @@ func (a *app) archiveStatusCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
 		Short: "Show the archive's lag, and the times that a restore can reach",
-		Long: `Show the archive's lag, the times that a restore can reach, and the gaps between them.
-The leader lists the archive for this command, so a missing object shows at once. Changed
-bytes show after the leader's daily check, or in 'edri archive verify'.`,
+		Long: `Show the archive's lag, the times that a restore can reach, and the gaps between them. The
+leader lists the archive for this command, so a missing object shows at once. A corrupt
+object shows after the leader's daily check, or in 'edri archive verify'.`,
 		Example: `  edri archive status
   edri archive status --output json`,
 		Args: cobra.NoArgs,
@@ -42,8 +42,8 @@ func (a *app) archiveSetCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "set",
 		Short: "Set how far back a restore can go",
-		Long: `Set how far back a restore can go. A new cluster keeps 7 days. The leader deletes the
-objects that only an earlier time needs. It does so now, and then once a day. A longer
+		Long: `Set how far back point-in-time recovery can go. The default is 7 days. The leader deletes
+archive objects that are no longer needed, immediately and then once a day. A longer
 --keep does not bring deleted objects back.
 
 Events that retention has deleted, and erased events, stay in the archive for this time too.`,
@@ -67,12 +67,13 @@ func (a *app) archiveResumeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "resume",
 		Short: "Let a restored cluster take the archive over",
-		Long: `Let a restored cluster take the archive over. Until then it only reads the archive, since it
-may be a copy for a test. Do not run this command on such a copy: the original cluster
-would stop writing to the archive, and raise an alarm.
+		Long: `Let a restored cluster write to the archive (the continuous backup). Until you run this
+command, a restored cluster only reads the archive, because the cluster may be a test
+copy. Do not run this command on such a copy: the original cluster would stop writing to
+the archive, and raise an alarm.
 
-The history from before the restore stays restorable for the time of 'edri archive set --keep'.
-It is safe to repeat this command.`,
+You can still restore to times before this restore, for the period set with
+'edri archive set --keep'. It is safe to repeat this command.`,
 		Example: `  edri archive resume`,
 		Args:    cobra.NoArgs,
 		RunE: a.withArchive(func(ctx context.Context, archive client.Archive) error {

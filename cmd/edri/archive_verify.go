@@ -19,20 +19,20 @@ func (a *app) archiveVerifyCommand() *cobra.Command {
 		Use:   "verify",
 		Short: "Check all objects of an archive, and rehearse a restore",
 		Long: `Read and check each object that a restore to any time needs. Then restore the archive's
-end into a temporary folder, compare the state hashes, and delete the folder. A gap or a
-damaged object fails the command.
+end into a temporary directory, compare the state hashes, and delete the directory. A gap
+or a damaged object fails the command.
 
-This machine reads the archive itself, so it needs the folder or the bucket's keys. With
---archive, no node needs to run. Without it, the cluster names the place and the epoch.
-Then the command also fails if the newest objects are missing, or if the cluster's writes
-no longer reach the archive.`,
+This machine reads the archive itself, so it needs the directory or the bucket's keys.
+With --archive, no node needs to run. Without --archive, the command asks the cluster for
+the archive's location and epoch. In that case the command also fails if the newest
+objects are missing, or if the cluster's writes no longer reach the archive.`,
 		Example: `  edri archive verify
   edri archive verify --archive /mnt/backup --temp-dir /mnt/scratch`,
 		Args: cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error { return a.verifyArchive(ctx, options, quiet) }),
 	}
 	archiveFlags(cmd, &options.Archive)
-	cmd.Flags().StringVar(&options.TempDir, "temp-dir", "", "a folder with room for the data of one node (default: the system's)")
+	cmd.Flags().StringVar(&options.TempDir, "temp-dir", "", "a directory with room for the data of one node (default: the system's)")
 	cmd.Flags().BoolVar(&quiet, "quiet", false, "do not show progress")
 	return cmd
 }

@@ -62,7 +62,7 @@ func (a *app) backupVerifyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify FILE...",
 		Short: "Check backups for damage",
-		Long: `Check each FILE for damage: its digests, its pages, the checksum of each row and the
+		Long: `Check each FILE for corruption: its digests, its pages, the checksum of each row and the
 digest of each segment. Also check that no position is missing. No server is needed. The
 exit code is 11 if anything is damaged.
 

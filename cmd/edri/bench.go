@@ -27,7 +27,7 @@ func (a *app) benchAppendCommand() *cobra.Command {
 		Long: `Measure durable appends. Each producer waits for its answer before it appends again. The
 events stay in the history.
 
-With --limit-dir, the same run also measures the disk's limit. Name a folder on the file
+With --limit-dir, the same run also measures the disk's limit. Name a directory on the file
 system that holds the data directories.`,
 		Example: `  edri bench append --limit-dir ./data
   edri bench append --producers 64,256 --duration 5s`,
@@ -49,8 +49,8 @@ system that holds the data directories.`,
 	flags.IntVar(&cfg.Rounds, "rounds", 3, "number of rounds; the median is reported")
 	durationVar(flags, &cfg.Duration, "duration", 3*time.Second, "length of each measurement")
 	durationVar(flags, &cfg.Warmup, "warmup", 500*time.Millisecond, "warm-up time before each measurement")
-	flags.StringVar(&cfg.LimitDir, "limit-dir", "", "also measure the disk's limit, in this folder")
-	flags.StringSliceVar(&cfg.LimitDirs, "limit-dirs", nil, "like --limit-dir, but three folders, if each node has its own disk")
+	flags.StringVar(&cfg.LimitDir, "limit-dir", "", "also measure the disk's limit, in this directory")
+	flags.StringSliceVar(&cfg.LimitDirs, "limit-dirs", nil, "like --limit-dir, but three directories, if each node has its own disk")
 	cmd.MarkFlagsMutuallyExclusive("limit-dir", "limit-dirs")
 	return cmd
 }

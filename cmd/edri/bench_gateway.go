@@ -17,7 +17,7 @@ func (a *app) benchGatewayCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "gateway",
 		Short: "Measure typed appends, requests, pages and event streams",
-		Long: `Measure each of these beside a floor, in turn:
+		Long: `Measure each operation on the left, and compare it with the baseline on the right:
 
   appends of a registered type     appends of an unregistered type
   calls                            appends

@@ -17,11 +17,11 @@ func (a *app) certsCommand() *cobra.Command {
 		Use:   "certs",
 		Short: "Create, show and renew TLS certificates",
 		Long: `Create, show and renew the TLS certificates of a cluster. Only revoke, restore and
-revoked call the cluster. The other commands work on local folders:
+revoked call the cluster. The other commands work on local directories:
 
-  a node's folder       ca.crt, node.crt and node.key
-  a client's folder     ca.crt, client.crt and client.key
-  an authority's folder ca.crt and ca.key, which sign the others' certificates
+  a node's directory       ca.crt, node.crt and node.key
+  a client's directory     ca.crt, client.crt and client.key
+  an authority's directory ca.crt and ca.key, which sign the others' certificates
 
 ca.crt lists the certificate authorities that the node or client trusts.`,
 	}

@@ -17,8 +17,8 @@ func (a *app) certsCopyCommand() *cobra.Command {
 	var follow bool
 	cmd := &cobra.Command{
 		Use:   "copy FROM TO",
-		Short: "Copy a node's or a client's folder",
-		Long: `Copy a node's or a client's folder, replacing the files in TO. Only your user can read
+		Short: "Copy a node's or a client's directory",
+		Long: `Copy a node's or a client's directory, replacing the files in TO. Only your user can read
 the copy. The Helm chart uses this command to give each node only its own key.`,
 		Example: `  edri certs copy certs/n1 tls
   edri certs copy certs/n1 tls --follow`,

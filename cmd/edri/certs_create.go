@@ -17,16 +17,16 @@ func (a *app) certsCreateCommand() *cobra.Command {
 		Use:   "create NODE=HOST[,HOST...]...",
 		Short: "Create the certificates of a new cluster",
 		Long: `Create a certificate authority, a certificate for each node and one for the client
-admin. Each gets its own folder. HOST is a name or an address at which clients reach the
+admin. Each gets its own directory. HOST is a name or an address at which clients reach the
 node. Node certificates are also valid for localhost, 127.0.0.1 and ::1.
 
-The --out folder must not exist. It appears only when it is complete.`,
+The --out directory must not exist. It appears only when it is complete.`,
 		Example: `  edri certs create n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3,edri.example.org
   edri certs show certs`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: a.does(func(_ context.Context, args []string) error { return a.createCerts(out, args) }),
 	}
-	cmd.Flags().StringVar(&out, "out", "certs", "the folder to create")
+	cmd.Flags().StringVar(&out, "out", "certs", "the directory to create")
 	return cmd
 }
 

@@ -12,8 +12,8 @@ import (
 type issueFlags struct{ ca, out string }
 
 func (f *issueFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.ca, "ca", defaultAuthority, "the authority's folder")
-	cmd.Flags().StringVar(&f.out, "out", "", "the folder to create; default NAME, next to the authority's folder")
+	cmd.Flags().StringVar(&f.ca, "ca", defaultAuthority, "the authority's directory")
+	cmd.Flags().StringVar(&f.out, "out", "", "the directory to create; default NAME, next to the authority's directory")
 }
 
 func (a *app) certsNodeCommand() *cobra.Command {
@@ -21,7 +21,7 @@ func (a *app) certsNodeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node NAME=HOST[,HOST...]",
 		Short: "Create a certificate for a new node",
-		Long: `Create a certificate for a new node, in a new folder. HOST is a name or an address at
+		Long: `Create a certificate for a new node, in a new directory. HOST is a name or an address at
 which clients reach the node.`,
 		Example: `  edri certs node n4=10.0.0.4
   edri certs node n4=10.0.0.4,n4.example.org --ca certs/ca --out n4-certs`,
@@ -38,8 +38,8 @@ func (a *app) certsClientCommand() *cobra.Command {
 	var f issueFlags
 	cmd := &cobra.Command{
 		Use:   "client NAME",
-		Short: "Create a certificate for a program or a person",
-		Long:  `Create a certificate for a program or a person, in a new folder.`,
+		Short: "Create a certificate for a program or a user",
+		Long:  `Create a certificate for a program or a user, in a new directory.`,
 		Example: `  edri certs client billing
   edri certs client billing --ca certs/ca --out billing-certs`,
 		Args: cobra.ExactArgs(1),
@@ -56,7 +56,7 @@ func (a *app) certsAuthorityCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "authority --out DIR",
 		Short: "Create a certificate authority to replace the current one",
-		Long: `Create a certificate authority in a new folder. To replace the authority of a running
+		Long: `Create a certificate authority in a new directory. To replace the authority of a running
 cluster:
   1. Trust both authorities.
   2. Renew all certificates.
@@ -76,7 +76,7 @@ automatically.`,
 			return a.writeIssued(certs.CreateAuthority(out))
 		}),
 	}
-	cmd.Flags().StringVar(&out, "out", "", "the folder to create (required)")
+	cmd.Flags().StringVar(&out, "out", "", "the directory to create (required)")
 	return cmd
 }
 

@@ -15,9 +15,9 @@ func (a *app) certsRenewCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "renew DIR...",
 		Short: "Renew the certificates of nodes and clients",
-		Long: `Renew the certificate in each folder for another five years. DIR is the folder of a node
-or a client, or the parent of such folders. The key and the authorities in ca.crt stay.
-The signing authority is added to ca.crt if it is missing.
+		Long: `Renew the certificate in each directory for another five years. DIR is the directory of a
+node or a client, or the parent of such directories. The key and the authorities in ca.crt
+stay. The signing authority is added to ca.crt if it is missing.
 
 Copy the changed files to their machines. Nodes reload them automatically.`,
 		Example: `  edri certs renew certs
@@ -27,7 +27,7 @@ Copy the changed files to their machines. Nodes reload them automatically.`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: a.does(func(_ context.Context, args []string) error { return a.renewCerts(f, args) }),
 	}
-	cmd.Flags().StringVar(&f.CA, "ca", defaultAuthority, "the folder of the authority that signs")
+	cmd.Flags().StringVar(&f.CA, "ca", defaultAuthority, "the directory of the authority that signs")
 	cmd.Flags().BoolVar(&f.NewKey, "new-key", false, "also create new keys, for example after a key was lost or stolen")
 	cmd.Flags().StringSliceVar(&f.Hosts, "hosts", nil, "new names and addresses for the node; needs exactly one DIR")
 	return cmd

@@ -19,7 +19,7 @@ func (a *app) certsRevokeCommand() *cobra.Command {
 		Use:   "revoke PATH|HASH",
 		Short: "Revoke a lost or stolen key",
 		Long: `Revoke a key. All nodes then refuse every certificate for that key, and close its
-connections within seconds. PATH is a certificate file or folder. HASH is the key's
+connections within seconds. PATH is a certificate file or directory. HASH is the key's
 hash, which 'edri certs show' and 'edri certs renew --new-key' print.
 
 To give the owner a new key, run 'edri certs renew --new-key'.`,
@@ -67,9 +67,10 @@ func (a *app) certsRestoreCommand() *cobra.Command {
 
 func (a *app) certsRevokedCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "revoked",
-		Short: "List the revoked keys",
-		Args:  cobra.NoArgs,
+		Use:     "revoked",
+		Short:   "List the revoked keys",
+		Example: `  edri certs revoked`,
+		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {
 			return a.withAccess(ctx, func(_ context.Context, _ *client.Client, list client.AccessList) error {
 				return a.writeRevoked(list.Revoked)

@@ -18,8 +18,8 @@ func (a *app) certsShowCommand() *cobra.Command {
 		Use:   "show PATH...",
 		Short: "Show the owners and expiry dates of certificates",
 		Long: `Show each certificate's owner, hosts, issuer and expiry date, and the authorities that
-its owner trusts. PATH is a certificate file, a folder with certificates, or the parent
-of such folders.
+its owner trusts. PATH is a certificate file, a directory with certificates, or the parent
+of such directories.
 
 A key is shown as the SHA-256 hash of its public part. Renewal keeps that hash. The exit
 code is 1 if a certificate has expired or does not match its key.`,

@@ -16,10 +16,10 @@ func (a *app) certsTrustCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "trust DIR... --ca PATH",
 		Short: "Let nodes and clients trust another authority",
-		Long: `Add an authority to ca.crt in each folder. DIR is the folder of a node or a client, or
-the parent of such folders. PATH is the authority's folder or a certificate file.
+		Long: `Add an authority to ca.crt in each directory. DIR is the directory of a node or a client, or
+the parent of such directories. PATH is the authority's directory or a certificate file.
 
---only removes all other authorities. This fails if one of them signed the folder's own
+--only removes all other authorities. This fails if one of them signed the directory's own
 certificate: renew that certificate first.
 
 Copy each changed ca.crt to its machine. Nodes reload it automatically.`,
@@ -37,7 +37,7 @@ Copy each changed ca.crt to its machine. Nodes reload it automatically.`,
 			return a.writeTrust(shown)
 		}),
 	}
-	cmd.Flags().StringVar(&ca, "ca", "", "the authority's folder, or a file of certificates (required)")
+	cmd.Flags().StringVar(&ca, "ca", "", "the authority's directory, or a file of certificates (required)")
 	cmd.Flags().BoolVar(&only, "only", false, "trust no other authority")
 	return cmd
 }

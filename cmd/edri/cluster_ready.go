@@ -15,8 +15,8 @@ func (a *app) clusterReadyCommand() *cobra.Command {
 		Long: `Ask each node in --server once whether it is ready, as /readyz does. If all are, print
 nothing. Otherwise print the reason and exit with code 5.
 
-This is the health check for a container that has no curl. Other members and alarms do
-not count. To check the whole cluster, use 'edri cluster status --check'.`,
+This is the health check for a container that has no curl. The command ignores other nodes
+and alarms. To check the whole cluster, use 'edri cluster status --check'.`,
 		Example: `  edri cluster ready --server unix:/var/lib/edri/admin.sock`,
 		Args:    cobra.NoArgs,
 		RunE:    a.does(func(ctx context.Context, _ []string) error { return a.clusterReady(ctx) }),

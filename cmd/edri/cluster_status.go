@@ -43,15 +43,16 @@ node does not answer, its row shows the reason. If no node answers, the exit cod
 Alarms follow the tables, and then the dead letters and failed runs that you may read.
 
 With --check, the exit code is 7 while there is an alarm, or a node does not answer or is
-not ready. Dead letters alone do not fail the check. Nodes of different epochs do, such as
-an original and its restored copy. So does all that waits for a person after a restore.`,
+not ready. Dead letters alone do not fail the check. The check fails if the nodes belong
+to separate clusters, such as an original and its restored copy. It also fails while
+anything waits for an operator after a restore.`,
 		Example: `  edri cluster status
   edri cluster status --output json
   edri cluster status --check`,
 		Args: cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error { return a.clusterStatus(ctx, check) }),
 	}
-	cmd.Flags().BoolVar(&check, "check", false, "exit with code 7 if the cluster needs a person")
+	cmd.Flags().BoolVar(&check, "check", false, "exit with code 7 if the cluster needs an operator's attention")
 	return cmd
 }
 

@@ -25,7 +25,8 @@ func (a *app) consoleCommand() *cobra.Command {
 		Use:   "console",
 		Short: "Open the web console in your browser",
 		Long: `Serve the web console on this machine until interrupted, and open it in your browser. The
-console acts with the rights of your certificate or token, and fails over between nodes.
+console acts with the permissions of your certificate or token, and fails over between
+nodes.
 
 The address works once. Only the browser that opens it first gets in. To choose the
 browser, set BROWSER to its program, or give --no-open and copy the address.
@@ -45,7 +46,7 @@ Each page reads a bounded amount, at most:
   space by category   a sample of 4,000 events
 
 A page gives up after 5 s, and an action after 30 s. A change of all matching runs stops
-after about 10 s, and offers to go on.`,
+after about 10 s, and offers to continue.`,
 		Example: `  edri console
   edri console --context production
   edri console --no-open --port 7430`,

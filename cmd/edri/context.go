@@ -29,7 +29,7 @@ context. It is ignored if a flag or a variable names a server, so its credential
 go to other servers. A context given with --context always applies, and overrides
 EDRI_URL and the other variables.
 
-Contexts are stored in edri/contexts.yaml in your configuration folder, or in the file
+Contexts are stored in edri/contexts.yaml in your configuration directory, or in the file
 that EDRI_CONTEXTS names. The file holds only the paths of certificates and tokens.`,
 		Example: `  edri context add production --server edri.example.org --tls certs/admin
   edri context use production
@@ -114,9 +114,10 @@ func (a *app) contextOfFlags() (savedContext, error) {
 
 func (a *app) contextUseCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "use [NAME]",
-		Short: "Switch to a context; without NAME, stop using one",
-		Args:  cobra.MaximumNArgs(1),
+		Use:     "use [NAME]",
+		Short:   "Switch to a context; without NAME, stop using one",
+		Example: `  edri context use production`,
+		Args:    cobra.MaximumNArgs(1),
 		RunE: a.does(func(_ context.Context, args []string) error {
 			all, err := a.readContexts()
 			if err != nil {
@@ -136,9 +137,10 @@ func (a *app) contextUseCommand() *cobra.Command {
 
 func (a *app) contextListCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "ls",
-		Short: "List the contexts; * marks the one in use",
-		Args:  cobra.NoArgs,
+		Use:     "ls",
+		Short:   "List the contexts; * marks the one in use",
+		Example: `  edri context ls`,
+		Args:    cobra.NoArgs,
 		RunE: a.does(func(context.Context, []string) error {
 			all, err := a.readContexts()
 			if err != nil {
@@ -168,9 +170,10 @@ func (a *app) contextListCommand() *cobra.Command {
 
 func (a *app) contextShowCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "show [NAME]",
-		Short: "Show a context, by default the one in use",
-		Args:  cobra.MaximumNArgs(1),
+		Use:     "show [NAME]",
+		Short:   "Show a context, by default the one in use",
+		Example: `  edri context show production`,
+		Args:    cobra.MaximumNArgs(1),
 		RunE: a.does(func(_ context.Context, args []string) error {
 			all, err := a.readContexts()
 			if err != nil {
@@ -195,9 +198,10 @@ func (a *app) contextShowCommand() *cobra.Command {
 
 func (a *app) contextRemoveCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "rm NAME",
-		Short: "Delete a context; its certificates and tokens stay",
-		Args:  cobra.ExactArgs(1),
+		Use:     "rm NAME",
+		Short:   "Delete a context; its certificates and tokens stay",
+		Example: `  edri context rm staging`,
+		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(_ context.Context, args []string) error {
 			all, err := a.readContexts()
 			if err == nil {

@@ -19,26 +19,29 @@ import (
 )
 
 const exportHelp = `Write events as Parquet files, for DuckDB, Spark or Trino. Each run adds the events that
-DEST lacks. Each event is in exactly one file, even after a kill.
+DEST lacks. Each event is in exactly one file, even if the command is killed.
 
 DEST is a folder, or s3://BUCKET/PREFIX?endpoint=URL&region=REGION. The parameters default
 to AWS_ENDPOINT_URL and AWS_REGION, and then to Amazon. The keys come only from
 AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN. They must allow put, get,
 list and delete.
 
-Files are day=DATE/EPOCH-FIRST-LAST.parquet, by the commit's day in UTC. A file ends at
-128 MiB and at midnight; with --follow also after --every and at an interrupt. Until then it
-grows in TMPDIR. It has the same columns as the table events of SQL, with times in
-microseconds. DEST/_export has the progress. An erasure does not reach the files.
+Files are day=DATE/EPOCH-FIRST-LAST.parquet, by the commit's day in UTC. The command
+starts a new file at 128 MiB and at midnight. With --follow, it also finishes a file after
+--every and when interrupted. An unfinished file is kept in TMPDIR. Each file has the same
+columns as the table events of SQL, with times in microseconds. The progress is saved in
+DEST/_export. 'edri retention erase' does not change exported files.
 
-All runs into DEST need the same cluster, filter and rights to read; --to and --until may
-change. A second export takes over, and the first fails. A run also fails if a restore has
-lost exported events, or if retention or a purge may have deleted events before their export.
+All runs into DEST need the same cluster, filter and read permissions; --to and --until
+may change. If you start a second export to DEST, the first export fails. A run also fails
+if a restore has lost exported events, or if retention or a purge may have deleted events
+before their export.
 
---follow holds retention back with a paused subscription export-ID, up to its max-hold-age
-and max-hold-bytes. That needs read on all selected streams, define and control on the
-subscriptions export-*, and append on the streams dead/export-*. Remove the subscription
-when you give the export up.`
+--follow creates a paused subscription export-ID, which keeps retention from deleting
+unexported events, up to its max-hold-age and max-hold-bytes. This requires the
+permissions read on all selected streams, define and control on the subscriptions
+export-*, and append on the streams dead/export-*. Remove the subscription when you no
+longer need the export.`
 
 type exportFlags struct {
 	filterFlags
@@ -53,7 +56,7 @@ func (a *app) exportCommand() *cobra.Command {
 	var cmd *cobra.Command
 	cmd = &cobra.Command{
 		Use:   "export DEST",
-		Short: "Write events as Parquet files to a folder or a bucket",
+		Short: "Write events as Parquet files to a directory or a bucket",
 		Long:  exportHelp + exportRepairHelp,
 		Example: `  edri events export lake --type-prefix order.
   edri events export s3://lake/events --format parquet --follow`,
@@ -81,7 +84,7 @@ func (a *app) exportCommand() *cobra.Command {
 		}
 	})
 	flags.StringVar(&f.format, "format", "parquet", "format of the files")
-	flags.BoolVar(&f.config.Follow, "follow", false, "go on with new events until interrupted")
+	flags.BoolVar(&f.config.Follow, "follow", false, "keep exporting new events until interrupted")
 	durationVar(flags, &f.config.Every, "every", export.DefaultEvery, "with --follow, end a file after this time")
 	flags.BoolVar(&f.config.AllowGaps, "allow-gaps", false, "only warn of events that were deleted before their export")
 	flags.BoolVar(&f.repair, "repair", false, "only repair the files that earlier releases have written to DEST")

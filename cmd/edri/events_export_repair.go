@@ -14,8 +14,8 @@ import (
 const exportRepairHelp = `
 
 --repair exports nothing and needs no cluster. It removes the wrong page index from the
-files of earlier releases, with which filters in Spark miss rows. Names and rows stay.
-After a kill, run it again.`
+files of earlier releases, with which filters in Spark miss rows. File names and rows do
+not change. If the repair is interrupted, run it again.`
 
 func (a *app) repairExport(ctx context.Context, cmd *cobra.Command, place string) (err error) {
 	cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {

@@ -50,7 +50,7 @@ With --strict, the import stops at the first bad line and stores nothing after i
 is much slower, because each line waits for the previous one. If the cluster refused the
 line, the next run continues after it.
 
-FILE may also be a Parquet file or a folder that 'edri events export' has written.
+FILE may also be a Parquet file or a directory that 'edri events export' has written.
 
 ` + importCSVHelp,
 		Example: `  edri events import events.ndjson

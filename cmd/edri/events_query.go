@@ -25,11 +25,11 @@ the next page is printed to standard error.
 
   data.a.b, data.a[0], data["odd name"]   a value in JSON data
   data.a[*].b                             any element of an array
-  id, type, source, subject, stream       a text, as is the extension ext.NAME
+  id, type, source, subject, stream       a string, as is the extension ext.NAME
   time                                    the event's own time, or else its commit's
 
 Compare with =, !=, <, <=, >, >=, in (a, b), prefix and contains, or write exists FIELD.
-Join with and, or, not and parentheses. Values are "texts", exact numbers, true, false,
+Join with and, or, not and parentheses. Values are "strings", exact numbers, true, false,
 null, and times such as "2026-12-18 10:00" in UTC or "1d" ago. A missing value, or a value
 of another type, is neither equal, less nor greater; a != b means not (a = b). A condition
 may have 8 KiB and 8 different paths.

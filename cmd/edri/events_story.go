@@ -21,16 +21,18 @@ func (a *app) eventsStoryCommand() *cobra.Command {
 		Use:   "story POSITION",
 		Short: "Show what caused an event, and what came of it",
 		Long: `Show the causes of an event and all that followed from it, as a tree. The story follows
-deliveries, requests, schedules, runs and links. It also names the subscriptions that
-still owe an event or gave it up. A * marks the chosen event, and AFTER is the time since.
+deliveries, requests, schedules, runs and links. It also names the subscriptions that have
+not handled an event yet, or have stopped retrying it. A * marks the chosen event, and the
+column AFTER shows the time since that event.
 
 A story has at most 1,000 events, the nearest to the chosen one. It ends at events that
 you may not read, and at deleted events.
 
-edri finds consequences by the correlation id, which handlers and runs pass on by
-themselves. It finds others within 1,024 positions of an event of the story, or while the
-subscription is at most 10,000 positions further. A causationid finds a cause with another
-correlation id, or with none, only within 1,024 positions.
+edri finds consequences by the correlation id, which handlers and runs pass on
+automatically. A consequence without that id is found only within 1,024 positions of an
+event of the story, or while the subscription is at most 10,000 positions further. A cause
+with a different or missing correlation id is found through the attribute causationid, and
+only within 1,024 positions.
 
 JSON output has every event, each with the position of its parent.`,
 		Example: `  edri events story 17
@@ -54,7 +56,7 @@ JSON output has every event, each with the position of its parent.`,
 			})
 		}),
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "also the events of runs' histories from which nothing followed")
+	cmd.Flags().BoolVar(&all, "all", false, "also show workflow history events that caused no other event")
 	return cmd
 }
 

@@ -81,7 +81,7 @@ func (a *app) gatewayNewCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new DIR",
 		Short: "Create a small example site",
-		Long: `Create a small site in a new folder: a guestbook with a form and a page of entries. The
+		Long: `Create a small site in a new directory: a guestbook with a form and a page of entries. The
 site needs only a running node. With --login, visitors sign up and log in before they write.`,
 		Example: `  edri gateway new guestbook
   edri gateway new club --login

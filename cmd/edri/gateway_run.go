@@ -47,13 +47,13 @@ gateway provides TLS.`,
 	flags.StringVar(&f.cert, "cert", "", "file with the site's certificate chain")
 	flags.StringVar(&f.key, "key", "", "file with the certificate's key")
 	flags.BoolVar(&f.insecure, "insecure", false, "allow serving without TLS on addresses other than loopback")
-	flags.IntVar(&f.rate, "rate", 0, "maximum requests per second from one address or IPv6 /64 network; 0 for no limit")
+	flags.IntVar(&f.rate, "rate", 0, "rate limit: maximum requests per second from one address or IPv6 /64 network; 0 for no limit")
 	flags.IntVar(&f.connections, "max-connections", 100_000, "maximum number of connections")
-	flags.IntVar(&f.perAddress, "max-connections-per-address", 0, "maximum number of connections from one address or IPv6 /64 network; 0 for seven eighths of all")
+	flags.IntVar(&f.perAddress, "max-connections-per-address", 0, "maximum number of connections from one address or IPv6 /64 network; 0 means seven eighths of the overall maximum")
 	flags.StringVar(&f.proxies, "trusted-proxies", "", "addresses or networks of proxies, separated by commas; --rate counts their clients by X-Forwarded-For")
-	flags.StringVar(&f.spool, "spool", "", "folder for uploaded files (default $TMPDIR, or else /var/tmp)")
-	flags.StringVar(&f.quota, "spool-quota", "10GiB", "most space that uploaded files take together")
-	flags.StringVar(&f.secrets, "secrets", "", "folder of the files that webhooks name as secrets")
+	flags.StringVar(&f.spool, "spool", "", "directory for uploaded files (default $TMPDIR, or else /var/tmp)")
+	flags.StringVar(&f.quota, "spool-quota", "10GiB", "maximum total size of the uploaded files on disk")
+	flags.StringVar(&f.secrets, "secrets", "", "directory with the signing secrets of webhooks")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		switch {
 		case (f.cert == "") != (f.key == ""):

@@ -20,7 +20,7 @@ func (a *app) inspectCommand() *cobra.Command {
 		Use:   "inspect PATH",
 		Short: "Describe and check a data directory or a backup, offline",
 		Long: `Check every page, row, record and digest of a data directory or a backup file. The
-command changes nothing. If it finds damage, it names each damaged file or part, and the
+command changes nothing. If it finds corruption, it names each corrupt file or part, and the
 exit code is 11.
 
 Stop a node before you inspect its directory. For a running node, use

@@ -64,7 +64,7 @@ func (a *app) bucketUpdateCommand() *cobra.Command {
 		Use:   "update NAME",
 		Short: "Change a bucket's limits",
 		Long: `Change the given limits and keep the others. New limits apply to later writes. A key's
-history is shortened at its next change. Existing times to live stay.`,
+history is shortened at its next change. Existing keys keep their time to live.`,
 		Example: `  edri kv bucket update sessions --ttl 1h`,
 		Args:    cobra.ExactArgs(1),
 	}

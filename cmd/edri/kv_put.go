@@ -29,8 +29,8 @@ func (a *app) kvPutCommand() *cobra.Command {
 	registerBucket(flags, &bucket)
 	flags.StringVar(&file, "file", "", "read the value from this file")
 	flags.StringVar(&contentType, "content-type", "", "the value's media type")
-	durationVar(flags, &ttl, "ttl", 0, "time to live; 0 for no expiry; default the bucket's")
-	flags.Uint64Var(&revision, "revision", 0, "only if the key is at this revision; 0 if it must not exist")
+	durationVar(flags, &ttl, "ttl", 0, "time to live; 0 for no expiry; by default the bucket's time to live")
+	flags.Uint64Var(&revision, "revision", 0, "compare-and-swap: write only if the key is at this revision; 0 if it must not exist")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		if len(args) > 1 && args[1] != "-" && contentType == "" && namesInput(args[1]) {
 			return usagef("%s: this argument does not read files; use --file %s, or add --content-type text/plain to store this text", args[1], args[1][1:])

@@ -12,7 +12,7 @@ import (
 func (a *app) linksCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "links",
-		Short: "Link this cluster to others, and inspect its links",
+		Short: "Set up and inspect cross-cluster replication (links)",
 	}
 	a.group(cmd)
 	cmd.AddCommand(
@@ -59,7 +59,7 @@ func (a *app) linksResumeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "resume NAME",
 		Short: "Resume a link after a pause or a restore",
-		Long: `Let a paused link go on. After either side was restored from a backup, the link goes on
+		Long: `Resume a paused link. After either side was restored from a backup, the link continues
 from the last position that both sides have in common. Do not resume the links of a
 restored cluster while the original still runs.`,
 		Example: `  edri links resume hub`,

@@ -17,15 +17,17 @@ func (a *app) linksCreateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create NAME --to ADDRESSES",
 		Short: "Create a link to another cluster",
-		Long: `Create a link. This cluster dials the other side, for both directions. Chosen events cross
-in order, each once, also after an outage. Two clusters can have only one link.
+		Long: `Create a link, which replicates events between two clusters. This cluster opens the
+connection for both directions. The selected events are copied in order and once each,
+even after an outage. Two clusters can have only one link.
 
-A pattern is a type, whole or ending in *. Separate patterns by commas, and quote them.
+A pattern is an event type, or a prefix followed by *. Separate patterns by commas, and
+quote them.
 
 A SECRET is the name of a file in each node's secrets directory, not a path on this machine.
 
-The command waits a few seconds for the first contact. If the other side is away, it
-warns and succeeds, and the link keeps trying.`,
+The command waits a few seconds for the first contact. If the other cluster is
+unreachable, the command warns and succeeds, and the link keeps trying.`,
 		Example: `  edri links create hub --to hub.example.org --token hub.token --share 'order.*,stock.*'
   edri links create hq --to 10.0.0.1,10.0.0.2,10.0.0.3 --ca hq.crt --token hq.token \
       --send 'sale.*' --receive price.changed --ask stock.reserve`,
@@ -61,7 +63,7 @@ func (a *app) linksUpdateCommand() *cobra.Command {
 		Short: "Change a link's settings",
 		Long: `Change the given settings and keep the others. A list replaces the whole old list, and an
 empty value unsets a setting. New patterns apply to the events that the link has not
-passed yet. Run this command at the side that dials.`,
+passed yet. Run this command on the cluster on which you created the link.`,
 		Example: `  edri links update hub --share 'order.*,stock.*,price.*'
   edri links update hq --rate 64KiB --receive ''`,
 		Args: cobra.ExactArgs(1),

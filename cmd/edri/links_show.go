@@ -19,7 +19,7 @@ func (a *app) linksListCommand() *cobra.Command {
 		Short: "List links by name",
 		Long: `List the links that this cluster dials, and the links that other clusters dial to it.
 
-  STATE     connecting, connected, down (it keeps trying), stopped (a person must act)
+  STATE     connecting, connected, down (it keeps trying), stopped (an operator must act)
             or paused
   SENT      position up to which the other side has the chosen events / last position here
   RECEIVED  the same for the journal of the other side
@@ -75,9 +75,9 @@ func (a *app) linksShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show NAME",
 		Short: "Show a link's settings and progress",
-		Long: `Show a link's settings, its state, and the progress of both directions. The positions of a
-direction are positions of its source. The counts of events and bytes begin again when
-the dialling side gets a new leader.`,
+		Long: `Show a link's settings, its state, and the progress of both directions. Each direction
+shows positions in the cluster that sends the events. The counts of events and bytes begin
+again when the dialling side gets a new leader.`,
 		Example: `  edri links show hub
   edri links show hub --output json`,
 		Args: cobra.ExactArgs(1),

@@ -12,12 +12,12 @@ import (
 func (a *app) linksSkipCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "skip NAME [POSITION]",
-		Short: "Pass over the event that stops a link",
-		Long: `Pass over the event that the destination refuses, so that later events are copied. The
+		Short: "Skip the event that stops a link",
+		Long: `Skip the event that the destination refuses, so that later events are copied. The
 destination records edri.link.skipped in its stream links/NAME. 'edri links show' names
 the event. Give its position to be sure that you skip no other event.
 
-If you remove the cause instead, the link copies the event and goes on by itself.`,
+If you remove the cause instead, the link copies the event and continues automatically.`,
 		Example: `  edri links skip hub 1207`,
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: a.does(func(ctx context.Context, args []string) (err error) {

@@ -13,9 +13,10 @@ import (
 func (a *app) queuesCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "queues",
-		Short: "Limit the runs and steps of workflows, in all and for each key",
-		Long: `A queue grants permits to runs and steps: so many at once, and so many a second. The
-code of a workflow names its queue, and its first use creates the queue.`,
+		Short: "Set concurrency limits and rate limits for workflow runs and steps",
+		Long: `A queue sets a concurrency limit and a rate limit for workflow runs and steps. Each run or
+step waits for a permit from its queue before it starts. Your workflow code names the
+queue, which is created on first use.`,
 		Example: `  edri queues ls
   edri queues set imports --at-once 20
   edri queues show imports`,
@@ -23,9 +24,9 @@ code of a workflow names its queue, and its first use creates the queue.`,
 	a.group(cmd)
 	cmd.AddCommand(
 		a.queuesListCommand(), a.queuesShowCommand(), a.queuesSetCommand(),
-		a.queueChangeCommand("pause", "Stop a queue's grants; work that has a permit goes on", "is paused", (*client.Client).PauseQueue),
-		a.queueChangeCommand("resume", "Let a paused queue grant permits again", "goes on", (*client.Client).ResumeQueue),
-		a.queueChangeCommand("rm", "Delete a queue without work; code that names it creates it again", "is deleted", (*client.Client).DeleteQueue),
+		a.queueChangeCommand("pause", "Pause a queue; work that has already started continues", "is paused", (*client.Client).PauseQueue),
+		a.queueChangeCommand("resume", "Resume a paused queue", "goes on", (*client.Client).ResumeQueue),
+		a.queueChangeCommand("rm", "Delete an empty queue; it is created again if workflow code uses it", "is deleted", (*client.Client).DeleteQueue),
 	)
 	return cmd
 }
@@ -58,22 +59,22 @@ func (a *app) queuesSetCommand() *cobra.Command {
 		return c.SetQueue(ctx, name, l)
 	})
 	cmd.Long = `Create a queue, or change its limits. Limits that you do not name stay as they are, and
-0 removes one. Permits that are held beyond a lowered limit stay valid.
+the value 0 removes a limit. Lowering a limit does not stop work that has already started.
 
 With --key, the flags --at-once, --rate and --weight apply to that key alone.`
 	cmd.Example = `  edri queues set imports --at-once 50 --at-once-per-key 1
   edri queues set bank --rate 6000 --per 1m
   edri queues set imports --key c-17 --at-once 20 --weight 3`
 	flags := cmd.Flags()
-	flags.IntVar(&l.AtOnce, "at-once", 0, "permits that may be held at a time")
-	flags.IntVar(&l.AtOncePerKey, "at-once-per-key", 0, "permits that each key may hold at a time")
-	flags.IntVar(&l.Rate, "rate", 0, "permits in any span of --per")
-	flags.IntVar(&l.RatePerKey, "rate-per-key", 0, "permits for each key in any span of --per")
-	durationVar(flags, &l.Per, "per", 0, "span of the rates; default 1s")
-	flags.IntVar(&l.MaxWaiting, "max-waiting", 0, "runs and steps that may wait; default 1000000")
-	durationVar(flags, &l.AlarmAfter, "alarm-after", 0, "wait that is an alarm; default 1h")
+	flags.IntVar(&l.AtOnce, "at-once", 0, "concurrency limit: maximum number of runs and steps at a time")
+	flags.IntVar(&l.AtOncePerKey, "at-once-per-key", 0, "concurrency limit for each key, such as a customer")
+	flags.IntVar(&l.Rate, "rate", 0, "rate limit: maximum number of starts in any period of --per")
+	flags.IntVar(&l.RatePerKey, "rate-per-key", 0, "rate limit for each key: maximum number of starts in any period of --per")
+	durationVar(flags, &l.Per, "per", 0, "period for --rate and --rate-per-key; default 1s")
+	flags.IntVar(&l.MaxWaiting, "max-waiting", 0, "maximum number of waiting runs and steps; default 1000000")
+	durationVar(flags, &l.AlarmAfter, "alarm-after", 0, "raise an alarm if work waits longer than this; default 1h")
 	selectVar(flags, &key, "key", "change only this key")
-	flags.IntVar(&weight, "weight", 0, "permits that the key gets in each turn; default 1")
+	flags.IntVar(&weight, "weight", 0, "the key's share of the queue: how many runs or steps it may start in each round; default 1")
 	set := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		counts := map[string]*int{

@@ -66,7 +66,7 @@ func (a *app) queuesShowCommand() *cobra.Command {
 			})
 		}),
 	}
-	selectVar(cmd.Flags(), &key, "key", "show this key, and not the 20 with the most waiting work")
+	selectVar(cmd.Flags(), &key, "key", "show this key instead of the 20 keys with the most waiting work")
 	return cmd
 }
 

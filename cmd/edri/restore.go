@@ -27,8 +27,8 @@ with the whole history and a new epoch. Start it, then let empty nodes join.
 
 With --archive in place of FILE, the restore goes to the archive's end, or to the last
 whole commit at or before --at. If a gap or a damaged object is in the way, the error
-names the last position within reach. The restore only reads the archive. The new cluster
-writes to it after 'edri archive resume'.
+names the last position that can be restored. The restore only reads the archive. The new
+cluster writes to it after 'edri archive resume'.
 
 The history, the deduplication window, settings and named producers are restored, so an
 import can continue. Sessions end. The new cluster refuses cursors and commits of the
@@ -39,10 +39,10 @@ deliver and workflows run. If the old cluster still runs, both do this work. Wit
 --paused, the work waits for 'edri cluster resume'. Clients can read and write
 meanwhile. Pushes and links always wait until you resume each.
 
-Work that the backup has recorded keeps its effect ids. Lost work may be repeated under
-other ids, so compare edri with your other systems afterwards. To clone a site, use
---new-site. It refuses a backup with open runs. The feature level rises to that of this
-program, so the nodes must not be older.
+Work that the backup has recorded keeps its idempotency keys (effect ids). Lost work may
+be repeated under other ids, so compare edri with your other systems afterwards. To clone
+a site, use --new-site. --new-site refuses a backup with open runs. The restore upgrades
+the data to this program's feature level, so the nodes must not run an older release.
 
 If a restore is interrupted, no node can start on the directory. Empty it and restore
 again.`,
@@ -59,7 +59,7 @@ again.`,
 	})
 	archiveFlags(cmd, &f.options.Archive)
 	flags := cmd.Flags()
-	flags.StringVar(&f.at, "at", "", "restore an archive up to a time with its zone, how long ago such as 10m, or a position")
+	flags.StringVar(&f.at, "at", "", "point-in-time recovery from an archive: a time with its zone, an age such as 10m, or a position")
 	flags.StringVar(&f.options.DataDir, "data-dir", "", "the data directory; must be empty or not exist (required)")
 	flags.StringVar(&f.options.NodeID, "node-id", "", "the node's name (required with FILE, else n1)")
 	flags.StringVar(&f.options.RaftAdvertise, "raft-advertise", "", "HOST:PORT at which other nodes reach this one (required with FILE, else 127.0.0.1:7421)")

@@ -16,7 +16,7 @@ import (
 
 func archiveFlags(cmd *cobra.Command, o *server.ArchiveOptions) {
 	flags := cmd.Flags()
-	flags.StringVar(&o.Place, "archive", "", "the archive: a folder, or s3://BUCKET/PREFIX?endpoint=URL")
+	flags.StringVar(&o.Place, "archive", "", "the archive: a directory, or s3://BUCKET/PREFIX?endpoint=URL")
 	flags.StringVar(&o.SecretFile, "archive-secret", "", "a file with the bucket's keys, or 'aws' for this machine's role (default: the AWS_ variables)")
 	flags.StringVar(&o.Epoch, "epoch", "", "the cluster's epoch, if the archive has several")
 }

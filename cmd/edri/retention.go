@@ -29,8 +29,8 @@ of 4000 events. Sizes are those of uncompressed events. The compressed history, 
 indexes, takes less than half of that.
 
 Each retention rule is shown with the position up to which it has deleted events. If a
-subscription, dead letter, request or run keeps events that are old enough to go, a line
-"held" names it, with the rule that waits.`,
+subscription, dead letter, request or run keeps events that are old enough to be deleted,
+a line "held" names it and the delayed rule.`,
 		Example: `  edri retention show
   edri retention show --output json`,
 		Args: cobra.NoArgs,

@@ -32,7 +32,8 @@ With --stream-prefix, --type-prefix or both, --age sets a rule for the matching 
 The cluster's limits still apply to them. There can be 100 rules. A rule can take a
 minute to delete an event. It keeps events that deliveries or stored runs still need.
 
-The command names the readers that hold events back or lose them. --dry-run shows them first.`,
+The command lists the consumers that delay the deletion or would lose events. Use
+--dry-run to see this list without changing anything.`,
 		Example: `  edri retention set --age 30d --bytes 100GiB
   edri retention set --events 1000000
   edri retention set --age off

@@ -21,7 +21,7 @@ import (
 )
 
 func (a *app) rolesCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "roles", Short: "Define roles and give them to callers"}
+	cmd := &cobra.Command{Use: "roles", Short: "Manage roles and permissions (role-based access control, RBAC)"}
 	a.group(cmd)
 	cmd.AddCommand(a.rolesApplyCommand(), a.rolesListCommand(), a.rolesShowCommand(), a.rolesRemoveCommand(),
 		a.rolesBindCommand(), a.rolesUnbindCommand())
@@ -123,13 +123,14 @@ unchanged.
         - limit: {requests: 100/s, bytes: 10MiB/s}
 
 A name matches exactly, or as a prefix if it ends in *. Anything that no grant allows is
-denied. All callers with the role share its limit, and each node counts separately.
+denied. All callers with the role share its rate limit, and each node counts separately.
 
-All limits of a principal's roles apply. Those of anonymous apply only to callers without
-a role of their own. Each message of a stream counts as a request, and so does each commit
-in it; beyond the limit, the node reads the stream later. The bytes of requests and
-answers count. A large request is accepted whole, and the next ones wait longer. Requests
-for the status do not count, since clients use them to find the leader.`,
+All limits of a principal's roles apply. The limits of the principal anonymous apply only
+to callers without a role of their own. In a streaming call, each message and each commit
+counts as a request. Above the limit, the node slows the call down. The limit on bytes
+covers both requests and responses. A large request is accepted whole, and the next ones
+wait longer. Requests for the status do not count, since clients use them to find the
+leader.`,
 		Example: `  edri roles apply roles.yaml
   edri roles show billing | edri roles apply - --server https://other:7420`,
 		Args: cobra.ExactArgs(1),
@@ -177,9 +178,10 @@ func (a *app) applyRoles(ctx context.Context, path string) error {
 
 func (a *app) rolesListCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "ls",
-		Short: "List the roles and who has them",
-		Args:  cobra.NoArgs,
+		Use:     "ls",
+		Short:   "List the roles and who has them",
+		Example: `  edri roles ls`,
+		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {
 			return a.withAccess(ctx, func(_ context.Context, _ *client.Client, list client.AccessList) error {
 				return a.writeRoles(list)
@@ -264,9 +266,10 @@ func quoted(v any) string {
 
 func (a *app) rolesRemoveCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "rm NAME...",
-		Short: "Delete roles that no principal has",
-		Args:  cobra.MinimumNArgs(1),
+		Use:     "rm NAME...",
+		Short:   "Delete roles that no principal has",
+		Example: `  edri roles rm billing`,
+		Args:    cobra.MinimumNArgs(1),
 		RunE: a.does(func(ctx context.Context, names []string) error {
 			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
 				for _, name := range names {

@@ -22,8 +22,8 @@ func (a *app) scheduleUpdateCommand() *cobra.Command {
 The exit code is 4 if someone else changes the schedule at the same time, or if it is
 not at --revision.
 
-The schedule keeps its incarnation, counters, pause and open requests. Times that were
-already due fire with the old settings. A new --limit counts from zero.`,
+The schedule keeps its identity, its counters, its paused state and its open requests.
+Times that were already due fire with the old settings. A new --limit counts from zero.`,
 		Example: `  edri schedule update report --cron '0 8 * * 1-5' --jitter 1m
   edri schedule update report --revision 3 --data-file report.json`,
 		Args: cobra.ExactArgs(1),

@@ -20,27 +20,29 @@ import (
 )
 
 const sqlHelp = `Run SQL over the cluster's events, keys and runs. SQLite runs in this command, and reads
-with your rights. Without statements, read standard input, or show a prompt on a terminal.
+with your permissions. Without statements, read standard input, or show a prompt on a
+terminal.
 
   events  position, stream, revision, type, id, source, subject, correlation, actor,
           cause, time, stamp, extensions, data (if it is JSON), bytes (other data)
   keys    bucket, key, value, revision, stamp, expires
   runs    id, type, status, started, ended and the other fields of 'workflow ls -o jsonl'
 
-Speed: the node selects by = and in on names, by glob 'prefix*' on stream, type and key,
-and by ranges of position and stamp. events('FILTER') passes a --where to the node, and
-runs('FILTER') a --filter. All reads of events end at one position, the parameter :last.
-Keys and runs are read as they are now.
+Speed: some conditions are fast because the node evaluates them. These are = and in on
+names, glob 'prefix*' on stream, type and key, and ranges of position and stamp.
+events('FILTER') passes a --where to the node, and runs('FILTER') a --filter. All reads of
+events end at one position, the parameter :last. Keys and runs are read as they are now.
 
 Times are UTC, such as 2026-03-01 10:00:00.5. Compare a time column with a date, RFC 3339
 or datetime('now', '-1 day'). A date means the start of that day. The column time is null
 if the writer set none. The hidden column _time has the time, or else the stamp.
 
 Numbers: data->>'total' and data->>'$.items[0].price' give values, and fail rather than
-round. Of repeated names they take the first. sum and avg add decimals exactly. Other
-arithmetic on fractions uses floats, as does json_each. For any number of digits, give the
-text data->'total' to decimal_sum, decimal_mul or decimal_cmp. 7 / 2 is 3; write 7 / 2.0.
-A text such as "19.99" is greater than every number; write cast(... as numeric).
+round. If a JSON object repeats a name, they return the first value. sum and avg add
+decimals exactly. Other arithmetic on fractions uses floats, as does json_each. For any
+number of digits, give the text data->'total' to decimal_sum, decimal_mul or decimal_cmp.
+7 / 2 is 3; write 7 / 2.0. A string such as "19.99" is greater than every number; write
+cast(... as numeric).
 
 More functions: median, percentile(x, 95), stddev_samp, stddev_pop, corr, mode, and
 casefold, which also folds letters outside ASCII.
@@ -48,11 +50,12 @@ casefold, which also folds letters outside ASCII.
 Deleted events: a statement fails if it names a stream, a first position or a first
 stamp, and some of these events may be deleted. Otherwise it reads the events that are left.
 
---db keeps your own tables in a file. All statements are one transaction. The command fails
-if a restore has lost the file's last position, or if events may have been deleted before
-a statement saw them. An erasure does not reach the file: delete it and build it again.
+--db keeps your own tables in a file. All statements are one transaction. The command
+fails if a restore has lost the file's last position, or if events may have been deleted
+before a statement saw them. 'edri retention erase' does not change the file, so delete
+the file and build it again.
 
---output also takes csv. A text that a spreadsheet would run as a formula gets a ' before
+--output also takes csv. A string that a spreadsheet would run as a formula gets a ' before
 it. Bytes are written as base64.`
 
 func (a *app) sqlCommand() *cobra.Command {

@@ -25,10 +25,11 @@ its last revision plus one.
 With --stream-prefix, delete all events of all streams with that prefix, for example
 those of one tenant. After an error, run the command again to continue.
 
-A purge waits for no reader. It names those that lose events, and the places that it does
-not reach, such as linked clusters. --dry-run shows them first.
+A purge does not wait for consumers. The command lists the consumers that lose events, and
+the places that may still have the data, such as linked clusters. Use --dry-run to see
+this list without deleting anything.
 
-Those places include delayed events of the streams, old requests whose responses it cannot
+The list also has delayed events of the streams, old requests whose responses it cannot
 find, and responses among the oldest 100,000 events whose requests are gone.
 
 Purged events can be appended again. An import skips lines that it has already

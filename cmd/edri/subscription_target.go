@@ -14,7 +14,7 @@ func registerTarget(flags *pflag.FlagSet, t *event.Target) {
 	flags.BoolVar(&t.Binary, "binary", false, "push the data as the body and the attributes as headers; not with --secret")
 	flags.StringVar(&t.StartWorkflow, "start-workflow", "", "start a run of this workflow with each event's data")
 	flags.StringVar(&t.Signal, "signal", "", "send each event's data to a run as this signal; with --start-workflow, start the run if needed")
-	flags.StringVar(&t.RunID, "run-id", "", "where an event has the id of its run: partitionkey, stream, subject, or a JSON pointer into the data")
+	flags.StringVar(&t.RunID, "run-id", "", "the part of each event that gives the workflow run's id: partitionkey, stream, subject, or a JSON pointer into the data")
 }
 
 // mergeTarget changes a subscription's target as the flags say, and reports whether one was given.

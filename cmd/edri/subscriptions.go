@@ -10,7 +10,7 @@ func (a *app) subscriptionsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "subscriptions",
 		Aliases: []string{"sub"},
-		Short:   "Create, inspect and consume subscriptions",
+		Short:   "Create, inspect and consume subscriptions (consumer groups)",
 	}
 	a.group(cmd)
 	cmd.AddCommand(

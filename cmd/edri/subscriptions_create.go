@@ -17,12 +17,13 @@ func (a *app) subscriptionsCreateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create NAME",
 		Short: "Create a subscription",
-		Long: `Create a subscription. It delivers each matching event to one of its members. An event
-may be redelivered, but its effects are committed only once. Without a filter, all
-events match except edri's own events and dead letters.
+		Long: `Create a subscription (a consumer group). It delivers each matching event to one of its
+consumers, which edri calls members. An event may be redelivered, but its effects are
+committed only once. Without a filter, all events match except edri's own events and dead
+letters.
 
 With --push, --start-workflow or --signal, the nodes handle the events themselves, with
-your rights. Such a subscription needs no program.
+your permissions. Such a subscription needs no program.
 
 A node's configuration file can also define a worker's subscription. Its keys have the
 names of the other flags, such as ack-wait.`,

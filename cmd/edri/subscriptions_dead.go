@@ -33,9 +33,9 @@ func (a *app) subscriptionsDeadCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dead NAME",
 		Short: "List the dead letters of a subscription",
-		Long: `List the events that a subscription has stopped retrying, by position. Each row has the
-position, the time when retries stopped, the number of attempts, the last error and the
-event. JSON output has every attempt.`,
+		Long: `List a subscription's dead-letter queue: the events that it has stopped retrying, by
+position. Each row has the position, the time when retries stopped, the number of
+attempts, the last error and the event. JSON output has every attempt.`,
 		Example: `  edri subscriptions dead orders
   edri subscriptions dead orders --output jsonl`,
 		Args: cobra.ExactArgs(1),

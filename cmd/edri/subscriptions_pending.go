@@ -30,9 +30,9 @@ func (a *app) subscriptionsSkipCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "skip NAME POSITION --reason TEXT",
 		Short: "Finish a pending event without handling it",
-		Long: `Finish a pending event without handling it. The next event of its ordering key goes on.
-An event in the dead-letter stream records the position and the reason. If a member is
-handling the event, its effects are not committed.
+		Long: `Finish a pending event without handling it. The next event with the same ordering key is
+then delivered. An event in the dead-letter stream records the position and the reason. If
+a member is handling the event, its effects are not committed.
 
 The exit code is 3 if the event is not pending.`,
 		Example: `  edri subscriptions skip orders 17 --reason 'a test order'`,

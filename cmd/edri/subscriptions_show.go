@@ -16,10 +16,10 @@ func (a *app) subscriptionsShowCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show NAME",
 		Short: "Show a subscription's settings and progress",
-		Long: `Show a subscription's settings, progress and oldest pending events. Each pending event
-has its number of failures, its next retry and its last error. "matching" counts the
-matching events after the cursor. For a large backlog it is a lower bound. These and the
-pending events wait.`,
+		Long: `Show a subscription's settings, progress and oldest pending events. Each pending event has
+its number of failures, its next retry and its last error. "matching" counts the matching
+events after the cursor. For a large backlog it is a lower bound. The whole backlog
+consists of these events and the pending events.`,
 		Example: `  edri subscriptions show orders
   edri subscriptions show orders --pending 1000 --output json`,
 		Args: cobra.ExactArgs(1),

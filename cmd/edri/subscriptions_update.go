@@ -24,8 +24,9 @@ definition connect again.
 If the new filter drops waiting events, edri cluster status shows how many. The next
 update ends that alarm, even without flags.
 
-A flag of the target, such as --push, makes you its maker: the nodes then act with your
-rights. An empty --push, --start-workflow or --signal removes that part of the target.`,
+If you change the target with a flag such as --push, the nodes act from then on with your
+permissions. An empty --push, --start-workflow or --signal removes that part of the
+target.`,
 		Example: `  edri subscriptions update orders --ack-wait 2m --max-deliver 20`,
 		Args:    cobra.ExactArgs(1),
 	}

@@ -29,7 +29,7 @@ func (a *app) tokensCreateCommand() *cobra.Command {
 		Long: `Create a token and print it. You cannot show it again, because the cluster keeps only
 its hash.
 
-A caller with this token is the principal token/NAME. Give it rights with
+A caller with this token is the principal token/NAME. Give it permissions with
 'edri roles bind'. Several tokens may share a name. To rotate a token, create a new one,
 give it to your programs, then delete the old one.`,
 		Example: `  edri tokens create billing > billing.token
@@ -60,9 +60,10 @@ func (a *app) createToken(ctx context.Context, name string, life time.Duration) 
 
 func (a *app) tokensListCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "ls",
-		Short: "List the tokens, without their secrets",
-		Args:  cobra.NoArgs,
+		Use:     "ls",
+		Short:   "List the tokens, without their secrets",
+		Example: `  edri tokens ls`,
+		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {
 			return a.withAccess(ctx, func(_ context.Context, _ *client.Client, list client.AccessList) error {
 				return a.writeTokens(list.Tokens)
@@ -101,7 +102,8 @@ func (a *app) tokensRemoveCommand() *cobra.Command {
 		Short: "Delete tokens by the ids that ls shows",
 		Long: `Delete tokens by the ids that ls shows. If you have found a lost token, you can give the
 token itself in the place of its id.`,
-		Args: cobra.MinimumNArgs(1),
+		Example: `  edri tokens rm "$(cat leaked.token)"`,
+		Args:    cobra.MinimumNArgs(1),
 		RunE: a.does(func(ctx context.Context, ids []string) error {
 			return a.withAccess(ctx, func(ctx context.Context, c *client.Client, list client.AccessList) error {
 				for _, id := range ids {

@@ -46,15 +46,16 @@ func (a *app) tunnelServeCommand() *cobra.Command {
 reads the caller's messages from standard input and writes to the caller on standard output.
 Its environment has TUNNEL_ID, TUNNEL_TYPE, TUNNEL_SUBJECT, TUNNEL_ATTEMPT and TUNNEL_DATA.
 
-If the command exits with another status than 0, the caller gets a problem. If a signal kills
-it, the attempt has failed. A kept tunnel then runs the command again with the whole input,
-and leaves out as much output as the caller has. So the command must repeat its output.
+If the command exits with another status than 0, the caller gets a problem. If a signal
+kills it, the attempt has failed. A kept tunnel then runs the command again with the whole
+input, and skips the output that the caller has already received. The command must
+therefore produce the same output each time.
 
 TUNNEL_DATA has up to 64 KiB, and TUNNEL_ATTEMPT counts from 1.
 
-If the tunnel breaks, the command and its children get SIGTERM, and SIGKILL after 5 s. Their
-input does not end first, so half a file never looks like a whole one. If edri itself is
-killed, Linux kills only the command.`,
+If the tunnel breaks, the command and its children get SIGTERM, and SIGKILL after 5 s.
+Their standard input stays open, so they cannot mistake a partial file for a complete
+file. If edri itself is killed, Linux kills only the command.`,
 		Example: `  edri subscriptions create digests --type file.digest
   edri tunnel serve --subscription digests -- sha256sum`,
 		Args: cobra.ArbitraryArgs,

@@ -46,7 +46,7 @@ func (f *filterFlags) register(flags *pflag.FlagSet) {
 	selectVar(flags, &q.Source, "source", "only this source")
 	selectVar(flags, &q.Correlation, "correlation", "only this correlation id")
 	selectVar(flags, &q.Actor, "actor", "only events appended by this principal, such as token/billing")
-	selectVar(flags, &q.EventID, "event-id", "only events with this id; no index helps with it")
+	selectVar(flags, &q.EventID, "event-id", "only events with this id; this filter uses no index")
 	selectVar(flags, &q.Where, "where", "only events that meet this condition, such as data.total > 100; see 'edri events query --help'")
 	flags.BoolVar(&q.HideOwn, "hide-own", false, "leave out edri's own events, such as the histories of runs")
 	flags.Uint64Var((*uint64)(&q.From), "from", 0, "first position")

@@ -16,7 +16,7 @@ func (a *app) whoAmICommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "whoami",
 		Short: "Show who you are to the cluster, and what you may do",
-		Long: `Show the principal that your token or certificate stands for, its roles and its rights.
+		Long: `Show the principal that your token or certificate stands for, its roles and its permissions.
 The roles include those of anonymous, which every caller has.`,
 		Example: `  edri whoami
   edri whoami --context production --output json`,

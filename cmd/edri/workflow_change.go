@@ -180,8 +180,8 @@ up to the chosen point. Steps that had not finished at that point run again, eve
 at-most-once steps, and with new effect ids. The command lists that work. Attributes go
 back to that point. Later signals are delivered again, but later updates are not.
 
-A reset always accepts the risk repeat. After a compensation, it needs --accept undone
-to keep any finished work.` + singleRiskHelp,
+A reset always accepts the risk "repeat", described below. After a compensation, it needs
+--accept undone to keep any finished work.` + singleRiskHelp,
 		short: "Restart a run from a point in its history",
 		example: `  edri workflow reset order-7 --step charge --reason 'was charged from the wrong account'
   edri workflow reset order-7 --revision 12 --drop-signals`,

@@ -58,7 +58,7 @@ output lists each run with its file and any error.
   edri workflow check --dir testdata/histories --filter 'type = "fulfil"' --limit 100`,
 		Args: cobra.ArbitraryArgs,
 	}
-	cmd.Flags().StringVar(&dir, "dir", "", "folder in which to save the histories")
+	cmd.Flags().StringVar(&dir, "dir", "", "directory in which to save the histories")
 	cmd.Flags().StringVar(&filter, "filter", `status = "running"`, "only runs that match")
 	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of runs; 0 for all")
 	cmd.Flags().BoolVar(&check.allowChanged, "allow-changed-inputs", false, "list runs whose steps get other inputs, but do not fail for them")

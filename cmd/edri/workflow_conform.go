@@ -42,7 +42,7 @@ its output. The exit code is 1 if a scenario fails.`,
 	cmd.Flags().StringSliceVar(&cfg.Modes, "mode", conform.Modes, "modes to play")
 	cmd.Flags().StringVar(&only, "only", "", "only scenarios whose names match this regular expression")
 	cmd.Flags().IntVar(&cfg.Faults, "faults", 0, "maximum number of cuts or kills for each scenario; 0 for all")
-	cmd.Flags().StringVar(&cfg.Record, "record", "", "folder in which to save the histories of the mode plain")
+	cmd.Flags().StringVar(&cfg.Record, "record", "", "directory in which to save the histories of the mode plain")
 	cmd.RunE = a.does(func(ctx context.Context, program []string) (err error) {
 		if len(program) == 0 {
 			return usagef("give a program after --")

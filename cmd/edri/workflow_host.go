@@ -40,8 +40,8 @@ func (a *app) workflowHostCommand() *cobra.Command {
 command near workers that are far from the cluster, or to take their load off the nodes.
 Give the workers its URL in EDRI_HOST_URL. If it stops, they continue at their next host.
 
-The host has no rights of its own. It passes each worker's token on to the cluster, and
-uses neither your token nor your certificate. Of --tls it uses only ca.crt.
+The host has no permissions of its own. It passes each worker's token on to the cluster, and
+uses neither your token nor your certificate. From the --tls directory, it uses only ca.crt.
 
 To listen on an address other than loopback, give --cert and --key. Workers then need a
 token. Use --insecure instead if a proxy in front of the host provides TLS.`,

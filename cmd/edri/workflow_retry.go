@@ -24,16 +24,17 @@ func (a *app) workflowRetryCommand() *cobra.Command {
 	repeats := &repeatList{riskFlags: riskFlags{app: a}, meaning: explain.RetryKeepsIDs}
 	return a.changeCommand(change{
 		use: "retry RUN", short: "Retry the failed steps of a run", reason: "note", done: "tries again",
-		about: `The run goes on as if the failed step, request or child had only taken longer. A failed
-run does so as a new run. Children, timers and waits continue, and effect ids stay.
+		about: `The run continues as if the failed step, request or child had only taken longer. A run
+that has already failed continues as a new run. Child workflows, timers and waits
+continue, and idempotency keys (effect ids) stay the same.
 
 An at-most-once step that may have taken effect needs --repeat or --result. Steps that
-cleaned up after the failure need --repeat, and so does a child whose parent has gone on.
-If the workflow reacted with other work, such as compensation, the run can only start over.
-That needs --accept repeat. To repeat only a part with new effect ids, use
-'edri workflow reset'.
+cleaned up after the failure need --repeat, and so does a child whose parent has continued
+without it. If the workflow reacted with other work, such as compensation, the run can
+only start over. That needs --accept repeat. To repeat only a part with new effect ids,
+use 'edri workflow reset'.
 
-With --now, steps that wait for their next attempt make it at once.` + singleRiskHelp,
+With --now, steps that wait for their next attempt are retried immediately.` + singleRiskHelp,
 		example: `  edri workflow retry order-7 --note 'the bank is back'
   edri workflow retry order-7 --result 'wire="receipt 4711"'
   edri workflow retry --filter 'status = "failed" and ended > "1d"' --step charge

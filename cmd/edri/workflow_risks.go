@@ -26,7 +26,8 @@ A repair may have these risks:
 A repair of many runs skips each run with a risk that --accept does not name.`
 
 const singleRiskHelp = riskHelp + `
-For one run, a terminal asks you first. A script gets a warning, or with --strict an error.`
+For a single run, the command asks for confirmation if it runs in a terminal. A script
+gets a warning, or with --strict an error.`
 
 // acceptFlag is the value of --accept.
 type acceptFlag struct{ *workflows.Risks }
@@ -41,7 +42,7 @@ func (f acceptFlag) Set(text string) error {
 }
 
 func acceptVar(cmd *cobra.Command, accept *workflows.Risks) {
-	cmd.Flags().Var(acceptFlag{accept}, "accept", "take these risks: "+strings.Join(workflows.AllRisks.Names(), ", "))
+	cmd.Flags().Var(acceptFlag{accept}, "accept", "accept these risks: "+strings.Join(workflows.AllRisks.Names(), ", "))
 }
 
 // riskFlags decides about the risks of a retry or a reset.

@@ -16,8 +16,8 @@ func (a *app) workflowTestServerCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "test-server",
 		Short: "Run a temporary node on virtual time, for tests of workflows",
-		Long: `Run a temporary node for tests, in which a month passes at once. The test helpers of the
-Python and TypeScript SDKs start it for you.
+		Long: `Run a temporary node for tests, with a virtual clock that can skip time. The test helpers
+of the Python and TypeScript SDKs start it for you.
 
 The command prints the node's URL as a line of JSON. It stops, and deletes all data, when
 its standard input ends. The node replays each run at every turn, so code that is not

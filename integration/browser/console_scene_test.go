@@ -131,7 +131,7 @@ func (u sceneUser) useSubscriptions() {
 
 	u.act("", "subscription.pause", "is paused", "note", hostileName)
 	is("it is paused", func(s client.SubscriptionInfo) bool { return s.Paused && s.Note == hostileName })
-	u.act("", "subscription.seek", "goes on after position 4", "to", "5", "retype", "invoices")
+	u.act("", "subscription.seek", "continues after position 4", "to", "5", "retype", "invoices")
 	is("it has moved", func(s client.SubscriptionInfo) bool { return s.Cursor == 4 })
 	u.act("", "subscription.resume", "delivers again")
 	is("it is resumed", func(s client.SubscriptionInfo) bool { return !s.Paused && s.Cursor > 4 })
@@ -163,7 +163,7 @@ func (u sceneUser) useRun() {
 	u.act("header", "run.complete", "--step charge", "result", `"by hand"`)
 	first := u.ends("blocked-1", workflows.Completed, `"by hand"`)
 	u.tab.awaitText("header .pill", "completed")
-	u.act("#chosen", "run.reset", "goes on as a new run")
+	u.act("#chosen", "run.reset", "continues as a new run")
 	if again := u.ends("blocked-1", workflows.Completed, receipt); again.Number == first.Number {
 		u.t.Error("the reset has made no new run")
 	} else {
@@ -272,7 +272,7 @@ func (u sceneUser) useSchedules() {
 	is("report", "it is paused", func(s client.Schedule) bool { return s.Paused })
 	u.act("", "schedule.trigger", "Triggered report: position")
 	is("report", "it has fired", func(s client.Schedule) bool { return s.Fired == 2 })
-	u.act("", "schedule.resume", "goes on")
+	u.act("", "schedule.resume", "continues")
 	is("report", "it is resumed", func(s client.Schedule) bool { return !s.Paused })
 	u.act("", "schedule.preview", "It fires 3 times", "from", "3d")
 	u.tab.checkClean("backfill-preview")

@@ -34,7 +34,7 @@ func init() {
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			d := dialog{Title: "Take the role " + a.Get("role") + " from " + a.Get("principal"), Text: "Calls that need the role fail at once.", Harmful: true}
 			if a.Get("role") == "admin" {
-				d.Text, d.Retype = d.Text+" If you have your own rights from it, you cannot undo this here.", a.Get("principal")
+				d.Text, d.Retype = d.Text+" If your own permissions come from this role, you cannot undo this here.", a.Get("principal")
 			}
 			return d, nil
 		},

@@ -57,7 +57,7 @@ func init() {
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{
 				Title: "Skip event " + a.Get("position"), Harmful: true,
-				Text: "The destination never gets this event, and records that it was skipped. If you remove the cause instead, the link goes on by itself.",
+				Text: "The destination never gets this event, and records that it was skipped. If you remove the cause instead, the link continues automatically.",
 			}, nil
 		},
 		Command: func(a url.Values) string { return shell.Edri("links skip", a.Get("name"), a.Get("position")).String() },

@@ -284,7 +284,7 @@ func TestARoleIsOfferedOnlyWhatItMayDo(t *testing.T) {
 			t.Errorf("%q: status %d: %s", path, page.Status, page.Body)
 		}
 	}
-	narrow.expect(narrow.do("events.append", "stream", "order/1", "type", "t"), http.StatusForbidden, "You lack the right", "denied")
+	narrow.expect(narrow.do("events.append", "stream", "order/1", "type", "t"), http.StatusForbidden, "You do not have permission", "denied")
 	narrow.expect(narrow.do("streams.purge", "stream", "order/1", "before", "2", "retype", "order/1"), http.StatusForbidden)
 	if writer := h.as("writer"); !strings.Contains(writer.get("events").Body, "events.append") || strings.Contains(writer.get("streams").Body, "streams.purge") {
 		t.Error("a writer may append, and may not purge")

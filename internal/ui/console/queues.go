@@ -40,7 +40,7 @@ func init() {
 		right                      core.Verb
 		do                         func(*client.Client, context.Context, string) error
 	}{
-		{"pause", "Pause", "paused", "Work that has a permit goes on. All other work waits until you resume the queue.", core.Control, (*client.Client).PauseQueue},
+		{"pause", "Pause", "paused", "Work that has a permit continues. All other work waits until you resume the queue.", core.Control, (*client.Client).PauseQueue},
 		{"resume", "Resume", "resumed", "The waiting work begins as fast as the limits allow.", core.Control, (*client.Client).ResumeQueue},
 		{"rm", "Delete", "deleted", "Its limits and the settings of its keys are lost. Code that names the queue creates it again.", core.Define, (*client.Client).DeleteQueue},
 	} {

@@ -108,7 +108,7 @@ func answerOf(result []byte, err error) (outcome, error) {
 func askCompletion(_ *visit, a url.Values) (dialog, error) {
 	d := dialog{
 		Title: "Complete the step " + a.Get("step"), Harmful: true,
-		Text: "The workflow goes on as if the step had returned your result or your error. A running attempt is stopped.",
+		Text: "The workflow continues as if the step had returned your result or your error. A running attempt is stopped.",
 		Fields: []field{
 			{Name: "result", Label: "Result", Hint: "JSON of the type that the step returns", Lines: 4},
 			{Name: "error", Label: "Or an error", Hint: "The step fails with this message, and is not retried."},
@@ -177,5 +177,5 @@ func resetRun(v *visit, a url.Values, run client.RunID, _ uint64) (outcome, erro
 	next, err := v.client.ResetRun(v.ctx, run, client.Reset{
 		Revision: event.Revision(revision), Reason: a.Get("note"), DropSignals: a.Get("drop-signals") != "", Accept: acceptedIn(a), Strict: a.Has(strictField.Name),
 	})
-	return outcome{Text: run.ID + " goes on as a new run.", Go: runLink(next)}, err
+	return outcome{Text: run.ID + " continues as a new run.", Go: runLink(next)}, err
 }

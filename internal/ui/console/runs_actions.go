@@ -44,7 +44,7 @@ type runChange struct {
 
 var runChanges = []runChange{
 	{verb: "retry", bulk: "workflow retry-all", done: "Retried", flag: "note", needless: explain.NeedsNoRetry,
-		text: "The failed steps get all their attempts again. A paused run goes on. A failed run goes on as a new run that keeps its results and effect ids."},
+		text: "The failed steps get all their attempts again. A paused run continues. A failed run continues as a new run that keeps its results and effect ids."},
 	{verb: "retry-now", bulk: "workflow retry-all", done: "Retried", needless: func(client.Run) string { return "no step waits for its next attempt" },
 		text: "Steps that wait for their next attempt make it at once.",
 		do: func(c *client.Client, ctx context.Context, run client.RunID, _ string) error {
@@ -181,7 +181,7 @@ func (ch runChange) change(v *visit, a url.Values) (outcome, error) {
 		with, _ := retryOf(a)
 		next, err := explain.Retry(v.ctx, v.client, runs[0], with)
 		if next.Number != 0 {
-			return outcome{Text: runs[0].ID + " goes on as a new run.", Go: runLink(next)}, err
+			return outcome{Text: runs[0].ID + " continues as a new run.", Go: runLink(next)}, err
 		}
 		return outcome{Text: "Retried " + runs[0].ID + "."}, err
 	case len(runs) == 1:

@@ -61,7 +61,7 @@ func TestPagesShowTheScene(t *testing.T) {
 		"run?id=blocked-1":             {"Step charge has no attempts left", "reserve desk completed 2 attempts", "child pack", "charge failed 3 attempts", `"c-17"`},
 		"run?id=retrying-1":            {"has failed 1 time, and waits for its next attempt", "It waits for next attempt charge due in"},
 		"run?id=waiting-1":             {"signal approved", "Send “approved”"},
-		"run?id=panicked":              {"code cannot go on", "no such country", "consoletest/runs.go"},
+		"run?id=panicked":              {"code cannot continue", "no such country", "consoletest/runs.go"},
 		"run?id=failed-1":              {"card 4242 was declined", "Retry the failed steps"},
 		"run?id=done":                  {"receipt 4711"},
 		"keys?bucket=stock&prefix=h":   {"held/o-5512 lamp"},

@@ -35,7 +35,7 @@ func init() {
 		Name: "schedule.resume", Label: "Resume", Main: true, Needs: controls, Command: command("resume"),
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			s, err := v.client.ResumeSchedule(v.ctx, a.Get("name"))
-			return outcome{Text: s.Name + " goes on at its next time."}, err
+			return outcome{Text: s.Name + " continues at its next time."}, err
 		},
 	})
 	addAction(action{
@@ -56,7 +56,7 @@ func init() {
 	addAction(action{
 		Name: "schedule.stop", Label: "Stop", Needs: controls, Command: command("backfill", "stop"),
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
-			return dialog{Title: "Stop the backfill of " + a.Get("name"), Text: "Requests and runs that it has started go on."}, nil
+			return dialog{Title: "Stop the backfill of " + a.Get("name"), Text: "Requests and runs that it has started continue."}, nil
 		},
 		Do: func(v *visit, a url.Values) (outcome, error) {
 			batch, err := numberOf(a, "stop")

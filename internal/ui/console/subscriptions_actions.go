@@ -64,7 +64,7 @@ func init() {
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			return dialog{
 				Title: "Skip event " + a.Get("position"), Harmful: true, Fields: []field{reasonField},
-				Text: a.Get("name") + " goes on without handling this event. The event stays in the history.",
+				Text: a.Get("name") + " continues without handling this event. The event stays in the history.",
 			}, nil
 		},
 		Command: func(a url.Values) string {
@@ -137,7 +137,7 @@ func seekSubscription(v *visit, a url.Values) (outcome, error) {
 		return outcome{}, err
 	}
 	s, err := v.client.SeekSubscription(v.ctx, a.Get("name"), start)
-	return outcome{Text: fmt.Sprintf("%s goes on %s.", s.Name, explain.PlaceText(s.Cursor))}, err
+	return outcome{Text: fmt.Sprintf("%s continues %s.", s.Name, explain.PlaceText(s.Cursor))}, err
 }
 
 // changeDeadLetters changes the dead letters that the arguments name. It takes all only if they say so.

@@ -50,7 +50,7 @@ func BulkText(p workflows.BulkProgress) string {
 	case p.State == workflows.BulkStopped:
 		text += ", until " + p.StoppedBy + " stopped it"
 	case p.State == workflows.BulkDenied:
-		return text + ". It has stopped, because " + p.StartedBy + " lacks a right."
+		return text + ". It has stopped, because " + p.StartedBy + " lacks a permission."
 	case p.Refused == 0:
 		text = verb + " " + event.FormatCount(p.Total, "run")
 	}

@@ -26,20 +26,20 @@ func Of(c *client.LinkConfig) []Field {
 	return []Field{
 		list("to", "ADDRESSES", &c.To, "nodes of the other side: URL, HOST or HOST:PORT; the link dials no other address"),
 		text("token", "SECRET", &c.Token, "file in the secrets directory with a token of the other side"),
-		text("ca", "SECRET", &c.CA, "file there with the authority of the other side; default: the system's authorities"),
-		text("cert", "SECRET", &c.Cert, "file there with a client's certificate, instead of a token"),
-		text("key", "SECRET", &c.Key, "file there with the private key of that certificate"),
+		text("ca", "SECRET", &c.CA, "file in the secrets directory with the other cluster's CA certificate; default: the system's authorities"),
+		text("cert", "SECRET", &c.Cert, "file in the secrets directory with a client certificate, instead of a token"),
+		text("key", "SECRET", &c.Key, "file in the secrets directory with the private key of the client certificate"),
 		text("as", "NAME", &c.As, "name of the link at the other side; default: the name of the token or certificate"),
 		list("send", "PATTERNS", &c.Send, "copy these types to the other side"),
 		list("receive", "PATTERNS", &c.Receive, "copy these types from the other side"),
-		list("ask", "PATTERNS", &c.Ask, "the other side answers these requests"),
-		list("answer", "PATTERNS", &c.Answer, "this side answers these requests for the other side"),
+		list("ask", "PATTERNS", &c.Ask, "forward requests of these types to the other cluster"),
+		list("answer", "PATTERNS", &c.Answer, "handle requests of these types for the other cluster"),
 		list("share", "PATTERNS", &c.Share, "send these types; receive, ask and answer them as the local subscriptions demand"),
 		text("stream-prefix", "PREFIX", &c.StreamPrefix, "take only events and requests of streams with this prefix"),
-		text("prefix", "PREFIX", &c.Prefix, "put this before the stream of each copy and each forwarded request"),
+		text("prefix", "PREFIX", &c.Prefix, "add this prefix to the stream name of each copied event and forwarded request"),
 		size("rate", &c.Rate, "maximum compressed bytes a second in each direction; default: no limit"),
 		age("max-hold-age", &c.MaxHoldAge, "age up to which retention keeps events that the other side lacks; default 7d"),
-		size("max-hold-bytes", &c.MaxHoldBytes, "retention keeps such an event until this many bytes follow it; default 10GiB"),
+		size("max-hold-bytes", &c.MaxHoldBytes, "retention keeps an uncopied event until this many bytes follow it; default 10GiB"),
 	}
 }
 
