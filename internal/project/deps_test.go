@@ -106,6 +106,7 @@ var layers = map[string]string{
 	"bench":                 "BASE SDK gateway",
 
 	// For tests.
+	"cmd/internal/clitest":    "integration/reference",
 	"core/coretest":           "event core",
 	"managers/managerstest":   "BASE managers",
 	"workflows/workflowstest": "MACHINES PROTO internal/node/machines managers workflows workflows/wire workflows/internal/hooks",
