@@ -11,18 +11,16 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
-const historyPage = "../docs/history.md"
+const readModelsPage = "../docs/read-models.md"
 
 func TestCommandsOfTheHistoryPageRun(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	chapters, err := guide.Read(historyPage)
-	must(t, err)
+	chapters := chaptersOfPages(t, "../docs/history.md", "../docs/history-reference.md", readModelsPage)
 	s := newShell(t)
 	s.setenv("EDRI_URL", start(t, 1).URLs()[0])
-	last := len(chapters) - 1
-	pandas := slices.IndexFunc(chapters, func(c guide.Chapter) bool { return c.Title == "pandas and BI tools" })
-	s.run(t, checkedCommands(t, slices.Concat(chapters[:pandas], chapters[pandas+1:last])))
+	pandas := slices.IndexFunc(chapters, func(c guide.Chapter) bool { return c.Title == "Load events into pandas or a BI tool" })
+	s.run(t, checkedCommands(t, slices.Concat(chapters[:pandas], chapters[pandas+1:])))
 	t.Run(chapters[pandas].Title, func(t *testing.T) {
 		python, err := filepath.Abs("../bin/.pandas/bin/python")
 		must(t, err)
@@ -30,12 +28,23 @@ func TestCommandsOfTheHistoryPageRun(t *testing.T) {
 		s.setenv("PANDAS", python)
 		s.run(t, slices.Insert(checkedCommands(t, chapters[pandas:pandas+1]), 0, `python3() { "$PANDAS" "$@" >printed; }`))
 	})
-	t.Run(chapters[last].Title, func(t *testing.T) {
+	t.Run("export", func(t *testing.T) {
 		s.env = append(s.env, outside.S3(t).Env()...)
 		s.setenv("DUCKDB", outside.Program(t, "duckdb"))
 		duckDB := `duckdb() { "$DUCKDB" '` + strings.Join(outside.DuckDBFlags(), "' '") + `' "$@"; }`
-		s.run(t, slices.Insert(checkedCommands(t, chapters[last:]), 0, duckDB))
+		s.run(t, slices.Insert(checkedCommands(t, chaptersOfPages(t, "../docs/export.md")), 0, duckDB))
 	})
+}
+
+// chaptersOfPages returns the chapters of several pages, in order.
+func chaptersOfPages(t *testing.T, pages ...string) (all []guide.Chapter) {
+	t.Helper()
+	for _, page := range pages {
+		chapters, err := guide.Read(page)
+		must(t, err)
+		all = append(all, chapters...)
+	}
+	return all
 }
 
 // checkedCommands returns the commands of chapters. Each question must find something, and a block of text is the whole answer.

@@ -30,7 +30,7 @@ func TestRecipesOfTheHistoryPageStayExact(t *testing.T) {
 	// With this window, the cluster does not hide a batch that the relay sends twice.
 	node := &sdkRestorable{cluster: start(t, 1, "--dedup-window", "1"), backup: filepath.Join(r.dir, "backup.edri")}
 	r.server = node.cluster.URLs()[0]
-	r.install(historyPage)
+	r.install(readModelsPage)
 
 	t.Log("one recipe is killed at each line, while two copies of the other race")
 	r.killEachLine("relay.py", r.start("model.py"), r.start("model.py"))
@@ -64,8 +64,8 @@ func TestRecipesOfTheHistoryPageStayExact(t *testing.T) {
 
 // install saves the page's programs, and creates its tables.
 func (r *recipes) install(page string) {
-	for _, title := range []string{"A read model in PostgreSQL", "Relay an outbox"} {
-		for _, b := range chapterOf(r.T, page, title).Blocks {
+	for _, chapter := range chaptersOfPages(r.T, page) {
+		for _, b := range chapter.Blocks {
 			text := strings.Join(b.Lines, "\n") + "\n"
 			switch b.Language {
 			case "sql":
