@@ -31,7 +31,7 @@ const callSlack = 5 * time.Second
 
 // CallOptions say how a request is made.
 type CallOptions struct {
-	// Timeout is how long responses are accepted, counted from the commit of the request; 1 ms to
+	// Timeout is how long the request stays open, counted from the commit of the request; 1 ms to
 	// 30 days, by default DefaultRequestTimeout.
 	Timeout time.Duration
 	// Once gives the request an idempotency key. If the key was used before, no new request is
@@ -60,7 +60,7 @@ type Outcome struct {
 	Request   event.Position
 	State     RequestState
 	Responses []event.Recorded
-	// Deadline is when responses are no longer accepted, by the cluster's time.
+	// Deadline is when the request expires, by the cluster's time. A handler that has begun may still respond.
 	Deadline time.Time
 	// Replayed is true if the idempotency key was used before. This same call may have used it, if
 	// the client resent it after a lost answer. Only CallOutcome sets Replayed.

@@ -22,7 +22,7 @@ type RequestOptions struct {
 	Subject string
 	// Stream is where the request is appended. Default: the subject, else the source.
 	Stream string
-	// Timeout is how long responses are accepted; see CallOptions.
+	// Timeout is how long the request stays open; see CallOptions.
 	Timeout time.Duration
 	// Once gives the request an idempotency key; see CallOptions.
 	Once *Once

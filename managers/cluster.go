@@ -93,8 +93,8 @@ type Delivery struct {
 	Last    bool
 	// Lease is when the lease expires. Consume extends it.
 	Lease time.Time
-	// Deadline is when the request stops accepting responses, by the cluster's time. It is zero if
-	// the event is not a request.
+	// Deadline is when the caller stops waiting, by the cluster's time. It is zero if the event is not a
+	// request. From feature level 5, a handler's late successful response to a recorded request is still stored.
 	Deadline time.Time
 	// EffectKey is EffectID without the subscription's name: at most 40 bytes, for systems that take only
 	// short keys. It is empty until the cluster has feature level 5.

@@ -57,7 +57,7 @@ type deliverMessage struct {
 	// TimeoutMs is in how many milliseconds the process is ended if it has not
 	// answered.
 	TimeoutMs int64 `json:"timeoutMs,omitempty"`
-	// Deadline is until when a request may be answered.
+	// Deadline is when the caller of a request stops waiting; see Delivery.Deadline.
 	Deadline string `json:"deadline,omitempty"`
 	// Generation is only on a socket, and only if starts may have a cause.
 	Generation uint64 `json:"generation,omitempty,string"`

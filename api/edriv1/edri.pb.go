@@ -8622,7 +8622,7 @@ type Delivery struct {
 	// When the lease ends, in nanoseconds from when this was sent.
 	Lease      int64  `protobuf:"varint,4,opt,name=lease,proto3" json:"lease,omitempty"`
 	Generation uint64 `protobuf:"varint,5,opt,name=generation,proto3" json:"generation,omitempty"`
-	// Of a request: when its responses are no longer taken, in nanoseconds since 1970
+	// Of a request: when its caller stops waiting, in nanoseconds since 1970
 	// by the cluster's time.
 	RequestDeadline int64 `protobuf:"varint,6,opt,name=request_deadline,json=requestDeadline,proto3" json:"request_deadline,omitempty"`
 	// This is the last attempt: a failure moves the event to the dead letters.
