@@ -17,7 +17,7 @@ const (
 
 // ReadOptions say how fresh an answer must be. The zero value is Stale.
 type ReadOptions struct {
-	Consistency Consistency
+	Consistency Consistency // how fresh the answer must be; default Stale
 	// MinPosition makes the server wait until it has applied the position.
 	MinPosition event.Position
 }

@@ -23,8 +23,8 @@ type DelayedEvent struct {
 
 // DelayedQuery selects delayed events by their streams. An empty field does not restrict.
 type DelayedQuery struct {
-	Stream, StreamPrefix string
-	Consistency          Consistency
+	Stream, StreamPrefix string      // events of this stream, or of all streams with this prefix
+	Consistency          Consistency // how fresh the answer must be; default Stale
 }
 
 // DelayedEvents lists the events of AppendLater that still wait, in no particular order. It leaves out the

@@ -21,17 +21,17 @@ const (
 
 // Query selects recorded events. A zero field matches all events.
 type Query struct {
-	Stream       string
+	Stream       string // events of this stream
 	StreamPrefix string // events of all streams with this prefix, such as "account/"
 	// StreamPrefixes selects the events of all streams that begin with one of them. It uses no
 	// index, so it is meant for tails.
 	StreamPrefixes Prefixes
 	Type           string // exact
 	Types          Types  // events of any of these types, and of Type if that is given too
-	TypePrefix     string
-	Subject        string
-	Source         string
-	Correlation    string
+	TypePrefix     string // events whose type starts with this prefix
+	Subject        string // events with this subject
+	Source         string // events with this source
+	Correlation    string // events with this correlation id
 	Actor          string // the principal who appended them
 	// EventID selects the events with this id. It uses no index, so narrow the read in other ways too.
 	EventID string
@@ -51,7 +51,7 @@ type Query struct {
 	// refuses the read with epoch_changed. Zero accepts any epoch. See Client.Epoch.
 	Epoch event.Epoch
 
-	Consistency Consistency
+	Consistency Consistency // how fresh the answer must be; default Stale
 	// MinPosition makes the read wait until the node has applied the position, such as that of your
 	// own write.
 	MinPosition event.Position

@@ -92,14 +92,14 @@ type ScheduleSpec struct {
 	Start, End time.Time
 	// Limit is the highest number of fires; 0: no limit.
 	Limit   uint64
-	Overlap Overlap
-	CatchUp CatchUp
+	Overlap Overlap // applies if the previous request or run has not ended
+	CatchUp CatchUp // which missed times still fire
 	// CatchUpCap is for CatchUpAll: default 100, at most 1,000.
 	CatchUpCap int
 	// CatchUpWindow is how late a missed fire may still be made; 0: at any time.
 	CatchUpWindow time.Duration
-	Description   string
-	Action        ScheduleAction
+	Description   string         // shown to operators
+	Action        ScheduleAction // what the schedule does when it fires
 }
 
 // ScheduleAction is the action of a fire: it appends an event, sends a request, changes

@@ -59,7 +59,7 @@ type Config struct {
 	ScrubRate     int64         // bytes a second that are read in the background; default 4 MiB
 	ScrubInterval time.Duration // from one reading of everything to the next; default 24 h
 
-	Archive ArchiveConfig
+	Archive ArchiveConfig // the location and settings of the continuous backup
 
 	// Raft's timeouts. By default the first two are 350 ms, with which a lost leader is
 	// replaced in about one second, and the lease is as long as HeartbeatTimeout.

@@ -70,7 +70,7 @@ type RestoreConfig struct {
 	// Fill writes state.db and journal/ of the backup into a directory. It may refuse as Inspect does.
 	Fill func(ctx context.Context, seam fault.Seam, dir string) error
 
-	Seam   fault.Seam
+	Seam   fault.Seam   // lets tests inject disk faults
 	Logger *slog.Logger // default: discards
 }
 

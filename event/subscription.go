@@ -27,8 +27,8 @@ func DefaultBackoff() []time.Duration {
 // Subscription says which events a subscription selects and how it delivers them. A
 // zero field is the default.
 type Subscription struct {
-	Name   string
-	Filter Filter
+	Name   string // identifies the subscription in the cluster
+	Filter Filter // selects events by their attributes
 	// Stream selects the events of one stream. StreamPrefix selects those of all streams with a
 	// prefix, such as "account/". An event must match Filter and each of these that is set.
 	Stream       string
@@ -62,7 +62,7 @@ type Subscription struct {
 	// MaxHoldBytes is like MaxHoldAge, but limits the size of the journal after the event, in whole
 	// segments; 1 MiB to 1 PiB. The limit that is reached first applies.
 	MaxHoldBytes int64
-	Description  string
+	Description  string // shown to operators
 	// Version is the version of this definition. Raise it with each change. The highest version
 	// wins: subscribing with a lower one fails with exists.
 	Version uint32

@@ -14,14 +14,14 @@ import (
 // Query selects records. A record must match every field that is set; an empty field or
 // 0 does not restrict.
 type Query struct {
-	Stream       string
+	Stream       string   // events of this stream
 	StreamPrefix string   // such as "account/" for all accounts
 	Types        []string // of which a record has one
-	TypePrefix   string
-	Subject      string
-	Source       string
-	Correlation  string
-	Actor        string // principal; no list has it, since few principals write most events
+	TypePrefix   string   // events whose type starts with this prefix
+	Subject      string   // events with this subject
+	Source       string   // events with this source
+	Correlation  string   // events with this correlation id
+	Actor        string   // principal; no list has it, since few principals write most events
 	// StreamPrefixes select the streams that begin with one of them. No list is searched for it: it
 	// is for reads at the end of the journal.
 	StreamPrefixes []string

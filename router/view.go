@@ -16,11 +16,11 @@ import (
 type Subscription struct {
 	// Config has defaults for missing fields.
 	Config     event.Subscription
-	Generation uint64
+	Generation uint64 // identifies its progress; a seek starts a new generation
 	// ID is the first generation, under which the dead letters are.
 	ID     uint64
-	Paused bool
-	Note   string
+	Paused bool   // whether deliveries are paused
+	Note   string // the operator's note about a pause
 	// Actor is the principal who has given it its config; empty: nobody with a name.
 	Actor string
 	// Cursor: every event at or below it that matches is done, pending or dead.

@@ -17,8 +17,8 @@ var ErrConfig = errors.New("configuration")
 // Config has the settings of a node. [Load] makes one from flags, environment and file;
 // the settings table documents each field under its name.
 type Config struct {
-	NodeID  string
-	DataDir string
+	NodeID  string // the node's name in the cluster
+	DataDir string // the directory that holds the node's data
 	Secrets string // folder of the secrets that links and pushes name; empty: "secrets" in DataDir
 
 	Listen        string   // host:port of the API
@@ -33,48 +33,48 @@ type Config struct {
 	TLS       string    // folder of this node's certificates; empty: APICerts and PeerCerts, if any
 	APICerts  CertFiles // instead of TLS, for certificates from another authority
 	PeerCerts CertFiles // instead of TLS, for certificates from another authority
-	Login     Login
-	Insecure  bool // also accept connections without TLS
+	Login     Login     // single sign-on with OpenID Connect
+	Insecure  bool      // also accept connections without TLS
 
-	MaxConnections           int // to the API, not counting those from members' machines
-	MaxConnectionsPerAddress int
+	MaxConnections           int           // to the API, not counting those from members' machines
+	MaxConnectionsPerAddress int           // to the API, from one client address
 	HeaderTimeout            time.Duration // also limits the TLS handshake
 	IdleTimeout              time.Duration // of connections to the API
 
 	PushMemory int64 // bytes for the requests of each node's pushes
 
-	LogLevel  slog.Level
-	LogFormat string // "text" or "json"
+	LogLevel  slog.Level // the lowest level that is logged
+	LogFormat string     // "text" or "json"
 
-	Limits event.Limits
+	Limits event.Limits // the size limits of events
 
-	DedupWindow   uint64 // events
-	SegmentBytes  int64
+	DedupWindow   uint64        // events
+	SegmentBytes  int64         // the size at which the journal starts a new file
 	RetentionAge  time.Duration // with which a new cluster begins; 0: no limit
-	FlushInterval time.Duration
-	SessionTTL    time.Duration
+	FlushInterval time.Duration // the time between flushes of the state and the journal
+	SessionTTL    time.Duration // how long an idle client session is kept
 
-	SnapshotLogBytes int64
-	TrailingLogBytes int64
+	SnapshotLogBytes int64 // growth of the Raft log after which it is truncated
+	TrailingLogBytes int64 // how much Raft log is kept for followers that lag
 
-	Archive       string // folder or s3:// URL; empty: there is none
-	ArchiveSecret string // name of a secret, or "aws"
-	ArchiveLag    time.Duration
+	Archive       string        // folder or s3:// URL; empty: there is none
+	ArchiveSecret string        // name of a secret, or "aws"
+	ArchiveLag    time.Duration // how long a commit may wait before it is archived
 
 	CatchupRate int64 // bytes a second
 
-	ScrubRate     int64 // bytes a second
-	ScrubInterval time.Duration
-	DiskReserve   int64 // bytes; 0: consensus decides
+	ScrubRate     int64         // bytes a second
+	ScrubInterval time.Duration // how often the stored data is checked for corruption
+	DiskReserve   int64         // bytes; 0: consensus decides
 
-	HeartbeatTimeout time.Duration
-	ElectionTimeout  time.Duration
+	HeartbeatTimeout time.Duration // how long a follower waits for the leader before it starts an election
+	ElectionTimeout  time.Duration // how long a candidate waits before it starts another election
 	LeaseTimeout     time.Duration // 0: HeartbeatTimeout
 
 	PushAllow []netip.Prefix // loopback and link-local networks to which pushes may go
-	PushProxy PushProxy
+	PushProxy PushProxy      // the HTTP proxy for pushes
 
-	Gateway Gateway
+	Gateway Gateway    // the gateway that runs inside the node
 	Workers []Worker   // only in the file, under "workers"
 	links   []fileLink // only in the file
 }

@@ -20,13 +20,13 @@ var ErrNotEmpty = consensus.ErrNotEmpty
 
 // RestoreOptions are the arguments of Restore.
 type RestoreOptions struct {
-	Path          string   // of the backup
-	Earlier       []string // paths of the earlier backups that it needs, in any order
-	DataDir       string   // must be empty or not exist
-	NodeID        string
-	RaftAdvertise string // host:port where others will dial the node
-	Paused        bool   // the cluster does nothing by itself until it is resumed
-	Logger        *slog.Logger
+	Path          string       // of the backup
+	Earlier       []string     // paths of the earlier backups that it needs, in any order
+	DataDir       string       // must be empty or not exist
+	NodeID        string       // the node's name in the cluster
+	RaftAdvertise string       // host:port where others will dial the node
+	Paused        bool         // the cluster does nothing by itself until it is resumed
+	Logger        *slog.Logger // receives the log messages
 	// Progress, if not nil, is called with the bytes written so far and the total. An archive
 	// has the total 0.
 	Progress func(written, all int64)

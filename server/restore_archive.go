@@ -91,7 +91,7 @@ func (o *RestoreOptions) fromArchive(ctx context.Context) (RestoreInfo, error) {
 
 // VerifyArchiveOptions are the arguments of VerifyArchive.
 type VerifyArchiveOptions struct {
-	Archive ArchiveOptions
+	Archive ArchiveOptions // the location and settings of the continuous backup
 	// TempDir needs room for the data of one node. Default: the system's temporary folder.
 	TempDir string
 	// Progress, if not nil, is told of the bytes that are read.

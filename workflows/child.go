@@ -19,8 +19,8 @@ type Child[Out any] struct {
 // ChildOptions say how a child run is started. The zero ChildOptions are the defaults. Invalid
 // options fail the child, with ErrorInvalid or ErrorTooLarge.
 type ChildOptions struct {
-	ID    string // default: a unique ID made from the parent's; at most 200 bytes
-	Reuse ReusePolicy
+	ID    string      // default: a unique ID made from the parent's; at most 200 bytes
+	Reuse ReusePolicy // whether the ID of an ended run may be used again
 	// Conflict applies if a run with this ID is in progress. An existing run cannot become a child,
 	// so ConflictUse acts like ConflictFail.
 	Conflict ConflictPolicy
@@ -28,9 +28,9 @@ type ChildOptions struct {
 	OnClose ClosePolicy
 	// Delay and Timeout work as in Start; 0 to 100 years.
 	Delay, Timeout time.Duration
-	Attributes     map[string]any
-	Memo           any // encoded as JSON; at most 32 KiB
-	Priority       int // in queues; 0: this run's
+	Attributes     map[string]any // searchable values, which the workflow must declare
+	Memo           any            // encoded as JSON; at most 32 KiB
+	Priority       int            // in queues; 0: this run's
 }
 
 // RunChild starts a run and waits for its result. An error is an *Error.

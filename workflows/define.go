@@ -17,7 +17,7 @@ type Function[In, Out any] struct{ def *definition }
 
 // Options are the optional settings of a workflow. The zero Options are the defaults.
 type Options struct {
-	Description string
+	Description string // shown to operators
 	// Attributes declares the search attributes that runs may have, at most 20; see Upsert.
 	Attributes map[string]AttributeType
 	// Ended runs are deleted after RetentionAge (0: 7 days). The oldest are also deleted if there

@@ -16,15 +16,15 @@ type StartOptions struct {
 	// ID names the run; default: a new one. If you set ID and ReuseNever, you can safely repeat a
 	// start that got no answer. The error exists then means that the run was started before.
 	ID    string
-	Reuse ReusePolicy
+	Reuse ReusePolicy // whether the ID of an ended run may be used again
 	// Conflict applies if a run with this ID is in progress.
 	Conflict ConflictPolicy
 	// Delay is how long the run waits before its code is called.
 	Delay time.Duration
 	// Timeout is how long the run may take before it fails, not counting Delay; 0: no limit.
 	Timeout    time.Duration
-	Attributes map[string]any
-	Memo       any // encoded as JSON; at most 32 KiB
+	Attributes map[string]any // searchable values, which the workflow must declare
+	Memo       any            // encoded as JSON; at most 32 KiB
 	// Correlation is in each event of the run and of its effects; default: the ID.
 	Correlation string
 	// Signal is the first signal of the new run. If the start uses an existing run, that run gets

@@ -57,9 +57,9 @@ type Advanced struct {
 
 // Query asks about a run, which the worker may hold or not. It takes no credit.
 type Query struct {
-	ID    uint64
-	Run   Run
-	Name  string
+	ID    uint64 // identifies the query
+	Run   Run    // the run that is asked
+	Name  string // the name of the query handler
 	Input []byte // JSON, may be empty
 	// Entries are those that the run has not consumed: the answer takes them into account.
 	Entries []Entry

@@ -37,7 +37,7 @@ type Limits struct {
 
 // KeyLimits are the settings of one key in a queue. 0 means the same as for other keys.
 type KeyLimits struct {
-	AtOnce, Rate int
+	AtOnce, Rate int // the key's concurrency limit and rate limit
 	// Weight is how many permits the key gets in each turn, at most 1,000; default 1.
 	Weight int
 }

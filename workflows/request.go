@@ -32,7 +32,7 @@ type Request[In, Out any] struct {
 type RequestOptions struct {
 	// Stream is where the requests go; default: their subject, else their source.
 	Stream  string
-	Subject string
+	Subject string // the subject attribute of the request
 	// Timeout is how long each attempt may take, the wait for a worker included; 0: 30 s. A timeout
 	// of less than 1 ms or more than 30 days fails with ErrorInvalid.
 	Timeout time.Duration

@@ -22,7 +22,7 @@ type Step[In, Out any] struct{ spec *stepSpec }
 
 // StepOptions are a step's policies. A timeout of 0 means no limit.
 type StepOptions struct {
-	Retry Retry
+	Retry Retry // the retry policy: the number of attempts and the backoff
 	// ScheduleToStart is how long an attempt may wait for a free slot on a worker.
 	ScheduleToStart time.Duration
 	// StartToClose is how long an attempt may run. Its context ends then.

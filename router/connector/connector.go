@@ -37,11 +37,11 @@ type Node interface {
 
 // Config has what a connector needs. All fields are required.
 type Config struct {
-	Node Node
+	Node Node // the node on which the connector runs
 	// NodeName is the node's name for people.
 	NodeName string
-	Links    *links.Machine
-	Router   *router.Router
+	Links    *links.Machine // the state machine that stores the links
+	Router   *router.Router // the state machine that stores the subscriptions
 	// KindOf returns the kind of a registered event type, else "".
 	KindOf func(typ string) string
 	// ClientAs returns a client of this cluster that has the present rights of a principal.
@@ -50,7 +50,7 @@ type Config struct {
 	Secrets string
 	// Grants returns the present rights of a principal, and their edition. The empty principal is anonymous.
 	Grants func(principal string) (consensus.Grants, uint64)
-	Logger *slog.Logger
+	Logger *slog.Logger // receives the log messages
 }
 
 // Connector runs and serves the links of one node.

@@ -11,13 +11,13 @@ import (
 
 // Config has the settings of a link; see edri.v1.LinkConfig, whose encoding it has.
 type Config struct {
-	To                                []string
-	Token, CA, Cert, Key              string
-	Send, Receive, Ask, Answer, Share []string
-	StreamPrefix, Prefix, As          string
-	Rate                              int64
-	MaxHoldAge                        time.Duration
-	MaxHoldBytes                      int64
+	To                                []string      // addresses of the other cluster
+	Token, CA, Cert, Key              string        // names of the secrets with which the link authenticates
+	Send, Receive, Ask, Answer, Share []string      // select the events and requests that cross the link
+	StreamPrefix, Prefix, As          string        // the streams to copy, the prefix for their copies, and the remote name of the link
+	Rate                              int64         // compressed bytes a second in each direction; 0: no limit
+	MaxHoldAge                        time.Duration // how long retention keeps events that the link has not sent
+	MaxHoldBytes                      int64         // the same limit as MaxHoldAge, in bytes of history
 }
 
 // fields returns the fields in the order of their numbers, which begin at 1.

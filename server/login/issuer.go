@@ -31,7 +31,7 @@ type Config struct {
 	File string
 	// Now is the time of the cluster.
 	Now    func() time.Time
-	Logger *slog.Logger
+	Logger *slog.Logger // receives the log messages
 }
 
 // Issuer knows the holders of an issuer's tokens. Any goroutine may ask it.
