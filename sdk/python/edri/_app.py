@@ -117,7 +117,16 @@ class App(Handlers):
         max_waiting: int | None = None,
         alarm_after: Seconds | None = None,
     ) -> Queue:
-        """Declares a queue for steps or workflows. Its first use creates it; these limits never change it later."""
+        """Declares a queue for steps or workflows. Its first use creates it; these limits never change it later.
+
+        at_once: How many runs or steps may execute at a time (the concurrency limit).
+        at_once_per_key: How many runs or steps with the same key may execute at a time.
+        rate: How many runs or steps may begin in any period of length `per` (the rate limit).
+        rate_per_key: The rate limit for each key.
+        per: The period of the rate limits. The default is one second.
+        max_waiting: How many runs and steps may wait in the queue. The default is 1,000,000.
+        alarm_after: The cluster raises an alarm if work waits longer than this duration. The default is one hour.
+        """
         per, alarm_after = in_seconds(per), in_seconds(alarm_after)
         return Queue(name, at_once, at_once_per_key, rate, rate_per_key, per, max_waiting, alarm_after)
 
@@ -144,6 +153,8 @@ class App(Handlers):
         With a queue, each attempt waits for a permit. priority is 1, the highest, to 5; by default the run's.
         An exception of a class in raises is not retried, and the workflow can catch it by that class.
         With record_input, the history keeps the arguments, and the console shows them.
+
+        retry: The retry policy, which sets the number of attempts and the backoff.
         """
         _check_name(name, "step")
         options = step_options(timeout, total_timeout, either_name(slot_timeout, queue_timeout), heartbeat, retry)
@@ -180,6 +191,9 @@ class App(Handlers):
         record_inputs sets record_input for all its steps.
         expected_errors has the types of failures, or classes of a step's raises, that are outcomes of the business.
         A run that fails with one is no unresolved failure, unless it leaves unfinished work.
+
+        version: The version of this code. Raise it for a change that open runs cannot replay.
+        description: A description of the workflow for operators.
         """
         _check_name(name, "workflow")
         declared = {key: attribute_type(key, kind) for key, kind in (attributes or {}).items()}

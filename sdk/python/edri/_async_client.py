@@ -41,6 +41,8 @@ class AsyncClient(Calls):
 
     Writes that tasks make at the same time share a commit, and succeed or fail one by one.
     A write that is canceled may still take effect.
+
+    See Client for the options.
     """
 
     def __init__(
@@ -73,6 +75,8 @@ class AsyncClient(Calls):
         """Calls the handler for up to concurrency events at a time, until stop is set or the call is canceled.
 
         Running handlers finish first, unless it is canceled again. See Client.consume.
+
+        timeout: How long a handler may work on one event. The default is 30 seconds.
         """
         runner = runner_for(Code(subscription, handler), is_async(handler), concurrency, daemon=True)
         try:
@@ -88,6 +92,8 @@ class AsyncClient(Calls):
 
         key is a secret of 16 to 256 bytes. If a tunnel has the key already, this caller takes that tunnel over.
         A registered type decides by itself whether its tunnels are kept.
+
+        stream: The stream that stores the opening event.
         """
         return await open_tunnel(self._transport, opening(event, self._source, stream, kept, timeout), key, 0)
 

@@ -149,24 +149,31 @@ class Tunnel:
         return self._end.received
 
     def receive(self, cls: Any = Any) -> Any:
+        """Returns the next message, as an instance of cls if that is given. Raises EOFError after the last."""
         return self._background.run(self._end.receive(cls))
 
     def send(self, message: Any) -> None:
+        """Queues a message, and waits while the handler is too far behind."""
         self._background.run(self._end.send(message))
 
     def close_send(self) -> None:
+        """Tells the handler that no more messages will come."""
         self._background.run(self._end.close_send())
 
     def flush(self) -> int:
+        """Waits until all messages are committed or, in a live tunnel, received. Returns the number of the last."""
         return self._background.run(self._end.flush())
 
     def wait(self) -> None:
+        """Ends the input, discards further messages, and returns when the handler has succeeded."""
         self._background.run(self._end.wait())
 
     def close(self) -> None:
+        """Aborts the tunnel, unless it has ended."""
         self._finish(self._end.close)
 
     def detach(self) -> None:
+        """Disconnects, but leaves the tunnel open for a caller who has its key."""
         self._finish(self._end.detach)
 
     def _finish(self, last: Callable[[], Coroutine[Any, Any, None]]) -> None:

@@ -81,13 +81,19 @@ class EventCalls(Base):
         """Executes all operations or none. Returns the history's last position after them.
 
         A repeat with the same idempotency key does nothing, and returns the position of the first commit's first event.
+
+        idempotency_key: A repeated commit with the same key has no effect.
         """
         return int((await self._commit([op, *more], idempotency_key)).get("position", 0))
 
     async def append(
         self, stream: str, event: AnyEvent, *, expected: Expected = None, idempotency_key: str = ""
     ) -> Appended:
-        """Appends an event. expected is the revision that the stream must have; 0 for a new stream."""
+        """Appends an event. expected is the revision that the stream must have; 0 for a new stream.
+
+        idempotency_key: A repeated call with the same key has no effect. The same key with other content fails with
+            `id_conflict`.
+        """
         op = Append(stream, event, expected)
         if idempotency_key:
             result = await self._commit([op], idempotency_key)
@@ -106,7 +112,10 @@ class EventCalls(Base):
         return named.id
 
     async def cancel_later(self, id: str, *, source: str = "") -> bool:
-        """Takes back a delayed event, and reports whether it was still waiting."""
+        """Takes back a delayed event, and reports whether it was still waiting.
+
+        source: The source of the delayed event. The default is the client's source.
+        """
         return await self._remove(CancelLater(id, source))
 
     def read(
@@ -126,6 +135,16 @@ class EventCalls(Base):
         """Yields the matching events from position start on, including all that were acknowledged before.
 
         where is a condition on data and attributes, such as 'data.total > 100'. See docs/history.md.
+
+        stream: Selects the events of this stream.
+        stream_prefix: Selects the events of all streams whose names start with this prefix.
+        types: Selects the events that have one of these types.
+        type_prefix: Selects the events whose type starts with this prefix.
+        subject: Selects the events with this subject.
+        correlation: Selects the events with this correlation id.
+        start: The position at which the read starts.
+        reverse: Reads from the newest event to the oldest.
+        limit: The maximum number of events to return.
         """
         query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, where, start)
         return read_events(self._transport, {**query, "reverse": reverse, "consistency": "linearizable"}, limit)
@@ -142,7 +161,10 @@ class EventCalls(Base):
         where: str = "",
         start: int = 0,
     ) -> AsyncGenerator[Recorded, None]:
-        """Like read, and then waits for new events. It reconnects for as long as the cluster is unavailable."""
+        """Like read, and then waits for new events. It reconnects for as long as the cluster is unavailable.
+
+        See Client.read for the options.
+        """
         query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, where, start)
         return read_events(self._transport, {**query, "follow": True}, None)
 
@@ -164,6 +186,8 @@ class EventCalls(Base):
         """Like read, in batches. A batch's cursor continues a read with the same filter after that batch.
 
         A cursor from before a restore raises Error "epoch_changed".
+
+        See Client.read for the options.
         """
         query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, where, start)
         query = {**query, "reverse": reverse, "consistency": "linearizable"}
@@ -182,7 +206,10 @@ class EventCalls(Base):
         start: int = 0,
         cursor: str | None = None,
     ) -> AsyncGenerator[Batch, None]:
-        """Like follow, in batches as in read_batches. While no event matches, an empty batch comes every 5 s."""
+        """Like follow, in batches as in read_batches. While no event matches, an empty batch comes every 5 s.
+
+        See Client.read_batches for the options.
+        """
         query = _query(stream, stream_prefix, types, type_prefix, subject, correlation, where, start)
         return read_batches(self._transport, {**query, "follow": True}, None, cursor or "")
 
@@ -192,6 +219,10 @@ class EventCalls(Base):
         """Sends a request and returns its response. Raises Problem for a negative answer.
 
         Raises TimeoutError if nobody answered in time. A handler may still act on the request.
+
+        stream: The stream that stores the request. The default is the event's subject, or else its source.
+        timeout: How long to wait for the response. The default is 30 seconds.
+        idempotency_key: A repeated call with the same key returns the first response.
         """
         encoded = encode_event(event, self._source)
         if not _traces.is_on():

@@ -55,6 +55,32 @@ class DefiningCalls(Base):
 
         Up to backoff, an option that is left out gets its default. From target on, it stays as it is.
         where is a condition as in read, without relative times; "" removes it.
+
+        types: Selects the events that have one of these types.
+        type_prefix: Also selects the events whose type starts with this prefix.
+        stream_prefix: Selects the events of all streams whose names start with this prefix.
+        start: Where a new subscription starts: `"first"` (the default), `"now"`, a position or a time.
+        ordering_key: Events with the same key are delivered one at a time, in order. Use `partitionkey`, `stream`,
+            `subject` or a JSON pointer into the data.
+        ack_wait: How long a consumer has to acknowledge an event. The default is 30 seconds.
+        max_deliver: The number of attempts after which an event becomes a dead letter. The default is 10.
+        backoff: The delays before the first, second and later retries. The last delay repeats.
+        target: Lets the nodes handle the events without a consumer.
+        filter: Compares event attributes with `exact`, `prefix` or `suffix`. Combine conditions with `all`, `any` and
+            `not`.
+        stream: Selects the events of this stream.
+        max_in_flight: The maximum number of unacknowledged deliveries across all consumers. The default is 1,000.
+        max_pending: The maximum number of pending events. At this limit, new events wait. The default is 100,000.
+        priority: Subscriptions with a higher priority are served first. The range is -100 to 100.
+        on_dead: After a dead letter, `"continue"` (the default) delivers later events with its ordering key, and
+            `"hold"` holds them back.
+        dead_letter_stream: The stream that records dead letters. The default is `dead/NAME`.
+        max_hold_age: How long retention keeps pending events and dead letters. The default is 7 days.
+        max_hold_bytes: Retention keeps a pending event or dead letter until this many bytes follow it. The default is
+            10 GiB.
+        description: A description of the subscription for operators.
+        version: The version of this definition. If programs define the subscription differently, the highest version
+            wins.
         """
         optional = {
             "where": where,
@@ -103,6 +129,8 @@ class DefiningCalls(Base):
         """Waits until a subscription has handled its events up to a position, by default all so far.
 
         Returns the positions of dead letters among them, and of events that these hold back; at most 100 of each.
+
+        timeout: How long the client waits before it raises `TimeoutError`. The default is 30 seconds.
         """
         tries = Tries(in_seconds(timeout))
         while True:
@@ -141,7 +169,25 @@ class DefiningCalls(Base):
         catch_up_window: Seconds | None = None,
         description: str | None = None,
     ) -> None:
-        """Creates a schedule, or changes it. Give one of cron, every and at. An option that is left out stays."""
+        """Creates a schedule, or changes it. Give one of cron, every and at. An option that is left out stays.
+
+        cron: A cron expression with five fields, or six with the seconds first.
+        every: Fires at this interval, which must be at least one second.
+        at: Fires once at this time.
+        zone: The IANA time zone of the cron expression and the exclusions. The default is UTC.
+        exclude_dates: Days to skip, such as `2026-12-24` or `2026-12-24/2026-12-31`.
+        exclude_cron: Cron expressions for times to skip.
+        jitter: Delays each action by up to this duration.
+        start: The schedule does not fire before this time.
+        end: The schedule does not fire after this time.
+        limit: The schedule stops after it has fired this many times.
+        overlap: What to do if the previous run or request has not ended: `skip` (the default), `buffer_one`,
+            `buffer_all`, `cancel_other` or `allow`.
+        catch_up: Which missed times still fire after an outage: `none`, `last` (the default) or `all`.
+        catch_up_cap: If `catch_up` is `all`, only this many of the latest missed times fire. The default is 100.
+        catch_up_window: Missed times that are older than this duration do not fire.
+        description: A description of the schedule for operators.
+        """
         optional = {
             "zone": zone,
             "excludeDates": exclude_dates,
@@ -175,7 +221,11 @@ class DefiningCalls(Base):
             await self._transport.back_off(tries, Error("unavailable", f"schedule {name} was changed at the same time"))
 
     async def pause_schedule(self, name: str, paused: bool = True, *, note: str = "") -> None:
-        """Stops a schedule, or lets it go on with the times after now."""
+        """Stops a schedule, or lets it go on with the times after now.
+
+        paused: Pass `False` to resume the schedule.
+        note: A note that tells operators why you made this change.
+        """
         await self._execute({"pauseSchedule": {"name": name, "paused": paused, "note": note}})
 
     async def trigger_schedule(self, name: str) -> None:

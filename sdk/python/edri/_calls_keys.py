@@ -39,7 +39,10 @@ class KeyCalls(Base):
         return decode_entry(message) if message else None
 
     async def entries(self, prefix: str = "", *, bucket: str = "default") -> AsyncGenerator[Entry, None]:
-        """Yields the keys with a prefix, in order. It reads them in pages, so they are not one snapshot."""
+        """Yields the keys with a prefix, in order. It reads them in pages, so they are not one snapshot.
+
+        bucket: The name of the bucket. The default is `"default"`.
+        """
         request = {"bucket": bucket, "prefix": prefix}
         while True:
             page = await self._transport.find("Keys/List", request)
@@ -52,11 +55,20 @@ class KeyCalls(Base):
     async def put(
         self, key: str, value: Any, *, bucket: str = "default", expected: int | None = None, ttl: Seconds | None = None
     ) -> int:
-        """Sets a key and returns its new revision. See Put."""
+        """Sets a key and returns its new revision.
+
+        bucket: The name of the bucket. The default is `"default"`.
+        expected: The revision that the key must have (compare-and-swap). Use 0 for a key that must not exist.
+        ttl: The time to live, or 0 for no expiry. The default is the bucket's time to live.
+        """
         return int((await self._execute(Put(key, value, bucket, expected, in_seconds(ttl))))["keyChanged"]["revision"])
 
     async def delete(self, key: str, *, bucket: str = "default", expected: int | None = None) -> bool:
-        """Deletes a key and reports whether it existed."""
+        """Deletes a key and reports whether it existed.
+
+        bucket: The name of the bucket. The default is `"default"`.
+        expected: The revision that the key must have.
+        """
         return "revision" in (await self._execute(Delete(key, bucket, expected)))["keyChanged"]
 
     async def watch(
@@ -65,6 +77,8 @@ class KeyCalls(Base):
         """Yields the changes of a key or of the keys with a prefix, from revision start on.
 
         Without start, it begins when you first ask for a change. It reconnects without gaps or repeats.
+
+        bucket: The name of the bucket. The default is `"default"`.
         """
         keys = {"bucket": bucket, "key": key, "prefix": prefix}
         place: Message = {"from": start}
@@ -97,7 +111,14 @@ class KeyCalls(Base):
         max_keys: int | None = None,
         keep_deleted: Seconds | None = None,
     ) -> None:
-        """Creates a bucket, or changes these settings of it. A setting that is left out stays."""
+        """Creates a bucket, or changes these settings of it. A setting that is left out stays.
+
+        history: How many revisions of each key to keep, including the current revision. The default is 1.
+        ttl: The default time to live of the bucket's keys, or 0 for no expiry.
+        max_value_bytes: The maximum size of a value. The default is 1 MiB.
+        max_keys: The maximum number of keys, or 0 for no limit.
+        keep_deleted: How long to keep the history of a deleted or expired key. The default is one day.
+        """
         named = {
             "history": history,
             "ttl": nanoseconds(ttl),

@@ -63,7 +63,16 @@ class QueueCalls(Base):
         max_waiting: int | None = None,
         alarm_after: Seconds | None = None,
     ) -> None:
-        """Creates a queue, or changes these limits. A limit that is left out stays, and 0 removes one."""
+        """Creates a queue, or changes these limits. A limit that is left out stays, and 0 removes one.
+
+        at_once: How many runs or steps may execute at a time (the concurrency limit).
+        at_once_per_key: How many runs or steps with the same key may execute at a time.
+        rate: How many runs or steps may begin in any period of length `per` (the rate limit).
+        rate_per_key: The rate limit for each key.
+        per: The period of the rate limits. The default is one second.
+        max_waiting: How many runs and steps may wait in the queue. The default is 1,000,000.
+        alarm_after: The cluster raises an alarm if work waits longer than this duration. The default is one hour.
+        """
         limits: Message = {"atOnce": at_once, "atOncePerKey": at_once_per_key, "rate": rate, "ratePerKey": rate_per_key}
         limits.update(per=nanoseconds(per), maxWaiting=max_waiting, alarmAfter=nanoseconds(alarm_after))
         await self._execute({"setQueue": {"name": name, "limits": limits}})
@@ -71,12 +80,20 @@ class QueueCalls(Base):
     async def set_queue_key(
         self, name: str, key: str, *, at_once: int | None = None, rate: int | None = None, weight: int | None = None
     ) -> None:
-        """Gives one key of a queue its own limits, or a larger share."""
+        """Gives one key of a queue its own limits, or a larger share.
+
+        at_once: How many runs or steps with this key may execute at a time.
+        rate: The rate limit for this key.
+        weight: The key's share of the queue, relative to other keys. The default is 1.
+        """
         limits = {"atOnce": at_once, "rate": rate, "weight": weight}
         await self._execute({"setQueue": {"name": name, "key": key, "keyLimits": limits}})
 
     async def pause_queue(self, name: str, paused: bool = True) -> None:
-        """Stops a queue's grants, or lets them go on. Work that has begun goes on."""
+        """Stops a queue's grants, or lets them go on. Work that has begun goes on.
+
+        paused: Pass `False` to resume the queue.
+        """
         await self._execute({"pauseQueue": {"name": name, "paused": paused}})
 
     async def delete_queue(self, name: str) -> bool:

@@ -43,11 +43,17 @@ class RepairPreview:
 @checked
 class RepairCalls(Base):
     async def pause(self, run: Run | str, note: str = "") -> None:
-        """Keeps a run from going on. Its signals and results wait."""
+        """Keeps a run from going on. Its signals and results wait.
+
+        note: A note that tells operators why you made this change.
+        """
         await self._execute({"pauseRun": {**encode_run(run), "paused": True, "note": note}})
 
     async def resume(self, run: Run | str, note: str = "") -> None:
-        """Lets a paused run go on, unless that would repeat an at-most-once step. Then name the step in retry."""
+        """Lets a paused run go on, unless that would repeat an at-most-once step. Then name the step in retry.
+
+        note: A note that tells operators why you made this change.
+        """
         await self._check_decided(encode_run(run), ())
         await self._execute({"pauseRun": {**encode_run(run), "note": note}})
 
@@ -67,6 +73,8 @@ class RepairCalls(Base):
         Returns the run that goes on, which for a failed run is a new one. step limits the retry to one name.
         Work that may have taken effect must be named: in repeat to run it again, or in results to give its result.
         accept names the kinds of risks that you take. Any other risk is logged, or with strict refuses the retry.
+
+        note: A note that tells operators why you made this change.
         """
         state = await self._state(run)
         if state["status"] != "FAILED" and not (step or results or accept or strict):
@@ -77,7 +85,10 @@ class RepairCalls(Base):
         return await self._repair(run, "retry", {**request, **_policy(accept, strict)})
 
     async def retry_now(self, run: Run | str, *, seq: int = 0) -> None:
-        """Ends the backoff of a run's failed steps, or of the step with this number."""
+        """Ends the backoff of a run's failed steps, or of the step with this number.
+
+        seq: Retries only the step with this sequence number.
+        """
         await self._execute({"retryStep": {**encode_run(run), "seq": seq}})
 
     async def reset(
@@ -97,6 +108,9 @@ class RepairCalls(Base):
         The point is before the first step with a name or a number, or after the history's event with a revision.
         The new run gets the later signals again, unless drop_signals is set.
         accept and strict are as in retry. A reset always accepts "repeat". After a compensation it needs "undone".
+
+        reason: An explanation that edri records with the run.
+        seq: Resets to the point before the step with this sequence number.
         """
         request = {**await self._point(run, step, seq, revision), "reason": reason, "dropSignals": drop_signals}
         return await self._repair(run, "reset", {**request, **_policy(accept, strict)})
@@ -110,11 +124,17 @@ class RepairCalls(Base):
         results: Mapping[str, Any] | None = None,
         accept: Sequence[str] = (),
     ) -> RepairPreview:
-        """Tells what retry would repeat, or raises its error. It changes nothing."""
+        """Tells what retry would repeat, or raises its error. It changes nothing.
+
+        See Client.retry for the options.
+        """
         return await self._preview({"retry": {**encode_run(run), **_choices(step, repeat, results), **_policy(accept)}})
 
     async def preview_reset(self, run: Run | str, *, step: str = "", seq: int = 0, revision: int = 0) -> RepairPreview:
-        """Tells what reset would repeat, or raises its error. It changes nothing."""
+        """Tells what reset would repeat, or raises its error. It changes nothing.
+
+        See Client.reset for the options.
+        """
         return await self._preview({"reset": await self._point(run, step, seq, revision)})
 
     async def history(self, run: Run | str) -> AsyncGenerator[Recorded, None]:

@@ -76,7 +76,25 @@ class RunCalls(Base):
         priority: int = 0,
         cause: str = "",
     ) -> Run[Any]:
-        """Starts a run. A workflow that is given by its name must be known to the cluster. See Start."""
+        """Starts a run. A workflow that is given by its name must be known to the cluster.
+
+        input: The workflow's argument, which is sent as JSON.
+        id: The id of the run. By default, edri generates a unique id.
+        version: The version of the workflow to run, if you do not want the default version.
+        reuse: Whether the id of an ended run may be used again: `always` (the default), `if_failed` or `never`.
+        conflict: If a run with this id is open, `fail` (the default) rejects the start, `use` returns the open run, and
+            `terminate` replaces it.
+        delay: How long the run waits before it begins.
+        timeout: The time limit of the run, counted from when the run begins.
+        attributes: Values by which you can search for the run. The workflow must declare these attributes.
+        memo: A JSON value to store with the run.
+        correlation: The correlation id of the run's events. The default is the run's id.
+        signal: The name and input of a signal to send with the start. If `conflict` is `use`, an open run also gets the
+            signal.
+        priority: The run's priority in queues, from 1 (highest) to 5. The default is 3.
+        cause: Why the run starts, such as an invoice number. The same cause, workflow and input give the steps the same
+            idempotency keys (effect ids).
+        """
         start = Start(
             workflow,
             input,
@@ -116,11 +134,17 @@ class RunCalls(Base):
                 raise
 
     async def signal(self, run: Run | str, name: str, input: Any = None) -> None:
-        """Sends a signal to a run, or to the last run with an id."""
+        """Sends a signal to a run, or to the last run with an id.
+
+        input: The signal's value, which is sent as JSON.
+        """
         await self._execute(Signal(run, name, input))
 
     async def wait(self, run: Run[Result] | str, *, timeout: Seconds | None = None) -> Result:
-        """Returns the result of a run, or raises RunFailed. After TimeoutError the run goes on."""
+        """Returns the result of a run, or raises RunFailed. After TimeoutError the run goes on.
+
+        timeout: How long to wait for the result. By default, there is no limit.
+        """
         deadline = math.inf if timeout is None else time.monotonic() + in_seconds(timeout)
         request = encode_run(run)
         while True:
@@ -137,7 +161,11 @@ class RunCalls(Base):
             request["number"] = outcome["number"]  # a later run may reuse the id
 
     async def query(self, run: Run | str, name: str, input: Any = None, *, returns: Any = Any) -> Any:
-        """Asks a run's code, without changing the run. Raises Failure if the code fails or has no such query."""
+        """Asks a run's code, without changing the run. Raises Failure if the code fails or has no such query.
+
+        input: The argument of the query handler.
+        returns: The Python type into which the client decodes the answer.
+        """
         request = {**encode_run(run), "name": name, "input": to_json(input)}
         tries = Tries(self._transport.timeout)
         return _answer(await self._transport.call("Workflows/Query", request, tries, _WAIT_SECONDS), returns)
@@ -146,17 +174,25 @@ class RunCalls(Base):
         """Lets a run's code change something, and returns its answer. Raises Failure if it refuses or fails.
 
         An update with the same id gets the first answer. After the client's timeout it raises OutcomeUnknown.
+
+        input: The argument of the update handler.
         """
         request = {**encode_run(run), "updateId": id or str(uuid.uuid4()), "name": name, "input": to_json(input)}
         tries = Tries(self._transport.timeout)
         return _answer(await self._transport.ask("Workflows/Update", request, tries, _WAIT_SECONDS), returns)
 
     async def cancel(self, run: Run | str, reason: str = "") -> None:
-        """Asks a run to clean up and end."""
+        """Asks a run to clean up and end.
+
+        reason: An explanation that edri records with the run.
+        """
         await self._execute(Cancel(run, reason))
 
     async def terminate(self, run: Run | str, reason: str = "") -> None:
-        """Ends a run at once, without its code."""
+        """Ends a run at once, without its code.
+
+        reason: An explanation that edri records with the run.
+        """
         await self._execute(Terminate(run, reason))
 
     async def describe(self, run: Run | str) -> RunInfo | None:

@@ -43,6 +43,8 @@ class ContinueAsNew(BaseException):
     """Raise it to end the run, and start the next run with the same id, this input and an empty history.
 
     The next run gets the memo, the attributes and the signals that were not received.
+
+    version selects the version of the workflow for the next run.
     """
 
     def __init__(self, input: Any = None, *, version: int | None = None) -> None:

@@ -49,6 +49,7 @@ class RetryPolicy:
     initial: float = 1
     """The wait after the first attempt. Each further wait is factor times as long."""
     factor: float = 2
+    """The multiplier of the exponential backoff."""
     max: float | None = None
     """The longest wait; by default 100 times initial."""
     jitter: float = 0.2
@@ -83,7 +84,10 @@ class RetryPolicy:
 @checked
 @dataclass(frozen=True)
 class Queue:
-    """Limits runs or steps in the whole cluster. Make it with App.queue."""
+    """Limits runs or steps in the whole cluster. Make it with App.queue.
+
+    See App.queue for the options.
+    """
 
     name: str
     at_once: int | None = None
@@ -233,7 +237,10 @@ else:
 
 
 class Step(_Generic[P, Out]):
-    """Work that a workflow starts by calling it. Its arguments and its result travel as JSON."""
+    """Work that a workflow starts by calling it. Its arguments and its result travel as JSON.
+
+    Create a step with App.step, which explains raises and the other options.
+    """
 
     def __init__(self, name: str, function: Callable[P, Any], options: Message, raises: Classes = ()) -> None:
         functools.update_wrapper(self, function, updated=())

@@ -38,6 +38,7 @@ class Delivery:
     """Set when the lease is lost or the handler's time is over. The handler should then stop."""
     _keys: Keys = field(default_factory=Keys, repr=False, compare=False)
     subscription: str = ""
+    """The name of the subscription that delivers the event."""
     _on_progress: list[Callable[[], object]] = field(default_factory=list, repr=False, compare=False)
     """These start the handler's time anew. Any thread may call them."""
 

@@ -103,12 +103,15 @@ class Future(_Future[T]):
     # create_task returns the future itself, so it has these methods of tasks and coroutines.
 
     def get_name(self) -> str:
+        """Returns the name of the future, as for an asyncio.Task."""
         return self._name
 
     def set_name(self, name: object) -> None:
+        """Sets the name of the future, as for an asyncio.Task."""
         self._name = "" if name is None else str(name)
 
     def close(self) -> None:
+        """Cancels the future."""
         self.cancel()
 
 
@@ -154,6 +157,7 @@ class Task(asyncio.Task[T]):
         return block_on(lambda: self if timeout is None else asyncio.wait_for(self, in_seconds(timeout)))
 
     def cancel(self, msg: Any = None) -> bool:
+        """Asks the task to stop. msg is the message of its CancelledError."""
         if self._level[0] is not self._fut_waiter:
             self._level = self._fut_waiter, self._cancels
             self._depths = ()

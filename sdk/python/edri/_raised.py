@@ -38,7 +38,10 @@ _OPTIONS = {
 
 
 class Timeout(Failure, *dict.fromkeys([TimeoutError, asyncio.TimeoutError])):  # type: ignore[misc]
-    """A step, a child or a request took too long. It is a TimeoutError."""
+    """A step, a child or a request took too long. It is a TimeoutError.
+
+    message describes the error, and details is a JSON value with more information. A final failure is not retried.
+    """
 
     option = ""
     """The option that set the limit, such as "total_timeout"."""

@@ -27,7 +27,17 @@ _DEFAULTS = {"ackWait": nanoseconds(30), "maxDeliver": 10, "backoff": [nanosecon
 @checked
 @dataclass(frozen=True)
 class Target:
-    """Lets the nodes push a subscription's events to a URL, or start and signal runs. See docs/push.md."""
+    """Lets the nodes push a subscription's events to a URL, or start and signal runs. See docs/push.md.
+
+    push: The URL to which the nodes post each event.
+    secret: The file in each node's secrets directory that holds the key for signing pushes.
+    binary: Pushes the data as the body and the attributes as headers. You cannot combine this option with `secret`.
+    headers: The file in each node's secrets directory that holds extra HTTP headers, one on each line.
+    start_workflow: The workflow to start with each event's data.
+    signal: The name of the signal that carries each event's data to a run.
+    run_id: The part of the event that holds the run's id: `partitionkey`, `stream`, `subject` or a JSON pointer into
+        the data.
+    """
 
     push: str = ""
     secret: str = ""

@@ -16,7 +16,10 @@ MAX_MESSAGE_BYTES = 1 << 20
 
 @dataclass(frozen=True)
 class File:
-    """A message that describes the file whose bytes follow."""
+    """A message that describes the file whose bytes follow.
+
+    name is the file name, type is the media type, and size is the length in bytes, if known.
+    """
 
     name: str = ""
     type: str = ""

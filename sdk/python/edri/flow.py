@@ -301,7 +301,10 @@ def child(
     memo: Any = None,
     priority: int | None = None,
 ) -> Future[T]:
-    """Starts a run, and waits for its result. on_close says what happens to the child if this run ends first."""
+    """Starts a run, and waits for its result. on_close says what happens to the child if this run ends first.
+
+    See Client.start for the options.
+    """
     name, result = (workflow, Any) if isinstance(workflow, str) else (workflow.name, workflow.result_type)
     options = present(id=id, onClose=on_close, reuse=reuse.replace("_", "-"), conflict=conflict, priority=priority)
     options.update(present(delayMs=milliseconds(delay), timeoutMs=milliseconds(timeout), attributes=attributes))
@@ -325,7 +328,7 @@ def spawn(
     priority: int | None = None,
     signal: tuple[str, Any] | None = None,
 ) -> Future[Run[T]]:
-    """Starts an independent run exactly once, and waits until the start is committed. See edri.Start."""
+    """Starts an independent run exactly once, and waits until the start is committed. See Client.start."""
     options = present(id=id, reuse=reuse.replace("_", "-"), conflict=conflict, priority=priority)
     options.update(present(delayMs=milliseconds(delay), timeoutMs=milliseconds(timeout), attributes=attributes))
     options.update({"with": {"name": signal[0], "input": signal[1]}} if signal else {})
@@ -336,7 +339,10 @@ def spawn(
 
 @checked
 def signal(run: Run | str, name: str, input: Any = None) -> Future[None]:
-    """Sends a signal to the last run with an id, exactly once, and waits until it is committed."""
+    """Sends a signal to the last run with an id, exactly once, and waits until it is committed.
+
+    input: The signal's value, which is sent as JSON.
+    """
     command = {"op": "signal", "id": run if isinstance(run, str) else run.id, "name": name, "value": input}
     return Sending(_copy("signal"), command, lambda _: None)
 
@@ -365,6 +371,10 @@ def request(
     """Sends a request to a handler, and returns the data of its response as an instance of returns.
 
     timeout limits each attempt. By default a timeout or a temporary problem is retried for ever.
+
+    stream: The stream that stores the request. The default is its subject, or else its source.
+    subject: The subject attribute of the request.
+    retry: The retry policy.
     """
     options = present(stream=stream, subject=subject, timeoutMs=milliseconds(timeout))
     command = {"op": "request", "name": type, **_value("value", data), **options, **present(retry=encode_retry(retry))}
@@ -386,6 +396,10 @@ def next_event(
 
     By default only new events count. With after=info().position, it also finds an event that a step has caused.
     Raises TimeoutError after the timeout.
+
+    stream_prefix: Selects the events of all streams whose names start with this prefix.
+    filter: Compares event attributes with `exact`, `prefix` or `suffix`. Combine conditions with `all`, `any` and
+        `not`.
     """
     options = present(match=match, streamPrefix=stream_prefix, filter=filter, after=str(after or ""))
     return EventWait(_copy("next_event"), {"op": "event", "name": type_name(type), **options}, timeout)

@@ -128,7 +128,11 @@ def execute(
     *,
     steps: Mapping[Step[..., Any], Callable[..., Any]] | None = None,
 ) -> Out:
-    """Runs a workflow in a Cluster of its own, and returns its result."""
+    """Runs a workflow in a Cluster of its own, and returns its result.
+
+    input: The workflow's argument.
+    steps: Functions that run instead of some steps (mocks).
+    """
     with Cluster(app, steps=steps) as cluster:
         return cluster.result(cluster.client.start(workflow, cast(In, input)))
 

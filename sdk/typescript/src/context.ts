@@ -36,31 +36,39 @@ export interface WaitOptions extends Cancelable {
 
 export interface ChildOptions
   extends Cancelable, Pick<StartOptions, "id" | "reuse" | "attributes" | "memo" | "priority"> {
+  /** If a run with this id is open, "fail" (the default) fails the child, and "terminate" replaces the open run. */
   conflict?: "fail" | "terminate";
   /** What happens to the child if this run ends first. Default: "terminate". */
   onClose?: "terminate" | "cancel" | "abandon";
+  /** How long the run waits before it begins. */
   delay?: Duration;
+  /** The time limit of the run, counted from when the run begins. */
   timeout?: Duration;
 }
 
 export interface SpawnOptions
   extends Omit<ChildOptions, "signal" | "onClose" | "conflict">, Pick<StartOptions, "conflict"> {
-  /** The run gets this signal first, also if it is under way already. */
+  /** The `name` and `input` of a signal that the run gets first, even if the run is already open. */
   firstSignal?: { name: string; input?: unknown };
 }
 
 export interface RequestOptions extends Cancelable {
+  /** The stream that stores the request. The default is its subject, or else its source. */
   stream?: string;
+  /** The subject attribute of the request. */
   subject?: string;
   /** Of each attempt. Default: 30 s. */
   timeout?: Duration;
+  /** The retry policy, which sets the number of attempts and the backoff. */
   retry?: RetryPolicy;
 }
 
 export interface EventOptions extends WaitOptions {
   /** Values by attribute, or by a JSON pointer into the data. */
   match?: Record<string, string | number | bigint | boolean>;
+  /** Selects the events of all streams whose names start with this prefix. */
   streamPrefix?: string;
+  /** Conditions on the attributes of the event, as for a subscription. */
   filter?: Filter;
   /** Events after this position count, also earlier ones than the call. By default only new events do. */
   after?: number;
@@ -110,7 +118,7 @@ export interface Context {
   nextEvent<In, Out>(type: EventType<In, Out>, options?: EventOptions): Promise<Recorded<Out>>;
   nextEvent<T = unknown>(type: Named, options?: EventOptions): Promise<Recorded<Arrived<T>>>;
 
-  /** Returns the input of the oldest signal with this name. If it does not fit the schema, it throws TypeError. */
+  /** Returns the input of the oldest signal with this name. If it does not fit `schema`, it throws TypeError. */
   receive<T = unknown>(name: string, options?: WaitOptions & { schema?: undefined }): Promise<Arrived<T>>;
   receive<T = unknown>(name: string, options?: WaitOptions & Checking<T>): Promise<T>;
   /** Returns the oldest signal that has one of the names. */
@@ -125,7 +133,7 @@ export interface Context {
 
   /** Answers a query, also after the run's end. The handler must neither wait nor change anything. */
   onQuery<In = unknown>(name: string, handler: (input: In) => unknown, options?: Checking<In>): void;
-  /** Handles an update, unless validate throws. The handler may wait. */
+  /** Handles an update, unless `validate` throws. The handler may wait. */
   onUpdate<In = unknown>(
     name: string,
     handler: (input: In) => unknown,
@@ -143,7 +151,10 @@ export interface Context {
   withSignal(signal: AbortSignal): Context;
   /** Returns a context whose waits go on after a cancel. */
   withoutCancel(): Context;
-  /** Ends the run, and starts a run with the same id and a new history. Return its promise, which never settles. */
+  /**
+   * Ends the run, and starts a run with the same id and a new history. Return its promise, which never settles.
+   * `version` selects the version of the workflow for the next run.
+   */
   continueAsNew(input?: unknown, options?: { version?: number }): Promise<never>;
 
   /** Returns max in new runs. In a run that passed this place before the change, it returns min. */
@@ -154,6 +165,7 @@ export interface Context {
   now(): Date;
   /** Returns a number from 0 to below 1. */
   random(): number;
+  /** Returns a random id, which is the same in each replay. */
   newId(): string;
   /** Prints values, or calls a function that uses your logger. It does nothing in a replay. */
   log(...values: unknown[]): void;

@@ -33,6 +33,7 @@ type More = Pick<NewEvent, "id" | "source" | "attributes">;
 export interface Defined {
   readonly type: string;
   readonly kind: "notification" | "request" | "tunnel";
+  /** The schema of the event's data. */
   readonly schema?: Schema;
 }
 
@@ -50,14 +51,19 @@ export interface EventType<In, Out = In> extends Typed<Out> {
 export interface RequestType<In, Out, Answer, Response = Answer> extends Typed<Out> {
   (data: In, more?: More): NewEvent & { response?: Schema<unknown, Response> };
   readonly kind: "request";
+  /** The schema of the response's data. */
   readonly response?: Schema<Answer, Response>;
+  /** If false, requests of this type stay out of the history. */
   readonly recorded?: boolean;
 }
 
 /** The messages of a tunnel: input goes to the handler, and output to the caller. */
 export interface Messages<In, Out> {
+  /** The schema of the messages that the caller sends. */
   input?: Schema<unknown, In>;
+  /** The schema of the messages that the handler sends. */
   output?: Schema<unknown, Out>;
+  /** Stores the tunnel's messages in the history. */
   kept?: boolean;
 }
 
@@ -84,7 +90,10 @@ export function eventType<In = unknown, Out = Arrived<In>>(type: string, schema?
   return define(type, "notification", checked(rules.schema, schema, "schema of eventType"), {});
 }
 
-/** Defines a type of requests. With `recorded: false` they stay out of the history, once the type is applied. */
+/**
+ * Defines a type of requests. `data` is the schema of a request, and `response` is the schema of its answer.
+ * If `recorded` is false, the requests stay out of the history, once the type is applied.
+ */
 export function requestType<In = unknown, Answer = unknown, Out = Arrived<In>, Response = Arrived<Answer>>(
   type: string,
   options: { data?: Schema<In, Out>; response?: Schema<Answer, Response>; recorded?: boolean } = {},

@@ -26,6 +26,7 @@ export interface RiskOptions {
 }
 
 export interface RetryOptions extends RiskOptions {
+  /** A note that tells operators why you made this change. */
   note?: string;
   /** Work that runs again although it may have taken effect: by a step's name, a child's id, or RUN#SEQ. */
   repeat?: readonly string[];
@@ -37,6 +38,7 @@ export interface RetryOptions extends RiskOptions {
 
 /** The point is before the first step with a name or a number, or after the history's event with a revision. */
 export type ResetOptions = ({ step: string } | { seq: number } | { revision: number }) & {
+  /** An explanation that edri records with the run. */
   reason?: string;
   /** By default the new run gets the later signals again. */
   dropSignals?: boolean;

@@ -16,6 +16,7 @@ export const linearizable = "CONSISTENCY_LINEARIZABLE";
 const waitMs = 10_000;
 
 export interface WorkflowOptions {
+  /** A description of the workflow for operators. */
   description?: string;
   /** Checks the input at the start, and again before the code gets it. */
   input?: Schema;
@@ -23,6 +24,7 @@ export interface WorkflowOptions {
   attributes?: Record<string, "string" | "number" | "bool" | "time">;
   /** How long an ended run is kept. Default: 7 days. */
   retention?: Duration;
+  /** How many ended runs are kept. Default: no limit. */
   retentionCount?: number;
   /** An error that is no Failure fails the run, instead of pausing it. */
   crashFails?: boolean;

@@ -20,9 +20,11 @@ import type { Message } from "./wire.js";
 import type { Step, Workflow } from "./workflow.js";
 
 export interface WorkOptions extends ClientOptions {
+  /** The workflows that this worker runs. */
   workflows?: readonly Workflow[];
   /** All steps that the workflows run. */
   steps?: readonly Step[];
+  /** The handlers of the subscriptions that this worker consumes. */
   handlers?: readonly Subscriber[];
   /** Connects as this client does, instead of by the other options. */
   client?: Client;

@@ -32,6 +32,7 @@ export interface RetryPolicy {
 
 /** A timeout that is left out does not apply. */
 export interface StepOptions {
+  /** The retry policy, which sets the number of attempts and the backoff. */
   retry?: RetryPolicy;
   /** How long one attempt may run. */
   timeout?: Duration;
@@ -90,12 +91,14 @@ type StepFunction<In, Out> = (input: In, attempt: Attempt) => Out | Promise<Out>
 export interface Step<In = never, Out = unknown> {
   readonly name: string;
   readonly options: StepDefinition;
+  /** The step's function, for calls outside a workflow. */
   readonly run: StepFunction<In, Out>;
 }
 
 type Code<In, Out> = (ctx: Context, input: In) => Promise<Out>;
 
 export interface Workflow<In = never, Out = unknown> extends Startable<In, Out> {
+  /** The workflow's function. */
   readonly code: Code<never, Out>;
   /** The file and line of the definition. */
   readonly place: string;
