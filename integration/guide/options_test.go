@@ -35,7 +35,7 @@ func TestTheGuidesListEveryOptionOfWorkflowsAndSteps(t *testing.T) {
 		{"typescript-workflows.md", "option of a workflow", "sdk/typescript/src/runs.ts", "WorkflowOptions", tsInterface},
 		{"typescript-workflows.md", "option of a step", "sdk/typescript/src/workflow.ts", "StepOptions", tsInterface},
 		{"typescript-workflows.md", "option of a step", "sdk/typescript/src/workflow.ts", "StepDefinition", tsInterface},
-		{"sdk-reference.md", "[runs]", "sdk/python/edri/_calls_runs.py", "start", syntax{`(?s)def NAME\([^*]*\*,(.*?)\) ->`, pythonMethod.option}},
+		{"sdk-calls.md", "option of `start`", "sdk/python/edri/_calls_runs.py", "start", syntax{`(?s)def NAME\([^*]*\*,(.*?)\) ->`, pythonMethod.option}},
 	} {
 		page := textOf(t, "docs/"+c.page)
 		table := matches(t, page+textOf(t, "docs/workflows-reference.md"), `(?s)\n\| `+regexp.QuoteMeta(c.table)+`(.*?)\n\n`)[0]
