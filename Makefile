@@ -22,6 +22,9 @@ OUTSIDE     := postgresql=18.6 python=3.14 psycopg=3.3.3 duckdb-cli=1.5.1 jq=1.8
 
 # The program that makes the site. By default micromamba installs it.
 export MDBOOK ?= $(BIN)/.mdbook/bin/mdbook
+# The generators of the API reference.
+SPHINX  := $(BIN)/.sphinx/bin/sphinx-build
+TYPEDOC := $(BIN)/.typedoc/node_modules/.bin/typedoc
 
 GENERATORS := $(BIN)/buf $(BIN)/protoc-gen-go $(BIN)/protoc-gen-connect-go
 GENERATE   := $(BIN)/buf generate api --template api/buf.gen.yaml
@@ -44,8 +47,8 @@ examples: ## Build the manual's examples into ./bin
 	$(GO) build -o $(BIN)/ ./examples/...
 
 .PHONY: site
-site: $(MDBOOK) ## Write the manual as a site with search to ./bin/site
-	$(GO) run -C packaging/site . -mdbook $(MDBOOK)
+site: $(MDBOOK) $(SPHINX) $(TYPEDOC) ## Write the manual with search and the API reference to ./bin/site (needs micromamba and npm)
+	$(GO) run -C packaging/site . -mdbook $(MDBOOK) -tools $(BIN)
 	@echo "open $(BIN)/site/index.html"
 
 .PHONY: mdbook
@@ -53,8 +56,17 @@ mdbook: $(MDBOOK) ## Install mdBook, with which make test-all checks the site (n
 $(BIN)/.mdbook/bin/mdbook:
 	micromamba create --yes --quiet --prefix $(BIN)/.mdbook --override-channels --channel conda-forge mdbook=0.5.2
 
+.PHONY: sphinx typedoc
+sphinx: $(SPHINX) ## Install Sphinx, which writes the Python API reference (needs micromamba)
+typedoc: $(TYPEDOC) ## Install TypeDoc, which writes the TypeScript API reference (needs npm)
+$(SPHINX):
+	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.sphinx --override-channels --channel conda-forge python=3.11 sphinx=9.0.4
+$(TYPEDOC):
+	mkdir -p $(BIN)/.typedoc && cp .ci/typedoc/package*.json $(BIN)/.typedoc
+	cd $(BIN)/.typedoc && npm ci --include=dev --ignore-scripts --no-audit --no-fund
+
 .PHONY: dist
-dist: site ## Write archives, Linux packages, images, wheels, npm packages and examples to ./dist (needs git and npm)
+dist: site ## Write archives, Linux packages, images, wheels, npm packages and examples to ./dist (needs git, micromamba and npm)
 	cd packaging && $(GO) run . -targets '$(TARGETS)'
 
 .PHONY: dist-check

@@ -42,6 +42,9 @@ func buildSite(mdbook, out string) error {
 	if err != nil {
 		return err
 	}
+	for _, page := range apiLinks {
+		site[path.Join("docs", page)] = "" // writeAPIReference adds and checks this page
+	}
 	if broken := brokenLinks(site); len(broken) > 0 {
 		return fmt.Errorf("these links lead nowhere:\n%s", strings.Join(broken, "\n"))
 	}
@@ -86,6 +89,8 @@ func (b *book) addPage(title, name string) string {
 	b.files[name] = forReaders(b.read(name), func(l link) string {
 		target := path.Join(path.Dir(name), l.file)
 		switch info, err := fs.Stat(b.checkout, target); {
+		case name == "docs/api.md" && apiLinks[target] != "":
+			l.file = apiLinks[target]
 		case err == nil && info.IsDir():
 			return l.text // a site has no lists of files
 		case path.Ext(target) == ".md":

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// apiLinks has, for a source file that docs/api.md links to, the generated page that the site links to instead.
+var apiLinks = map[string]string{
+	"sdk/python/edri/__init__.py": "../api/python/index.html",
+	"sdk/typescript/src/index.ts": "../api/typescript/index.html",
+	"doc.go":                      "../api/go/index.html",
+}
+
+// writeAPIReference writes the pages of all three languages. The Makefile installs Sphinx and TypeDoc in the directory tools.
+func writeAPIReference(tools, out string) error {
+	out, err := filepath.Abs(out)
+	if err != nil {
+		return err
+	}
+	pages, err := goReference()
+	if err != nil {
+		return err
+	}
+	if err := pages.write(out + "/go"); err != nil {
+		return err
+	}
+	cache, err := os.MkdirTemp("", "edri-sphinx")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(cache)
+	for _, args := range [][]string{
+		{".sphinx/bin/sphinx-build", "--quiet", "--doctree-dir", cache, "packaging/site/python", out + "/python"},
+		{".typedoc/node_modules/.bin/typedoc", "--options", "packaging/site/typedoc.json", "--out", out + "/typescript"},
+	} {
+		generator := exec.Command(filepath.Join(tools, args[0]), args[1:]...)
+		generator.Dir = root
+		generator.Env = append(os.Environ(), "PYTHONPATH=sdk/python", "PYTHONHASHSEED=0")
+		if printed, err := generator.CombinedOutput(); err != nil {
+			return fmt.Errorf("run %s: %w\n%s", generator.Path, err, printed)
+		}
+	}
+	for _, page := range apiLinks {
+		if _, err := os.Stat(filepath.Join(out, page)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// notPublic has the names of directories without packages for users.
+var notPublic = []string{"bench", "bin", "cmd", "dist", "examples", "integration", "internal", "node_modules", "packaging", "sdk", "testdata"}
+
+// publicPackages returns the directories of the Go packages that users may import. Each has a doc.go.
+func publicPackages() (dirs []string, err error) {
+	err = fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil || name == ".":
+			return err
+		case entry.IsDir() && (slices.Contains(notPublic, entry.Name()) || strings.HasPrefix(entry.Name(), ".")):
+			return fs.SkipDir
+		case entry.Name() == "doc.go":
+			dirs = append(dirs, "./"+path.Dir(name))
+		}
+		return nil
+	})
+	return dirs, err
+}
