@@ -18,6 +18,7 @@ var versionCopies = map[string]string{
 	"deploy/helm/edri/Chart.yaml":   `^(?:version|appVersion): `,
 	"docs/deploy.md":                inFileNames,
 	"docs/install.md":               inFileNames,
+	"package.json":                  `^  "version": "`,
 	"sdk/python/edri/_version.py":   `^__version__ = "`,
 	"sdk/python/pyproject.toml":     `^version = "`,
 	"sdk/typescript/package.json":   `^  "version": "`,
