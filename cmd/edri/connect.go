@@ -34,7 +34,7 @@ func (a *app) accessFlags(flags *pflag.FlagSet) {
 	}
 	flags.String(serverSetting, server, "nodes to call, separated by commas: URL, HOST, HOST:PORT or unix:PATH; or set EDRI_URL")
 	flags.Lookup(serverSetting).DefValue = redact.Hide(server) // which --help shows
-	flags.String(tlsSetting, "", "folder with ca.crt, client.crt and client.key, to connect with TLS; or set EDRI_TLS")
+	flags.String(tlsSetting, "", "directory with ca.crt, client.crt and client.key, to connect with TLS; or set EDRI_TLS")
 	flags.String(tokenFileSetting, "", "file with your access token; or set EDRI_TOKEN_FILE, or put the token in EDRI_TOKEN")
 	flags.String(contextFlag, "", "saved servers and credentials to use (see 'edri context'); or set "+contextEnv)
 }

@@ -21,7 +21,7 @@ import (
 const exportHelp = `Write events as Parquet files, for DuckDB, Spark or Trino. Each run adds the events that
 DEST lacks. Each event is in exactly one file, even if the command is killed.
 
-DEST is a folder, or s3://BUCKET/PREFIX?endpoint=URL&region=REGION. The parameters default
+DEST is a directory, or s3://BUCKET/PREFIX?endpoint=URL&region=REGION. The parameters default
 to AWS_ENDPOINT_URL and AWS_REGION, and then to Amazon. The keys come only from
 AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN. They must allow put, get,
 list and delete.
