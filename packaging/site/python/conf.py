@@ -26,5 +26,15 @@ def list_options(*event: Any) -> None:
     lines[:] = re.sub(r"(?m)^([a-z_]+(?:, [a-z_]+)*): +", r"\n- **\1**: ", text).split("\n")
 
 
+def keep_return_type(_app: Any, call: Any, _bound: bool) -> None:
+    """Shows the result type of a blocking call, whose wrapper is declared to return Any."""
+    if getattr(call, "__qualname__", "").startswith("Client.") and hasattr(call, "__signature__"):
+        result = call.__signature__.return_annotation
+        result = re.sub(r"AsyncGenerator\[(.*), None\]", r"Iterator[\1]", result)
+        call.__signature__ = call.__signature__.replace(return_annotation=result)
+        call.__annotations__ = {}
+
+
 def setup(app: Any) -> None:
+    app.connect("autodoc-before-process-signature", keep_return_type)
     app.connect("autodoc-process-docstring", list_options)
