@@ -35,6 +35,8 @@ func (s *statement) warnOfValues() {
 			for _, b := range right {
 				if a.kind == b.kind {
 					s.warnOfTextOrder(c, a, b)
+					s.warnOfMilliseconds(a, b)
+					s.warnOfMilliseconds(b, a)
 				} else {
 					s.warnOfKinds(c, a, b)
 					s.warnOfKinds(c, b, a)
@@ -51,6 +53,9 @@ func (s *statement) warnOfValues() {
 			s.warnOfArithmetic(call)
 		case slices.Contains(dateFunctions, call.Name):
 			s.warnOfNullDates(call)
+			s.warnOfJulianDays(call)
+		case isPattern(call.Name):
+			s.warnOfTimePatterns(call)
 		}
 	}
 	for _, row := range s.uses.Rows {
@@ -119,7 +124,7 @@ func (s *statement) warnOfTextOrder(c flow.Comparison, a, b example) {
 		asText = !formOf(asOwnTime(a.text())).isOwnTime() || !formOf(asOwnTime(b.text())).isOwnTime()
 	}
 	switch {
-	case !asText:
+	case !asText, a.isCode(), b.isCode():
 	case a.kind == numeralKind && mayDiffer(c.Relation, a, b):
 		s.warn("numbers such as %v are compared as text, in which 9 is greater than 10, and 1.0 is not 1; write cast(... as numeric)", varying(a, b))
 	case a.kind == timeKind && mayDiffer(c.Relation, a, b):
@@ -180,19 +185,7 @@ func (s *statement) warnOfArithmetic(call *flow.Origin) {
 		}
 	}
 	if call.Name == "/" {
-		s.warnOfDivision(s.examplesOf(call.Args[0]), s.examplesOf(call.Args[1]))
-	}
-}
-
-// warnOfDivision warns if only some rows get a division of integers. JSON writers drop the fraction of 7.0.
-func (s *statement) warnOfDivision(dividends, divisors []example) {
-	isInteger := func(e example) bool {
-		return (e.kind == numberKind || e.kind == numeralKind) && e.decimals == 0 && !e.from.invented
-	}
-	hasFraction := func(e example) bool { return e.decimals > 0 }
-	i := slices.IndexFunc(dividends, func(e example) bool { return isInteger(e) && (e.number() != 0 || !e.from.constant) })
-	if i >= 0 && slices.ContainsFunc(divisors, isInteger) && slices.ContainsFunc(slices.Concat(dividends, divisors), hasFraction) {
-		s.warn("/ drops the remainder of integers such as %v, and keeps it in other rows; write 1.0 * a / b", dividends[i])
+		s.warnOfDivision(call.Args[0], call.Args[1])
 	}
 }
 

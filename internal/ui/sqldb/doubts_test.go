@@ -11,11 +11,12 @@ import (
 )
 
 func (f *fixture) addPrices() {
-	for _, data := range []string{
+	costs := []string{"7.50", "7.00"}
+	for i, data := range []string{
 		`"n":9,"f":7,"price":"9.4","code":"9","zip":"00501","mixed":7,"at":"2026-03-01T12:00:00+05:00","utc":"2026-03-01T09:00:00.000Z","due":""`,
 		`"n":35,"f":1.5,"price":"35.6","code":"10","zip":"10115","mixed":"7","at":"2026-03-01T09:00:00Z","utc":"2026-03-02T09:00:00.500Z","due":"2026-03-01"`,
 	} {
-		f.add("a", "t", `{"word":"03/01/2026","list":["9","10"],`+data+"}")
+		f.add("a", "t", `{"word":"03/01/2026","list":["9","10"],"cost":"`+costs[i]+`",`+data+"}")
 	}
 }
 
@@ -70,6 +71,14 @@ func TestNoAliasViewOrCopyHidesADoubtfulValue(t *testing.T) {
 		{"select x - 7 from t", "current_date", "julianday()", "got the time"},
 		{"select median(x) from t", "data->>'word'", "data->>'price'", "needs numbers"},
 		{"select x / 2 from t", "data->>'f'", "1.0 * data->>'f'", "remainder"},
+		{"select cast(x as numeric) / 2 from t", "data->>'cost'", "data->>'price'", "remainder"},
+		{"select (x + 1) * 3 / 2 from t", "data->>'f'", "data->>'n'", "remainder"},
+		{"select 100 * sum(x) / count(*) from t", "data->>'n'", "data->>'f'", "remainder"},
+		{"select sum(x) / nullif(count(*), 0) from t", "data->>'n' > 10", "1.0 * (data->>'n' > 10)", "remainder"},
+		{"select x / sum(x) over () from t", "data->>'n'", "data->>'price'", "remainder"},
+		{"select strftime('%Y', x) from t", "data->>'n'", "julianday(time)", "4714 BC"},
+		{"select p from t where x > unixepoch('now')", "1700000000000", "1700000000", "milliseconds"},
+		{"select p from t where x like '2026-03-01T%'", "time", "data->>'utc'", "cannot match"},
 		{"select date(x) from t", "data->>'word'", "data->>'due'", "gives null"},
 		{"select datetime('now', x) from t", "'-1 week'", "'-7 days'", "gives null"},
 		{"select strftime('%F', 'now', x, 'start of day') from t", "-position || ' weeks'", "'weekday ' || (position % 7)", "gives null"},
@@ -91,6 +100,7 @@ func TestNoAliasViewOrCopyHidesADoubtfulValue(t *testing.T) {
 		}
 	}
 	f.wantWarning("create table big as select iif(value = 4000, '1', value) x from generate_series(1, 5000); select max(x) from big", "every number")
+	f.want("create table codes as select '0' || char(value) || '8' x from generate_series(65, 90); select max(x) from codes", "0Z8")
 	f.want("select data->>'price' from events order by 1 collate decimal", "9.4", "35.6")
 	f.want("select data->>'code' from events except select '9'", "10")
 	f.want("select count(*) over (order by data->>'n' range 30 preceding) from events", "1", "2")

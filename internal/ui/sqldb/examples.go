@@ -38,6 +38,8 @@ type form struct {
 	separator byte   // between a date and its clock
 	zone      string // of a time
 	midnight  bool
+	// zeroFraction is true for a numeral such as 7.00.
+	zeroFraction bool
 }
 
 func formOf(text string) form {
@@ -60,7 +62,7 @@ func formOf(text string) form {
 	if strings.ContainsAny(text, "eE") {
 		return form{kind: numeralKind, decimals: 1}
 	}
-	return form{kind: numeralKind, width: digits, decimals: len(fraction)}
+	return form{kind: numeralKind, width: digits, decimals: len(fraction), zeroFraction: strings.Trim(fraction, "0") == ""}
 }
 
 // hasMonth is false for a date such as 2026-25-03.
@@ -131,6 +133,11 @@ func (e example) text() string {
 func (e example) number() float64 {
 	f, _ := strconv.ParseFloat(strings.TrimSpace(e.text()), 64)
 	return f
+}
+
+// isCode reports whether a numeral is one of many words, and has an exponent only by chance, like the airport code 0E8.
+func (e example) isCode() bool {
+	return e.kind == numeralKind && e.from.words == maxWords && strings.ContainsAny(e.text(), "eE")
 }
 
 // String shows the value and its source in a warning.

@@ -59,7 +59,7 @@ func (s *statement) analyze(sql string) (string, error) {
 		s.noteConstants(c, c.Right, c.Left)
 	}
 	for _, call := range s.uses.Calls {
-		if isJudged(call.Name) || isPattern(call.Name) {
+		if isJudged(call.Name) || isPattern(call.Name) || call.Name == "sum" && s.withViews.has("/") {
 			s.watch(call.Args...)
 		}
 	}

@@ -108,6 +108,7 @@ func (s *statement) run(out Output) (err error) {
 	if err != nil {
 		return err
 	}
+	s.warnOfHiddenAliases()
 	sql, err = s.analyze(sql)
 	if err != nil {
 		return err
