@@ -20,7 +20,7 @@ import (
 // rates are the results of one round, by names for people.
 type rates map[string]float64
 
-// versions compares the rates of appends, keys, deliveries, requests and runs with those of the binaries in the
+// versions compares the rates of appends, keys, deliveries, requests, runs and searches with the rates of the binaries in the
 // folder -old. Each version has a cluster and a command line of its own, and they are measured in turn.
 func (b *bench) versions(ctx context.Context) (err error) {
 	trials, err := b.chosenTrials()
@@ -57,7 +57,7 @@ func (b *bench) versions(ctx context.Context) (err error) {
 	return b.compareRates(ctx, both, trials)
 }
 
-const allRates = "appends,keys,deliveries,runs"
+const allRates = "appends,keys,deliveries,runs,searches"
 
 // chosenTrials returns the trials that -rates names.
 func (b *bench) chosenTrials() (trials []trial, _ error) {
@@ -66,6 +66,7 @@ func (b *bench) chosenTrials() (trials []trial, _ error) {
 		"keys":       {b.keyRates},
 		"deliveries": {b.deliveryRates, b.sdkEventRates},
 		"runs":       {b.runRates, b.sdkRunRates},
+		"searches":   b.searchTrials(),
 	}
 	for name := range strings.SplitSeq(b.rates, ",") {
 		if byName[name] == nil {
