@@ -4,6 +4,11 @@
 // lists of docs/README.md are its navigation, and its paths are those of the checkout. A link that
 // leads nowhere fails the build. The API reference in api/ comes from Sphinx, TypeDoc and go/doc.
 //
+// search.js replaces the ranking of mdBook's search, so that a reader can type a whole question. It
+// weighs headings most, and knows the similar terms in synonyms.js. If a question does not find its
+// answer, first put the reader's words into a heading, a first sentence or docs/faq.md. Then add
+// the question to testdata/questions.txt, which a test searches for in the built site.
+//
 // For make generate, it writes the pages of docs/incidents for the console. So an alarm's page is
 // there even if no manual is installed, and no node needs a Markdown parser.
 package main

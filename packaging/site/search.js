@@ -3,13 +3,28 @@
 // neighbouring words, and the page around a section.
 /* global elasticlunr, searchSynonyms */
 (function () {
-  const WEIGHTS = { heading: 6, pageTitle: 1, synonym: 0.6, pair: 0.35, page: 0.35, inner: 0.6, list: 0.85 };
-  const BM25 = { k1: 2, b: 0.6 };
+  const WEIGHTS = {
+    heading: 6,
+    pageTitle: 1,
+    synonym: 0.75,
+    pair: 0.35,
+    stopWordPair: 0.2, // such as "at least" and "not exist"
+    page: 0.45,
+    inner: 0.6,
+    list: 0.75,
+    samePage: 0.9, // for each better hit on the same page, so that one page does not fill the top of the list
+  };
+  const BM25 = { k1: 1.5, b: 0.5 };
 
   // Pages for edri's developers, and lists that name everything, rank behind the guides.
   const INNER_PAGES = /^(ARCHITECTURE|PACKAGES|CONTRIBUTING|sdk\/conformance|docs\/(README|host-protocol|internal-terms))/;
   const LIST_PAGES = /^(GLOSSARY|docs\/reference\/)/;
-  const FILLERS = new Set("happen happens possible way need want support supported use using make".split(" "));
+  const FILLERS = new Set(
+    `actually anything best doing happen happens make many much need possible really someone something support supported
+    use using want way`.split(/\s+/),
+  );
+  const SHOWN_HITS = 30;
+  const TEASER_WORDS = 30;
 
   // Other systems say "message" where the manual says "event", so the two are one word.
   const stemsByWord = new Map([["message", "event"], ["messages", "event"]]);
@@ -19,16 +34,53 @@
     return stemsByWord.get(word);
   }
 
+  function words(text) {
+    const expanded = text.toLowerCase().replace(/\b(\w+n['’]t|cannot)\b/g, "not");
+    return expanded.replace(/['’](s|m|d|ll|re|ve)\b/g, "").match(/c#|c\+\+|[a-z0-9]+/g) ?? [];
+  }
+
+  function isKeyword(word) {
+    return Boolean(elasticlunr.stopWordFilter(word)) && !FILLERS.has(word);
+  }
+
   function stems(text) {
-    const words = text.toLowerCase().replace(/['’]\w+/g, "").match(/[a-z0-9]+/g) ?? [];
-    return words.filter((word) => elasticlunr.stopWordFilter(word) && !FILLERS.has(word)).map(stem);
+    return words(text).filter(isKeyword).map(stem);
   }
 
-  function pairs(words) {
-    return words.slice(1).map((word, i) => `${words[i]} ${word}`);
+  function neighbours(list) {
+    return list.slice(1).map((item, i) => [list[i], item]);
   }
 
-  /** An index of sections or pages. Each has the stems of its heading, of the title of its page, and of its body. */
+  /** Returns the stems of a text's keywords and of its pairs of words, each with its weight in a query. */
+  function terms(text) {
+    const keywords = stems(text);
+    const mixed = neighbours(words(text)).filter(([first, second]) => isKeyword(first) !== isKeyword(second));
+    return [
+      ...keywords.map((term) => ({ term, weight: 1 })),
+      ...neighbours(keywords).map((pair) => ({ term: pair.join(" "), weight: WEIGHTS.pair })),
+      ...mixed.map((pair) => ({ term: pair.map(stem).join(" "), weight: WEIGHTS.stopWordPair })),
+    ];
+  }
+
+  /** Reports whether one letter of a long word is wrong, missing, extra, or swapped with the next letter. */
+  function isTypo(typed, word) {
+    if (typed.length < 6) return false;
+    let same = 0;
+    while (same < typed.length && typed[same] === word[same]) same++;
+    const a = typed.slice(same);
+    const b = word.slice(same);
+    return a.slice(1) === b.slice(1) || a === b.slice(1) || a.slice(1) === b || a[1] + a[0] + a.slice(2) === b;
+  }
+
+  /** Returns the passage of a section that has the most keywords. The passage begins with a sentence. */
+  function teaser(body, keywords) {
+    const sentences = body.split(/(?<=\.)\s+/);
+    const passages = sentences.map((_, i) => sentences.slice(i, i + 4).join(" ").split(/\s+/, TEASER_WORDS).join(" "));
+    const found = passages.map((passage) => new Set(stems(passage).filter((term) => keywords.includes(term))).size);
+    return passages[found.indexOf(Math.max(...found))];
+  }
+
+  /** An index of sections or pages. Each has the terms of its heading, of the title of its page, and of its body. */
   class Index {
     /** For each word and pair of words: its weighted count in each text. */
     counts = new Map();
@@ -43,8 +95,8 @@
       }
     }
 
-    add(key, words, weight) {
-      for (const term of [...words, ...pairs(words)]) {
+    add(key, found, weight) {
+      for (const { term } of found) {
         if (!this.counts.has(term)) this.counts.set(term, new Map());
         const counts = this.counts.get(term);
         counts.set(key, (counts.get(key) ?? 0) + weight);
@@ -75,38 +127,44 @@
   class Manual {
     constructor(docs, urls) {
       this.hits = Object.entries(docs).map(([ref, doc]) => ({ ref, doc, page: urls[ref].split("#")[0] }));
-      this.synonyms = searchSynonyms.map((group) => group.split(", ").map((phrase) => stems(phrase).join(" ")));
+      this.synonyms = searchSynonyms.map((group) => group.split(", ").map((phrase) => words(phrase).map(stem).join(" ")));
       const sections = new Map();
       const pages = new Map();
       for (const { ref, doc, page } of this.hits) {
-        const heading = stems(doc.title);
-        const body = stems(doc.body);
+        const heading = terms(doc.title);
+        const body = terms(doc.body);
         if (!pages.has(page)) pages.set(page, { heading, pageTitle: [], body: [] });
-        pages.get(page).body.push(...heading, ...body);
+        pages.get(page).body.push(...[...heading, ...body].filter(({ term }) => !term.includes(" ")));
         sections.set(ref, { heading, pageTitle: pages.get(page).heading, body });
       }
       this.sections = new Index(sections);
       this.pages = new Index(pages);
+      this.vocabulary = [...stemsByWord.keys()];
     }
 
-    /** An unknown word may be half typed, so it stands for the words that begin with it. */
-    synonymsOf(term) {
+    /** An unknown word may be half typed or misspelled, so it stands for the known words that resemble it. */
+    synonymsOf(term, text) {
       const listed = this.synonyms.filter((group) => group.includes(term)).flat();
-      if (listed.length > 0 || this.sections.counts.has(term)) return listed;
-      return [...stemsByWord].filter(([word]) => word.startsWith(term)).map(([, wordStem]) => wordStem);
+      if (listed.length > 0 || term.includes(" ") || this.sections.counts.has(term)) return listed;
+      const typed = words(text).find((word) => stem(word) === term);
+      return this.vocabulary.filter((word) => word.startsWith(term) || isTypo(typed, word)).map(stem);
     }
 
     search(text) {
-      const words = stems(text);
-      const query = [...new Set([...words, ...pairs(words)])].map((term) => ({
-        term,
-        weight: term.includes(" ") ? WEIGHTS.pair : 1,
-        synonyms: this.synonymsOf(term),
-      }));
-      return this.hits
-        .map((hit) => ({ ...hit, score: this.score(hit, query) }))
-        .filter((hit) => hit.score > 0)
-        .sort((a, b) => b.score - a.score);
+      const weights = new Map(terms(text).map(({ term, weight }) => [term, weight]));
+      const query = [...weights].map(([term, weight]) => ({ term, weight, synonyms: this.synonymsOf(term, text) }));
+      const byScore = (a, b) => b.score - a.score;
+      const hits = this.hits.map((hit) => ({ ...hit, score: this.score(hit, query) })).filter((hit) => hit.score > 0);
+      const factors = new Map();
+      for (const hit of hits.sort(byScore)) {
+        const factor = factors.get(hit.page) ?? 1;
+        hit.score *= factor;
+        factors.set(hit.page, factor * WEIGHTS.samePage);
+      }
+      return hits
+        .sort(byScore)
+        .slice(0, SHOWN_HITS)
+        .map((hit) => ({ ...hit, doc: { ...hit.doc, body: teaser(hit.doc.body, stems(text)) } }));
     }
 
     score({ ref, page }, query) {
@@ -117,6 +175,26 @@
       return LIST_PAGES.test(page) ? WEIGHTS.list * score : score;
     }
   }
+
+  /** mdBook highlights every typed word, even an "a" inside other words. This keeps only the keywords' highlights. */
+  function highlightKeywords(results) {
+    const typed = words(document.getElementById("mdbook-searchbar").value);
+    const keywords = typed.filter((word) => isKeyword(word) && word.length > 2 && word !== "edri");
+    for (const link of results.querySelectorAll("a")) {
+      link.search = `highlight=${encodeURIComponent(keywords.join(" "))}`;
+    }
+    const wanted = new Set(keywords.map(stem));
+    for (const passage of results.querySelectorAll(".teaser")) {
+      const parts = passage.textContent.split(/\b/).map((part) => {
+        if (!wanted.has(stem(part.toLowerCase()))) return part;
+        return Object.assign(document.createElement("em"), { textContent: part });
+      });
+      passage.replaceChildren(...parts);
+    }
+  }
+
+  const results = window.document?.getElementById("mdbook-searchresults"); // the test has no document
+  if (results) new MutationObserver(() => highlightKeywords(results)).observe(results, { childList: true });
 
   // mdBook calls this when the reader opens the search.
   elasticlunr.Index.load = (index) => new Manual(index.documentStore.docs, window.search.doc_urls);

@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-func TestTheSiteHasEveryPageAndNoBrokenLink(t *testing.T) {
-	t.Parallel()
+// mustBuildSite returns the folder of a new site.
+func mustBuildSite(t *testing.T) string {
+	t.Helper()
 	mdbook, err := exec.LookPath(cmp.Or(os.Getenv("MDBOOK"), root+"/bin/.mdbook/bin/mdbook"))
 	if err != nil {
 		t.Skipf("needs make mdbook: %v", err)
@@ -20,7 +21,25 @@ func TestTheSiteHasEveryPageAndNoBrokenLink(t *testing.T) {
 	if err := buildSite(mdbook, out); err != nil {
 		t.Fatal(err)
 	}
-	site := mustRead(t, out)
+	return out
+}
+
+func TestQuestionsFindTheirPagesWithinThreeHits(t *testing.T) {
+	t.Parallel()
+	node, err := exec.LookPath("node")
+	if err != nil {
+		t.Skipf("needs Node.js: %v", err)
+	}
+	mustRead(t, "testdata") // so that go test does not cache the result over a change there
+	search := exec.CommandContext(t.Context(), node, "testdata/search.mjs", mustBuildSite(t), "testdata/questions.txt")
+	if printed, err := search.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, printed)
+	}
+}
+
+func TestTheSiteHasEveryPageAndNoBrokenLink(t *testing.T) {
+	t.Parallel()
+	site := mustRead(t, mustBuildSite(t))
 	for name := range mustRead(t, root+"/docs") {
 		page, isPage := strings.CutSuffix(name, ".md")
 		html := site["docs/"+page+".html"]
