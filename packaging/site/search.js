@@ -9,6 +9,7 @@
     synonym: 0.75,
     pair: 0.35,
     stopWordPair: 0.2, // such as "at least" and "not exist"
+    incidental: 0.6, // a word that is in no heading and has no synonyms is rarely the topic of a question
     page: 0.45,
     inner: 0.6,
     list: 0.75,
@@ -20,14 +21,17 @@
   const INNER_PAGES = /^(ARCHITECTURE|PACKAGES|CONTRIBUTING|sdk\/conformance|docs\/(README|host-protocol|internal-terms))/;
   const LIST_PAGES = /^(GLOSSARY|docs\/reference\/)/;
   const FILLERS = new Set(
-    `actually anything best doing happen happens make many much need possible really someone something support supported
-    use using want way`.split(/\s+/),
+    `actually against anything best certain doing far give happen happens make many mean much need now particular possible
+    really someone something specific support supported sure tell use using want way whether`.split(/\s+/),
   );
   const SHOWN_HITS = 30;
   const TEASER_WORDS = 30;
 
-  // Other systems say "message" where the manual says "event", so the two are one word.
-  const stemsByWord = new Map([["message", "event"], ["messages", "event"]]);
+  // Other systems say "message" where the manual says "event", so the two are one word. The stemmer misses the other forms.
+  const WORD_FORMS = `message:event messages:event older:old bigger:big larger:large faster:fast slower:slow children:child
+    wrote:write written:write ran:run died:die dies:die failure:fail failures:fail recovery:recover expiry:expire`;
+  const forms = WORD_FORMS.split(/\s+/).map((entry) => entry.split(":"));
+  const stemsByWord = new Map(forms.map(([form, word]) => [form, elasticlunr.stemmer(word)]));
 
   function stem(word) {
     if (!stemsByWord.has(word)) stemsByWord.set(word, elasticlunr.stemmer(word));
@@ -139,6 +143,7 @@
       }
       this.sections = new Index(sections);
       this.pages = new Index(pages);
+      this.topics = new Set([...this.hits.flatMap((hit) => stems(hit.doc.title)), ...this.synonyms.flat()]);
       this.vocabulary = [...stemsByWord.keys()];
     }
 
@@ -150,9 +155,17 @@
       return this.vocabulary.filter((word) => word.startsWith(term) || isTypo(typed, word)).map(stem);
     }
 
+    isIncidental(term) {
+      return term.split(" ").some((word) => /^\d+$/.test(word) || (isKeyword(word) && !this.topics.has(word)));
+    }
+
     search(text) {
       const weights = new Map(terms(text).map(({ term, weight }) => [term, weight]));
-      const query = [...weights].map(([term, weight]) => ({ term, weight, synonyms: this.synonymsOf(term, text) }));
+      const query = [...weights].map(([term, weight]) => ({
+        term,
+        weight: this.isIncidental(term) ? WEIGHTS.incidental * weight : weight,
+        synonyms: this.synonymsOf(term, text),
+      }));
       const byScore = (a, b) => b.score - a.score;
       const hits = this.hits.map((hit) => ({ ...hit, score: this.score(hit, query) })).filter((hit) => hit.score > 0);
       const factors = new Map();
