@@ -10,9 +10,9 @@ var (
 	descArchiveWriting  = gaugeDesc("archive_writing", "1 if the archive (continuous backup) has a full copy of the data, and this cluster may write to the archive.")
 	descArchiveLag      = gaugeDesc("archive_lag_seconds", "Age of the oldest write that cannot be restored from the archive yet.")
 	descArchiveIndex    = gaugeDesc("archive_index", "Raft index of the last entry in the archive, or 0.")
-	descArchiveHeld     = gaugeDesc("archive_held_bytes", "Size of the Raft log that waits for upload to the archive. Above 1 GiB, the archive gets a gap.")
+	descArchiveHeld     = gaugeDesc("archive_held_bytes", "Size of the Raft log that waits for upload to the archive. Above 1 GiB, writes are dropped from the upload, which leaves a period that you cannot restore to.")
 	descArchiveUploaded = gaugeDesc("archive_uploaded_bytes_total", "Bytes that this node has uploaded to the archive.")
-	descArchiveFailures = gaugeDesc("archive_failures_total", "Uploads and checks of the archive that failed on this node.")
+	descArchiveFailures = gaugeDesc("archive_failures_total", "Number of failed attempts by this node to upload to or verify the archive (continuous backup).")
 	descArchiveGaps     = gaugeDesc("archive_gaps_total", "Number of times that this node left a gap in the archive, because no node still had the missing writes.")
 )
 

@@ -16,7 +16,7 @@ var _ prometheus.Collector = (*keysCollector)(nil)
 var (
 	descBuckets    = gaugeDesc("kv_buckets", "Number of buckets in the key-value store.")
 	descKeys       = gaugeDesc("kv_keys", "Number of keys in all buckets.")
-	descValueBytes = gaugeDesc("kv_value_bytes", "Size of all values, without their history.")
+	descValueBytes = gaugeDesc("kv_value_bytes", "Total size of the current values in the key-value store, without earlier revisions.")
 )
 
 // Describe implements prometheus.Collector.

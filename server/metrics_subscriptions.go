@@ -25,7 +25,7 @@ var (
 	descItsDeadLetters = gaugeDesc("subscription_dead_letters_total", "Events of the subscription that became dead letters.", "subscription")
 	descItsMembers     = gaugeDesc("subscription_members", "Number of connected consumers (members) of the subscription.", "subscription")
 	descIsPaused       = gaugeDesc("subscription_paused", "1 if the subscription is paused.", "subscription")
-	descIsStuck        = gaugeDesc("subscription_stuck", "1 if events wait and none has finished for 5 minutes.", "subscription")
+	descIsStuck        = gaugeDesc("subscription_stuck", "1 if the subscription has waiting events, but its consumers have finished no event for 5 minutes.", "subscription")
 	descIsBlocked      = gaugeDesc("subscription_blocked", "1 if the subscription has reached its limit of pending events (max_pending).", "subscription")
 )
 

@@ -23,8 +23,8 @@ var (
 	descSkipped       = gaugeDesc("schedule_skipped_total", "Number of scheduled actions skipped because the previous action was still running.", "action")
 	descMissed        = gaugeDesc("schedule_missed_total", "Number of scheduled actions that were due while the cluster had no leader, and were not run later.", "action")
 	descFailed        = gaugeDesc("schedule_failed_total", "Number of scheduled actions that failed.", "action")
-	descTimersPending = gaugeDesc("timers_pending", "Timers of delayed events, expiring keys, deadlines and retries, counted up to 100,000.")
-	descTimersOverdue = gaugeDesc("timers_overdue", "Timers that are due and have not fired.")
+	descTimersPending = gaugeDesc("timers_pending", "Number of pending timers for delayed events, expiring keys, deadlines and retries, counted up to 100,000.")
+	descTimersOverdue = gaugeDesc("timers_overdue", "Number of timers, such as delayed events and key expiries, that are due but have not fired yet.")
 )
 
 // Describe implements prometheus.Collector.

@@ -13,7 +13,7 @@ var _ prometheus.Collector = tunnelsCollector{}
 
 var (
 	descTunnels       = gaugeDesc("tunnels", "Number of open tunnels, by kind: live, or kept (with stored messages). Read this metric from the leader.", "kind")
-	descTunnelRelayed = gaugeDesc("tunnel_relayed_bytes_total", "Data of live tunnels that this node has passed on.")
+	descTunnelRelayed = gaugeDesc("tunnel_relayed_bytes_total", "Bytes that this node has relayed for live tunnels, which do not store their messages.")
 	descTunnelQueued  = gaugeDesc("tunnel_queued_bytes", "Size of the tunnel packets that wait on this node for their receivers.")
 	descTunnelDropped = gaugeDesc("tunnel_dropped_packets_total", "Number of tunnel packets dropped because a buffer was full. Their senders resend them.")
 	descTunnelLost    = gaugeDesc("tunnel_lost_ends_total", "Number of tunnel callers and handlers that did not reconnect in time, while this node was the leader.")

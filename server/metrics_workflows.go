@@ -22,7 +22,7 @@ var (
 	descPausedRuns      = gaugeDesc("workflow_paused", "Number of paused workflow runs, by cause: failure or request. Read this metric from the leader.", "by")
 	descFailingSteps    = gaugeDesc("workflow_failing_steps", "Number of workflow steps that are being retried. Read this metric from the leader.")
 	descUnresolved      = gaugeDesc("workflow_unresolved_failures", "Number of runs that failed, timed out or left unfinished work, and that nobody has retried, reset or dismissed. Read this metric from the leader.")
-	descForgottenRuns   = gaugeDesc("workflow_forgotten_failures", "Unresolved runs that retention has deleted, and that nobody has dismissed.")
+	descForgottenRuns   = gaugeDesc("workflow_forgotten_failures", "Number of failed workflow runs that retention deleted before anybody resolved them, until you dismiss the warning.")
 	descRunFailures     = gaugeDesc("workflow_runs_failed_total", "Number of workflow runs that failed or timed out. Every node counts the same runs.")
 	descStepFailures    = gaugeDesc("workflow_step_failures_total", "Number of failed attempts of workflow steps. Every node counts the same attempts.")
 	descAdvances        = gaugeDesc("workflow_advances_total", "Number of times that workers recorded the progress of a run, including repeated writes.")

@@ -169,7 +169,7 @@ var settings = []Setting{
 		Doc: "maximum age of events in a new cluster; change it later with 'edri retention set' (1s to 3650d)",
 		set: func(c *Config, s string) (err error) { c.RetentionAge, err = parseAge(s); return err },
 		get: func(c *Config) string { return formatAge(c.RetentionAge) }},
-	interval("flush-interval", "100ms", time.Millisecond, 10*time.Second, "time between flushes of the state and the event history to disk; scattered changes can wait up to 1s, and stay safe in the Raft log",
+	interval("flush-interval", "100ms", time.Millisecond, 10*time.Second, "time between flushes of the state and the event history to disk; changes to many different pages can wait up to 1s; unflushed changes are safe in the Raft log",
 		func(c *Config) *time.Duration { return &c.FlushInterval }),
 	interval("session-ttl", "1h", time.Minute, 30*24*time.Hour, "time after which an idle client session expires",
 		func(c *Config) *time.Duration { return &c.SessionTTL }),
@@ -195,7 +195,7 @@ var settings = []Setting{
 		"time after which an undecided election is repeated, doubled each time; not below heartbeat-timeout",
 		func(c *Config) *time.Duration { return &c.ElectionTimeout }),
 	{Name: "lease-timeout", Value: "DURATION|auto", Default: "auto",
-		Doc: "time without a majority after which a leader steps down (50ms to heartbeat-timeout; auto means heartbeat-timeout)",
+		Doc: "time without contact with a majority of the nodes after which a leader steps down (50ms to heartbeat-timeout; auto means heartbeat-timeout)",
 		set: func(c *Config, s string) (err error) { c.LeaseTimeout, err = parseLease(s); return err },
 		get: func(c *Config) string { return formatLease(c.LeaseTimeout) }},
 }

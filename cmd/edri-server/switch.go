@@ -18,9 +18,9 @@ func (p *program) switchCommand() *cobra.Command {
 		Long: `Run a node of a switch. Other clusters link to a switch with 'edri links create --share',
 and it forwards events and requests between them.
 
-This is 'edri-server run' with other defaults: the node is a cluster of one unless you
-give --peers or --join, and it keeps events for 7 days. See 'edri-server run --help' for
-the sources of settings and for the exit codes.`,
+This is 'edri-server run' with different defaults: the node forms a single-node cluster
+unless you give --peers or --join, and it keeps events for 7 days. See 'edri-server run
+--help' for the sources of settings and for the exit codes.`,
 		Example: `  edri-server switch
   edri-server switch --data-dir /var/lib/edri --tls /etc/edri/tls \
       --listen 0.0.0.0:7420 --advertise hub.example.org:7420`,

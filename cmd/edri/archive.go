@@ -21,9 +21,11 @@ func (a *app) archiveStatusCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
 		Short: "Show the archive's lag, and the times that a restore can reach",
-		Long: `Show the archive's lag, the times that a restore can reach, and the gaps between them. The
-leader lists the archive for this command, so a missing object shows at once. A corrupt
-object shows after the leader's daily check, or in 'edri archive verify'.`,
+		Long: `Show how far the archive (the continuous backup) lags behind the cluster, which time
+ranges you can restore to, and the gaps between these ranges. The leader lists the
+archive's files each time you run this command, so a missing file is reported immediately.
+A corrupt file is reported only after the leader's daily check, or by
+'edri archive verify'.`,
 		Example: `  edri archive status
   edri archive status --output json`,
 		Args: cobra.NoArgs,
@@ -46,7 +48,8 @@ func (a *app) archiveSetCommand() *cobra.Command {
 archive objects that are no longer needed, immediately and then once a day. A longer
 --keep does not bring deleted objects back.
 
-Events that retention has deleted, and erased events, stay in the archive for this time too.`,
+Events that retention has deleted, and erased events, also stay in the archive for the
+--keep period.`,
 		Example: `  edri archive set --keep 30d`,
 		Args:    cobra.NoArgs,
 		RunE: a.withArchive(func(ctx context.Context, archive client.Archive) error {

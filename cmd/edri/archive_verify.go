@@ -18,14 +18,15 @@ func (a *app) archiveVerifyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify",
 		Short: "Check all objects of an archive, and rehearse a restore",
-		Long: `Read and check each object that a restore to any time needs. Then restore the archive's
-end into a temporary directory, compare the state hashes, and delete the directory. A gap
-or a damaged object fails the command.
+		Long: `Read and check every object in the archive that a restore could need. Then restore the
+latest archived state into a temporary directory, compare the state hashes, and delete the
+directory. A gap or a damaged object fails the command.
 
-This machine reads the archive itself, so it needs the directory or the bucket's keys.
-With --archive, no node needs to run. Without --archive, the command asks the cluster for
-the archive's location and epoch. In that case the command also fails if the newest
-objects are missing, or if the cluster's writes no longer reach the archive.`,
+The command reads the archive directly, so this machine needs access to the archive's
+directory, or the bucket's access keys. With --archive, no node needs to run. Without
+--archive, the command asks the cluster for the archive's location and epoch. In that case
+the command also fails if the newest objects are missing, or if the cluster's writes no
+longer reach the archive.`,
 		Example: `  edri archive verify
   edri archive verify --archive /mnt/backup --temp-dir /mnt/scratch`,
 		Args: cobra.NoArgs,

@@ -27,12 +27,14 @@ func (a *app) backupCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Back up a running cluster",
-		Long: `Back up the state and the history at one position to FILE, which must not exist. Any
-node can serve the backup; a follower is usually the least busy. Writes and retention
-continue meanwhile. FILE appears only after the backup is complete, synced and verified.
+		Long: `Write a consistent backup of the cluster's state and event history to FILE, which must not
+exist. Any node can serve the backup; a follower is usually the least busy. Writes and
+retention continue meanwhile. FILE appears only after the backup is complete, synced and
+verified.
 
-With --since EARLIER, the backup is incremental. It leaves out the segments that are in
-EARLIER or in the backups on which EARLIER builds. A restore then needs all these files.`,
+With --since EARLIER, the backup is incremental. It leaves out the event files (segments)
+that the backup EARLIER, or a backup on which EARLIER builds, already contains. To restore
+an incremental backup, you need the whole chain of backup files.`,
 		Example: `  edri backup sunday.edri
   edri backup monday.edri --since sunday.edri
   edri backup verify monday.edri

@@ -27,8 +27,8 @@ func (a *app) benchAppendCommand() *cobra.Command {
 		Long: `Measure durable appends. Each producer waits for its answer before it appends again. The
 events stay in the history.
 
-With --limit-dir, the same run also measures the disk's limit. Name a directory on the file
-system that holds the data directories.`,
+With --limit-dir, the command also measures the highest write rate that the disk allows,
+for comparison. Name a directory on the file system that holds the data directories.`,
 		Example: `  edri bench append --limit-dir ./data
   edri bench append --producers 64,256 --duration 5s`,
 		Args: cobra.NoArgs,

@@ -26,8 +26,9 @@ func (a *app) benchGatewayCommand() *cobra.Command {
   one event to many SSE clients    a loop that writes to as many sockets
 
 The report also gives the memory of the idle SSE clients. The gateway and the handlers
-run in this process, and the SSE clients in a second one. Both need an open file for each
-SSE client. The events and the event type set edri-bench stay in the cluster.`,
+run in this process, and the SSE clients run in a second process. Both processes need a
+file descriptor for each SSE client. The events and the event type set edri-bench stay in
+the cluster.`,
 		Example: `  edri bench gateway
   edri bench gateway --clients 64 --duration 5s --sse-clients 0`,
 		Args: cobra.NoArgs,

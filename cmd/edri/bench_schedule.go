@@ -15,8 +15,8 @@ func (a *app) benchScheduleCommand() *cobra.Command {
 		Use:   "schedule",
 		Short: "Measure how late schedules fire",
 		Long: `Measure the delay from a schedule's due time until a reader has its event. One
-measurement spreads the schedules evenly over --spread. In the other, all are due in the
-same second.
+measurement spreads the schedules evenly over --spread. In a second measurement, all
+schedules are due in the same second.
 
 This machine's clock must agree with the cluster's. The schedules are deleted
 afterwards. Their events stay in the history.`,

@@ -16,8 +16,9 @@ func (a *app) certsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "certs",
 		Short: "Create, show and renew TLS certificates",
-		Long: `Create, show and renew the TLS certificates of a cluster. Only revoke, restore and
-revoked call the cluster. The other commands work on local directories:
+		Long: `Create, show and renew the TLS certificates of a cluster. Only the subcommands "revoke",
+"restore" and "revoked" connect to the cluster. The other commands work on local
+directories:
 
   a node's directory       ca.crt, node.crt and node.key
   a client's directory     ca.crt, client.crt and client.key

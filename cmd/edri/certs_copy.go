@@ -18,8 +18,9 @@ func (a *app) certsCopyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "copy FROM TO",
 		Short: "Copy a node's or a client's directory",
-		Long: `Copy a node's or a client's directory, replacing the files in TO. Only your user can read
-the copy. The Helm chart uses this command to give each node only its own key.`,
+		Long: `Copy the certificate directory of a node or a client, replacing the files in the directory
+TO. Only your user can read the copy. The Helm chart uses this command to give each node
+only its own key.`,
 		Example: `  edri certs copy certs/n1 tls
   edri certs copy certs/n1 tls --follow`,
 		Args: cobra.ExactArgs(2),

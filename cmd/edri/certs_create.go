@@ -16,9 +16,9 @@ func (a *app) certsCreateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create NODE=HOST[,HOST...]...",
 		Short: "Create the certificates of a new cluster",
-		Long: `Create a certificate authority, a certificate for each node and one for the client
-admin. Each gets its own directory. HOST is a name or an address at which clients reach the
-node. Node certificates are also valid for localhost, 127.0.0.1 and ::1.
+		Long: `Create a certificate authority, a certificate for each node and a client certificate named
+"admin". Each certificate gets its own directory. HOST is a name or an address at which
+clients reach the node. Node certificates are also valid for localhost, 127.0.0.1 and ::1.
 
 The --out directory must not exist. It appears only when it is complete.`,
 		Example: `  edri certs create n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3,edri.example.org

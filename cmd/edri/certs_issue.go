@@ -62,8 +62,8 @@ cluster:
   2. Renew all certificates.
   3. Trust only the new authority.
 
-After each step, copy the changed files to the nodes and clients. They reload them
-automatically.`,
+After each step, copy the changed files to the nodes and clients. Nodes and clients reload
+the files automatically.`,
 		Example: `  edri certs authority --out certs/ca2
   edri certs trust certs --ca certs/ca2
   edri certs renew certs --ca certs/ca2

@@ -16,8 +16,9 @@ func (a *app) certsRenewCommand() *cobra.Command {
 		Use:   "renew DIR...",
 		Short: "Renew the certificates of nodes and clients",
 		Long: `Renew the certificate in each directory for another five years. DIR is the directory of a
-node or a client, or the parent of such directories. The key and the authorities in ca.crt
-stay. The signing authority is added to ca.crt if it is missing.
+node or a client, or the parent of such directories. Renewal keeps the private key, and
+the trusted authorities in ca.crt. The signing authority is added to ca.crt if it is
+missing.
 
 Copy the changed files to their machines. Nodes reload them automatically.`,
 		Example: `  edri certs renew certs

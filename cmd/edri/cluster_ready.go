@@ -12,8 +12,8 @@ func (a *app) clusterReadyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "ready",
 		Short: "Check that the nodes in --server are ready",
-		Long: `Ask each node in --server once whether it is ready, as /readyz does. If all are, print
-nothing. Otherwise print the reason and exit with code 5.
+		Long: `Ask each node in --server once whether it is ready, as /readyz does. If all of these nodes
+are ready, print nothing. Otherwise print the reason and exit with code 5.
 
 This is the health check for a container that has no curl. The command ignores other nodes
 and alarms. To check the whole cluster, use 'edri cluster status --check'.`,

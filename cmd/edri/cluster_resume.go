@@ -12,7 +12,8 @@ func (a *app) clusterResumeCommand() *cobra.Command {
 		Short: "Resume a cluster that was restored with --paused",
 		Long: `Resume a cluster that was restored with --paused. Schedules fire, delayed events are
 appended, subscriptions deliver and workflows run. Work that became due during the pause
-counts as late, as after an outage. It is safe to repeat this command.`,
+is handled as if the cluster had been down for that time. It is safe to repeat this
+command.`,
 		Example: `  edri cluster resume`,
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {

@@ -40,12 +40,13 @@ node does not answer, its row shows the reason. If no node answers, the exit cod
   LEVEL          the cluster's feature level, and the binary's if that is newer
   READY          whether the node should get requests, and why not
 
-Alarms follow the tables, and then the dead letters and failed runs that you may read.
+Below the tables, the command prints the active alarms. It then reports the dead letters
+and failed workflow runs that you have permission to read.
 
 With --check, the exit code is 7 while there is an alarm, or a node does not answer or is
 not ready. Dead letters alone do not fail the check. The check fails if the nodes belong
-to separate clusters, such as an original and its restored copy. It also fails while
-anything waits for an operator after a restore.`,
+to separate clusters, such as an original and its restored copy. After a restore, the
+check also fails while paused work, such as a link, waits for an operator to resume it.`,
 		Example: `  edri cluster status
   edri cluster status --output json
   edri cluster status --check`,

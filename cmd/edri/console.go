@@ -28,10 +28,11 @@ func (a *app) consoleCommand() *cobra.Command {
 console acts with the permissions of your certificate or token, and fails over between
 nodes.
 
-The address works once. Only the browser that opens it first gets in. To choose the
-browser, set BROWSER to its program, or give --no-open and copy the address.
+The command prints a single-use URL: only the first browser that opens the URL gets access
+to the console. To choose the browser, set BROWSER to its program, or give --no-open and
+copy the address.
 
-Each page reads a bounded amount, at most:
+Each page of the console reads a limited amount of data. The limits are:
 
   an event's data     2,000 values and 20,000 characters; Download has all of it
   search by name      the newest 10,000 runs, 200 keys in each of 20 buckets, and 5,000
@@ -45,8 +46,8 @@ Each page reads a bounded amount, at most:
   the overview        the first 1,000 subscriptions
   space by category   a sample of 4,000 events
 
-A page gives up after 5 s, and an action after 30 s. A change of all matching runs stops
-after about 10 s, and offers to continue.`,
+Loading a page times out after 5 s, and an action times out after 30 s. A bulk action on
+workflow runs stops after about 10 s, and the console then offers to continue.`,
 		Example: `  edri console
   edri console --context production
   edri console --no-open --port 7430`,

@@ -36,9 +36,10 @@ type shownDelayed struct {
 func (a *app) delayedListCommand() *cobra.Command {
 	var limit uint64
 	cmd := &cobra.Command{
-		Use:     "ls",
-		Short:   "List delayed events",
-		Long:    `List the events that wait to be appended, in no particular order. JSON has their data too.`,
+		Use:   "ls",
+		Short: "List delayed events",
+		Long: `List the events that wait to be appended, in no particular order. The JSON output also
+includes each event's data.`,
 		Example: `  edri events delayed ls --stream-prefix tenant-7/`,
 		Args:    cobra.NoArgs,
 	}
@@ -65,7 +66,8 @@ func (a *app) delayedCancelCommand() *cobra.Command {
 		Use:   "cancel SOURCE ID | --stream STREAM | --stream-prefix PREFIX",
 		Short: "Cancel delayed events",
 		Long: `Cancel one delayed event, or all that 'edri events delayed ls' lists with the same flags.
-They are never appended. 'edri retention erase' then removes them from the disks.`,
+Canceled events are never appended. 'edri retention erase' then removes them from the
+disks.`,
 		Example: `  edri events delayed cancel /shop reminder-17
   edri events delayed cancel --stream-prefix tenant-7/`,
 		Args: cobra.MaximumNArgs(2),

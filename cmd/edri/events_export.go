@@ -18,30 +18,33 @@ import (
 	"github.com/edri-io/edri/internal/ui/export"
 )
 
-const exportHelp = `Write events as Parquet files, for DuckDB, Spark or Trino. Each run adds the events that
-DEST lacks. Each event is in exactly one file, even if the command is killed.
+const exportHelp = `Write events as Parquet files, for DuckDB, Spark or Trino. Each time you run the command,
+it adds the events that are not yet in DEST. Each event is in exactly one file, even if
+the command is killed.
 
-DEST is a directory, or s3://BUCKET/PREFIX?endpoint=URL&region=REGION. The parameters default
-to AWS_ENDPOINT_URL and AWS_REGION, and then to Amazon. The keys come only from
-AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN. They must allow put, get,
-list and delete.
+DEST is a directory, or s3://BUCKET/PREFIX?endpoint=URL&region=REGION. The endpoint and
+region default to the environment variables AWS_ENDPOINT_URL and AWS_REGION. Without an
+endpoint, the command uses Amazon S3. The access keys come only from AWS_ACCESS_KEY_ID,
+AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN. The keys need permission to put, get, list
+and delete objects.
 
-Files are day=DATE/EPOCH-FIRST-LAST.parquet, by the commit's day in UTC. The command
-starts a new file at 128 MiB and at midnight. With --follow, it also finishes a file after
---every and when interrupted. An unfinished file is kept in TMPDIR. Each file has the same
-columns as the table events of SQL, with times in microseconds. The progress is saved in
-DEST/_export. 'edri retention erase' does not change exported files.
+Files are named day=DATE/EPOCH-FIRST-LAST.parquet, where DATE is the day (in UTC) on which
+the events were committed. The command starts a new file at 128 MiB and at midnight. With
+--follow, it also finishes a file after --every and when interrupted. An unfinished file
+is kept in TMPDIR. Each file has the same columns as the "events" table of 'edri sql',
+with times in microseconds. The progress is saved in DEST/_export. 'edri retention erase'
+does not change exported files.
 
-All runs into DEST need the same cluster, filter and read permissions; --to and --until
-may change. If you start a second export to DEST, the first export fails. A run also fails
-if a restore has lost exported events, or if retention or a purge may have deleted events
-before their export.
+All exports to the same DEST must use the same cluster, filter and read permissions; --to
+and --until may change. If you start a second export to DEST, the first export fails. An
+export also fails if a restore has lost exported events, or if retention or a purge may
+have deleted events before their export.
 
---follow creates a paused subscription export-ID, which keeps retention from deleting
-unexported events, up to its max-hold-age and max-hold-bytes. This requires the
-permissions read on all selected streams, define and control on the subscriptions
-export-*, and append on the streams dead/export-*. Remove the subscription when you no
-longer need the export.`
+--follow creates a paused subscription named export-ID. This subscription keeps retention
+from deleting unexported events, within the limits --max-hold-age and --max-hold-bytes of
+the subscription. For --follow, you need the permissions "read" on all selected streams,
+"define" and "control" on the subscriptions export-*, and "append" on the streams
+dead/export-*. Remove the subscription when you no longer need the export.`
 
 type exportFlags struct {
 	filterFlags

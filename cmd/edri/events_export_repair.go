@@ -13,9 +13,10 @@ import (
 
 const exportRepairHelp = `
 
---repair exports nothing and needs no cluster. It removes the wrong page index from the
-files of earlier releases, with which filters in Spark miss rows. File names and rows do
-not change. If the repair is interrupted, run it again.`
+--repair exports nothing and needs no cluster. Earlier releases of edri wrote an incorrect
+Parquet page index, which makes filtered Spark queries miss rows. The repair removes that
+index from the files in DEST. File names and rows do not change. If the repair is
+interrupted, run it again.`
 
 func (a *app) repairExport(ctx context.Context, cmd *cobra.Command, place string) (err error) {
 	cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {

@@ -31,7 +31,7 @@ func (a *app) getCommand() *cobra.Command {
 		}),
 	}
 	cmd.Flags().StringVar(&consistency, "consistency", "stale", "linearizable (sees every acknowledged write) or stale (may lag behind)")
-	cmd.Flags().Uint64Var(&minPosition, "min-position", 0, "wait until the node has this position")
+	cmd.Flags().Uint64Var(&minPosition, "min-position", 0, "wait until the node has caught up to this event position")
 	return cmd
 }
 

@@ -21,13 +21,16 @@ func (a *app) importCommand() *cobra.Command {
 		Short: "Import events from JSON, CSV or exported Parquet files",
 		Long: `Import CloudEvents in JSON from FILE, or from standard input if FILE is -. Events may be
 one per line, in arrays or spread over several lines. The input may be compressed with
-gzip or zstd. Standard input needs --producer. The text is UTF-8 or UTF-16. Files from cat, pigz, bgzip,
-pzstd and zstd --long work; a long window takes up to 2 GiB of memory. If lines end with
-CR alone, reading stops at the first mistake: convert them with tr '\r' '\n'.
+gzip or zstd. To import from standard input, you must give --producer. The text must be
+UTF-8 or UTF-16. Concatenated compressed files are supported, as are files from pigz,
+bgzip and pzstd. A file compressed with the zstd option --long can take up to 2 GiB of
+memory to read. If lines end with only a carriage return (CR), the import stops at the
+first bad line. Convert such line endings with tr '\r' '\n'.
 
-If a compressed file is cut off, the events before the cut are stored, and the exit code
-is 1. Import an intact copy to add the rest. A last line without a line feed counts only
-if it is a whole event, so you may import a file while it is written.
+If a compressed file is truncated, the events in its intact part are stored, and the exit
+code is 1. Import an intact copy to add the rest. A last line without a line feed is
+imported only if it is a complete event, so you can import a file that is still being
+written.
 
 The import survives failovers. If the cluster is unavailable, it retries
 for 2m, or for --timeout if you set it.
@@ -35,20 +38,22 @@ for 2m, or for --timeout if you set it.
 After an interruption or a correction of the file, run the same command again. Only
 missing events are added, so nothing is stored twice.
 
-Bad lines do not stop the import. The first ten are shown, and all are added to
-FILE.rejected. Correct them there and import that file.
+Bad lines do not stop the import. The command prints the first ten bad lines, and adds all
+bad lines to FILE.rejected. Correct the lines in FILE.rejected, and import that file.
 
 The cluster saves the import's progress under a producer name. By default the name is
 derived from the file's content. If you set --producer, the input may grow between runs.
 A cluster keeps up to 100,000 names; 'edri producers' lists and deletes them.
 
 Events exported from another cluster keep their streams. Events that edri itself wrote
-are left out. An exported event without a time gets the time of its first commit, which
-changes its effect ids. To bring back events that a restore has lost, give --keep-times.
+are left out. If an exported event has no "time" attribute, the import sets the attribute
+to the original commit time. The added time changes the idempotency keys (effect ids) that
+handlers get for the event. To bring back events that a restore has lost, give
+--keep-times.
 
 With --strict, the import stops at the first bad line and stores nothing after it. This
-is much slower, because each line waits for the previous one. If the cluster refused the
-line, the next run continues after it.
+is much slower, because each line waits for the previous one. If the cluster rejected the
+bad line, running the import again continues after that line.
 
 FILE may also be a Parquet file or a directory that 'edri events export' has written.
 
@@ -65,7 +70,7 @@ FILE may also be a Parquet file or a directory that 'edri events export' has wri
 	flags.StringVar(&cfg.Producer, "producer", "", "name under which the cluster saves the progress; default derived from the file's content; required for standard input, except for CSV")
 	flags.StringVar(&cfg.Rejected, "rejected", "", "file that collects the bad lines; default FILE.rejected")
 	flags.BoolVar(&cfg.Strict, "strict", false, "stop at the first bad line")
-	flags.BoolVar(&cfg.KeepTimes, "keep-times", false, "add no time to exported events that have none, so that their effect ids stay")
+	flags.BoolVar(&cfg.KeepTimes, "keep-times", false, "do not add a time to exported events that have none, so that their idempotency keys (effect ids) do not change")
 	flags.BoolVarP(&cfg.Quiet, "quiet", "q", false, "do not show progress")
 	tableOptions := addCSVFlags(flags)
 	dryRun := flags.Bool("dry-run", false, "CSV: show each column's type, the first event and the bad rows, and store nothing")

@@ -13,11 +13,13 @@ import (
 	"github.com/edri-io/edri/internal/ui/table"
 )
 
-const importCSVHelp = `With --type or --type-column, FILE is CSV, and each row becomes an event. Begin with
---dry-run. A column of numbers becomes numbers, but 00501 stays a string. The separator,
-the encoding and the header are detected. If the file is ambiguous, nothing is
-stored, and the error names the remedy. Without --id-column, a row's id comes from its
-file's content, or --producer, and its number. Such a file may grow only at its end.`
+const importCSVHelp = `With --type or --type-column, FILE is CSV, and each row becomes an event. Preview the
+result with --dry-run first. Numeric columns become JSON numbers, but a value with leading
+zeros, such as 00501, stays a string. The separator, the encoding and the header are
+detected. If the file is ambiguous, nothing is stored, and the error names the remedy.
+Without --id-column, each event's id is derived from the row number and the file's content
+(or the --producer name, if you give one). Because these ids depend on row numbers, add
+new rows only at the end of the file.`
 
 // addCSVFlags returns a function that gives the options, or nil if none of the flags is set.
 func addCSVFlags(to *pflag.FlagSet) func() *table.Options {

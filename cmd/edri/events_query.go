@@ -28,15 +28,17 @@ the next page is printed to standard error.
   id, type, source, subject, stream       a string, as is the extension ext.NAME
   time                                    the event's own time, or else its commit's
 
-Compare with =, !=, <, <=, >, >=, in (a, b), prefix and contains, or write exists FIELD.
-Join with and, or, not and parentheses. Values are "strings", exact numbers, true, false,
-null, and times such as "2026-12-18 10:00" in UTC or "1d" ago. A missing value, or a value
-of another type, is neither equal, less nor greater; a != b means not (a = b). A condition
-may have 8 KiB and 8 different paths.
+Compare with =, !=, <, <=, >, >=, "in (a, b)", "prefix" or "contains". To test whether a
+field is present, write "exists FIELD". Combine conditions with "and", "or", "not" and
+parentheses. Values are "strings", exact numbers, true, false, null, and times such as
+"2026-12-18 10:00" in UTC or "1d" ago. If a field is missing or has a different type than
+the value, the comparison is false. The exception is "a != b", which means "not (a = b)".
+A condition may be up to 8 KiB long, and may use up to 8 different field paths.
 
-<, <=, > and >= compare a number and a string such as "70.50" as numbers, and two strings
-that are times as times. A warning names each path that no event had, and values that
-could not be compared.`,
+The operators <, <=, > and >= treat a numeric string such as "70.50" as a number when the
+other side is a number. Two strings that both contain times are compared chronologically.
+The command warns about field paths that no event had, and about values that could not be
+compared.`,
 		Example: `  edri events query --stream order/1
   edri events query --type-prefix order. --since 1d --reverse --limit 10
   edri events query --type order.placed --where 'data.total > 100 and time >= "2026-03-01"'

@@ -25,14 +25,15 @@ deliveries, requests, schedules, runs and links. It also names the subscriptions
 not handled an event yet, or have stopped retrying it. A * marks the chosen event, and the
 column AFTER shows the time since that event.
 
-A story has at most 1,000 events, the nearest to the chosen one. It ends at events that
-you may not read, and at deleted events.
+A story shows at most the 1,000 events that are nearest to the chosen event. The tree
+stops at events that you may not read, and at deleted events.
 
 edri finds consequences by the correlation id, which handlers and runs pass on
-automatically. A consequence without that id is found only within 1,024 positions of an
-event of the story, or while the subscription is at most 10,000 positions further. A cause
-with a different or missing correlation id is found through the attribute causationid, and
-only within 1,024 positions.
+automatically. A resulting event without the correlation id is found in only two cases.
+Either it is within 1,024 positions of another event in the story, or the subscription
+that produced it has since advanced by at most 10,000 positions. A cause with a different
+or missing correlation id is found through the attribute causationid, and only within
+1,024 positions.
 
 JSON output has every event, each with the position of its parent.`,
 		Example: `  edri events story 17

@@ -32,7 +32,8 @@ func (a *app) gatewayRunCommand() *cobra.Command {
 		Use:   "run DIR",
 		Short: "Serve a site until interrupted",
 		Long: `Serve the site in DIR until interrupted. The gateway reloads the files when they change.
-If they have mistakes, it logs them and keeps serving the last good version.
+If the changed files have errors, the gateway logs the errors and keeps serving the last
+good version.
 
 Any number of gateways can serve the same site. To listen on an address other than
 loopback, give --cert and --key. Use --insecure instead if a proxy in front of the
@@ -50,7 +51,7 @@ gateway provides TLS.`,
 	flags.IntVar(&f.rate, "rate", 0, "rate limit: maximum requests per second from one address or IPv6 /64 network; 0 for no limit")
 	flags.IntVar(&f.connections, "max-connections", 100_000, "maximum number of connections")
 	flags.IntVar(&f.perAddress, "max-connections-per-address", 0, "maximum number of connections from one address or IPv6 /64 network; 0 means seven eighths of the overall maximum")
-	flags.StringVar(&f.proxies, "trusted-proxies", "", "addresses or networks of proxies, separated by commas; --rate counts their clients by X-Forwarded-For")
+	flags.StringVar(&f.proxies, "trusted-proxies", "", "addresses or networks of proxies, separated by commas; --rate identifies clients behind these proxies by the X-Forwarded-For header")
 	flags.StringVar(&f.spool, "spool", "", "directory for uploaded files (default $TMPDIR, or else /var/tmp)")
 	flags.StringVar(&f.quota, "spool-quota", "10GiB", "maximum total size of the uploaded files on disk")
 	flags.StringVar(&f.secrets, "secrets", "", "directory with the signing secrets of webhooks")

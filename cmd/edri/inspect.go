@@ -26,8 +26,8 @@ exit code is 11.
 Stop a node before you inspect its directory. For a running node, use
 'edri cluster status'.
 
-The positions and the index are those of the last flush. A node that was killed recovers
-later writes from its Raft log when it starts.`,
+The reported event positions and Raft index describe the data that the node last flushed
+to disk. A node that was killed recovers later writes from its Raft log when it starts.`,
 		Example: `  edri inspect /var/lib/edri
   edri inspect monday.edri --output json`,
 		Args: cobra.ExactArgs(1),

@@ -43,7 +43,7 @@ type keyFreshness struct {
 
 func (f *keyFreshness) register(flags *pflag.FlagSet) {
 	flags.StringVar(&f.consistency, "consistency", "linearizable", "linearizable (sees every acknowledged write) or stale (may lag behind)")
-	flags.Uint64Var((*uint64)(&f.options.MinPosition), "min-position", 0, "read as soon as the node has this position, such as the revision that a put returned")
+	flags.Uint64Var((*uint64)(&f.options.MinPosition), "min-position", 0, "read as soon as the node has caught up to this event position, such as the revision that a put returned")
 }
 
 func (f *keyFreshness) parse() (client.KeyReadOptions, error) {

@@ -27,10 +27,11 @@ func (a *app) kvGetCommand() *cobra.Command {
 		Long: `Print the value of a key. If the value is text without a final newline, one is added.
 A terminal shows control characters as escapes; a file or a pipe gets them unchanged.
 
-With --at, print an earlier value. It takes a position, a time or an age. The value comes
-from the bucket's history, or else from the stream kv/BUCKET. The error is
-not_found if the key had no value then, and compacted if that is no longer known.
-A restored cluster answers from its backup's history, without the lost changes.`,
+With --at, print an earlier value. The flag accepts a position in the event history, a
+time, or an age such as 1d. The value comes from the bucket's history, or else from the
+stream kv/BUCKET. The command fails with the error "not_found" if the key had no value at
+that time, or with "compacted" if the history for that time has been deleted. A restored
+cluster does not know the changes that were made between its backup and the restore.`,
 		Example: `  edri kv get greeting
   edri kv get greeting --at 42 --output json
   edri kv get greeting --at 2026-03-01T12:00:00Z`,
@@ -38,7 +39,7 @@ A restored cluster answers from its backup's history, without the lost changes.`
 	}
 	registerBucket(cmd.Flags(), &bucket)
 	fresh.register(cmd.Flags())
-	cmd.Flags().StringVar(&at, "at", "", "print the value at this position, at this time, or so long ago, such as 1d")
+	cmd.Flags().StringVar(&at, "at", "", "print the value at this position, at this time, or at an age such as 1d (one day ago)")
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		o, err := fresh.parse()
 		if err != nil {

@@ -9,7 +9,8 @@ import (
 // maxErrorsTold is how many last errors of a list go to standard error.
 const maxErrorsTold = 20
 
-const lastErrorsHelp = `In a pipe or a file, the errors go to standard error, unless you give --failing or --error.`
+const lastErrorsHelp = `If the output is redirected to a pipe or a file, these errors go to standard error, unless
+you give --failing or --error.`
 
 // lastErrors shows the last errors of a list's rows. Scripts take a row's last word for its name, so
 // an error stands in its row only on a terminal, or if the user has asked for errors.

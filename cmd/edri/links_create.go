@@ -62,8 +62,8 @@ func (a *app) linksUpdateCommand() *cobra.Command {
 		Use:   "update NAME",
 		Short: "Change a link's settings",
 		Long: `Change the given settings and keep the others. A list replaces the whole old list, and an
-empty value unsets a setting. New patterns apply to the events that the link has not
-passed yet. Run this command on the cluster on which you created the link.`,
+empty value unsets a setting. New patterns apply only to events after the link's current
+position. Run this command on the cluster on which you created the link.`,
 		Example: `  edri links update hub --share 'order.*,stock.*,price.*'
   edri links update hq --rate 64KiB --receive ''`,
 		Args: cobra.ExactArgs(1),

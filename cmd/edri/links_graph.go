@@ -15,9 +15,10 @@ func (a *app) linksGraphCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "graph",
 		Short: "Print the links as a Mermaid diagram",
-		Long: `Print this cluster and the clusters that it has links with, as a Mermaid flowchart. At a
-switch it shows all sites. A solid arrow carries events, a dotted arrow carries requests,
-and a thick arrow with two heads carries shared types.`,
+		Long: `Print this cluster and the clusters that it has links with, as a Mermaid flowchart. If
+this cluster is a switch (a hub between clusters), the chart shows all linked sites. A
+solid arrow carries events, a dotted arrow carries requests, and a thick arrow with two
+heads carries shared types.`,
 		Example: `  edri links graph >links.mmd`,
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {

@@ -17,7 +17,8 @@ func (a *app) linksListCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "ls",
 		Short: "List links by name",
-		Long: `List the links that this cluster dials, and the links that other clusters dial to it.
+		Long: `List this cluster's outgoing links to other clusters, and the incoming links from other
+clusters.
 
   STATE     connecting, connected, down (it keeps trying), stopped (an operator must act)
             or paused
@@ -75,9 +76,10 @@ func (a *app) linksShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show NAME",
 		Short: "Show a link's settings and progress",
-		Long: `Show a link's settings, its state, and the progress of both directions. Each direction
-shows positions in the cluster that sends the events. The counts of events and bytes begin
-again when the dialling side gets a new leader.`,
+		Long: `Show a link's settings, its state, and the progress of both directions. For each
+direction, the positions refer to the event history of the sending cluster. The counts of
+events and bytes restart from zero when the cluster that created the link gets a new
+leader.`,
 		Example: `  edri links show hub
   edri links show hub --output json`,
 		Args: cobra.ExactArgs(1),

@@ -17,7 +17,8 @@ func (a *app) linksSkipCommand() *cobra.Command {
 destination records edri.link.skipped in its stream links/NAME. 'edri links show' names
 the event. Give its position to be sure that you skip no other event.
 
-If you remove the cause instead, the link copies the event and continues automatically.`,
+If you instead fix the reason why the event was refused, the link copies the event and
+continues automatically.`,
 		Example: `  edri links skip hub 1207`,
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: a.does(func(ctx context.Context, args []string) (err error) {

@@ -70,9 +70,9 @@ If you import the same input again, the import starts at line 1. It stores nothi
 twice, but events that retention or a purge has deleted come back. The exception is a
 CSV file without ids that has grown or changed: all of its rows are stored again.
 
-A running import continues and creates its name again. A program that uses the name with
-client.Producer gets session_expired. If that program starts again at its first event,
-old events can be stored twice.`,
+If you delete the producer name of a running import, the import continues and creates the
+name again. A program that uses the name with client.Producer gets session_expired. If
+that program starts again at its first event, old events can be stored twice.`,
 		Example: `  edri producers rm journal
   edri producers ls --prefix import-sha256- | awk '$1 < "2026-01-01" {print $3}' | xargs edri producers rm`,
 		Args: cobra.MinimumNArgs(1),

@@ -14,8 +14,8 @@ func (a *app) requestSendCommand() *cobra.Command {
 		Use:   "send --type TYPE",
 		Short: "Send a request and print its id, without waiting for the response",
 		Long: `Send a request and print its id. The request waits in the cluster for a subscription to
-receive it. To get the response, pass the id to 'edri request attach'. That works on any
-node, until one hour after the request's deadline.`,
+receive it. To get the response, pass the id to 'edri request attach'. You can get the
+response from any node, until one hour after the request's deadline.`,
 		Example: `  edri request send --type price.asked --data '{"article":7}' --within 1h`,
 		Args:    cobra.NoArgs,
 	}

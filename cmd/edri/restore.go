@@ -25,24 +25,27 @@ func (a *app) restoreCommand() *cobra.Command {
 also name the earlier backups. The directory must be empty. The node forms a new cluster
 with the whole history and a new epoch. Start it, then let empty nodes join.
 
-With --archive in place of FILE, the restore goes to the archive's end, or to the last
-whole commit at or before --at. If a gap or a damaged object is in the way, the error
-names the last position that can be restored. The restore only reads the archive. The new
-cluster writes to it after 'edri archive resume'.
+With --archive in place of FILE, the command restores all archived writes, or only the
+writes committed at or before --at. If a gap or a damaged object in the archive prevents
+the restore, the error names the last position that can be restored. The restore only
+reads the archive. The new cluster writes to it after 'edri archive resume'.
 
 The history, the deduplication window, settings and named producers are restored, so an
-import can continue. Sessions end. The new cluster refuses cursors and commits of the
-old one with epoch_changed. The old nodes are not its members.
+import can continue. Client sessions are not restored. The new cluster rejects cursors and
+commits that were made for the old cluster, with the error "epoch_changed". The old nodes
+are not members of the new cluster.
 
 As soon as the node runs, schedules fire, delayed events are appended, subscriptions
-deliver and workflows run. If the old cluster still runs, both do this work. With
---paused, the work waits for 'edri cluster resume'. Clients can read and write
-meanwhile. Pushes and links always wait until you resume each.
+deliver and workflows run. If the old cluster still runs, both clusters do this work, so
+it happens twice. With --paused, the work waits for 'edri cluster resume'. Clients can
+read and write meanwhile. Push subscriptions and links always start paused, and you must
+resume each of them.
 
-Work that the backup has recorded keeps its idempotency keys (effect ids). Lost work may
-be repeated under other ids, so compare edri with your other systems afterwards. To clone
-a site, use --new-site. --new-site refuses a backup with open runs. The restore upgrades
-the data to this program's feature level, so the nodes must not run an older release.
+Work that the backup has recorded keeps its idempotency keys (effect ids). Work done after
+the backup may be repeated with different keys, so check your external systems for
+duplicates afterwards. To clone a site, use --new-site. --new-site refuses a backup with
+open runs. The restore upgrades the data to this program's feature level, so the nodes
+must not run an older release.
 
 If a restore is interrupted, no node can start on the directory. Empty it and restore
 again.`,

@@ -25,12 +25,12 @@ func (a *app) retentionShowCommand() *cobra.Command {
 		Short: "Show the retention limits and which events use the space",
 		Long: `Show the retention limits, and the space that events use by category, type and source. A
 category is a stream name up to its first slash. The numbers are estimated from a sample
-of 4000 events. Sizes are those of uncompressed events. The compressed history, with its
-indexes, takes less than half of that.
+of 4000 events. The sizes are measured before compression. On disk, the compressed history
+and its indexes take less than half of the size shown.
 
 Each retention rule is shown with the position up to which it has deleted events. If a
 subscription, dead letter, request or run keeps events that are old enough to be deleted,
-a line "held" names it and the delayed rule.`,
+a line marked "held" names that object and the rule that it delays.`,
 		Example: `  edri retention show
   edri retention show --output json`,
 		Args: cobra.NoArgs,

@@ -18,19 +18,22 @@ func (a *app) retentionEraseCommand() *cobra.Command {
 		Long: `Erase from all disks the events that a purge or retention has deleted, for example for a
 GDPR request. Each node rewrites the affected files at 16 MiB a second, or 1 MiB while
 events arrive. A node needs 256 MiB of free space beyond its disk reserve, and waits while
-it writes a backup or sends a snapshot. A node that is down erases when it returns. A
-paused cluster may wait for 'edri cluster resume'. The command waits for all nodes. If you
-interrupt it, the nodes continue.
+it writes a backup or sends a snapshot. A node that is down erases when it returns. In a
+paused cluster, the erasure may not finish until you run 'edri cluster resume'. The
+command waits for all nodes. If you interrupt the command, the nodes continue erasing.
 
 The nodes also wipe the remains of deleted keys and runs, and the error messages of failed
-deliveries whose events are gone. Keys, runs and dead letters have events too: first purge
-their streams kv/BUCKET, run/ID and dead/SUBSCRIPTION. For a queue key that has no work,
-only a hash is kept. The command lists the places from which it cannot erase data.
+deliveries whose events are gone. Keys, workflow runs and dead letters are also recorded
+as events. To erase these events, first purge the streams kv/BUCKET, run/ID and
+dead/SUBSCRIPTION. If a queue's key, such as a customer id, has no waiting or running
+work, the queue keeps only a hash of the key. The command lists the places from which it
+cannot erase data.
 
 The Raft log keeps recent commits for up to one more hour. Earlier backups still contain
-the events, and so do incremental backups that build on them. Make a full backup next. An
-archive keeps the events for its --keep period plus one day; 'edri archive status' says
-until when. Stream names and the times and hashes of the events are not erased.`,
+the events, and so do incremental backups that build on them. After an erasure, make your
+next backup a full backup. An archive keeps the events for its --keep period plus one day;
+'edri archive status' says until when. Stream names and the times and hashes of the events
+are not erased.`,
 		Example: `  edri streams purge --stream-prefix customer-7/ && edri retention erase
   edri retention erase --no-wait`,
 		Args: cobra.NoArgs,

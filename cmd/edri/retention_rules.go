@@ -43,7 +43,8 @@ func (a *app) retentionUnsetCommand() *cobra.Command {
 		Use:   "unset",
 		Short: "Remove a retention rule",
 		Long: `Remove a retention rule. Events that it has deleted do not come back. The rule stays
-listed with the age "off" until the history's first position has passed these events.`,
+listed with the age "off" until the cluster-wide limits have deleted all history up to the
+last event that the rule deleted.`,
 		Example: `  edri retention unset --stream-prefix run/`,
 		Args:    cobra.NoArgs,
 	}

@@ -25,12 +25,13 @@ func (a *app) retentionSetCommand() *cobra.Command {
 Reading it then fails with the code compacted.
 
 --age and --events delete single events. Disk space is freed when all events of a
-segment file are deleted. --bytes deletes whole segments. It counts their records but
-not their indexes.
+segment file are deleted. --bytes deletes whole segments. The --bytes limit counts the
+stored events, but not their indexes.
 
 With --stream-prefix, --type-prefix or both, --age sets a rule for the matching events.
-The cluster's limits still apply to them. There can be 100 rules. A rule can take a
-minute to delete an event. It keeps events that deliveries or stored runs still need.
+The cluster-wide limits also apply to these events. A cluster can have up to 100 rules. A
+rule can take a minute to delete an event. A rule does not delete events that deliveries
+or stored runs still need.
 
 The command lists the consumers that delay the deletion or would lose events. Use
 --dry-run to see this list without changing anything.`,

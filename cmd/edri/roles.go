@@ -125,12 +125,12 @@ unchanged.
 A name matches exactly, or as a prefix if it ends in *. Anything that no grant allows is
 denied. All callers with the role share its rate limit, and each node counts separately.
 
-All limits of a principal's roles apply. The limits of the principal anonymous apply only
-to callers without a role of their own. In a streaming call, each message and each commit
-counts as a request. Above the limit, the node slows the call down. The limit on bytes
-covers both requests and responses. A large request is accepted whole, and the next ones
-wait longer. Requests for the status do not count, since clients use them to find the
-leader.`,
+If a caller has several roles, the rate limits of all these roles apply. The limits of the
+principal "anonymous" apply only to callers without a role of their own. In a streaming
+call, each message and each commit counts as a request. Above the limit, the node slows
+the call down. The limit on bytes covers both requests and responses. A large request is
+accepted whole, and the following requests wait longer to make up for it. Requests for the
+status do not count, since clients use them to find the leader.`,
 		Example: `  edri roles apply roles.yaml
   edri roles show billing | edri roles apply - --server https://other:7420`,
 		Args: cobra.ExactArgs(1),

@@ -17,9 +17,9 @@ func (a *app) scheduleBackfillCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backfill NAME --from TIME",
 		Short: "Fire a schedule for a past time range",
-		Long: `Fire a schedule for each of its times from --from to --to, inclusive. Times at which it
-has already fired are fired again. No time is skipped: each request or run waits for the
-previous one to end. The schedule also keeps firing as usual.
+		Long: `Run a schedule's action once for each scheduled time from --from to --to, inclusive. Times
+at which it has already fired are fired again. No time is skipped: each request or run
+waits for the previous one to end. The schedule also keeps firing as usual.
 
 The command returns at once. 'edri schedule show' shows the progress, and --stop stops a
 backfill.`,
@@ -68,7 +68,7 @@ backfill.`,
 	}
 	cmd.Flags().StringVar(&from, "from", "", "start of the range: a time such as 2026-12-18 10:00, or how long ago, such as 1d (required)")
 	cmd.Flags().StringVar(&to, "to", "0s", "end of the range, in the format of --from")
-	cmd.Flags().StringVar(&overlap, "overlap", "", "buffer-all (one request or run at a time) or allow (no waiting); default buffer-all, unless the schedule has allow")
+	cmd.Flags().StringVar(&overlap, "overlap", "", "buffer-all (one request or run at a time) or allow (no waiting); default buffer-all, or allow if that is the schedule's own policy")
 	cmd.Flags().Uint64Var(&stop, "stop", 0, "stop the backfill with this batch number; requests and runs that it has started continue")
 	for _, flag := range []string{"from", "to", "overlap"} {
 		cmd.MarkFlagsMutuallyExclusive("stop", flag)

@@ -14,7 +14,8 @@ func (a *app) scheduleCreateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create NAME",
 		Short: "Create a schedule",
-		Long: `Create a schedule. At each of its times, it does one of these actions exactly once:
+		Long: `Create a schedule. At each scheduled time, the schedule performs one of these actions
+exactly once:
 
   --type            append an event
   --type --request  send a request

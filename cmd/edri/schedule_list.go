@@ -22,7 +22,7 @@ func (a *app) scheduleListCommand() *cobra.Command {
 		RunE:    a.does(func(ctx context.Context, _ []string) error { return a.listSchedules(ctx, prefix, actor, limit) }),
 	}
 	selectVar(cmd.Flags(), &prefix, "prefix", "only names with this prefix")
-	selectVar(cmd.Flags(), &actor, "actor", "only those configured by this principal, such as token/billing")
+	selectVar(cmd.Flags(), &actor, "actor", "only objects configured by this principal, such as token/billing")
 	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of results; 0 for all")
 	return cmd
 }

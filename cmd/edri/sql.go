@@ -28,35 +28,43 @@ terminal.
   keys    bucket, key, value, revision, stamp, expires
   runs    id, type, status, started, ended and the other fields of 'workflow ls -o jsonl'
 
-Speed: some conditions are fast because the node evaluates them. These are = and in on
-names, glob 'prefix*' on stream, type and key, and ranges of position and stamp.
-events('FILTER') passes a --where to the node, and runs('FILTER') a --filter. All reads of
-events end at one position, the parameter :last. Keys and runs are read as they are now.
+Speed: three kinds of conditions are fast, because the node evaluates them before it sends
+the rows. The first kind compares a name column, such as "stream" or "type", using "=" or
+"IN". The second matches a prefix of "stream", "type" or "key" using "GLOB". The third
+selects a range of "position" or "stamp" (the commit time). To let the node evaluate other
+conditions, select from events('FILTER'), where FILTER has the syntax of
+'edri events query --where'. Likewise, runs('FILTER') takes the syntax of
+'edri workflow ls --filter'. All reads of events stop at the same position, which is
+available as the SQL parameter ":last". Keys and runs are read as they are now.
 
 Times are UTC, such as 2026-03-01 10:00:00.5. Compare a time column with a date, RFC 3339
-or datetime('now', '-1 day'). A date means the start of that day. The column time is null
-if the writer set none. The hidden column _time has the time, or else the stamp.
+or datetime('now', '-1 day'). A date means the start of that day. The column "time" is
+null if the event's producer set no time. The hidden column "_time" has the event's time
+if it is set, and the commit time otherwise.
 
-Numbers: data->>'total' and data->>'$.items[0].price' give values, and fail rather than
-round. If a JSON object repeats a name, they return the first value. sum and avg add
-decimals exactly. Other arithmetic on fractions uses floats, as does json_each. For any
-number of digits, give the text data->'total' to decimal_sum, decimal_mul or decimal_cmp.
-7 / 2 is 3; write 7 / 2.0. A string such as "19.99" is greater than every number; write
-cast(... as numeric).
+Numbers: data->>'total' and data->>'$.items[0].price' extract values from JSON data. These
+expressions fail if they would have to round a number. If a JSON object has a duplicate
+field name, they return the first value. The functions sum() and avg() add decimals
+exactly. Other arithmetic on fractions uses floats, as does json_each. For arbitrary
+precision, pass the JSON text data->'total' to decimal_sum, decimal_mul or decimal_cmp.
+Integer division drops the remainder: 7 / 2 is 3, but 7 / 2.0 is 3.5. SQLite treats a
+string such as "19.99" as greater than every number, so convert the string with cast(...
+as numeric).
 
 More functions: median, percentile(x, 95), stddev_samp, stddev_pop, corr, mode, and
 casefold, which also folds letters outside ASCII.
 
-Deleted events: a statement fails if it names a stream, a first position or a first
-stamp, and some of these events may be deleted. Otherwise it reads the events that are left.
+Deleted events: a statement that selects a specific stream, start position or start time
+("stamp") fails if some of the selected events may have been deleted. Any other statement
+reads the events that still exist.
 
 --db keeps your own tables in a file. All statements are one transaction. The command
-fails if a restore has lost the file's last position, or if events may have been deleted
-before a statement saw them. 'edri retention erase' does not change the file, so delete
-the file and build it again.
+fails if the cluster was restored to a point before the last event read into the file. It
+also fails if events may have been deleted before a statement saw them.
+'edri retention erase' does not change the file, so delete the file and build it again.
 
---output also takes csv. A string that a spreadsheet would run as a formula gets a ' before
-it. Bytes are written as base64.`
+--output also takes csv. A string that a spreadsheet would run as a formula is prefixed
+with a single quote. Bytes are written as base64.`
 
 func (a *app) sqlCommand() *cobra.Command {
 	var cfg sqldb.Config

@@ -29,8 +29,9 @@ A purge does not wait for consumers. The command lists the consumers that lose e
 the places that may still have the data, such as linked clusters. Use --dry-run to see
 this list without deleting anything.
 
-The list also has delayed events of the streams, old requests whose responses it cannot
-find, and responses among the oldest 100,000 events whose requests are gone.
+The command also lists delayed events that wait to be appended to the purged streams, and
+old requests whose responses it cannot find. Finally, it searches the oldest 100,000
+events for responses whose requests have been deleted.
 
 Purged events can be appended again. An import skips lines that it has already
 processed, so use a new --producer to import a file again.

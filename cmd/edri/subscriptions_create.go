@@ -25,8 +25,8 @@ letters.
 With --push, --start-workflow or --signal, the nodes handle the events themselves, with
 your permissions. Such a subscription needs no program.
 
-A node's configuration file can also define a worker's subscription. Its keys have the
-names of the other flags, such as ack-wait.`,
+A node's configuration file can also define a worker's subscription. The keys in that file
+are named after this command's flags, such as "ack-wait".`,
 		Example: `  edri subscriptions create orders --type-prefix order. --ordering-key subject
   edri subscriptions create audit --from first --filter '{"not":{"exact":{"source":"/test"}}}'
   edri subscriptions create bills --type order.placed --push https://billing.example.org/events --secret billing.key

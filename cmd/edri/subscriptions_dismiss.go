@@ -21,9 +21,10 @@ func (a *app) subscriptionsDismissCommand() *cobra.Command {
 		Short: "Delete dead letters without handling them",
 		Long: `Permanently delete the dead letters at the given positions, or all with --all. An event
 in the dead-letter stream records them and the reason. If the subscription has --on-dead
-hold, it then delivers the events that they held back.
+hold, it then delivers the events that these dead letters were blocking.
 
-The exit code is 3 if a position is not a dead letter. The others are dismissed.`,
+The exit code is 3 if a position is not a dead letter. The dead letters at the other
+positions are still dismissed.`,
 		Example: `  edri subscriptions dismiss orders 17 --reason 'a test order'
   edri subscriptions dismiss orders --all --reason 'the shop is closed'`,
 		Args: cobra.MinimumNArgs(1),

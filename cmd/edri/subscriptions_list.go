@@ -18,8 +18,8 @@ func (a *app) subscriptionsListCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls",
 		Short: "List subscriptions by name",
-		Long: `List subscriptions. Only the leader knows IN FLIGHT and MEMBERS, so they are 0 if the
-answer comes from a follower.
+		Long: `List subscriptions. Only the leader has the values for the columns IN FLIGHT and MEMBERS,
+so these columns show 0 if the answer comes from a follower.
 
   STATE      active, paused, blocked by too many pending events, or down if the target takes none
   CURSOR     every matching event up to here is done, pending or dead
@@ -32,8 +32,9 @@ answer comes from a follower.
   MEMBERS    connections that take deliveries
   NAME       with the target in parentheses, if the nodes handle the events themselves
 
-The last error follows the name in brackets. It is the target's error, or else the latest
-error of a pending event or of the last dead letter.
+A subscription's last error is shown in brackets after its name. If the subscription's
+target, such as a push URL, has an error, that error is shown. Otherwise the command shows
+the latest error of a pending event or of the last dead letter.
 ` + lastErrorsHelp,
 		Example: `  edri subscriptions ls --prefix order
   edri subscriptions ls --failing
@@ -42,7 +43,7 @@ error of a pending event or of the last dead letter.
 		RunE: a.does(func(ctx context.Context, _ []string) error { return a.listSubscriptions(ctx, chosen, limit) }),
 	}
 	selectVar(cmd.Flags(), &chosen.prefix, "prefix", "only names with this prefix")
-	selectVar(cmd.Flags(), &chosen.actor, "actor", "only those configured by this principal, such as token/billing")
+	selectVar(cmd.Flags(), &chosen.actor, "actor", "only objects configured by this principal, such as token/billing")
 	cmd.Flags().BoolVar(&chosen.failing, "failing", false, "only subscriptions with a last error")
 	selectVar(cmd.Flags(), &chosen.error, "error", "only subscriptions whose last error contains this text")
 	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number of results; 0 for all")

@@ -16,12 +16,14 @@ func (a *app) subscriptionsRedriveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "redrive NAME [POSITION...]",
 		Short: "Deliver dead letters again",
-		Long: `Deliver the dead letters at the given positions again, or all with --all. Their attempts
-count from zero. They are delivered without regard to their ordering keys. But if the
-subscription has --on-dead hold, each comes before the other events with its key.
+		Long: `Deliver the dead letters at the given positions again, or all with --all. The attempt
+count of each event restarts at zero. Redriven events are delivered without regard to
+their ordering keys. But if the subscription has --on-dead hold, each redriven event is
+delivered before the other events with its ordering key.
 
-The exit code is 3 if a position is not a dead letter, or lies ahead of the subscription
-after a seek. The others are redriven.`,
+The exit code is 3 if a position is not a dead letter, or if a seek has moved the
+subscription back to before that position. The dead letters at the other positions are
+still redriven.`,
 		Example: `  edri subscriptions redrive orders 17 23
   edri subscriptions redrive orders --all`,
 		Args: cobra.MinimumNArgs(1),

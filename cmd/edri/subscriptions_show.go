@@ -17,9 +17,10 @@ func (a *app) subscriptionsShowCommand() *cobra.Command {
 		Use:   "show NAME",
 		Short: "Show a subscription's settings and progress",
 		Long: `Show a subscription's settings, progress and oldest pending events. Each pending event has
-its number of failures, its next retry and its last error. "matching" counts the matching
-events after the cursor. For a large backlog it is a lower bound. The whole backlog
-consists of these events and the pending events.`,
+its number of failures, its next retry and its last error. The value "matching" counts the
+events that match the filter, but that the subscription has not reached yet. For a large
+backlog, this count is a lower bound. The whole backlog consists of these events and the
+pending events.`,
 		Example: `  edri subscriptions show orders
   edri subscriptions show orders --pending 1000 --output json`,
 		Args: cobra.ExactArgs(1),

@@ -21,8 +21,8 @@ and applies to events after the cursor. You can change the ordering key only whi
 event is pending. Lowering the version needs --force, and lets workers with the older
 definition connect again.
 
-If the new filter drops waiting events, edri cluster status shows how many. The next
-update ends that alarm, even without flags.
+If the new filter drops waiting events, an alarm in 'edri cluster status' shows their
+number. To clear the alarm, run this command again, with or without flags.
 
 If you change the target with a flag such as --push, the nodes act from then on with your
 permissions. An empty --push, --start-workflow or --signal removes that part of the

@@ -12,9 +12,10 @@ import (
 func (a *app) tunnelCloseCommand() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use:     "close ID",
-		Short:   "End a tunnel for both of its ends",
-		Long:    `End a tunnel. Its caller and its handler get the error broken, and no other handler gets it.`,
+		Use:   "close ID",
+		Short: "End a tunnel for both of its ends",
+		Long: `End a tunnel. Its caller and its handler get the error "broken", and the tunnel is not
+passed to another handler.`,
 		Example: `  edri tunnel close 42 --reason 'the model is being replaced'`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

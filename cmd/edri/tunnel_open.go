@@ -37,15 +37,16 @@ func (a *app) tunnelOpenCommand() *cobra.Command {
 command ends when the handler does. It fails if the tunnel breaks, so the output is complete
 only after exit code 0. JSON output has an object for each message, with its number.
 
-An interrupt closes the tunnel, unless it has a --key. The same command then attaches again,
-and prints the messages of a kept tunnel from the first one, or those after --after.`,
+An interrupt closes the tunnel, unless it has a --key. To reconnect to a tunnel with a
+key, run the same command again. If the tunnel stores its messages (--kept), the command
+prints them from the beginning, or after the message number in --after.`,
 		Example: `  edri tunnel open --type file.store --subject report.pdf <report.pdf
   edri tunnel open --type chat.session --kept --lines --key "$(cat chat.key)"`,
 		Args: cobra.NoArgs,
 	}
 	f.eventFlags.register(cmd)
 	flags := cmd.Flags()
-	flags.BoolVar(&f.options.Kept, "kept", false, "store the messages, so that the tunnel outlives its handler and its caller; a registered type decides this itself")
+	flags.BoolVar(&f.options.Kept, "kept", false, "store the messages, so that the tunnel outlives its handler and its caller; for a registered type, the type's definition decides instead")
 	flags.StringVar(&f.options.Key, "key", "", "a secret of 16 to 256 bytes by which you can attach again; default a random one")
 	flags.Uint64Var(&f.options.After, "after", 0, "with --key: print only the messages after this number")
 	flags.BoolVar(&f.lines, "lines", false, linesUsage)

@@ -46,16 +46,17 @@ func (a *app) tunnelServeCommand() *cobra.Command {
 reads the caller's messages from standard input and writes to the caller on standard output.
 Its environment has TUNNEL_ID, TUNNEL_TYPE, TUNNEL_SUBJECT, TUNNEL_ATTEMPT and TUNNEL_DATA.
 
-If the command exits with another status than 0, the caller gets a problem. If a signal
-kills it, the attempt has failed. A kept tunnel then runs the command again with the whole
-input, and skips the output that the caller has already received. The command must
-therefore produce the same output each time.
+If the command exits with a nonzero status, the caller gets an error response. If a signal
+kills the command, the attempt counts as failed. A tunnel that stores its messages (a kept
+tunnel) then runs the command again with the whole input, and skips the output that the
+caller has already received. The command must therefore produce the same output each time.
 
 TUNNEL_DATA has up to 64 KiB, and TUNNEL_ATTEMPT counts from 1.
 
 If the tunnel breaks, the command and its children get SIGTERM, and SIGKILL after 5 s.
 Their standard input stays open, so they cannot mistake a partial file for a complete
-file. If edri itself is killed, Linux kills only the command.`,
+file. If edri itself is killed, Linux kills the command, but not the command's child
+processes.`,
 		Example: `  edri subscriptions create digests --type file.digest
   edri tunnel serve --subscription digests -- sha256sum`,
 		Args: cobra.ArbitraryArgs,

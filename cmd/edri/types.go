@@ -40,9 +40,9 @@ Types of this set that are not in the file are deleted. Other sets stay unchange
 The cluster then refuses events whose data does not match the schema of their type. It
 also refuses unregistered types that have a prefix listed in "closed".
 
-A breaking change may refuse events that were accepted before. If the file has one,
-nothing changes and the exit code is 4. To apply it anyway, give a reason with --break.
-The history records the reason.`,
+A breaking change may refuse events that were accepted before. If the file contains a
+breaking change, nothing changes and the exit code is 4. To apply it anyway, give a reason
+with --break. The history records the reason.`,
 		Example: `  edri types apply types.yaml
   edri types apply types.yaml --break "orders without items are a mistake"`,
 		Args: cobra.ExactArgs(1),

@@ -56,7 +56,7 @@ func (f *filterFlags) register(flags *pflag.FlagSet) {
 	flags.Uint64Var(&q.Limit, "limit", 0, "maximum number of events; 0 for all")
 	flags.StringVar(&q.Cursor, "cursor", "", "resume at this cursor from an earlier read with the same filter")
 	flags.StringVar(&f.consistency, "consistency", "stale", "linearizable (sees every acknowledged write) or stale (may lag behind)")
-	flags.Uint64Var((*uint64)(&q.MinPosition), "min-position", 0, "wait until the node has this position, such as one that an append returned")
+	flags.Uint64Var((*uint64)(&q.MinPosition), "min-position", 0, "wait until the node has caught up to this event position, such as one that an append returned")
 }
 
 func (f *filterFlags) parse() (q client.Query, err error) {

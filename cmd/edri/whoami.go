@@ -17,7 +17,7 @@ func (a *app) whoAmICommand() *cobra.Command {
 		Use:   "whoami",
 		Short: "Show who you are to the cluster, and what you may do",
 		Long: `Show the principal that your token or certificate stands for, its roles and its permissions.
-The roles include those of anonymous, which every caller has.`,
+The list includes the roles of the principal "anonymous", which every caller has.`,
 		Example: `  edri whoami
   edri whoami --context production --output json`,
 		Args: cobra.NoArgs,

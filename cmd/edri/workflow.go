@@ -25,8 +25,8 @@ func (a *app) workflowCommand() *cobra.Command {
 		Short:   "Start, inspect and control workflow runs",
 		Long: `Start, inspect and control workflow runs.
 
-RUN is ID for the latest run with that id, or ID/NUMBER for one specific run. If a run's
-own id has the form ID/NUMBER, that run is chosen.`,
+For the argument RUN, give a run id to select the latest run with that id, or ID/NUMBER to
+select one specific run. If a run's own id has the form ID/NUMBER, that run is chosen.`,
 	}
 	a.group(cmd)
 	cmd.AddCommand(

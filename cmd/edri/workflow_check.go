@@ -26,17 +26,19 @@ func (a *app) workflowCheckCommand() *cobra.Command {
 		Use:   "check [--dir DIR] [-- PROGRAM [ARGUMENT...]]",
 		Short: "Replay the histories of open runs with new code before it is deployed",
 		Long: `Replay the histories of runs with new code, by default those of all open runs. PROGRAM
-is your worker with the new code, in Go, Python or TypeScript. When it begins to work, it
-replays the histories instead, and is then stopped. No step runs. Its calls through edri's
-packages do not reach the cluster.
+is your worker with the new code, in Go, Python or TypeScript. The command starts PROGRAM,
+makes it replay the histories instead of taking real work, and then stops it. No step is
+executed. Calls that PROGRAM makes through edri's client libraries do not reach the
+cluster.
 
 The exit code is 1 if a run could not continue: the code diverges from the history,
 panics, cannot decode a recorded value, or lacks the run's workflow. It is also 1 if the
-code passes another input to a recorded step. Such a run would continue. If you meant the
-change, such as a new field, give --allow-changed-inputs.
+code passes a different input to a step than the history recorded, although such a run
+could continue. If you meant the change, such as a new field, give --allow-changed-inputs.
 
-Without --filter, PROGRAM also replays the unresolved failed runs. They fail the check only
-if a retry could give a step's effect id to other work. Other differences are warnings.
+Without --filter, PROGRAM also replays the failed runs that nobody has retried or
+dismissed. Such a run fails the check only if retrying it could reuse a step's idempotency
+key (effect id) for different work. Other differences are warnings.
 
 --dir saves the histories as DIR/TYPE/NUMBER.jsonl. Without PROGRAM, the command only
 saves them. A test can then replay them:
@@ -48,8 +50,8 @@ saves them. A test can then replay them:
       }
   }
 
-Each file has the history at the time of reading. Files from earlier checks stay. JSON
-output lists each run with its file and any error.
+Each file contains a run's history as it was when the command read it. Files from earlier
+checks are not deleted. JSON output lists each run with its file and any error.
 
 ` + explain.FilterHelp,
 		Example: `  edri workflow check -- ./orders --server http://127.0.0.1:7420

@@ -20,11 +20,13 @@ attempt is stopped and its result is dropped. If the failed step has paused the 
 run is resumed, unless other steps have paused it too. A run that you paused gets the
 result when you resume it.
 
-Unless exactly one step of that name is open, the error is check_failed and lists the
-numbers for --seq. A result of the wrong type is invalid.
+Exactly one unfinished step must match --step. Otherwise the command fails with
+"check_failed", and lists the step numbers that you can pass to --seq. A result of the
+wrong type fails with "invalid".
 
-Without a worker, edri knows only the steps in the history. It keeps your result until a
-worker connects, for the first open step of that name.`,
+If the run has no worker, edri knows only the steps that the run's history has recorded.
+edri stores your result until a worker connects, and then applies the result to the first
+unfinished step with the given name.`,
 		example: `  edri workflow complete order-7 --step charge --result '"receipt 4711"' --note 'the bank confirmed it'
   edri workflow complete order-7 --step charge --seq 3 --error 'the card was stolen'`,
 		flags: func(cmd *cobra.Command) {

@@ -32,8 +32,9 @@ Modes:
   cut      once for each message, at which the connection is cut
   kill     once for each message, at which the program gets SIGKILL
 
-The program has a minute for its start and for each play, or --timeout. --verbose shows
-its output. The exit code is 1 if a scenario fails.`,
+The program has one minute to start, and one minute for each execution of a scenario.
+--timeout changes this limit. --verbose shows its output. The exit code is 1 if a scenario
+fails.`,
 		Example: `  edri workflow conform -- python3 conformance.py
   edri workflow conform --mode cut,kill --only '^saga' -- node conformance.js
   edri workflow conform --mode plain --record histories -- python3 conformance.py`,

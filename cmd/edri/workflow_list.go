@@ -21,12 +21,12 @@ func (a *app) workflowListCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls",
 		Short: "List runs, newest first",
-		Long: `List runs, newest first. If the filter narrows the search only by a range or prefix of
-an attribute, the highest values come first. With --limit, the cursor for the next page
-is printed to standard error.
+		Long: `List runs, newest first. If the filter selects runs only by a range or prefix of an
+attribute, the runs are instead sorted by that attribute, highest value first. With
+--limit, the cursor for the next page is printed to standard error.
 
 If a run that has not ended is failing or paused, its last error or the reason follows
-its name in brackets. With --error, so does the error of a run that has ended.
+its name in brackets. With --error, the errors of runs that have ended are shown too.
 ` + lastErrorsHelp + `
 
 --by error counts the runs that ended with an error. It groups them by workflow, error

@@ -28,11 +28,12 @@ func (a *app) workflowRetryCommand() *cobra.Command {
 that has already failed continues as a new run. Child workflows, timers and waits
 continue, and idempotency keys (effect ids) stay the same.
 
-An at-most-once step that may have taken effect needs --repeat or --result. Steps that
-cleaned up after the failure need --repeat, and so does a child whose parent has continued
-without it. If the workflow reacted with other work, such as compensation, the run can
-only start over. That needs --accept repeat. To repeat only a part with new effect ids,
-use 'edri workflow reset'.
+An at-most-once step that may have taken effect needs --repeat or --result. You must also
+give --repeat for steps that cleaned up after the failure, and for a child workflow whose
+parent has continued without it. If the workflow reacted to the failure with other work,
+such as compensation, the run can only start over. To let the run start over, accept the
+risk "repeat" with --accept. To repeat only a part with new effect ids, use
+'edri workflow reset'.
 
 With --now, steps that wait for their next attempt are retried immediately.` + singleRiskHelp,
 		example: `  edri workflow retry order-7 --note 'the bank is back'

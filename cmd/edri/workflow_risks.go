@@ -23,11 +23,12 @@ A repair may have these risks:
   decided   a dismissal, a cancel or the answer to an update is overruled
   replaced  a parent or a later run may have done the work
   unknown   edri cannot judge a part of the history
-A repair of many runs skips each run with a risk that --accept does not name.`
+When you repair many runs at once, a run is skipped if it has a risk that you have not
+listed in --accept.`
 
 const singleRiskHelp = riskHelp + `
-For a single run, the command asks for confirmation if it runs in a terminal. A script
-gets a warning, or with --strict an error.`
+For a single run, the command asks for confirmation if it runs in a terminal. Outside a
+terminal, the command prints a warning, or fails if you give --strict.`
 
 // acceptFlag is the value of --accept.
 type acceptFlag struct{ *workflows.Risks }

@@ -25,8 +25,9 @@ func (a *app) workflowShowCommand() *cobra.Command {
 events, signals and updates, with their attempts, start times and durations. The output
 also says why a run is waiting or paused, and suggests commands for a paused run.
 
-A step appears only after an attempt has ended or reported details, or when it begins if
-it runs at most once. After a reset, the timeline begins with the copied history.
+A step appears in the timeline only after one of its attempts has ended or reported
+progress details. An at-most-once step appears as soon as it begins. After a reset, the
+timeline begins with the copied history.
 
   at work                   the run's worker, and the time since the last record
   worker                    no worker has this version
@@ -36,7 +37,8 @@ it runs at most once. After a reset, the timeline begins with the copied history
   unread                    the code has not asked for this signal: compare the names
   unfinished, asked again   it was open at the run's end, or at a reset
 
-JSON output has the run and its pause. For the history, use 'edri workflow history'.`,
+The JSON output describes the run and, if the run is paused, the reason. For the history,
+use 'edri workflow history'.`,
 		Example: `  edri workflow show order-7`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

@@ -29,8 +29,8 @@ func (a *app) workflowVersionsCommand() *cobra.Command {
   NOT BEGUN  runs that have no worker and have recorded nothing yet
 
 New runs use the newest version that workers serve, unless they are started with a
-version. If that version has had no worker for 30 s, they use an earlier version that
-has one. --set fixes the version for new runs, until you give --set auto.
+version. If that version has had no worker for 30 s, new runs use an earlier version that
+has a worker. --set pins the version for new runs, until you give --set auto.
 
 --move moves runs that have not begun to another version, even if they were started with
 a version. If such a run lost its worker during a step, that step may already have had

@@ -47,9 +47,9 @@ func (a *app) workflowWaitCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "wait RUN",
 		Short: "Wait for a run to end and print its result",
-		Long: `Wait for a run to end and print its result. If another run continues it, wait for that
-run too. The exit code is 6 if the run did not complete successfully. While the run is
-paused or has no worker, a note on standard error says so.`,
+		Long: `Wait for a run to end and print its result. If the run continues as a new run, wait for
+the new run too. The exit code is 6 if the run did not complete successfully. While the
+run is paused or has no worker, a note on standard error says so.`,
 		Example: `  edri workflow wait order-7
   edri workflow wait order-7 --within 1m -o jsonl`,
 		Args: cobra.ExactArgs(1),
