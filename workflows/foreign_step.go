@@ -32,6 +32,7 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	if t.r.run.Rules >= replayrules.Lossless {
 		a.Rules = t.r.run.Rules
 	}
+	a.Origin = t.output.origin
 	a.Why = func() string { return whyCanceled(context.Cause(ctx)) }
 	a.Beat = func(details json.RawMessage) {
 		if string(details) == "null" {

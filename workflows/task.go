@@ -75,6 +75,7 @@ type task struct {
 
 	gaveEffectID atomic.Bool
 
+	output  taskOutput
 	effects managers.Effects
 	trace   spans.Context // of the run, and of the attempt once its span has begun
 
@@ -145,6 +146,7 @@ func (r *live) begin(o *op, again *again) {
 
 func (r *live) newTask(o *op) *task {
 	t := &task{r: r, seq: o.seq, attempt: o.attempt, step: o.step, ids: o.m.effectIDs(o), asked: o.asked, before: o.heartbeat, trace: r.traceNow()}
+	t.output.origin = r.outputOrigin(o.seq)
 	t.returned = make(chan struct{})
 	t.ctx, t.cancel = context.WithCancelCause(r.h.base)
 	t.takeSuspicion(o)
@@ -182,6 +184,7 @@ func (t *task) run() {
 	ctx, release := t.limited()
 	defer release()
 	defer t.stopHeartbeats()
+	defer t.stopOutput()
 	var span spans.Span
 	if spans.On() {
 		ctx, span = t.startSpan(ctx)
@@ -270,8 +273,11 @@ func (t *task) call(ctx context.Context) (out json.RawMessage, err error) {
 	return out, err
 }
 
-// complete gives the events of the effects their defaults, and checks the effects.
+// complete stores the output, gives the events of the effects their defaults, and checks the effects.
 func (t *task) complete() error {
+	if err := t.finishOutput(); err != nil {
+		return err
+	}
 	e := &t.effects
 	if err := e.Err(); err != nil {
 		return invalidEffects("effects", err)

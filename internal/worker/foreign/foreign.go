@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"log/slog"
 	"time"
+
+	"github.com/edri-io/edri/internal/format/runoutput"
 )
 
 // Attach, as the advance of a held run, says that the worker has attempts of the run but has lost its
@@ -80,6 +82,8 @@ type Attempt struct {
 	Rules uint32
 	// TraceParent and TraceState name the parent of the SDK's span.
 	TraceParent, TraceState string
+	// Origin goes into the events of the attempt's output.
+	Origin runoutput.Origin
 	// Forgotten belongs to the Run.
 	Forgotten bool
 	// Beat takes a heartbeat. It does not wait.

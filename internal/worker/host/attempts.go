@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/runoutput"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows"
 )
@@ -209,6 +210,8 @@ type stepMessage struct {
 	MaxAttempts int    `json:"maxAttempts"`
 	TraceParent string `json:"traceparent,omitempty"`
 	TraceState  string `json:"tracestate,omitempty"`
+
+	Origin runoutput.Origin `json:"origin"`
 }
 
 // Attempt implements foreign.Run.
@@ -253,7 +256,7 @@ func (r *run) begin(ctx context.Context, a *foreign.Attempt) (id uint64, k *call
 		k = r.keepLocked(a, fmt.Sprintf("%s%d/%d/%d/%d/%s%d@%x/%s", keyPrefix(c.epoch), r.number, a.Seq, a.Number, r.workflow.Version, c.name, id, c.epoch[:], r.workflow.Type))
 	}
 	c.calls[id] = k
-	c.send("step", &stepMessage{id, k.key, a.Name, a.Number, a.EffectID, r.id, r.workflow.Type, a.Input, a.Heartbeat, attach, a.Rules, a.MaxAttempts, a.TraceParent, a.TraceState})
+	c.send("step", &stepMessage{id, k.key, a.Name, a.Number, a.EffectID, r.id, r.workflow.Type, a.Input, a.Heartbeat, attach, a.Rules, a.MaxAttempts, a.TraceParent, a.TraceState, a.Origin})
 	return id, k
 }
 

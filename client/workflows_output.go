@@ -1,0 +1,155 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"sync"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/runoutput"
+	"github.com/edri-io/edri/workflows"
+)
+
+var (
+	errOutputLeft = errors.New("the caller has stopped reading the output")
+	errRunEnded   = errors.New("the run has ended")
+)
+
+var _ workflows.OutputAppender = (*Client)(nil)
+
+// AppendOutput implements workflows.OutputAppender. Steps call workflows.Output instead.
+func (c *Client) AppendOutput(ctx context.Context, stream string, e event.Event) error {
+	_, err := c.Append(ctx, stream, event.ExpectAny, e)
+	return err
+}
+
+// Output follows the items that a run's steps pass to workflows.Output. It begins after the part with the
+// Position after, or at the beginning if after is empty. It ends when the run and the runs that continue it have
+// ended, without an error even if the run has failed.
+//
+// The error is compacted if the position or a part of a step's output no longer exists. The sequence ends after
+// the first error.
+func (c *Client) Output(ctx context.Context, run RunID, after string) iter.Seq2[workflows.OutputPart, error] {
+	return c.output(ctx, run, after, true)
+}
+
+// StoredOutput is like Output, but ends with the last stored part instead of waiting for more.
+func (c *Client) StoredOutput(ctx context.Context, run RunID, after string) iter.Seq2[workflows.OutputPart, error] {
+	return c.output(ctx, run, after, false)
+}
+
+func (c *Client) output(ctx context.Context, run RunID, after string, waits bool) iter.Seq2[workflows.OutputPart, error] {
+	return func(yield func(workflows.OutputPart, error) bool) {
+		o := outputRead{client: c, id: run.ID, yield: yield}
+		err := o.open(ctx, run.Number, after)
+		if err == nil {
+			err = o.read(ctx, waits)
+		}
+		if err != nil && !errors.Is(err, errOutputLeft) {
+			yield(workflows.OutputPart{}, err)
+		}
+	}
+}
+
+// outputRead is one iteration over a run's output.
+type outputRead struct {
+	client *Client
+	id     string
+	yield  func(workflows.OutputPart, error) bool
+	reader *runoutput.Reader
+	rest   Query // selects the events that the reader has not taken
+}
+
+func (o *outputRead) open(ctx context.Context, number uint64, after string) error {
+	epoch, err := o.client.Epoch(ctx)
+	if err != nil {
+		return err
+	}
+	o.rest = Query{Stream: workflows.OutputStream(o.id), Epoch: epoch, Consistency: Linearizable}
+	o.reader, err = runoutput.NewReader(number, after, func(number uint64) (runoutput.Run, error) {
+		r, err := o.client.Run(ctx, RunID{ID: o.id, Number: number}, Linearizable)
+		run := runoutput.Run{Number: r.Number, First: r.First, Next: r.Next, Ended: r.Status != workflows.Running, Completed: r.Status == workflows.Completed}
+		for _, part := range r.History {
+			run.History = append(run.History, runoutput.Range{part.From, part.To})
+		}
+		return run, err
+	})
+	return err
+}
+
+func (o *outputRead) read(ctx context.Context, waits bool) error {
+	for {
+		if err := o.reader.Follow(); err != nil {
+			return err
+		}
+		before := o.reader.Run() // if it has ended, the following read finds all of its output
+		for e, err := range o.client.Read(ctx, o.rest) {
+			if err == nil {
+				err = o.take(&e)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		if err := o.reader.CheckResumed(); err != nil {
+			return err
+		}
+		if before.Ended && before.Number == o.reader.Run().Number {
+			return o.give(o.reader.End())
+		}
+		if !waits {
+			return nil
+		}
+		if err := o.tail(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// tail takes new events until the run ends.
+func (o *outputRead) tail(ctx context.Context) error {
+	var waiter sync.WaitGroup
+	defer waiter.Wait()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	run := RunID{ID: o.id, Number: o.reader.Run().Number}
+	waiter.Go(func() {
+		_, err := o.client.WaitRun(ctx, run)
+		if err == nil {
+			err = errRunEnded
+		}
+		cancel(err)
+	})
+	for e, err := range o.client.Tail(ctx, o.rest) {
+		if err != nil {
+			cancel(err)
+			break
+		}
+		if err := o.take(&e); err != nil {
+			return err
+		}
+	}
+	if cause := context.Cause(ctx); !errors.Is(cause, errRunEnded) {
+		return cause
+	}
+	return nil
+}
+
+func (o *outputRead) take(e *event.Recorded) error {
+	o.rest.From = e.Position + 1
+	parts, err := o.reader.Take(&e.Event)
+	if err != nil {
+		return err
+	}
+	return o.give(parts)
+}
+
+func (o *outputRead) give(parts []runoutput.Part) error {
+	for _, part := range parts {
+		if !o.yield(workflows.OutputPart(part), nil) {
+			return errOutputLeft
+		}
+	}
+	return nil
+}

@@ -1,0 +1,203 @@
+package runoutput
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+)
+
+// Part is workflows.OutputPart, which explains the fields.
+type Part struct {
+	Call     string
+	Step     string
+	Items    []json.RawMessage
+	Replaces bool
+	Done     bool
+	Position string
+}
+
+// Run has the facts about a run that a Reader needs.
+type Run struct {
+	Number, First, Next uint64
+	Ended, Completed    bool
+	History             []Range // never empty
+}
+
+// Reader turns the events of an output stream into parts. It must get the stream from its beginning.
+type Reader struct {
+	get func(number uint64) (Run, error)
+	run Run // the last known successor of the run
+	// Runs below first are earlier uses of the id, unless their history begins at start.
+	first uint64
+	start event.Revision
+
+	newest   uint64 // the highest run that has written
+	calls    map[string]*call
+	order    []*call // the calls, oldest first
+	position string
+	after    string // parts are left out up to this position; empty: it is reached
+}
+
+type call struct {
+	name, step string
+	run        uint64
+	began      event.Revision // the end of the history at its first try
+	tries      map[string][]json.RawMessage
+	shown      string // a try
+	done       bool
+}
+
+// NewReader returns a reader for a run, or for the run to which the position after belongs.
+// get returns the current state of a run of the stream's id. The number 0 means the latest run.
+func NewReader(number uint64, after string, get func(number uint64) (Run, error)) (*Reader, error) {
+	if after != "" {
+		digits, id, _ := strings.Cut(after, "/")
+		n, err := strconv.ParseUint(digits, 10, 64)
+		if err != nil || id == "" {
+			return nil, event.Errorf(event.CodeInvalid, "%q is not a position in a run's output", after)
+		}
+		number = n
+	}
+	run, err := get(number)
+	if err != nil {
+		return nil, err
+	}
+	return &Reader{get: get, run: run, first: cmp.Or(run.First, run.Number), start: run.History[0][0], calls: map[string]*call{}, after: after}, nil
+}
+
+// Run returns the last known run that continues or replaces the reader's run.
+func (r *Reader) Run() Run { return r.run }
+
+// Follow brings Run up to date.
+func (r *Reader) Follow() error {
+	for number := r.run.Number; number != 0; number = r.run.Next {
+		run, err := r.get(number)
+		if err != nil {
+			return err
+		}
+		r.run = run
+	}
+	return nil
+}
+
+// CheckResumed returns an error if the events so far did not include the position to resume from.
+func (r *Reader) CheckResumed() error {
+	if r.after == "" {
+		return nil
+	}
+	return event.Errorf(event.CodeCompacted, "the output at position %q was deleted, or lost in a restore; read the output from its beginning", r.after)
+}
+
+// Take returns the parts that the stream's next event causes.
+func (r *Reader) Take(e *event.Event) (parts []Part, err error) {
+	d, ok := Parse(e)
+	if !ok {
+		return nil, nil
+	}
+	if ok, err := r.accepts(d.Origin); !ok {
+		return nil, err
+	}
+	if d.Origin.Run > r.newest {
+		r.newest = d.Origin.Run
+		parts = r.withdraw(func(c *call) bool { return c.isCutFrom(d.Origin.History) })
+	}
+	part, err := r.callOf(&d).add(&d, e.Type == TypeDone)
+	if err != nil {
+		return nil, err
+	}
+	if part != nil {
+		r.position = strconv.FormatUint(d.Origin.Run, 10) + "/" + e.ID
+		part.Position = r.position
+		parts = append(parts, *part)
+	}
+	if r.after == "" {
+		return parts, nil
+	}
+	if r.position == r.after {
+		r.after = ""
+	}
+	return nil, nil
+}
+
+// End returns the last parts. Call it when Run has ended and the whole stream is read.
+func (r *Reader) End() []Part {
+	return r.withdraw(func(c *call) bool { return c.isCutFrom(r.run.History) || r.run.Completed && !c.done })
+}
+
+// accepts refuses the output of other uses of the id, and late output of a run that was replaced.
+func (r *Reader) accepts(o Origin) (bool, error) {
+	if o.Run < r.first && o.History[0][0] != r.start {
+		return false, nil
+	}
+	if o.Run > r.run.Number {
+		if err := r.Follow(); err != nil {
+			return false, err
+		}
+	}
+	return r.newest <= o.Run && o.Run <= r.run.Number, nil
+}
+
+func (r *Reader) callOf(d *Data) *call {
+	o := d.Origin
+	c := r.calls[o.Call]
+	if c == nil {
+		c = &call{}
+		r.calls[o.Call] = c
+		r.order = append(r.order, c)
+	}
+	if c.name == "" || c.run != o.Run {
+		*c = call{name: o.Call, step: d.Step, run: o.Run, began: o.History[len(o.History)-1][1], tries: map[string][]json.RawMessage{}}
+	}
+	return c
+}
+
+// withdraw forgets the selected calls, and returns the parts that clear their items.
+func (r *Reader) withdraw(selects func(*call) bool) (parts []Part) {
+	r.order = slices.DeleteFunc(r.order, func(c *call) bool {
+		if !selects(c) {
+			return false
+		}
+		delete(r.calls, c.name)
+		parts = append(parts, Part{Call: c.name, Step: c.step, Items: []json.RawMessage{}, Replaces: true, Position: r.position})
+		return true
+	})
+	return parts
+}
+
+// isCutFrom reports whether a reset has removed the call from a history. A call from before the history
+// belongs to a run that has continued as new.
+func (c *call) isCutFrom(history []Range) bool {
+	return c.began >= history[0][0] && !slices.ContainsFunc(history, func(r Range) bool { return r[0] <= c.began && c.began <= r[1] })
+}
+
+// add collects an event's items. It returns nil if the event does not change what is shown.
+func (c *call) add(d *Data, wins bool) (*Part, error) {
+	items, known := c.tries[d.Try]
+	if c.done || d.Index < len(items) {
+		return nil, nil
+	}
+	if d.Index > len(items) {
+		return nil, event.Errorf(event.CodeCompacted, "a part of the output of step %s was deleted", c.step)
+	}
+	items = append(items, d.Items...)
+	c.tries[d.Try] = items
+	part := &Part{Call: c.name, Step: c.step, Done: wins}
+	switch {
+	case d.Try == c.shown:
+		items = d.Items
+	case !known || wins:
+		c.shown = d.Try
+		part.Replaces = true
+	default:
+		return nil, nil
+	}
+	part.Items = append([]json.RawMessage{}, items...)
+	if wins {
+		c.done, c.tries = true, nil
+	}
+	return part, nil
+}
