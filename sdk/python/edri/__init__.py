@@ -19,6 +19,7 @@ from ._define import Queue, RetryPolicy, Step, Workflow
 from ._effects import Delivery, Handler, Reject, Retry
 from ._errors import Error, Failure, OutcomeUnknown, Problem, RunFailed
 from ._json import ExactFloat
+from ._middleware import Work
 from ._ops import (
     Append,
     Appended,
@@ -35,6 +36,7 @@ from ._ops import (
     Start,
     Terminate,
 )
+from ._output_parts import OutputPart
 from ._raised import Timeout
 from ._schema import json_schema
 from ._served import HandlerTunnel
@@ -71,6 +73,7 @@ __all__ = [
     "HandlerTunnel",
     "Op",
     "OutcomeUnknown",
+    "OutputPart",
     "Problem",
     "Put",
     "Queue",
@@ -93,6 +96,7 @@ __all__ = [
     "Timeout",
     "Tunnel",
     "Upload",
+    "Work",
     "Workflow",
     "attempt",
     "event",

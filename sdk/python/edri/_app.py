@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import inspect
 import os
 import signal
 import time
@@ -31,7 +32,9 @@ from ._define import (
 from ._handlers import Handlers
 from ._link import start_thread
 from ._members import Members, await_members
+from ._middleware import Middleware
 from ._options import checked
+from ._output_writer import OutputSender
 from ._parts import Part
 from ._raised import checked_classes
 from ._runners import run_until_stopped
@@ -52,6 +55,7 @@ _CLOSE_SECONDS = 1
 
 In = TypeVar("In")
 Out = TypeVar("Out")
+M = TypeVar("M", bound=Middleware)
 
 
 class _StepDecorator(Protocol):
@@ -81,6 +85,7 @@ class App(Handlers):
     runs:        how many runs of each workflow version stay in memory. The others need a replay.
     grace:       how long running work may continue after a stop. Then it is canceled, and has as long again.
     stuck_after: how long a workflow's code may run without waiting. Then its run is paused.
+    inherit:     the members of a run's memo that its child workflows and spawned runs get too, such as a tenant.
     """
 
     def __init__(
@@ -93,6 +98,7 @@ class App(Handlers):
         runs: int = 1000,
         grace: Seconds = 5,
         stuck_after: Seconds = 10,
+        inherit: Sequence[str] = (),
     ) -> None:
         grace, stuck_after = in_seconds(grace), in_seconds(stuck_after)
         if min(steps, runs, grace, stuck_after) <= 0:
@@ -104,6 +110,22 @@ class App(Handlers):
         self._steps: dict[str, Step[..., Any]] = {}
         self._workflows: dict[tuple[str, int], Workflow[Any, Any]] = {}
         self._workers: set[Worker] = set()
+        self._inherit = [inherit] if isinstance(inherit, str) else list(inherit)
+        self._middleware: tuple[Middleware, ...] = ()
+
+    def around(self, middleware: M, /) -> M:
+        """Adds middleware, which runs around each attempt of a step or handler. The first middleware is the outermost.
+
+        middleware is a generator function that takes a Work and yields once. The step or handler runs at the yield,
+        on the same thread, and its exception is raised there. The middleware cannot suppress that exception.
+        An async generator function wraps only async steps and handlers.
+        """
+        if not inspect.isgeneratorfunction(middleware) and not inspect.isasyncgenfunction(middleware):
+            raise TypeError(f"the middleware {middleware!r} is no generator: pass a function that yields once")
+        if self._workers:
+            raise RuntimeError("the App is running already: add middleware before you run it")
+        self._middleware += (middleware,)
+        return middleware
 
     def queue(
         self,
@@ -203,6 +225,7 @@ class App(Handlers):
             "keyAttribute": key_attribute,
             "retentionMs": milliseconds(retention),
             "retentionCount": retention_count,
+            "inherit": self._inherit or None,
             "crashFails": crash_fails,
             "recordInputs": record_inputs,
             "expectedErrors": [kind if isinstance(kind, str) else kind.__name__ for kind in expected_errors] or None,
@@ -314,9 +337,10 @@ class App(Handlers):
     def _new_worker(self, loop: asyncio.AbstractEventLoop) -> Worker:
         parts: list[Part] = []
         if self._workflows:
-            parts += [Copies(self._workflows, self._steps, self._stuck_after), Attempts(self._steps)]
+            parts.append(Copies(self._workflows, self._steps, self._stuck_after))
+            parts.append(Attempts(self._steps, self._middleware, OutputSender(lambda: self._servers)))
         if self._handlers:
-            parts.append(Members(self._handlers, self._servers))
+            parts.append(Members(self._handlers, self._servers, self._middleware))
         if not parts:
             raise ValueError("the App has nothing to do: declare a workflow or a handler before it runs")
         worker = Worker(self._hosts, parts, loop, self._hello)

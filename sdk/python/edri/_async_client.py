@@ -16,6 +16,7 @@ from ._caller import AsyncTunnel
 from ._calls import EventCalls
 from ._calls_define import DefiningCalls
 from ._calls_keys import KeyCalls
+from ._calls_output import OutputCalls
 from ._calls_queues import QueueCalls
 from ._calls_repair import RepairCalls
 from ._calls_runs import RunCalls
@@ -31,7 +32,7 @@ from ._transport import Transport, Tries, decode_error
 from ._values import AnyEvent, Message, as_event, encode_event, nanoseconds
 
 
-class Calls(EventCalls, KeyCalls, DefiningCalls, RunCalls, RepairCalls, QueueCalls, UploadCalls):
+class Calls(EventCalls, KeyCalls, DefiningCalls, RunCalls, OutputCalls, RepairCalls, QueueCalls, UploadCalls):
     """The calls that both clients share."""
 
 

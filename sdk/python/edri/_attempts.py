@@ -8,31 +8,32 @@ import inspect
 import threading
 import time
 from collections import deque
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from queue import Empty, SimpleQueue
 from typing import Any
 
 from . import _traces
 from ._corrections import with_rules
-from ._define import Function, Step
+from ._define import Step
 from ._errors import Failure
 from ._failure import describe, encode_failure
+from ._function import Function
 from ._json import encode_as, to_json
-from ._link import start_thread
+from ._middleware import UNKNOWN_MEMO, Middleware, Work, await_within, call_within, known_memo
 from ._mismatch import Unsendable, refusal_in, refusing
 from ._ops import Append, AppendLater, CheckStream, Delete, Put, Signal, Start
 from ._options import checked
+from ._output_writer import OutputSender, OutputWriter
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire
 from ._places import stack_of_error
 from ._raised import Classes, as_failure
+from ._step_threads import StepThreads
 from ._transport import logger
 from ._values import Message
 from ._writes import worker_effects
 
 _MAX_HEARTBEAT_BYTES = 64 << 10
-_IDLE_THREAD_SECONDS = 60
 # With more attempts, their results are cheaper in common messages.
 _FEW_ATTEMPTS = 4
 
@@ -62,6 +63,9 @@ class Attempt:
         self._effect_id: str = step.get("effectId", "")
         self._gave_effect_id = False
         self._name = step.get("name", "")
+        self._memo: Any = step.get("memo")
+        self._origin: Message | None = step.get("origin")
+        self._sender: OutputSender | None = None
         self._raises: Classes = ()
         self._retries_for_ever = True
         self._code: Function | None = None
@@ -71,6 +75,8 @@ class Attempt:
         self._task: asyncio.Task[None] | None = None
         self._lock = threading.Lock()
         self._effects: dict[str, list[str]] = {}
+        self._output: OutputWriter | None = None
+        self._has_returned = False
         self._beat = b""  # the fields of the last beat
         self._beat_waits = False
         self._result: bytes | None = None  # the fields of the result
@@ -87,15 +93,36 @@ class Attempt:
     def effect_id(self, id: str) -> None:
         self._effect_id = id
 
+    @property
+    def memo(self) -> Any:
+        """The memo of the run, or None."""
+        return known_memo(self._memo)
+
     def commit(self, *effects: Append | AppendLater | CheckStream | Put | Delete | Start | Signal) -> None:
         """Adds effects. They are committed once, with the step's result, or not at all if the attempt fails."""
         with refusing():
             encoded = [(kind, to_json(item)) for kind, items in worker_effects(effects).items() for item in items]
         with self._lock:
-            if self._result is not None:
+            if self._has_returned:
                 raise RuntimeError(f"step {self._name} has returned, and takes no more effects")
             for kind, item in encoded:
                 self._effects.setdefault(kind, []).append(item)
+
+    def output(self, item: Any) -> None:
+        """Adds a JSON value of up to 256 KiB, such as a model's token, to the run's output. See Client.output.
+
+        The item is sent in the background. The items of a later attempt replace the items of this attempt.
+        """
+        with refusing():
+            encoded = to_json(item).encode()
+        if not self._origin or not self._sender:
+            raise RuntimeError("the worker's host is too old for output: upgrade the nodes and hosts")
+        self._sender.check_process()
+        with self._lock:
+            if self._has_returned:
+                raise RuntimeError(f"step {self._name} has ended, and takes no more output")
+            output = self._output = self._output or OutputWriter(self._sender, self.run, self._name, self._origin)
+        output.add(encoded)
 
     def heartbeat(self, details: Any = None) -> None:
         """Says that the step is alive. The next attempt gets the details, of up to 64 KiB; None keeps the last."""
@@ -112,6 +139,9 @@ class Attempt:
         """Sleeps in a step that is not async. Raises asyncio.CancelledError when the attempt is canceled."""
         if self.canceled.wait(seconds):
             raise asyncio.CancelledError
+
+    def _work(self) -> Work:
+        return Work(self._name, self.run, self._memo)
 
     def _send_beat(self) -> None:
         """Only one beat waits in the outbox, however often the function sends one."""
@@ -145,14 +175,30 @@ class Attempt:
 
     def _succeed(self, value: Any) -> None:
         what = "result of step " + self._name
+        with self._lock:
+            self._has_returned = True
         try:
-            with self._lock:
-                effects = [f',"{kind}":[{",".join(items)}]' for kind, items in self._effects.items()]
             hint = self._code.result_type if self._code else Any
             text = with_rules(self._has_earlier_rules, encode_as, value, hint, what)
-            result = f'"value":{text}{"".join(effects)}'.encode()
+            result = f'"value":{text}'.encode()
+            effects = self._encode_effects() if self._effects else b""
         except Exception as error:  # noqa: BLE001
             return self._refuse(describe(error) if isinstance(error, Unsendable) else f"{what}: {describe(error)}")
+        if self._output:
+            return self._output.flush(partial(self._return_after_output, result))
+        self._return(result + effects)
+
+    def _encode_effects(self) -> bytes:
+        return "".join(f',"{kind}":[{",".join(items)}]' for kind, items in self._effects.items()).encode()
+
+    def _return_after_output(self, value: bytes, done: Append | Failure) -> None:
+        """The event that ends the output is the last effect, so the other effects keep their ids."""
+        if isinstance(done, Failure):
+            return self._fail(done)
+        self._effects.setdefault("append", []).extend(map(to_json, worker_effects([done])["append"]))
+        self._return(value + self._encode_effects())
+
+    def _return(self, result: bytes) -> None:
         if len(result) > MAX_LINE_BYTES - 100:
             return self._fail(Failure("edri.too_large", f"step {self._name} returns {len(result)} bytes", final=True))
         self._finish(result)
@@ -191,15 +237,20 @@ class Attempt:
     def _finish(self, result: bytes) -> None:
         with self._lock:
             self._result, self._ended, self._effects, self._task = result, time.monotonic(), {}, None
+            self._has_returned = True
+            if self._output:
+                self._output.discard()
             self._report()
 
 
 class Attempts(Part):
-    kinds = ("step", "cancel", "forget")
+    kinds = ("step", "cancel", "forget", "hold", "release")
 
-    def __init__(self, steps: Mapping[str, Step[..., Any]]) -> None:
+    def __init__(self, steps: Mapping[str, Step[..., Any]], middleware: Sequence[Middleware], sender: OutputSender) -> None:
+        self._sender = sender
         self._steps = steps
-        self._threads = _Threads()
+        self._middleware = middleware
+        self._threads = StepThreads()
         self._tasks: dict[Attempt, asyncio.Task[None]] = {}  # the loop keeps only weak references
         self._unstarted: deque[tuple[Attempt, Callable[[], Any], contextvars.Context]] = deque()
         self._waking = False
@@ -221,6 +272,10 @@ class Attempts(Part):
             self._begin(message)
         elif kind == "forget":
             self._forget(message["key"])
+        elif kind == "hold":
+            self._wire.inputs.hold(message["ref"])
+        elif kind == "release":
+            self._wire.inputs.release(message["ref"])
         elif message["id"] in self._asked:
             key, asked = self._asked[message["id"]]
             asked._cancel()
@@ -238,6 +293,7 @@ class Attempts(Part):
         for kept in list(self._kept.values()):
             kept._cancel()
         self._threads.close()
+        self._sender.close()
 
     def _forget(self, key: str) -> None:
         self._asked.pop(self._ids.pop(key, -1), None)
@@ -254,8 +310,12 @@ class Attempts(Part):
         begun._attach(self._wire.outbox, id)
         if held:
             return
-        step, arguments = self._steps.get(begun._name), message.get("input") or {}
+        step = self._steps.get(begun._name)
+        arguments = self._wire.inputs.find(message["ref"]) if message.get("ref") else message.get("input") or {}
+        if "memo" not in self._wire.features:
+            begun._memo = UNKNOWN_MEMO
         begun._raises = step._origin.raises if step else ()
+        begun._sender = self._sender
         begun._code = step._code if step else None
         declared = step and step._options.get("retry", {}).get("attempts")  # for a host that sends no limit
         begun._retries_for_ever = not message.get("maxAttempts", declared)
@@ -263,6 +323,9 @@ class Attempts(Part):
             begun._fail(Failure("edri.outcome_unknown", "the worker no longer has the attempt", final=True))
         elif step is None:
             begun._fail(Failure("edri.not_found", f"step {begun._name} belongs to another App than its workflow"))
+        elif arguments is None:
+            lost = Failure("edri.not_found", f"the worker no longer has the input of step {begun._name}", final=True)
+            begun._finish(f'"error":{to_json(encode_failure(lost))},"pause":true'.encode())
         elif step._code.is_async:
             self._spawn(begun, partial(step._call, arguments, begun._has_earlier_rules))
         else:
@@ -271,11 +334,12 @@ class Attempts(Part):
             except RuntimeError as error:  # the process may have no more threads
                 begun._fail(error)
 
-    def _call(self, begun: Attempt, step: Step[..., Any], arguments: Message) -> None:
+    def _call(self, begun: Attempt, step: Step[..., Any], arguments: Message | str) -> None:
         _current.set(begun)
+        function = partial(step._call, arguments, begun._has_earlier_rules)
         try:
             with begun._span():
-                value = step._call(arguments, begun._has_earlier_rules)
+                value = call_within(self._middleware, begun._work(), function) if self._middleware else function()
         except BaseException as error:  # noqa: BLE001
             return begun._fail(error)
         if inspect.isawaitable(value):  # a plain decorator around an async function
@@ -304,59 +368,9 @@ class Attempts(Part):
             if begun.canceled.is_set():
                 raise asyncio.CancelledError
             with begun._span():
-                value = await function()
+                value = await (await_within(self._middleware, begun._work(), function) if self._middleware else function())
         except BaseException as error:  # noqa: BLE001
             return begun._fail(error)
         finally:
             self._tasks.pop(begun, None)
         begun._succeed(value)
-
-
-class _Threads:
-    """Gives each job a thread at once. The host limits the jobs.
-
-    Not a ThreadPoolExecutor: the process could not end while a step hangs, and a child forked there exits with an error.
-    """
-
-    def __init__(self) -> None:
-        self._jobs: SimpleQueue[Callable[[], None] | None] = SimpleQueue()
-        self._lock = threading.Lock()
-        self._idle = 0  # waiting threads, less the jobs in the queue
-        self._closed = False
-
-    def run(self, job: Callable[[], None]) -> None:
-        with self._lock:
-            if self._idle:
-                self._idle -= 1
-                return self._jobs.put(job)
-        start_thread("step", partial(self._work, [job]))
-
-    def close(self) -> None:
-        with self._lock:
-            self._closed = True
-            for _ in range(self._idle):
-                self._jobs.put(None)
-            self._idle = 0
-
-    def _work(self, first: list[Callable[[], None]]) -> None:
-        first.pop()()  # in a list, so that the thread does not keep its first job's input
-        while self._run_next():
-            pass
-
-    def _run_next(self) -> bool:
-        with self._lock:
-            if self._closed:
-                return False
-            self._idle += 1
-        while True:
-            try:
-                job = self._jobs.get(timeout=_IDLE_THREAD_SECONDS)
-                break
-            except Empty:
-                with self._lock:
-                    if self._idle:
-                        self._idle -= 1
-                        return False
-        if job:
-            job()
-        return job is not None

@@ -75,6 +75,7 @@ class RunCalls(Base):
         signal: tuple[str, Any] | None = None,
         priority: int = 0,
         cause: str = "",
+        pass_signal: bool = False,
     ) -> Run[Any]:
         """Starts a run. A workflow that is given by its name must be known to the cluster.
 
@@ -94,6 +95,8 @@ class RunCalls(Base):
         priority: The run's priority in queues, from 1 (highest) to 5. The default is 3.
         cause: Why the run starts, such as an invoice number. The same cause, workflow and input give the steps the same
             idempotency keys (effect ids).
+        pass_signal: If the open run ends without receiving the signal, a new run starts and gets the signal. This option
+            needs `id`, `signal` and `conflict="use"`.
         """
         start = Start(
             workflow,
@@ -110,6 +113,7 @@ class RunCalls(Base):
             signal,
             priority,
             cause,
+            pass_signal,
         )
         op = encode_op(start, self._source)
         try:

@@ -130,6 +130,7 @@ class Client:
     terminate = _call(Calls.terminate)
     describe = _call(Calls.describe)
     runs = _iterator(Calls.runs)
+    output = _iterator(Calls.output)
     history = _iterator(Calls.history)
     pause = _call(Calls.pause)
     resume = _call(Calls.resume)

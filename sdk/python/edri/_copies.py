@@ -14,6 +14,7 @@ from typing import Any, TypeVar
 
 from ._copy import Copy
 from ._define import Step, Workflow
+from ._errors import Error
 from ._guard import guard_thread, unguard_thread
 from ._interrupt import interrupt
 from ._link import start_thread
@@ -61,10 +62,14 @@ class Copies(Part):
         self._thread = self._thread or start_thread("workflows", self._work)
         return {"workflows": [workflow._hello for workflow in self._workflows.values()]}
 
+    def welcomed(self) -> None:
+        if "memo" not in self._wire.features and any("inherit" in w._hello for w in self._workflows.values()):
+            raise Error("invalid", "the worker's host is too old for the App's option inherit: upgrade the nodes and hosts")
+
     def receive(self, kind: str, message: Message) -> None:
         number = message["copy"]
         if start := message.get("start"):
-            self._copies[number] = Copy(number, self._workflows[start["workflow"], start["version"]], start)
+            self._copies[number] = Copy(number, self._workflows[start["workflow"], start["version"]], start, self._wire)
         copy = self._copies.pop(number, None) if kind == "drop" else self._copies.get(number)
         if copy:
             copy.unwanted = copy.unwanted or kind == "drop"

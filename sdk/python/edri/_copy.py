@@ -18,16 +18,19 @@ from typing import Any
 from ._branches import Branches
 from ._cleanup import CHANGE
 from ._corrections import MARK
-from ._define import Function, Step, Workflow, present
+from ._define import Step, Workflow, present
 from ._errors import Failure
 from ._failure import EXPECTED, MAX_VALUE_BYTES, InvalidSignal, describe, encode_code_failure, leaves
+from ._function import Function
 from ._futures import Task
 from ._generators import CLOSES
 from ._guard import guard_thread, unguard_thread
 from ._handoff import call_on_thread
+from ._inputs import LARGE_INPUTS, KeptInput
 from ._json import encode_input, encode_public, to_json
 from ._loop import Loop
 from ._options import checked
+from ._parts import Wire
 from ._places import place_of_error, with_place
 from ._transport import logger
 from ._turns import Command, Dropped
@@ -53,10 +56,13 @@ class ContinueAsNew(BaseException):
 
 
 class Copy(Loop):
-    def __init__(self, number: int, workflow: Workflow[Any, Any], start: Message) -> None:
+    def __init__(self, number: int, workflow: Workflow[Any, Any], start: Message, wire: Wire) -> None:
         super().__init__()
         self.number, self.workflow, self.start = number, workflow, start
         self.rules = start.get("rules", 0)
+        self.features, self.inputs = wire.features, wire.inputs
+        self.kept_inputs: dict[int, KeptInput] = {}
+        """The large inputs of the open steps, by the numbers of the operations."""
         self.unwanted = False
         """The host has dropped the copy, so its waiting turns are skipped."""
         self.mailbox: dict[str, deque[Any]] = {}
@@ -85,7 +91,10 @@ class Copy(Loop):
     def play(self, turn: Message) -> bytes:
         """Gives the code the news one at a time, so that the history decides each race. Returns the answer."""
         self.begin_turn(turn)
+        has_large_inputs = "marks" in turn and LARGE_INPUTS in turn["marks"]
         try:
+            if has_large_inputs and "digests" not in self.features:
+                self.crash("the worker's host is too old for this run's large step inputs: upgrade the nodes and hosts", "")
             late = self._take_signals(turn["signals"]) if "signals" in turn else None
             if "start" in turn:
                 self._main = self.create_task(self._run())
@@ -104,6 +113,8 @@ class Copy(Loop):
             self._crash_by(error)
         if "marks" in turn and MARK in turn["marks"]:  # new code may not have asked for it
             self.values_mark = turn["marks"][MARK]
+        if has_large_inputs:
+            self._adopted[LARGE_INPUTS] = True
         commands, self.commands = self.commands or [], None
         unguard_thread()
         return self._answer(commands)
@@ -129,6 +140,10 @@ class Copy(Loop):
         super().run_until_waiting()
         while self.generators.looped and self.is_playing() and self._close_left_generators():
             super().run_until_waiting()
+
+    def unwind(self) -> None:
+        super().unwind()
+        self.kept_inputs.clear()
 
     def _close_left_generators(self) -> bool:
         """Gives each a task, as asyncio does. Reports whether there were any."""
@@ -185,6 +200,8 @@ class Copy(Loop):
 
     def _give(self, news: Message) -> None:
         if "seq" in news:
+            if self.kept_inputs:
+                self.kept_inputs.pop(news["seq"], None)
             if settle := self.operations.pop(news["seq"], None):
                 settle(news)
                 if "error" in news:
@@ -323,8 +340,7 @@ class Copy(Loop):
             sent += fitting
             sent_bytes += len(part) + 1
         awaits = b""
-        if self.watches.idle and not self.ended:
-            names = sorted(self.watches.idle)
+        if (self.watches.idle or self.watches.due) and not self.ended and (names := self.watches.awaited_signals()):
             awaits = b',"awaits":' + to_json([describe(name) for name in names[:20]]).encode()
         reports = b""
         if self.undecoded:

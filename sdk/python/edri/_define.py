@@ -8,35 +8,32 @@ import inspect
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from types import FunctionType, MethodType
-from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, overload
+from types import MethodType
+from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, cast, overload
 
 from ._corrections import with_rules
-from ._errors import Failure
+from ._function import Function, decode
 from ._futures import Future, Operation
-from ._hints import signature, variadic
-from ._json import encode_as, encode_public, to_json
+from ._inputs import SMALL_INPUT_CHARACTERS, input_field
+from ._json import encode_as, encode_public, from_json, to_json
 from ._loop import running_loop
 from ._methods import Receiver, is_unbound_method, needing_instance
 from ._mismatch import Unsendable
 from ._options import checked
 from ._raised import Classes, Origin
-from ._replay import report_undecoded
 from ._seconds import Seconds, in_seconds
-from ._typed import from_plain, hints
 from ._values import Message, nanoseconds
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec
+
+    from ._copy import Copy
 
     P = ParamSpec("P")
     Rest = ParamSpec("Rest")
 
 In = TypeVar("In")
 Out = TypeVar("Out")
-
-_SCALARS = (str, int, bool, type(None))
-_VARIADIC = (inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD)
 
 
 @checked
@@ -158,68 +155,6 @@ def step_options(
     return present(retry=encode_retry(retry), **{name: milliseconds(limit) for name, limit in limits.items()})
 
 
-def decode(value: Any, annotation: Any, what: str) -> Any:
-    """Raises a final Failure if the value does not have the type."""
-    if annotation is Any or (type(value) is annotation and annotation in _SCALARS):
-        return value
-    try:
-        return from_plain(value, annotation)
-    except ValueError as error:
-        report_undecoded(f"{what}: {error}")
-        raise Failure("edri.invalid", f"{what}: {error}", final=True) from None
-
-
-def _is_async(function: Callable[..., Any]) -> bool:
-    """Each run asks this about its handlers, and inspect makes 25 calls under the guard."""
-    if type(function) is FunctionType and not function.__dict__:  # an attribute may mark it as async
-        return bool(function.__code__.co_flags & inspect.CO_COROUTINE)
-    return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(type(function).__call__)
-
-
-class Function:
-    """A function of the user, whose annotations say how to decode its values."""
-
-    def __init__(self, function: Callable[..., Any]) -> None:
-        self.call = function
-        self.is_async = _is_async(function)
-
-    @functools.cached_property
-    def signature(self) -> inspect.Signature:
-        return signature(self.call)
-
-    @functools.cached_property
-    def types(self) -> dict[str, Any]:
-        """Are resolved at their first use, since a module may define a class below the function."""
-        return hints(self.call)
-
-    @functools.cached_property
-    def argument_types(self) -> dict[str, Any]:
-        """The types of a step's bound arguments, in which *args is one array and **kwargs one object."""
-        found = {}
-        for name, parameter in self.signature.parameters.items():
-            hint = self.types.get(name, Any)
-            found[name] = variadic(hint, parameter.kind is parameter.VAR_KEYWORD) if parameter.kind in _VARIADIC else hint
-        return found
-
-    @functools.cached_property
-    def positional(self) -> list[str] | None:
-        """The names of the parameters, if none is variadic or only a keyword."""
-        parameters = self.signature.parameters
-        return list(parameters) if all(p.kind is p.POSITIONAL_OR_KEYWORD for p in parameters.values()) else None
-
-    @functools.cached_property
-    def input_type(self) -> Any:
-        return self.types.get(next(iter(self.signature.parameters), ""), Any)
-
-    @functools.cached_property
-    def result_type(self) -> Any:
-        return self.types.get("return", Any)
-
-    def arguments(self, value: Any, what: str) -> list[Any]:
-        """Returns the arguments of a function that takes one input or none."""
-        return [decode(value, self.input_type, what)] if self.signature.parameters else []
-
-
 if TYPE_CHECKING:
 
     class _Generic(Generic[P, Out]): ...
@@ -281,7 +216,10 @@ class Step(_Generic[P, Out]):
             arguments = dict(zip(names, args))
         else:
             arguments = self._code.signature.bind(*args, **kwargs).arguments
-        return Operation(loop, f'{self._command},"value":{self._encode(arguments)}}}', self._result, True, self._origin)
+        text = self._encode(arguments)
+        if len(text) > SMALL_INPUT_CHARACTERS:
+            return self._start_large(cast("Copy", loop), text)
+        return Operation(loop, f'{self._command},"value":{text}}}', self._result, True, self._origin)
 
     @checked
     def with_(
@@ -304,6 +242,14 @@ class Step(_Generic[P, Out]):
         options.update(present(recordInput=record_input))
         step._set_options({**self._options, **options, **present(queue=encode_queue(queue), key=key, priority=priority)})
         return step
+
+    def _start_large(self, loop: Copy, text: str) -> Future[Out]:
+        is_recorded = bool(self._options.get("recordInput") or loop.workflow._hello.get("recordInputs"))
+        field, kept = input_field(loop, self.name, text, is_recorded)
+        operation = Operation(loop, f"{self._command},{field}}}", self._result, True, self._origin)
+        if kept:
+            loop.kept_inputs[operation._number] = kept
+        return operation
 
     def _set_options(self, options: Message) -> None:
         self._options, self._command = options, to_json({"op": "step", "name": self.name, **options})[:-1]
@@ -335,7 +281,9 @@ class Step(_Generic[P, Out]):
     def _result(self, value: Any) -> Any:
         return decode(value, self._code.result_type, f"result of step {self.name}")
 
-    def _call(self, arguments: Message, has_earlier_rules: bool) -> Any:
+    def _call(self, input: Message | str, has_earlier_rules: bool) -> Any:
+        """input has the arguments. It is still JSON if it has stayed in the worker."""
+        arguments = from_json(input) if isinstance(input, str) else input
         code, decoded = self._code, {}
         if self._receiver and self._is_unbound() and next(iter(code.signature.parameters)) not in arguments:
             code = self._bound(self._receiver.instance)._code

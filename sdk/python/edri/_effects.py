@@ -101,6 +101,8 @@ class Effects:
             return self._respond(effect)
         if isinstance(effect, Start):
             defaults = self._keys.of_start(self._id, self._cause.position, effect.id, index)
+            if effect.pass_signal and "cause" in defaults:  # two such starts with one id can make two runs
+                defaults["cause"] = f"{self._id}/{index}"
             start = encode_op(replace(effect, id=defaults["id"]), self._source)["startRun"]
             return {"startRun": {**defaults, **start}}
         return encode_op(with_event(effect, lambda event: self._complete(event, str(index))), self._source)

@@ -335,6 +335,8 @@ class Watch(Future[T]):
     So the loser of a race takes no signal.
     """
 
+    _collects = ""  # the name of the signals, in a wait for a batch
+
     def __init__(
         self, loop: TaskLoop, holds: Callable[[], object], take: Callable[[], T], timeout: Seconds | None, signal: str = ""
     ) -> None:

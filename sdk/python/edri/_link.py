@@ -12,6 +12,7 @@ from contextlib import suppress
 from functools import partial
 
 from ._errors import Error, NoToken
+from ._inputs import Inputs
 from ._io import Blocking
 from ._node_monitor import watching
 from ._parts import Outbox, Part, Wire, decode_line
@@ -185,13 +186,20 @@ class Link:
                 if part := self._takers.get(kind):
                     part.receive(kind, message)
                 elif kind == "hello":
-                    self._welcomes += 1
-                    self.connected.set()
+                    self._take_hello(message)
                     logger.info("worker: connected to %s", connection.url)
                 elif kind == "log":
                     _log(message)
                 elif kind == "bye":
                     return _end(message)
+
+    def _take_hello(self, hello: Message) -> None:
+        self._wire.features = frozenset(hello.get("features") or ())
+        self._wire.inputs = Inputs()
+        for part in self._parts:
+            part.welcomed()
+        self._welcomes += 1
+        self.connected.set()
 
 
 def _log(entry: Message) -> None:

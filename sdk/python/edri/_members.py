@@ -22,6 +22,7 @@ from ._errors import Error, NoToken, OutcomeUnknown, Problem
 from ._handlers import Declared
 from ._ids import Keys
 from ._io import Blocking, finish
+from ._middleware import Middleware, await_within
 from ._ops import Op
 from ._parts import MAX_LINE_BYTES, Outbox, Part, Wire, encode_line
 from ._processes import InProcesses
@@ -47,9 +48,9 @@ class _Job(NamedTuple):
 class Members(Part):
     kinds = ("deliver", "abort", "frame", "end", "window")
 
-    def __init__(self, handlers: dict[str, Declared], servers: list[Server]) -> None:
+    def __init__(self, handlers: dict[str, Declared], servers: list[Server], middleware: tuple[Middleware, ...] = ()) -> None:
         self._handlers, self._servers = dict(handlers), servers
-        self._runners = {name: _runner(handler) for name, handler in handlers.items()}
+        self._runners = {name: _runner(handler, middleware) for name, handler in handlers.items()}
         self._inbox: deque[tuple[str, Message, Outbox]] = deque()  # the host limits its open messages
         self._waking = False
         self._jobs: dict[int, _Job] = {}  # of the current connection
@@ -171,7 +172,8 @@ class Members(Part):
     ) -> None:
         try:
             if tunnel:
-                line = await _serve(id, handler.call(delivery, tunnel))
+                code = self._runners[handler.subscription].code
+                line = await _serve(id, await_within(code.middleware, code.work(delivery), lambda: handler.call(delivery, tunnel)))
             elif handler.tunnels:
                 raise Reject("the handler serves tunnels, but the event opens none")
             else:
@@ -205,8 +207,8 @@ async def await_members(transport: Transport, subscriptions: Iterable[str], serv
                 await asyncio.sleep(0.02)
 
 
-def _runner(handler: Declared) -> Runner:
-    code = Code(handler.subscription, handler.call, returns_data=True)
+def _runner(handler: Declared, middleware: tuple[Middleware, ...]) -> Runner:
+    code = Code(handler.subscription, handler.call, returns_data=True, middleware=middleware, is_async=handler.is_async)
     if handler.processes:
         return InProcesses(code, handler.processes)
     return runner_for(code, handler.is_async, handler.concurrency, daemon=True)

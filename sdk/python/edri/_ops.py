@@ -7,10 +7,14 @@ import uuid
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, Literal, Protocol, Union
+from typing import Any, Literal, Union
 
 from ._json import encode_input, to_json
 from ._options import checked
+from ._start_op import Conflict as Conflict
+from ._start_op import Named as Named
+from ._start_op import Reuse as Reuse
+from ._start_op import Start as Start
 from ._values import (
     AnyEvent,
     Expected,
@@ -21,16 +25,6 @@ from ._values import (
     encode_time,
     nanoseconds,
 )
-
-Reuse = Literal["always", "if_failed", "never"]
-Conflict = Literal["fail", "use", "terminate"]
-
-
-class Named(Protocol):
-    """A workflow of an App."""
-
-    @property
-    def name(self) -> str: ...
 
 
 @checked
@@ -104,33 +98,6 @@ class CheckStream:
 
     stream: str
     expected: int | Literal["exists"]
-
-
-@checked
-@dataclass(frozen=True)
-class Start:
-    """Starts a run, by default with a new id. Fails with "exists" while a run with this id is under way."""
-
-    workflow: str | Named
-    input: Any = None
-    id: str = ""
-    version: int = 0
-    """By default the version with which new runs begin."""
-    reuse: Reuse = "always"
-    """Whether the id of a run that has ended may be used again."""
-    conflict: Conflict = "fail"
-    """What happens if a run with this id is under way."""
-    delay: float | None = None
-    timeout: float | None = None
-    attributes: Mapping[str, Any] | None = None
-    memo: Any = None
-    correlation: str = ""
-    signal: tuple[str, Any] | None = None
-    """The name and input of a signal that the run gets first, also a run that is already under way."""
-    priority: int = 0
-    """In queues: from 1, the highest, to 5. By default 3."""
-    cause: str = ""
-    """Why the run starts, such as an invoice's number. The same cause, workflow and input give the same effect ids."""
 
 
 @checked
@@ -234,6 +201,7 @@ def encode_start(op: Start) -> Message:
         "signal": op.signal and {"name": op.signal[0], "input": to_json(op.signal[1])},
         **({"priority": op.priority} if op.priority else {}),  # an older node refuses even an empty field
         **({"cause": op.cause} if op.cause else {}),
+        **({"passSignal": True} if op.pass_signal else {}),
     }
 
 

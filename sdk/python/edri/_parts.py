@@ -9,6 +9,7 @@ from collections.abc import Callable
 from queue import Empty, SimpleQueue
 from typing import Union
 
+from ._inputs import Inputs
 from ._json import from_json, to_json
 from ._values import Message
 
@@ -97,6 +98,10 @@ class Wire:
         self.outbox = Outbox()
         """The current connection's. Part.receive keeps it for an answer that comes later."""
         self.outbox.close()
+        self.features: frozenset[str] = frozenset()
+        """The features of the current host."""
+        self.inputs = Inputs()
+        """The large inputs of steps, for the current connection."""
         self.finished = False
         """No connection follows."""
         self.debugging = False
@@ -121,6 +126,9 @@ class Part:
     def hello(self) -> Message:
         """Returns fields for the next hello."""
         return {}
+
+    def welcomed(self) -> None:
+        """The host has answered hello. Raises Error if the host lacks a feature that the part needs."""
 
     def receive(self, kind: str, message: Message) -> None:
         """Is called on the thread that reads the connection, as are hello, disconnected and unsupported."""

@@ -25,7 +25,7 @@ from ._values import Message
 
 _LOOK_SECONDS = 0.1
 
-_HOW = "define the handler at the top of a module, and call app.run() only under `if __name__ == '__main__':`"
+_HOW = "define the handler and all middleware at the top of a module, and call app.run() only under `if __name__ == '__main__':`"
 
 
 class InProcesses(OnThreads):

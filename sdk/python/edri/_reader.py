@@ -18,7 +18,7 @@ from ._errors import Error
 from ._http import Response
 from ._json import from_json
 from ._older_nodes import skip_older_node
-from ._transport import Attempt, Transport, Tries, logger
+from ._transport import Attempt, Receiver, Transport, Tries, logger
 from ._values import Batch, Message, Recorded
 
 # A node sends a cursor this often, even without events.
@@ -39,7 +39,7 @@ async def read_events(transport: Transport, query: Message, limit: int | None) -
 
 
 async def read_batches(
-    transport: Transport, query: Message, limit: int | None, cursor: str, whole: bool = True
+    transport: Transport, query: Message, limit: int | None, cursor: str, whole: bool = True, receiver: Receiver | None = None
 ) -> AsyncGenerator[Batch, None]:
     """whole keeps the events that were appended after the read began: the batch's cursor has passed them."""
     timeout = math.inf if query.get("follow") else transport.timeout
@@ -50,7 +50,7 @@ async def read_batches(
         try:
             with Attempt(transport, tries) as attempt:
                 first = True
-                async for events, mark in _batches(await attempt.send(path, None, _LINES, _PROGRESS_SECONDS)):
+                async for events, mark in _batches(await attempt.send(path, None, _LINES, _PROGRESS_SECONDS, receiver)):
                     if first and "end" not in mark and not query.get("follow"):
                         goal = min(goal, await _last_place(transport, query, tries))
                     if first and not events:

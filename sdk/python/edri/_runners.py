@@ -15,6 +15,7 @@ from . import _traces
 from ._asyncio import complete
 from ._effects import Delivery, Effects
 from ._errors import Problem
+from ._middleware import Middleware, Work, await_within, call_within
 from ._transport import logger
 from ._values import Message
 
@@ -45,6 +46,8 @@ class Code:
     subscription: str
     function: Callable[[Delivery], Any]
     returns_data: bool = False
+    middleware: tuple[Middleware, ...] = ()
+    is_async: bool = False
 
     def begin(self, delivery: Delivery) -> Any:
         """Returns the operations, or something for `end` to await. A plain function may wrap an async one."""
@@ -61,12 +64,25 @@ class Code:
     def _begin(self, delivery: Delivery) -> Any:
         effects = Effects(self.subscription, delivery, self.returns_data)
         try:
-            returned = self.function(delivery)
-            if inspect.isawaitable(returned) or inspect.isasyncgen(returned):
-                return returned
-            return effects.encode(returned)
+            if not self.middleware:
+                return self._call(delivery, effects)
+            if self.is_async:
+                return None  # `end` calls the function, inside the middleware
+            return call_within(self.middleware, self.work(delivery), partial(self._call, delivery, effects))
         except Problem as problem:
             return effects.refuse(problem)
+
+    def work(self, delivery: Delivery) -> Work:
+        return Work(self.subscription, event=delivery.event)
+
+    def _call(self, delivery: Delivery, effects: Effects) -> Any:
+        returned = self.function(delivery)
+        return returned if inspect.isawaitable(returned) or inspect.isasyncgen(returned) else effects.encode(returned)
+
+    async def _await(self, delivery: Delivery, effects: Effects, begun: Any) -> list[Message]:
+        if begun is None:
+            begun = self.function(delivery)
+        return effects.encode(iter([e async for e in begun]) if inspect.isasyncgen(begun) else await begun)
 
     async def end(self, delivery: Delivery, begun: Any) -> list[Message]:
         if isinstance(begun, list):
@@ -78,7 +94,9 @@ class Code:
             return _traces.carry_in_events(ops, span.trace, _traces.trace_of(delivery.event.attributes))
         effects = Effects(self.subscription, delivery, self.returns_data)
         try:
-            return effects.encode(iter([e async for e in begun]) if inspect.isasyncgen(begun) else await begun)
+            if not self.middleware:
+                return await self._await(delivery, effects, begun)
+            return await await_within(self.middleware, self.work(delivery), partial(self._await, delivery, effects, begun))
         except Problem as problem:
             return effects.refuse(problem)
 

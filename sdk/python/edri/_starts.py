@@ -29,3 +29,4 @@ class StartOptions(TypedDict, total=False):
     signal: tuple[str, Any] | None
     priority: int
     cause: str
+    pass_signal: bool

@@ -8,6 +8,7 @@ import random
 import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
+from functools import partial
 from typing import TypeVar
 
 from ._epochs import Epochs
@@ -22,6 +23,8 @@ from ._servers import Server
 from ._values import Message
 
 T = TypeVar("T")
+Receiver = Callable[[Connection, float], Awaitable["bytes | None"]]
+"""Stands in for Connection.receive. It may return None before the timeout, and is then called again."""
 
 logger = logging.getLogger("edri")
 
@@ -189,7 +192,9 @@ class Attempt:
             if broken:
                 raise failure from error
 
-    async def send(self, path: str, body: bytes | None, headers: dict[str, str], wait: float) -> Response:
+    async def send(
+        self, path: str, body: bytes | None, headers: dict[str, str], wait: float, receiver: Receiver | None = None
+    ) -> Response:
         server, tries = self._server, self._tries
         credentials = server.headers()
         connection = await self._connect()
@@ -198,7 +203,8 @@ class Attempt:
         async def receive() -> bytes:
             if self._process != this_process():
                 raise ConnectionError("the connection belongs to the parent process")
-            return await self._await(connection, connection.receive, limit, limit)
+            step = partial(receiver, connection) if receiver else connection.receive
+            return await self._await(connection, step, limit, limit)
 
         response = self._response = Response(receive)
         with suppress(OSError):  # a node may refuse a request before it has read all of it

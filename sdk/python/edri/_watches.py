@@ -11,6 +11,7 @@ class Wait(Protocol):
 
     _number: int
     _signal: str
+    _collects: str
 
     def _test(self) -> bool: ...
 
@@ -61,6 +62,10 @@ class Watches:
             else:
                 index += 1
         return False
+
+    def awaited_signals(self) -> list[str]:
+        collected = filter(None, (self._all[number]._collects for number in self.due))
+        return sorted({*self.idle, *collected})
 
     def clear(self) -> None:
         for part in self.due, self.idle, self._all:

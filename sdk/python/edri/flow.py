@@ -20,18 +20,18 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 
 from . import _guard
 from ._copy import ContinueAsNew, Copy
-from ._define import Function, RetryPolicy, Workflow, decode, encode_retry, milliseconds, present
-from ._errors import Failure
+from ._define import RetryPolicy, Workflow, encode_retry, milliseconds, present
 from ._event_wait import EventWait
-from ._failure import InvalidSignal
+from ._function import Function, decode
 from ._futures import Future, Operation, Sending, Task, Watch
 from ._json import encode_input
 from ._loop import running_loop
-from ._ops import Conflict, Reuse
+from ._mailbox import receive_batch, take_signal
 from ._options import checked
 from ._raised import Origin
 from ._replay import condition_holds
 from ._seconds import Seconds
+from ._start_op import Conflict, Reuse, check_pass_signal
 from ._types import type_name
 from ._unfinished import OWED, compensation_name, mark_losers
 from ._values import AnyEvent, Recorded, Run, as_event, decode_time, encode_time
@@ -60,6 +60,7 @@ __all__ = [
     "pending",
     "random",
     "receive",
+    "receive_batch",
     "request",
     "signal",
     "sleep",
@@ -205,17 +206,7 @@ def receive(name: str, cls: Any = Any, *, timeout: Seconds | None = None) -> Fut
     An input that does not fit cls is taken, and raises the Failure edri.invalid. Uncaught, that pauses the run.
     """
     copy = _copy("receive")
-
-    def take() -> Any:
-        copy.do({"op": "take", "name": name})
-        try:
-            return decode(copy.mailbox[name].popleft(), cls, "input of signal " + name)
-        except Failure as failure:
-            invalid = InvalidSignal(failure.type, failure.message, final=True)
-            invalid.signal = name
-            raise invalid from None
-
-    return Watch(copy, partial(pending, name), take, timeout, name)
+    return Watch(copy, partial(pending, name), partial(take_signal, copy, name, cls), timeout, name)
 
 
 @checked
@@ -327,11 +318,17 @@ def spawn(
     memo: Any = None,
     priority: int | None = None,
     signal: tuple[str, Any] | None = None,
+    pass_signal: bool = False,
 ) -> Future[Run[T]]:
     """Starts an independent run exactly once, and waits until the start is committed. See Client.start."""
     options = present(id=id, reuse=reuse.replace("_", "-"), conflict=conflict, priority=priority)
     options.update(present(delayMs=milliseconds(delay), timeoutMs=milliseconds(timeout), attributes=attributes))
     options.update({"with": {"name": signal[0], "input": signal[1]}} if signal else {})
+    if pass_signal:
+        check_pass_signal(id, signal, conflict, reuse)
+        if "passSignal" not in _copy("spawn").features:
+            _copy("spawn").crash_here("the worker's host is too old for pass_signal: upgrade the nodes and hosts")
+        options["passSignal"] = True
     name = workflow if isinstance(workflow, str) else workflow.name
     command = {"op": "spawn", "name": name, "value": encode_input(workflow, input), **_value("memo", memo)}
     return Sending(_copy("spawn"), {**command, **options}, lambda run: Run(run["id"], int(run["number"])))

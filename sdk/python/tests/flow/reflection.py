@@ -13,7 +13,7 @@ from edri import flow, testing
 NO_OPTIONS = {
     *("Appended", "AsyncTunnel", "Attempt", "Batch", "Change", "Delivery", "Entry", "Error", "Failure", "File"),
     *("HandlerTunnel", "Info", "Problem", "QueueInfo", "QueueKey", "Recorded", "RepairPreview", "RunFailed"),
-    *("RunInfo", "Step", "Task", "Timeout", "Tunnel", "Upload", "Workflow"),
+    *("RunInfo", "Step", "Task", "Timeout", "Tunnel", "Upload", "Workflow", "OutputPart", "Work"),
 }
 # Any value is data. The encoder of operations names their classes itself.
 DATA = re.compile(r"(Any|object|In|P\.\w+|(builtins\.)?type\[T\]|Op|Append \| .*)( \| None)?")
@@ -26,6 +26,7 @@ ALIASES = {
     "TLS": "str",
     "Token": "str Callable",
     "Handler": "Callable",
+    "M": "Callable",
     "Seconds": "float",
 }
 SAMPLES = {

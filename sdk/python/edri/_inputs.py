@@ -1,0 +1,74 @@
+"""Keeps the large inputs of steps in the worker. The host gets only a digest, and a number that refers to the input."""
+
+from __future__ import annotations
+
+import itertools
+import sys
+from typing import TYPE_CHECKING
+from weakref import WeakValueDictionary
+
+from ._guard import unguard_thread
+from ._input_digest import input_digest, size_at_host
+from ._json import to_json
+
+if TYPE_CHECKING:
+    from ._copy import Copy
+
+LARGE_INPUTS = "edri.inputs"
+"""The version mark of a run whose steps may have inputs above 1 MiB. An earlier run may have caught edri.too_large."""
+SMALL_INPUT_CHARACTERS = 64 << 10
+
+_MAX_SENT_BYTES = 1 << 20
+_MAX_KEPT_BYTES = 64 << 20
+
+
+class KeptInput:
+    def __init__(self, ref: int, text: str) -> None:
+        self.ref, self.text = ref, text
+
+
+class Inputs:
+    """The kept inputs of one connection. An input lives while a copy waits for its step, or while the host holds it.
+
+    Python counts these references, so the thread of the workflows needs no lock, which an interrupt could leave held.
+    """
+
+    def __init__(self) -> None:
+        self._refs = itertools.count(1)
+        self._alive: WeakValueDictionary[int, KeptInput] = WeakValueDictionary()
+        self._held: dict[int, list[KeptInput]] = {}  # an item for each hold; only the link's thread uses it
+
+    def add(self, text: str) -> KeptInput:
+        kept = KeptInput(next(self._refs), text)
+        self._alive[kept.ref] = kept
+        return kept
+
+    def find(self, ref: int) -> str | None:
+        kept = self._alive.get(ref)
+        return kept.text if kept else None
+
+    def hold(self, ref: int) -> None:
+        if kept := self._alive.get(ref):
+            self._held.setdefault(ref, []).append(kept)
+
+    def release(self, ref: int) -> None:
+        if others := self._held.pop(ref, [])[1:]:
+            self._held[ref] = others
+
+
+def input_field(copy: Copy, step: str, text: str, is_recorded: bool) -> tuple[str, KeptInput | None]:
+    """Returns the field of a step's command for a large input, and the input that the copy must keep."""
+    size = size_at_host(text)
+    stays = "digests" in copy.features and (copy.adopts(LARGE_INPUTS) if size > _MAX_SENT_BYTES else not is_recorded)
+    if not stays:
+        return f'"value":{text}', None
+    if size > _MAX_KEPT_BYTES:  # the host fails the step
+        return '"digest":' + to_json({"bytes": size}), None
+    guard = sys.getprofile()
+    unguard_thread()  # the guard slows each call, and no code of the workflow runs here
+    try:
+        digest = input_digest(step, text)
+    finally:
+        sys.setprofile(guard)
+    kept = copy.inputs.add(text)
+    return '"digest":' + to_json({**digest, "bytes": size, "ref": kept.ref}), kept
