@@ -118,6 +118,11 @@ senders: ## Install the libraries of GitHub, Stripe and Standard Webhooks, with 
 	mkdir -p $(BIN)/.senders && cp .ci/senders/package*.json $(BIN)/.senders
 	cd $(BIN)/.senders && npm ci --ignore-scripts --no-audit --no-fund
 
+.PHONY: runtimes
+runtimes: ## Install Bun, Deno, Jest and esbuild, with which make test-all runs the TypeScript SDK (needs npm)
+	mkdir -p $(BIN)/.runtimes && cp .ci/runtimes/package*.json $(BIN)/.runtimes
+	cd $(BIN)/.runtimes && npm ci --ignore-scripts --no-audit --no-fund && npm rebuild bun deno
+
 .PHONY: otel
 otel: ## Install a Python with OpenTelemetry, Pydantic and mypy, with which make test-all checks the SDK's spans and values (needs micromamba)
 	rm -rf $(BIN)/.otel

@@ -42,6 +42,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"native code":  sdk.endsInNativeCode,
 		"debugger":     sdk.bearsDebugger,
 		"reloader":     sdk.bearsReloader,
+		"runtimes":     sdk.worksInOtherRuntimes,
 		"nginx":        sdk.worksBehindNginx,
 		"gateway":      sdk.guardsSite,
 		"uploads":      sdk.runsPage("sdk-uploads"),
@@ -101,6 +102,7 @@ func (sdk typeScriptSDK) runsOnVirtualTime(t *testing.T) {
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/mistakes.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/unfinished.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/lines.js")
+	sdk.run(t, "node", "--test-reporter=spec", "dist/test/answers.js")
 }
 
 func (sdk typeScriptSDK) conforms(t *testing.T) {

@@ -6,6 +6,7 @@
 import { randomBytes } from "node:crypto";
 import { check, type Messages, parse } from "./definitions.js";
 import { EdriError, hasCode, Problem } from "./errors.js";
+import { uniqueId } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
 import { streamPackets } from "./packets.js";
 import { decodeError } from "./server.js";
@@ -63,7 +64,7 @@ export async function openTunnel<In, Out>(
   options: TunnelOptions & Messages<In, Out>,
   closed: AbortSignal,
 ): Promise<Tunnel<In, Out>> {
-  const { key = crypto.randomUUID(), kept, stream } = options;
+  const { key = uniqueId(), kept, stream } = options;
   const ticket = toBase64(randomBytes(16));
   const request = { key, ticket, event, kept, stream, timeout: nanoseconds(options.timeoutMs) };
   return new Caller(transport, await transport.call("Tunnels/Open", request), key, ticket, options, closed);

@@ -258,13 +258,13 @@ export class Calls implements Record<keyof Context, unknown> {
   }
 
   random(): number {
-    return Number(this.#bits() >> 11n) / 2 ** 53;
+    this.#copy.mayChange();
+    return this.#copy.random.fraction();
   }
 
   newId(): string {
-    const hex = [this.#bits(), this.#bits()].map((bits) => bits.toString(16).padStart(16, "0")).join("");
-    const variant = "89ab"[parseInt(hex[16], 16) % 4];
-    return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-${variant}${hex.slice(17, 20)}-${hex.slice(20)}`;
+    this.#copy.mayChange();
+    return this.#copy.random.uuid();
   }
 
   log(...values: unknown[]): void {
@@ -274,14 +274,5 @@ export class Calls implements Record<keyof Context, unknown> {
 
   #checkInput(workflow: { name: string } | string, value: unknown): void {
     if (takesAsIs(workflow)) this.#copy.mustArrive(value, `input of workflow ${workflow.name}`);
-  }
-
-  /** SplitMix64. Histories depend on it. */
-  #bits(): bigint {
-    this.#copy.mayChange();
-    let z = (this.#copy.randomState = BigInt.asUintN(64, this.#copy.randomState + 0x9e3779b97f4a7c15n));
-    z = BigInt.asUintN(64, (z ^ (z >> 30n)) * 0xbf58476d1ce4e5b9n);
-    z = BigInt.asUintN(64, (z ^ (z >> 27n)) * 0x94d049bb133111ebn);
-    return z ^ (z >> 31n);
   }
 }

@@ -5,6 +5,7 @@ import { openTunnel, type Tunnel, type TunnelOptions } from "./caller.js";
 import { Consumer } from "./consumer.js";
 import * as definitions from "./definitions.js";
 import { hasCode } from "./errors.js";
+import { uniqueId } from "./guards.js";
 import { register } from "./hosts.js";
 import { commitOnce } from "./once.js";
 import * as rules from "./options.js";
@@ -123,7 +124,7 @@ export class Client {
 
   /** Appends an event at a later time. */
   async appendLater(stream: string, event: NewEvent, due: Due): Promise<Later> {
-    const name = { source: event.source || this.#source, id: event.id || crypto.randomUUID() };
+    const name = { source: event.source || this.#source, id: event.id || uniqueId() };
     const { appendsLater } = await this.#execute({ ...due, op: "appendLater", stream, event: { ...event, ...name } });
     return { ...name, at: wire.decodeTime(appendsLater.at) ?? new Date(0) };
   }

@@ -9,6 +9,7 @@ import { describe, Failure } from "./errors.js";
 import { canceled, encodeFailure, encodeValue, failureOf, shorten } from "./failures.js";
 import { type Guarded, isPlaying, placeOf } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
+import { GlobalRandom, Random } from "./random.js";
 import type { Judge } from "./rules.js";
 import { checkSent, refusal } from "./unchanged.js";
 import { Unfinished } from "./unfinished.js";
@@ -73,7 +74,8 @@ export class Copy implements Guarded {
   turn: Message = {};
   /** The answer, during a look. */
   looking?: Message;
-  randomState: bigint;
+  /** The sequence of ctx.random and ctx.newId. */
+  readonly random: Random;
   /** Ends the code with the command continue. */
   onContinue?: (command: Message) => void;
   readonly judge: Judge = {
@@ -81,6 +83,9 @@ export class Copy implements Guarded {
     warn: (message, error) => this.warn(message, error),
   };
 
+  readonly #globalRandom: GlobalRandom;
+  /** A turn has begun and is not answered yet. An async hook may run before the turn begins. */
+  #turnIsOpen = false;
   #seq = 0;
   #commands: string[] = [];
   readonly #undecoded: Message[] = [];
@@ -97,12 +102,14 @@ export class Copy implements Guarded {
     private readonly send: (line: string) => void,
     private readonly warn: (message: string, error: unknown) => void,
   ) {
-    this.randomState = BigInt(start.seed ?? 0);
+    this.random = new Random(BigInt(start.seed ?? 0));
+    this.#globalRandom = new GlobalRandom(this.random);
   }
 
   /** Plays a turn. At each yield, the code runs until all of it waits. */
   *play(turn: Message): Generator<void, void> {
     this.turn = turn;
+    this.#turnIsOpen = true;
     if (this.#said.size > 0) this.#said.clear();
     const signals: Message[] = turn.signals ?? [];
     let delivered = this.#deliver(signals, 0, undefined);
@@ -120,7 +127,7 @@ export class Copy implements Guarded {
       if (this.#last) return;
       if (news.update) void this.#update(news.update);
       else if (news.cancel) this.#cancel(news.cancel.reason || "the run was canceled");
-      else this.operations.get(news.seq)?.(news);
+      else this.#endOperation(news);
       delivered = this.#deliver(signals, delivered, news.seq);
       yield;
       yield* this.#rest();
@@ -151,6 +158,7 @@ export class Copy implements Guarded {
 
   /** Answers the turn or look that was played. */
   answer(): void {
+    this.#turnIsOpen = false;
     if (this.looking) {
       this.send(toJSON({ did: { copy: this.id, ...this.looking } }));
       this.looking = undefined;
@@ -206,7 +214,9 @@ export class Copy implements Guarded {
   /** Sends a command that begins an operation, and returns the operation's number. */
   begin(command: Message): number {
     this.command(command);
-    return ++this.#seq;
+    this.#seq++;
+    this.#globalRandom.reseed(this.#seq, "begin");
+    return this.#seq;
   }
 
   /** Reports whether the run follows a change of this SDK. Call it only if the behaviour differs here. */
@@ -223,8 +233,20 @@ export class Copy implements Guarded {
   /** Says that the code reads the time or the mailbox. */
   reads(op: "clock" | "peek"): void {
     if (this.looking || this.#said.has(op)) return;
+    this.mayChange();
+    this.#said.add(op); // first, because formatting the command's stack may read the clock
     this.command({ op });
-    this.#said.add(op);
+  }
+
+  time(): number | undefined {
+    if (!this.#turnIsOpen && !this.looking) return undefined;
+    this.reads("clock");
+    return this.turn.now;
+  }
+
+  /** A query is not replayed, so it must not advance the sequence. */
+  randomness(): Random | undefined {
+    return this.#turnIsOpen ? this.#globalRandom.current : undefined;
   }
 
   /** The run is paused even if the code catches the error. */
@@ -264,6 +286,13 @@ export class Copy implements Guarded {
       this.command({ op: "version", name: valuesMark, is: 1, min: 0, max: 1 });
     }
     throw this.forbid(message);
+  }
+
+  #endOperation(news: Message): void {
+    const end = this.operations.get(news.seq);
+    if (!end) return;
+    this.#globalRandom.reseed(news.seq, "end");
+    end(news);
   }
 
   #awaited(): string[] {

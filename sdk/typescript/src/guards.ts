@@ -1,4 +1,4 @@
-// Notices workflow code that reads the clock, uses randomness or starts work of its own.
+// Gives workflow code the run's time and randomness, and notices code that starts work of its own.
 //
 // There is no sandbox. While a copy plays a turn, nothing else runs on the thread, so some globals are
 // replaced for just that time. The exports of Node's modules cannot be replaced so often: their guards
@@ -8,10 +8,17 @@ import nodeCrypto from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
 import process from "node:process";
 import timers from "node:timers/promises";
+import { isOwnFrame } from "./location.js";
+import type { Random } from "./random.js";
+import { isDeno, realProcess } from "./runtime.js";
 import type { Unfinished } from "./unfinished.js";
 
 export interface Guarded {
   readonly unfinished: Unfinished;
+  /** Returns the run's time in milliseconds, or undefined if the real clock applies. It never throws. */
+  time(): number | undefined;
+  /** Returns the run's random sequence, or undefined if real randomness applies. It never throws. */
+  randomness(): Random | undefined;
   /** Returns the error to throw for a forbidden call. */
   forbid(message: string): Error;
   /** Takes the error of a promise or callback that the code has not handled in this turn. */
@@ -27,10 +34,8 @@ type Swap = {
   wrap(real: Callable): unknown;
 };
 
-const clock = "use ctx.now()";
 const random = "use ctx.random() or ctx.newId()";
 const timer = "use ctx.sleep()";
-const ownFolder = new URL(".", import.meta.url).href;
 
 // With fewer frames, a stack may end before the program's own line.
 const minFrames = 50;
@@ -56,6 +61,55 @@ function forbidden(owner: object, what: string, advice: string): Swap {
   return swap(owner, what.replace(/.*\./, ""), (real) => new Proxy(real, { apply }));
 }
 
+/** Replaces a function's result, unless answer returns undefined. An answer must not throw: an async hook may be the caller. */
+function answered(owner: object, name: string, answer: Callable): Swap {
+  const apply = (real: Callable, self: unknown, args: unknown[]) => answer(...args) ?? Reflect.apply(real, self, args);
+  return swap(owner, name, (real) => new Proxy(real, { apply }));
+}
+
+const now = () => guarded?.time();
+const uuid = () => guarded?.randomness()?.uuid();
+
+function nanoseconds(): bigint | undefined {
+  const ms = now();
+  return ms === undefined ? undefined : BigInt(ms) * 1_000_000n;
+}
+
+function hrtime(since: unknown): number[] | undefined {
+  const ms = now();
+  if (ms === undefined) return undefined;
+  const earlier = Array.isArray(since) ? since : [0, 0];
+  const seconds = Math.floor(ms / 1000) - earlier[0];
+  const rest = (ms % 1000) * 1e6 - earlier[1];
+  return rest < 0 ? [seconds - 1, rest + 1e9] : [seconds, rest];
+}
+
+/** Keeps workflow code from using a Client. Each replay would repeat the call. */
+export function refuseClient(): void {
+  refuse("a Client", "call it in a step");
+}
+
+/** Returns an id for a call of a Client. It never comes from a run's sequence. */
+export function uniqueId(): string {
+  refuseClient();
+  return crypto.randomUUID();
+}
+
+function onRejection(reason: unknown, promise?: unknown): void {
+  playing?.unhandled(reason);
+  playing?.unfinished.unhandled(reason, promise as object);
+}
+
+function onHandled(promise: unknown): void {
+  playing?.unfinished.handled(promise as object);
+}
+
+/** Deno reports rejections only to listeners. */
+function listen(change: "on" | "off"): void {
+  process[change]("unhandledRejection", onRejection);
+  process[change]("rejectionHandled", onHandled);
+}
+
 /** An error in a callback belongs to the copy. Node would exit for it, again in each worker that replays the run. */
 function catching(schedule: Callable): unknown {
   return (callback: Callable, ...args: unknown[]) =>
@@ -70,11 +124,12 @@ function catching(schedule: Callable): unknown {
 }
 
 const swaps = [
-  forbidden(Date, "Date.now", clock),
-  forbidden(performance, "performance.now", clock),
-  forbidden(process, "process.hrtime", clock),
-  forbidden(Math, "Math.random", random),
-  forbidden(crypto, "crypto.randomUUID", random),
+  answered(Date, "now", now),
+  answered(performance, "now", now),
+  answered(process.hrtime, "bigint", nanoseconds),
+  answered(process, "hrtime", hrtime),
+  answered(Math, "random", () => guarded?.randomness()?.fraction()),
+  answered(crypto, "randomUUID", uuid),
   forbidden(crypto, "crypto.getRandomValues", random),
   forbidden(AbortSignal, "AbortSignal.timeout", "use ctx.withTimeout()"),
   ...["setTimeout", "setInterval", "setImmediate"].map((name) => forbidden(globalThis, name, timer)),
@@ -82,27 +137,24 @@ const swaps = [
   swap(globalThis, "Date", (real) => {
     return new Proxy(real, {
       apply: () => {
-        refuse("Date()", clock);
-        return real();
+        const ms = now();
+        return ms === undefined ? real() : String(Reflect.construct(real, [ms]));
       },
       construct: (_, args, target) => {
-        if (args.length === 0) refuse("new Date()", clock);
-        return Reflect.construct(real, args, target);
+        const ms = args.length === 0 ? now() : undefined;
+        return Reflect.construct(real, ms === undefined ? args : [ms], target);
       },
     });
   }),
   swap(globalThis, "queueMicrotask", catching),
-  swap(process, "nextTick", catching), // EventTarget throws the errors of its listeners there
+  swap(realProcess, "nextTick", catching), // EventTarget throws the errors of its listeners there
   // A branch may fail before the code awaits it. That must not end the process.
-  swap(process, "emit", (real) => (event: unknown, ...args: unknown[]) => {
-    if (event === "unhandledRejection") {
-      playing?.unhandled(args[0]);
-      playing?.unfinished.unhandled(args[0], args[1] as object);
-    }
-    if (event === "rejectionHandled") playing?.unfinished.handled(args[0] as object);
+  swap(realProcess, "emit", (real) => (event: unknown, ...args: unknown[]) => {
+    if (event === "unhandledRejection") onRejection(args[0], args[1]);
+    if (event === "rejectionHandled") onHandled(args[0]);
     return (
       (playing && (event === "unhandledRejection" || event === "rejectionHandled")) ||
-      real.call(process, event, ...args)
+      real.call(realProcess, event, ...args)
     );
   }),
 ];
@@ -112,6 +164,7 @@ let playing: Guarded | undefined;
 /** Guards all code that runs until leave is called. */
 export function enter(copy: Guarded): void {
   if (!installed) guardModules();
+  if (isDeno) listen("on");
   guarded = playing = copy;
   frames = stacks.stackTraceLimit;
   stacks.stackTraceLimit = Math.max(frames, minFrames);
@@ -127,6 +180,7 @@ export function enter(copy: Guarded): void {
 
 export function leave(): void {
   guarded = playing = undefined;
+  if (isDeno) listen("off");
   stacks.stackTraceLimit = frames;
   for (const { owner, name, real } of swaps) owner[name] = real;
 }
@@ -135,7 +189,7 @@ export function isPlaying(copy: Guarded): boolean {
   return playing === copy;
 }
 
-/** Calls a function that may read the clock, such as a logger. */
+/** Calls a function that needs the real clock, such as a logger. */
 export function unguarded(call: () => void): void {
   const was = guarded;
   guarded = undefined;
@@ -148,8 +202,8 @@ export function unguarded(call: () => void): void {
 
 function guardModules(): void {
   installed = true;
-  const all = ["randomUUID", "randomBytes", "randomInt"].map((name) => forbidden(nodeCrypto, name, random));
-  for (const { owner, name, wrap } of [...all, forbidden(timers, "setTimeout", timer)])
+  const all = ["randomBytes", "randomInt"].map((name) => forbidden(nodeCrypto, name, random));
+  for (const { owner, name, wrap } of [...all, answered(nodeCrypto, "randomUUID", uuid), forbidden(timers, "setTimeout", timer)])
     owner[name] = wrap(owner[name] as Callable);
   syncBuiltinESMExports();
 }
@@ -157,7 +211,7 @@ function guardModules(): void {
 /** Returns FILE:LINE of the program's innermost call in a stack. It prefers the program's own files to its packages. */
 export function placeOf({ stack = "" }: { stack?: string }): string {
   const frames = [...stack.matchAll(/^\s+at (?:async )?(?:.*? \()?(.+?):(\d+):\d+\)?$/gm)];
-  const foreign = frames.filter(([, file]) => !file.startsWith(ownFolder) && !/^(node:|eval at|<)/.test(file));
+  const foreign = frames.filter(([, file]) => !isOwnFrame(file) && !/^(node:|eval at|<)/.test(file));
   const [, file, line] = foreign.find(([, file]) => !file.includes("node_modules")) ?? foreign[0] ?? frames[0] ?? [];
   if (!file) return "";
   const path = file.startsWith("file://") ? decodeURI(file.slice("file://".length)) : file;

@@ -10,6 +10,7 @@ import { isInterrupted } from "./interrupts.js";
 import { fromJSON } from "./json.js";
 import { watchNode } from "./node-monitor.js";
 import { type Closed, type FromThread, slots, type ToThread } from "./messages.js";
+import { missingThread } from "./runtime.js";
 import { httpError, type Server } from "./server.js";
 import type { Message } from "./wire.js";
 import { unsendable } from "./unsendable.js";
@@ -19,6 +20,9 @@ export const maxLineBytes = (8 << 20) - 100;
 
 // A node without the route, or a proxy that drops the header Upgrade, gives one of these answers.
 const notHosts = [400, 404, 405, 415, 426];
+
+// How Node.js, Bun and Deno say that a thread's file is missing.
+const notLoaded = /cannot find module|module ?not ?found/i;
 
 export interface Served {
   hello(): Message;
@@ -91,12 +95,7 @@ export class Link {
 
   /** Serves the worker until the host says goodbye, or the signal aborts. */
   async run(worker: Served, abort: AbortSignal): Promise<void> {
-    // The program's loaders and inspector flags are not for this thread.
-    const thread = new Worker(new URL("./thread.js", import.meta.url), {
-      workerData: this.#shared,
-      execArgv: [],
-      env: {},
-    });
+    const thread = this.#startThread();
     this.#thread = thread.on("message", (message: FromThread) => this.#onMessage(message));
     const inspector = await import("node:inspector").catch(() => undefined);
     const look = () => Atomics.store(this.#shared, slots.debugger, Number(!!inspector?.url()));
@@ -105,7 +104,7 @@ export class Link {
     const ended = new AbortController();
     try {
       await new Promise<void>((resolve, reject) => {
-        thread.on("error", reject);
+        thread.on("error", (error) => reject(notLoaded.test(describe(error)) ? missingThread(error) : error));
         if (abort.aborted) resolve();
         abort.addEventListener("abort", () => resolve());
         this.#connect(worker, ended.signal).then(resolve, reject);
@@ -117,6 +116,15 @@ export class Link {
       clearInterval(looking);
       worker.disconnected();
       await thread.terminate();
+    }
+  }
+
+  #startThread(): Worker {
+    try {
+      // Some bundlers recognize exactly this expression. The program's loaders and inspector flags are not for this thread.
+      return new Worker(new URL("./thread.js", import.meta.url), { workerData: this.#shared, execArgv: [], env: {} });
+    } catch (error) {
+      throw missingThread(error);
     }
   }
 

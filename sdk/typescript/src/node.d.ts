@@ -77,6 +77,8 @@ declare module "node:process" {
   export const arch: string;
   const process: {
     pid: number;
+    env: typeof env;
+    hrtime: object;
     argv: string[];
     stdout: { writableLength: number };
     stderr: { writableLength: number };
@@ -133,32 +135,6 @@ declare module "node:http2" {
     destroyed: boolean;
   }
   export function connect(url: string, options: object): Session;
-}
-
-declare module "node:worker_threads" {
-  interface Port {
-    on<T>(event: "message" | "error", listener: (value: T) => void): this;
-    postMessage(message: unknown): void;
-  }
-  export interface Worker extends Port {
-    terminate(): Promise<void>;
-  }
-  export const Worker: new (file: URL, options: object) => Worker;
-  export const parentPort: Port;
-  export const workerData: unknown;
-}
-
-declare module "node:inspector" {
-  export function url(): string | undefined;
-  export class Session {
-    connectToMainThread(): void;
-    post(
-      method: string,
-      parameters: object,
-      callback: (error: unknown, answer?: { result: { value: unknown } }) => void,
-    ): void;
-    disconnect(): void;
-  }
 }
 
 declare module "node:child_process" {

@@ -3,6 +3,7 @@
 import type { Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { Failure, hasCode, OutcomeUnknown, RunFailed } from "./errors.js";
+import { uniqueId } from "./guards.js";
 import { fromJSON } from "./json.js";
 import { encodeLimits, type Queue } from "./queues.js";
 import { type Transport, Tries } from "./transport.js";
@@ -111,7 +112,7 @@ export async function update<T>(
   run: Run | string,
   name: string,
   input: unknown,
-  { id = crypto.randomUUID(), timeoutMs = 30_000 }: UpdateOptions,
+  { id = uniqueId(), timeoutMs = 30_000 }: UpdateOptions,
 ): Promise<T> {
   checkSent(input, `input of update ${name}`);
   const request = { ...encodeRun(run), updateId: id, name, input: encodeInput(input) };

@@ -1,10 +1,7 @@
 // The stack of a failed step, for the run's history.
 
 import { shorten } from "./failures.js";
-
-const ownFile = new URL(import.meta.url);
-// In a bundle, this code shares its file with the program.
-const ownFolder = /\/stacks\.[jt]s$/.test(ownFile.pathname) ? new URL(".", ownFile).href : undefined;
+import { isOwnFrame } from "./location.js";
 
 const maxCauses = 4;
 
@@ -17,5 +14,5 @@ export function stackOf(error: unknown): string | undefined {
     cause = cause.cause;
   }
   const calls = stack.split("\n").filter((line) => /^ +at /.test(line) && !/[ (]node:/.test(line));
-  return shorten(calls.filter((line) => !ownFolder || !line.includes(ownFolder)).join("\n")) || undefined;
+  return shorten(calls.filter((line) => !isOwnFrame(line)).join("\n")) || undefined;
 }

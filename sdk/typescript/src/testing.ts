@@ -7,6 +7,7 @@ import type { Arrived } from "./arrived.js";
 import { Client } from "./client.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { EdriError } from "./errors.js";
+import { ownURL } from "./location.js";
 import * as rules from "./options.js";
 import { checked, only, shape } from "./rules.js";
 import type { Run } from "./types.js";
@@ -98,7 +99,7 @@ function startServer(binary: string): Promise<{ url: string; end(): Promise<void
 /** Only npm's own scripts have node_modules/.bin on the PATH, so the package is looked up by its name. */
 function findBinary(): string {
   try {
-    return createRequire(import.meta.url).resolve(`edri-bin-${platform}-${arch}/bin/edri`);
+    return createRequire(ownURL).resolve(`edri-bin-${platform}-${arch}/bin/edri`);
   } catch {
     return "edri";
   }

@@ -5,6 +5,7 @@
 import { createRequire } from "node:module";
 import process from "node:process";
 import { EdriError, Failure } from "./errors.js";
+import { ownURL } from "./location.js";
 import { type Transport, Tries } from "./transport.js";
 import type { Delivery } from "./types.js";
 import type { Message } from "./wire.js";
@@ -66,7 +67,7 @@ function library(): API | undefined {
 }
 
 function load(): API | null {
-  for (const from of [import.meta.url, process.argv[1], process.cwd() + "/"]) {
+  for (const from of [ownURL, process.argv[1], process.cwd() + "/"]) {
     try {
       return createRequire(from)("@opentelemetry/api") as API;
     } catch {

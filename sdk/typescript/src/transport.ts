@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Epochs } from "./epochs.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
+import { refuseClient } from "./guards.js";
 import { toJSON } from "./json.js";
 import { watchNode } from "./node-monitor.js";
 import { describeOutage } from "./outage.js";
@@ -34,6 +35,7 @@ export class Tries {
     timeoutMs: number,
     readonly stop?: AbortSignal,
   ) {
+    refuseClient();
     this.#deadline = performance.now() + timeoutMs;
   }
 

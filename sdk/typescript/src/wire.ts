@@ -2,6 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { describe } from "./errors.js";
+import { uniqueId } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
 import type { Attributes, Due, Entry, NewEvent, Op, Recorded, Run, Start } from "./types.js";
 import { checkSent, checkStart } from "./unchanged.js";
@@ -72,7 +73,7 @@ export function encodeOp(op: Op, source: string): Message {
 
 /** Returns the id of a start, or a new one. Effect ids begin with it up to its first slash, so a cause fixes that part. */
 export function runId({ id, cause }: Pick<Start, "id" | "cause">): string {
-  return id || (cause ? "effect/" : "") + crypto.randomUUID();
+  return id || (cause ? "effect/" : "") + uniqueId();
 }
 
 export function encodeStart(start: Start): Message {
@@ -124,7 +125,7 @@ export function encodeEvent(event: NewEvent, source: string): Message {
   return {
     specVersion: "1.0",
     type: event.type,
-    id: event.id || crypto.randomUUID(),
+    id: event.id || uniqueId(),
     source: event.source || source,
     attributes: Object.fromEntries(typed),
     binaryData,

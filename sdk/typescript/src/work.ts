@@ -14,6 +14,7 @@ import { Link, NoHost } from "./link.js";
 import * as rules from "./options.js";
 import { declared } from "./queues.js";
 import { checked, only, shape } from "./rules.js";
+import { checkRuntime } from "./runtime.js";
 import type { ClientOptions } from "./types.js";
 import { VERSION } from "./version.js";
 import type { Message } from "./wire.js";
@@ -50,6 +51,7 @@ export async function work(options: WorkOptions): Promise<void> {
   options = checked(shape(rules.worker), options, "options of work");
   const { workflows = [], handlers = [] } = options;
   if (workflows.length + handlers.length === 0) throw new TypeError("work needs a workflow or a handler");
+  if (workflows.length > 0) await checkRuntime();
   const client = options.client ?? new Client(only(rules.client, options));
   const signals = options.signal ? undefined : onSignals();
   const stop = options.signal ?? signals?.signal ?? new AbortController().signal;

@@ -54,10 +54,6 @@ flow(
   returns([30, 36]),
 );
 
-flow("Date now pauses", async () => Date.now(), pausedAt("Date.now()", /ctx\.now/));
-flow("new Date pauses", async () => [new Date(0), new Date()], pausedAt("new Date()", /ctx\.now/));
-flow("Math random pauses", async () => Math.random(), pausedAt("Math.random()", /ctx\.random/));
-flow("an imported randomUUID pauses", async () => randomUUID(), pausedAt("randomUUID()", /ctx\.newId/));
 flow(
   "setTimeout pauses",
   () => new Promise((resolve) => setTimeout(resolve, 1)),

@@ -27,3 +27,7 @@ declare module "node:crypto" {
 declare module "node:fs/promises" {
   export function stat(path: string): Promise<unknown>;
 }
+
+declare module "node:async_hooks" {
+  export function createHook(callbacks: { init(): void }): { enable(): void; disable(): void };
+}

@@ -1,0 +1,18 @@
+// Converts the compiled package to CommonJS, for loaders that cannot require an ES module, such as Jest.
+// npm run build calls it. All other loaders get the ES modules, so that import and require share their classes.
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import ts from "typescript";
+
+const from = new URL("dist/src/", import.meta.url);
+const to = new URL("commonjs/", from);
+const compilerOptions = { module: "commonjs", target: "es2022", esModuleInterop: true };
+const ownURL = 'require("node:url").pathToFileURL(__filename).href';
+
+mkdirSync(to, { recursive: true });
+writeFileSync(new URL("package.json", to), '{ "type": "commonjs" }\n');
+for (const name of readdirSync(from)) {
+  if (name.endsWith(".d.ts")) copyFileSync(new URL(name, from), new URL(name, to));
+  if (!name.endsWith(".js")) continue;
+  const source = readFileSync(new URL(name, from), "utf8").replaceAll("import.meta.url", ownURL);
+  writeFileSync(new URL(name, to), ts.transpileModule(source, { compilerOptions }).outputText);
+}
