@@ -55,6 +55,8 @@ type Config struct {
 	Source string
 	// Logger gets the failures, which the program would not see otherwise; default slog.Default().
 	Logger *slog.Logger
+	// Around is the middleware around each Go handler, outermost first. It does not wrap processes.
+	Around []Middleware
 }
 
 // Manager handles the events of one durable subscription. Register its handlers, then call Run.

@@ -240,7 +240,7 @@ func (r *run) handle(ctx context.Context, d Delivery) Settlement {
 
 // call calls the handler and makes an error of a panic.
 func (r *run) call(ctx context.Context, d *Delivery) (_ Effects, err error) {
-	h := r.handlers[d.Type]
+	h := r.withMiddleware(r.handlers[d.Type])
 	if p := r.poolOf(d.Type); p != nil {
 		h = p.handle
 		if ctx.Value(placeKey{}) == nil { // await has found that it is a tunnel

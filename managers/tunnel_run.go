@@ -91,7 +91,7 @@ func (r *run) tunnelHandlerOf(d *Delivery) handler {
 		if !d.isTunnel() {
 			return Effects{}, otherwise
 		}
-		return Effects{}, r.attach(ctx, d, h)
+		return Effects{}, r.attach(ctx, d, r.tunnelWithMiddleware(h))
 	}
 }
 

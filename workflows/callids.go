@@ -57,8 +57,13 @@ var callKinds = [...]string{opStep: "step", opRequest: "request", opChild: "chil
 
 // identify gives a call its hash. chosen has any id, stream or subject that the code chose.
 func (m *machine) identify(o *op, input []byte, chosen ...string) {
-	m.unfinished.made = append(m.unfinished.made, o.seq)
 	digest, value := ids.CallDigest(callKinds[o.kind], o.name, input, chosen...)
+	m.identifyByDigest(o, digest, value)
+}
+
+// identifyByDigest takes the results of ids.CallDigest.
+func (m *machine) identifyByDigest(o *op, digest ids.Hash, value uint32) {
+	m.unfinished.made = append(m.unfinished.made, o.seq)
 	o.data = &callData{ids.NameSum(o.name), value, digest}
 	m.findShifted(o)
 	m.askInput(o)

@@ -82,7 +82,8 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 		err = invalid("what becomes of child %s: there is no policy %q", child.ID, with.OnClose)
 	}
 	if err == nil && !m.replay.recorded(KindChildStarted, o.seq) {
-		err = start.check()
+		err = m.inheritMemo(&start)
+		err = cmp.Or(err, start.check())
 	}
 	if err != nil {
 		o.resolve(nil, err)

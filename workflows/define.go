@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 	"github.com/edri-io/edri/internal/worker/foreign"
+	"github.com/edri-io/edri/managers"
 )
 
 // Function is one version of a workflow's code: a Go function from In to Out. Both are
@@ -36,6 +37,11 @@ type Options struct {
 	// ExpectedErrors names the types of errors that are outcomes of the business, such as a declined card. A run
 	// that fails with one is no unresolved failure, unless it leaves Unfinished work.
 	ExpectedErrors []string
+	// Inherit names the members of a run's memo that its children and spawned runs get too, such as a tenant.
+	// A member of their own memo wins.
+	Inherit []string
+	// Around is the middleware around each attempt of a step, outermost first.
+	Around []managers.Middleware
 }
 
 // Defined is a Function with any type parameters.

@@ -42,6 +42,9 @@ func (c *foreignCode) open(do *foreign.Command) *op {
 			ScheduleToClose: do.TotalMs.Duration(), Heartbeat: do.HeartbeatMs.Duration(),
 			Queue: queueOf(do.Queue), Key: do.Key, Priority: do.Priority, RecordInput: do.RecordInput,
 		})
+		if do.Digest != nil {
+			value = do.Digest
+		}
 		return step.Start(ctx, value).o
 	case "timer":
 		return After(ctx, do.Ms.Duration()).o
@@ -97,6 +100,7 @@ func (c *foreignCode) spawn(do *foreign.Command) *op {
 	options := StartOptions{
 		ID: do.ID, Reuse: ReusePolicy(do.Reuse), Conflict: ConflictPolicy(do.Conflict),
 		Delay: do.DelayMs.Duration(), Timeout: do.TimeoutMs.Duration(), Memo: optional(do.Memo), Priority: do.Priority,
+		PassSignal: do.PassSignal,
 	}
 	err := decodeOption("attributes", do.Attributes, (*lossless.Attributes)(&options.Attributes))
 	if s := do.With; s != nil && err == nil {

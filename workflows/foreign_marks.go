@@ -9,7 +9,7 @@ import (
 // isOptional reports whether a replay of foreign code need not ask for a mark. An older SDK knows none of a newer
 // SDK's changes. It may continue the run as long as its commands agree with the history.
 func (m *machine) isOptional(change string) bool {
-	return change == replayrules.ValuesMark || m.def.olderSDK && replayrules.IsSDKChange(change)
+	return change == replayrules.ValuesMark || change == replayrules.InputsMark || m.def.olderSDK && replayrules.IsSDKChange(change)
 }
 
 // skipOptionalMarks removes them from the records that foreign code must ask for, and returns their number.

@@ -27,6 +27,7 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	t := taskOf(ctx)
 	a := t.foreign
 	a.Name, a.EffectID, a.Input, a.Heartbeat = t.step.name, EffectID(ctx), input, t.before
+	a.Memo = t.memo
 	a.MaxAttempts = t.step.options.Retry.failsAfter(ErrorInvalid)
 	a.TraceParent, a.TraceState = t.trace.Parent, t.trace.State
 	if t.r.run.Rules >= replayrules.Lossless {

@@ -142,7 +142,7 @@ func TestGuideHasCodeThatIsCompiled(t *testing.T) {
 	var code string
 	for _, file := range []string{
 		"guide_test.go", "guide_run_test.go", "example_test.go", "send_test.go", "../client/workflows_guide_test.go",
-		"../examples/hello/main.go", "../examples/hello/main_test.go", "guide_versions_test.go",
+		"../examples/hello/main.go", "../examples/hello/main_test.go", "guide_versions_test.go", "guide_applications_test.go",
 	} {
 		code += read(t, file)
 	}

@@ -34,6 +34,8 @@ type StartOptions struct {
 	Priority int
 	// Cause is as in Start. By default, a spawned run has the call that spawns it as its cause.
 	Cause string
+	// PassSignal gives Signal to the next run if the existing run ends without reading it. See Start.PassSignal.
+	PassSignal bool
 }
 
 // RunOf is the handle of a run whose result is an Out.
@@ -75,6 +77,7 @@ func (d *definition) start(in any, with StartOptions) (Start, error) {
 	s := Start{
 		ID: with.ID, Type: d.name, Reuse: with.Reuse, Conflict: with.Conflict, Delay: with.Delay, Timeout: with.Timeout,
 		Attributes: with.Attributes, Correlation: with.Correlation, Signal: with.Signal, Priority: with.Priority, Cause: with.Cause,
+		PassSignal: with.PassSignal,
 	}
 	err := d.err
 	if err == nil {

@@ -111,6 +111,7 @@ func (o *op) resolve(result json.RawMessage, err error) {
 	o.m.arrivals.resolved = max(o.m.arrivals.resolved, o.phase)
 	delete(o.m.ops, o.seq)
 	o.m.leaveTurn(o)
+	o.freeInput()
 	if o.then != nil {
 		o.then()
 	}

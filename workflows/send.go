@@ -45,8 +45,8 @@ func (f *Function[In, Out]) Spawn(ctx Context, in In, options ...StartOptions) (
 }
 
 // SpawnNamed starts a run, exactly once, and waits until its start is committed. Unlike a child, the run is
-// independent: nothing that happens to either run reaches the other. It inherits only the correlation and the
-// priority. With ConflictUse and a Signal, a run that is under way gets the signal. An error is an *Error.
+// independent: nothing that happens to either run reaches the other. It inherits only the correlation, the
+// priority and Options.Inherit. With ConflictUse and a Signal, a run that is under way gets the signal. An error is an *Error.
 func SpawnNamed(ctx Context, workflow string, in any, options StartOptions) (RunID, error) {
 	number, err := awaitSent(ctx, sendStart(ctx, workflow, in, &options))
 	return RunID{ID: options.ID, Number: number}, err
@@ -64,10 +64,14 @@ func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op 
 		if err != nil {
 			return refusal(err)
 		}
+		if err := start.CheckPassSignal(); err != nil {
+			return refusal(err)
+		}
 		m.mustArrive("input of workflow "+workflow, in, lossless.OwnType)
 		if s := start.Signal; s != nil {
 			err = checkName("signal", s.Name)
 		}
+		err = cmp.Or(err, m.inheritMemo(&start))
 		return cmp.Or(err, start.check())
 	})
 }

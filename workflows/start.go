@@ -1,6 +1,10 @@
 package workflows
 
-import "time"
+import (
+	"time"
+
+	"github.com/edri-io/edri/event"
+)
 
 // Start is how a run begins.
 type Start struct {
@@ -28,6 +32,29 @@ type Start struct {
 	// workflow and input give their steps the same EffectID, if their IDs are equal up to the first slash.
 	// Empty: the run is new work. It needs feature level 5.
 	Cause string
+	// PassSignal executes this start again if an existing run gets Signal and ends without reading it. So the next run
+	// gets the signal. It needs ConflictUse, ReuseAlways, no Cause, and feature level 5.
+	PassSignal bool
+}
+
+// CheckPassSignal refuses PassSignal beside options that would lose the signal or its work. Clients call it.
+func (s Start) CheckPassSignal() error {
+	var why string
+	switch {
+	case !s.PassSignal:
+		return nil
+	case s.Signal == nil:
+		why = "the start has no signal"
+	case s.Conflict != ConflictUse:
+		why = `the conflict policy must be "use"`
+	case s.Reuse != "" && s.Reuse != ReuseAlways:
+		why = `the reuse policy must be "always", or the next run could not start`
+	case s.Cause != "":
+		why = "the start must have no cause, or the next run would repeat the effect ids of the last"
+	default:
+		return nil
+	}
+	return event.Errorf(event.CodeInvalid, "run %s cannot pass its signal on: %s", s.ID, why)
 }
 
 // Signal is a message to a run.

@@ -53,7 +53,8 @@ type stepSpec struct {
 // stepCall is the step of an op, with its input.
 type stepCall struct {
 	*stepSpec
-	input json.RawMessage
+	input  json.RawMessage
+	remote *remoteInput // set instead of input if an SDK keeps the input
 }
 
 // once says that the step runs at most once.
@@ -120,7 +121,7 @@ func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	if o.done {
 		return &Future[Out]{o}
 	}
-	input, err := m.encodeSent("input of step "+s.spec.name, in, lossless.ReaderOf[In]())
+	call, err := m.newStepCall(o, s.spec, in, lossless.ReaderOf[In]())
 	if s.spec.err != nil {
 		err = refusal(s.spec.err)
 	}
@@ -134,7 +135,7 @@ func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 		o.resolve(nil, err)
 		return &Future[Out]{o}
 	}
-	o.step = &stepCall{s.spec, input}
+	o.step = call
 	m.queueOrBegin(o)
 	return &Future[Out]{o}
 }

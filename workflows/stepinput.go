@@ -10,9 +10,12 @@ func (o *op) stepData(r *StepRecord) []byte {
 		return data
 	}
 	input := o.step.input
-	if len(data)+len(input) > maxPayload || !utf8.Valid(input) {
+	switch {
+	case o.step.remote != nil:
+		r.InputBytes = o.step.remote.Bytes
+	case len(data)+len(input) > maxPayload || !utf8.Valid(input):
 		r.InputBytes = len(input)
-	} else {
+	default:
 		r.Input = input
 		o.inputRecorded = true
 	}

@@ -50,6 +50,8 @@ type task struct {
 	attempt int
 	step    *stepCall
 	ids     effectIDs
+	memo    json.RawMessage
+	around  []managers.Middleware
 	asked   time.Time
 	before  json.RawMessage  // details of heartbeats of the attempts before; nil: none
 	after   time.Duration    // that it waits first
@@ -148,6 +150,7 @@ func (r *live) newTask(o *op) *task {
 	t := &task{r: r, seq: o.seq, attempt: o.attempt, step: o.step, ids: o.m.effectIDs(o), asked: o.asked, before: o.heartbeat, trace: r.traceNow()}
 	t.output.origin = r.outputOrigin(o.seq)
 	t.returned = make(chan struct{})
+	t.memo, t.around = o.m.begun.Memo, o.m.def.options.Around
 	t.ctx, t.cancel = context.WithCancelCause(r.h.base)
 	t.takeSuspicion(o)
 	return t
@@ -156,6 +159,10 @@ func (r *live) newTask(o *op) *task {
 func (r *live) start(t *task) {
 	r.tasks[t.seq] = t
 	r.h.wakes(r)
+	if t.step.remote != nil {
+		t.goHoldingInput()
+		return
+	}
 	r.h.tasks.Go(t.run)
 }
 
@@ -265,7 +272,7 @@ func (t *task) call(ctx context.Context) (out json.RawMessage, err error) {
 			t.report(out, err)
 		}
 	}()
-	out, err = t.step.call(ctx, t.step.input)
+	out, err = t.callWithMiddleware(ctx)
 	returned = true
 	if broken := nilerror.Check(err); broken != nil { // the step may have succeeded
 		return nil, refusedResult{invalid("%v", broken)}
@@ -366,31 +373,4 @@ func (t *task) leave() {
 	if t.r.tasks[t.seq] == t {
 		delete(t.r.tasks, t.seq)
 	}
-}
-
-// failure is the error of an attempt that failed; nil: it does not count, since the
-// worker did not let it finish.
-func (t *task) failure(err error) *Error {
-	var which timeoutError
-	switch cause := context.Cause(t.ctx); {
-	case errors.As(err, &which):
-		return t.timedOut(string(which))
-	case errors.Is(cause, errStepCanceled) && (errors.Is(err, errStepCanceled) || errors.Is(err, context.Canceled)):
-		return canceled("the step was canceled")
-	case cause != nil && !errors.Is(cause, errStepCanceled):
-		return nil
-	}
-	return toError(err)
-}
-
-func (t *task) timedOut(which string) *Error {
-	said := t.said()
-	if said == nil {
-		return timedOut(which, nil)
-	}
-	details := struct {
-		Timeout   string          `json:"timeout"`
-		Heartbeat json.RawMessage `json:"heartbeat"`
-	}{which, said}
-	return NewError(ErrorTimeout, which, details)
 }

@@ -44,7 +44,7 @@ func (m *machine) beginFirst(o *op) {
 		m.turns.waiting--
 	}
 	m.turns.begun++
-	m.identify(o, o.step.input)
+	m.identifyStep(o)
 	o.begun = true
 	o.attempt = 1
 	o.limit()

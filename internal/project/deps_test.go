@@ -78,8 +78,8 @@ var layers = map[string]string{
 
 	// What users' programs link.
 	".":              "SDK",
-	"managers":       "FORMATS schema internal/worker/foreign internal/worker/hosted",
-	"workflows":      "FORMATS managers internal/worker/foreign",
+	"managers":       "FORMATS schema internal/worker/foreign internal/worker/middleware internal/worker/hosted",
+	"workflows":      "FORMATS managers internal/worker/foreign internal/worker/middleware",
 	"workflows/wire": "FORMATS PROTO managers workflows",
 	"client":         "FORMATS PROTO SDK workflows/wire internal/worker/foreign internal/worker/hosted",
 	"traces":         "FORMATS",

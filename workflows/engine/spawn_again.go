@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
 )
 
@@ -27,6 +28,11 @@ func (w *work) keepSpawns(r *run, spawns []byte) {
 
 // spawn starts a run that is no child of r.
 func (w *work) spawn(r *run, seq uint64, o startOp) (*run, error) {
+	if w.tx.Feature() >= feature.SpawnsPassSignals {
+		if err := w.startAfterFailure(&o); err != nil {
+			return nil, err
+		}
+	}
 	other, _, refusal := w.start(o, origin{granted: w.tx.Granted(), sender: r, seq: seq})
 	taken := event.CodeOf(refusal) == event.CodeExists && other != nil && string(other.typ) == string(o.typ)
 	if !r.marked(markRetried) || refusal != nil && !taken {

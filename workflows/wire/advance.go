@@ -158,7 +158,7 @@ func sendMessage(c *workflows.Send) (*edriv1.RunRecord_Send, error) {
 	m := &edriv1.RunSend{Seq: c.Seq}
 	switch {
 	case c.Start != nil:
-		start, err := StartMessage(*c.Start)
+		start, err := startMessage(*c.Start)
 		if err != nil {
 			return nil, err
 		}

@@ -44,6 +44,8 @@ type Copy interface {
 	Keep(bytes int) bool
 	// Replaying waits for one of the worker's few places for replays of large histories.
 	Replaying() (done func())
+	// HoldInput has the SDK keep the input with a Digest.Ref, even after Drop. Any goroutine may call release, once.
+	HoldInput(ref uint64) (release func())
 	// Drop ends the copy. It may be called again.
 	Drop()
 }
@@ -75,6 +77,8 @@ type Attempt struct {
 	Name      string
 	EffectID  string
 	Input     json.RawMessage
+	Ref       uint64          // the Digest.Ref that stands for Input; 0: none
+	Memo      json.RawMessage // of the run
 	Heartbeat json.RawMessage // details of earlier attempts
 	// MaxAttempts is the number of attempts after which the call's retry policy fails a step with edri.invalid; 0: never.
 	MaxAttempts int

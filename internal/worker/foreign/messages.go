@@ -42,6 +42,7 @@ type Workflow struct {
 	KeyAttribute   string            `json:"keyAttribute"`
 	RecordInputs   bool              `json:"recordInputs"`
 	ExpectedErrors List[string]      `json:"expectedErrors"`
+	Inherit        List[string]      `json:"inherit"`
 	// ExactReplay says that the SDK sends Did.Undecoded, and reads after which timer a signal came.
 	ExactReplay bool `json:"exactReplay"`
 	// ReportsUnfinished says that the SDK sends Did.Unfinished.
@@ -146,12 +147,15 @@ type Command struct {
 	Retry       Retry `json:"retry"`
 	RecordInput bool  `json:"recordInput"`
 
+	Digest *Digest `json:"digest"`
+
 	Queue    *Queue `json:"queue"`
 	Key      string `json:"key"`
 	Priority int    `json:"priority"`
 
-	With *Signal `json:"with"`
-	AtMs Ms      `json:"atMs"`
+	With       *Signal `json:"with"`
+	PassSignal bool    `json:"passSignal"`
+	AtMs       Ms      `json:"atMs"`
 
 	Stream  string `json:"stream"`
 	Subject string `json:"subject"`
@@ -175,6 +179,15 @@ type Command struct {
 
 	Stack  string `json:"stack"`
 	Signal string `json:"signal"`
+}
+
+// Digest stands for a step's input that stays in the SDK. Hash and Sum are the results of ids.CallDigest.
+type Digest struct {
+	Hash  string `json:"hash"`
+	Sum   uint32 `json:"sum"`
+	Bytes int    `json:"bytes"`
+	// Ref is the SDK's number for the input.
+	Ref uint64 `json:"ref"`
 }
 
 // Retry is a workflows.Retry.

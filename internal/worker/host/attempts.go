@@ -212,6 +212,8 @@ type stepMessage struct {
 	TraceState  string `json:"tracestate,omitempty"`
 
 	Origin runoutput.Origin `json:"origin"`
+	Ref    uint64           `json:"ref,omitempty"`
+	Memo   json.RawMessage  `json:"memo,omitempty"`
 }
 
 // Attempt implements foreign.Run.
@@ -256,7 +258,11 @@ func (r *run) begin(ctx context.Context, a *foreign.Attempt) (id uint64, k *call
 		k = r.keepLocked(a, fmt.Sprintf("%s%d/%d/%d/%d/%s%d@%x/%s", keyPrefix(c.epoch), r.number, a.Seq, a.Number, r.workflow.Version, c.name, id, c.epoch[:], r.workflow.Type))
 	}
 	c.calls[id] = k
-	c.send("step", &stepMessage{id, k.key, a.Name, a.Number, a.EffectID, r.id, r.workflow.Type, a.Input, a.Heartbeat, attach, a.Rules, a.MaxAttempts, a.TraceParent, a.TraceState, a.Origin})
+	c.send("step", &stepMessage{
+		ID: id, Key: k.key, Name: a.Name, Attempt: a.Number, EffectID: a.EffectID, Run: r.id, Workflow: r.workflow.Type,
+		Input: a.Input, Ref: a.Ref, Memo: a.Memo, Heartbeat: a.Heartbeat, Attach: attach, Rules: a.Rules,
+		MaxAttempts: a.MaxAttempts, TraceParent: a.TraceParent, TraceState: a.TraceState, Origin: a.Origin,
+	})
 	return id, k
 }
 

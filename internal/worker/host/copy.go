@@ -123,6 +123,15 @@ func (k *codeCopy) Replaying() (done func()) {
 	}
 }
 
+// HoldInput implements foreign.Copy.
+func (k *codeCopy) HoldInput(ref uint64) (release func()) {
+	input := struct {
+		Ref uint64 `json:"ref"`
+	}{ref}
+	k.c.sendLater("hold", input)
+	return func() { k.c.sendLater("release", input) }
+}
+
 // Drop implements foreign.Copy.
 func (k *codeCopy) Drop() {
 	c := k.c

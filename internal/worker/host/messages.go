@@ -15,7 +15,7 @@ import (
 const protocol = 1
 
 // features names the options that a host of the first version of the protocol would ignore.
-var features = []string{"queues", "sends"}
+var features = []string{"queues", "sends", "digests", "memo", "passSignal"}
 
 // Limits of a hello.
 const (

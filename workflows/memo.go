@@ -1,0 +1,57 @@
+package workflows
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+
+	"github.com/edri-io/edri/internal/worker/middleware"
+	"github.com/edri-io/edri/managers"
+)
+
+// Memo returns the memo of a step's run, or nil if the run has none. The caller must not change it.
+func Memo(ctx context.Context) json.RawMessage { return taskOf(ctx).memo }
+
+// callWithMiddleware calls the step's function inside Options.Around.
+func (t *task) callWithMiddleware(ctx context.Context) (json.RawMessage, error) {
+	if len(t.around) == 0 {
+		return t.step.call(ctx, t.step.input)
+	}
+	work := managers.Work{Name: t.step.name, Run: t.r.run.ID, Memo: t.memo}
+	return middleware.Call(ctx, t.around, work, func(ctx context.Context) (json.RawMessage, error) {
+		return t.step.call(ctx, t.step.input)
+	})
+}
+
+// inheritMemo adds the members that Options.Inherit names to the memo of a child or a spawned run.
+func (m *machine) inheritMemo(start *Start) error {
+	members := membersOf(m.begun.Memo, m.def.options.Inherit)
+	if len(members) == 0 {
+		return nil
+	}
+	var own map[string]json.RawMessage
+	if len(start.Memo) > 0 && json.Unmarshal(start.Memo, &own) != nil {
+		return invalid("memo of workflow %s: must be an object, because it inherits members of this run's memo", start.Type)
+	}
+	maps.Copy(members, own)
+	start.Memo = mustMarshal(members)
+	return nil
+}
+
+// membersOf returns the named members of a memo. A memo that is no object has none.
+func membersOf(memo []byte, names []string) map[string]json.RawMessage {
+	if len(names) == 0 {
+		return nil
+	}
+	var all map[string]json.RawMessage
+	if json.Unmarshal(memo, &all) != nil {
+		return nil
+	}
+	members := map[string]json.RawMessage{}
+	for _, name := range names {
+		if value, ok := all[name]; ok {
+			members[name] = value
+		}
+	}
+	return members
+}

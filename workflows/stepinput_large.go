@@ -1,0 +1,110 @@
+package workflows
+
+import (
+	"encoding/json"
+	"math"
+
+	"github.com/edri-io/edri/internal/base/lossless"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/worker/foreign"
+)
+
+// A step's input stays in the worker, and a replay makes it again. So it may be larger than an event.
+
+const (
+	maxStepInput = 64 << 20
+	// largeInput is the size above which a step frees its input as soon as it ends.
+	largeInput = 4 << 10
+)
+
+// remoteInput stands for an input that an SDK keeps.
+type remoteInput struct {
+	foreign.Digest
+	hash ids.Hash
+	copy foreign.Copy
+}
+
+// newStepCall encodes a step's input. For foreign code, in may be a *foreign.Digest.
+func (m *machine) newStepCall(o *op, spec *stepSpec, in any, reader lossless.Reader) (*stepCall, error) {
+	what := "input of step " + spec.name
+	if digest, ok := in.(*foreign.Digest); ok {
+		remote, err := m.code.remoteInput(what, digest)
+		return &stepCall{stepSpec: spec, remote: remote}, err
+	}
+	input, err := m.encodeInput(o, what, in, reader)
+	return &stepCall{stepSpec: spec, input: input}, err
+}
+
+func (m *machine) encodeInput(o *op, what string, in any, reader lossless.Reader) (json.RawMessage, error) {
+	if m.code != nil {
+		return m.encodeSent(what, in, reader)
+	}
+	m.co.leaveIfAbandoned()
+	input, err := encodeWithin(what, in, math.MaxInt)
+	m.co.leaveIfAbandoned()
+	m.takeInputsMark()
+	switch {
+	case err != nil:
+		return nil, err
+	case len(input) > maxPayload && !m.hasBegunBefore(o) && !m.adopts(replayrules.InputsMark):
+		return nil, tooLarge(what, len(input), maxPayload)
+	case len(input) > maxStepInput:
+		return nil, tooLarge(what, len(input), maxStepInput)
+	}
+	m.mustArrive(what, in, reader)
+	return input, nil
+}
+
+// takeInputsMark replays the mark even if new code has made the input smaller.
+func (m *machine) takeInputsMark() {
+	next := m.replay.expected
+	if len(next) > 0 && next[0].kind == KindVersionMarked && identityOf(next[0].data).Change == replayrules.InputsMark {
+		m.adopts(replayrules.InputsMark)
+	}
+}
+
+// hasBegunBefore reports whether the history records a step. It needs no mark if new code has made its input larger.
+func (m *machine) hasBegunBefore(o *op) bool {
+	id := m.ids.bySeq[o.seq]
+	return id.at != 0 && id.name == ids.NameSum(o.name)
+}
+
+// remoteInput panics at an invalid digest, which is a bug of the SDK.
+func (c *foreignCode) remoteInput(what string, d *foreign.Digest) (*remoteInput, error) {
+	if d.Bytes > maxStepInput {
+		return nil, tooLarge(what, d.Bytes, maxStepInput)
+	}
+	hash, ok := ids.Parse(d.Hash)
+	if !ok || d.Sum == 0 || d.Ref == 0 || d.Bytes <= 0 {
+		panic("a digest needs a hash of 32 hexadecimal digits, and sum, bytes and ref above 0")
+	}
+	return &remoteInput{*d, hash, c.copy}, nil
+}
+
+// identifyStep gives a step the same hash, whether the worker has its input or only the digest.
+func (m *machine) identifyStep(o *op) {
+	if remote := o.step.remote; remote != nil {
+		m.identifyByDigest(o, remote.hash, remote.Sum)
+		return
+	}
+	m.identify(o, o.step.input)
+}
+
+// freeInput is called at the end of an op. Otherwise a replay would keep the inputs of all steps until it ends.
+func (o *op) freeInput() {
+	if o.step != nil && len(o.step.input) > largeInput {
+		o.step = &stepCall{stepSpec: o.step.stepSpec}
+	}
+}
+
+// goHoldingInput starts a task whose input an SDK keeps. The copy may be dropped while the task waits for a slot.
+func (t *task) goHoldingInput() {
+	remote := t.step.remote
+	t.foreign.Ref = remote.Ref
+	release := remote.copy.HoldInput(remote.Ref)
+	t.r.h.tasks.Go(func() {
+		defer release()
+		t.run()
+	})
+}
