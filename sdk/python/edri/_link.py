@@ -137,12 +137,12 @@ class Link:
         """Returns after the host's last goodbye. Raises OSError if the connection is lost."""
         self._socket, outbox = connection, Outbox(partial(self._offer, connection))
         connection.set_timeout(_SILENCE_SECONDS)
+        hello = dict(self._hello)
+        for part in self._parts:
+            hello.update(part.hello())
+        outbox.send("hello", hello)  # before the writer starts, since the host refuses a ping that comes first
         writer = start_thread("writer", lambda: self._write(connection, outbox), pausable=False)
         try:
-            hello = dict(self._hello)
-            for part in self._parts:
-                hello.update(part.hello())
-            outbox.send("hello", hello)
             self._wire.outbox = outbox
             if self._stopping:
                 outbox.send("bye", {})
