@@ -76,7 +76,13 @@ func TestPythonWorkflowCodeActsAlikeOnEachVersion(t *testing.T) {
 func TestPythonWorkflowsOnVirtualTime(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	runFlowTests(t, "python3", pythonEnv(t), "test_testing", "test_raised", "test_mistakes", "test_unfinished", "test_batches")
+	runFlowTests(t, "python3", pythonEnv(t), "test_testing", "test_raised", "test_mistakes", "test_unfinished")
+}
+
+func TestPythonHasBatchesLargeInputsMiddlewareAndOutput(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	runFlowTests(t, "python3", pythonEnv(t), "test_batches", "test_inputs", "test_middleware", "test_output")
 }
 
 func TestPythonOptionsTakeOrRefuseEachType(t *testing.T) {

@@ -22,8 +22,8 @@ _decoder = json.JSONDecoder(parse_int=str.encode, parse_float=str.encode, object
 
 def size_at_host(text: str) -> int:
     """Returns the bytes that count for the limits. The host escapes some characters before it measures JSON."""
-    growth = sum(text.count(raw) * (len(escaped) - len(raw.encode())) for raw, escaped in _HOST_ESCAPES.items())
-    return len(text.encode()) + growth
+    growth = sum(text.count(raw) * (len(escaped) - len(raw.encode())) for raw, escaped in _HOST_ESCAPES.items() if raw in text)
+    return (len(text) if text.isascii() else len(text.encode())) + growth
 
 
 def input_digest(step: str, text: str) -> Message:

@@ -5,6 +5,7 @@ import os
 import sys
 import time
 
+import conformance_applications
 import conformance_cleanup
 import conformance_errors
 import conformance_replays
@@ -13,7 +14,7 @@ import conformance_values
 import edri
 from edri import Failure, RetryPolicy, flow
 
-app = edri.App()
+app = edri.App(inherit=["tenant"])
 PLAIN = "--plain" in sys.argv
 MINUTE, HOUR = 60, 3600
 
@@ -439,6 +440,7 @@ async def _(_):
 conformance_timeouts.declare(app, begin, note, echo, record)
 conformance_values.declare(app, workflow, begin, note, record)
 conformance_errors.declare(app, workflow, begin, slow, echo, add)
+conformance_applications.declare(app, workflow, begin, record)
 conformance_replays.declare(workflow, record)
 
 if __name__ == "__main__":
