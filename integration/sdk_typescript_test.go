@@ -103,6 +103,8 @@ func (sdk typeScriptSDK) runsOnVirtualTime(t *testing.T) {
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/unfinished.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/lines.js")
 	sdk.run(t, "node", "--test-reporter=spec", "dist/test/answers.js")
+	sdk.run(t, "node", "--test-reporter=spec", "dist/test/applications.js")
+	sdk.run(t, "node", "test/digests.mjs", filepath.Join(pythonSDK(t), "../conformance/digests.json"))
 }
 
 func (sdk typeScriptSDK) conforms(t *testing.T) {

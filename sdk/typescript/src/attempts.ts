@@ -5,8 +5,10 @@ import type { Client } from "./client.js";
 import { describe, Failure } from "./errors.js";
 import { canceled, encodeFailure, encodeValue } from "./failures.js";
 import { placeOf } from "./guards.js";
-import { toJSON } from "./json.js";
+import { fromJSON, toJSON } from "./json.js";
 import { type Link, maxLineBytes } from "./link.js";
+import { callInside, type Middleware } from "./middleware.js";
+import { OutputWriter } from "./output-writer.js";
 import { stackOf } from "./stacks.js";
 import { asFailure } from "./thrown.js";
 import { executing } from "./traces.js";
@@ -18,6 +20,8 @@ import { Writes } from "./writes.js";
 
 // A step may call heartbeat for each row. Only the last of this time is sent.
 const beatMs = 20;
+
+class MissingInput extends Failure {}
 
 /** An attempt as the SDK keeps it. */
 class Kept {
@@ -54,6 +58,7 @@ export class Attempts {
     private readonly link: Link,
     private readonly client: Client,
     private readonly warn: (message: string, error: unknown) => void,
+    private readonly around: readonly Middleware[] = [],
   ) {
     for (const step of steps) {
       if ((this.#steps.get(step.name) ?? step) !== step) throw new TypeError(`two steps have the name ${step.name}`);
@@ -105,15 +110,18 @@ export class Attempts {
   }
 
   async #run(kept: Kept, message: Message): Promise<void> {
-    const { name, input, attempt: number, effectId, run: runId, workflow, heartbeat: details } = message;
+    const { name, memo, attempt: number, effectId, run: runId, workflow, heartbeat: details } = message;
     const writes = new Writes();
     let mayHaveEffects = false;
     let hasReturned = false;
+    let output: OutputWriter | undefined;
+    let takesOutput = true;
     const attempt: Attempt = {
       number,
       runId,
       workflow,
       details,
+      memo,
       client: this.client,
       get effectId() {
         mayHaveEffects = true;
@@ -127,6 +135,11 @@ export class Attempts {
         writes.add(effects);
         mayHaveEffects = true;
       },
+      output: (item: unknown) => {
+        if (!takesOutput) return this.#warnOfLateCommit(name, runId);
+        output ??= new OutputWriter(this.client, message);
+        output.add(item);
+      },
       heartbeat: (details?: unknown) => {
         kept.beat = details === undefined ? (kept.beat ?? "") : `,"details":${encodeDetails(details)}`;
         if (performance.now() - kept.beatAt >= beatMs) this.#beat(kept);
@@ -134,16 +147,17 @@ export class Attempts {
       },
     };
     try {
-      const step = this.#steps.get(name);
-      if (!step)
-        throw new Failure("edri.not_found", `the worker has no step ${name}: list it in the option steps of work`);
-      const value = await executing(message, () => step.run(input as never, attempt));
+      const value = await this.#call(message, attempt);
+      takesOutput = false;
+      if (output) writes.add([await output.finish()]);
       const effects = await writes.fields();
       hasReturned = true;
       const refused = message.rules && refusal(value, `result of step ${name}`, this.warn);
       if (refused) throw new Failure("edri.invalid", refused, { final: true });
       kept.result = succeeded(value, effects);
     } catch (thrown) {
+      takesOutput = false;
+      output?.discard();
       try {
         this.#fail(kept, message, thrown, hasReturned && mayHaveEffects);
       } catch {
@@ -154,6 +168,20 @@ export class Attempts {
     kept.ended = performance.now();
     if (kept.beatTimer !== undefined) this.#beat(kept);
     this.#report(kept);
+  }
+
+  /** Calls a step's function inside its span and the middleware. */
+  #call(message: Message, attempt: Attempt): unknown {
+    const { name, run, memo, ref } = message;
+    const step = this.#steps.get(name);
+    if (!step) throw new Failure("edri.not_found", `the worker has no step ${name}: list it in the option steps of work`);
+    const json = ref && this.link.inputs.get(ref);
+    if (ref && !json) throw new MissingInput("edri.not_found", `the worker has lost the input of step ${name}`, { final: true });
+    const input: unknown = ref ? fromJSON(json) : message.input;
+    const work = { name, run, memo };
+    if (!this.link.features.has("memo")) [work, attempt].forEach(refuseMemo);
+    const call = () => step.run(input as never, attempt);
+    return executing(message, this.around.length > 0 ? () => callInside(this.around, work, call) : call);
   }
 
   /** Sets the result of a failed attempt. hasWorked says that its function has returned, and may have had effects. */
@@ -170,7 +198,7 @@ export class Attempts {
     // The code would not compensate a step that has failed, and expects no failure of a step with unlimited attempts.
     const isRefused = error instanceof Failure && error.type === "edri.invalid";
     const maxAttempts = message.maxAttempts ?? options?.retry?.attempts; // an older host sends no limit
-    if ((isRefused && hasWorked) || (cannotPass && !maxAttempts)) kept.result += ',"pause":true';
+    if ((isRefused && hasWorked) || (cannotPass && !maxAttempts) || error instanceof MissingInput) kept.result += ',"pause":true';
     if (!expected) this.warn(`edri: step ${name} of run ${runId}: attempt ${number} failed`, error);
   }
 
@@ -196,6 +224,14 @@ export class Attempts {
     this.#byId.delete(kept.id);
     kept.id = undefined;
   }
+}
+
+/** An older host sends no memo. Reading it then throws, because undefined would look like a run without a memo. */
+function refuseMemo(owner: object): void {
+  const get = () => {
+    throw new Error("the memo of a step needs a newer node: upgrade edri");
+  };
+  Object.defineProperty(owner, "memo", { get, enumerable: false });
 }
 
 function members(message: Message): string {

@@ -1,6 +1,7 @@
 // Turns the calls of a workflow's code into commands. context.ts describes each call.
 
 import type {
+  BatchOptions,
   Cancelable,
   Checking,
   ChildOptions,
@@ -11,14 +12,16 @@ import type {
   SpawnOptions,
   WaitOptions,
 } from "./context.js";
-import { accept, badSignals, type Copy, Scope } from "./copy.js";
+import { accept, type Copy, Scope } from "./copy.js";
 import { type Defined, type Named, nameOf, parse, type Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
-import { describe, Failure } from "./errors.js";
+import { Failure } from "./errors.js";
 import { canceled, encodeValue, failureOf, timedOut } from "./failures.js";
 import { unguarded } from "./guards.js";
 import { fromJSON } from "./json.js";
+import { encodePassSignal } from "./pass-signal.js";
 import { decode } from "./reader.js";
+import { BatchWaiter, undecodedSignal } from "./signals.js";
 import { checkMethods, ofContext } from "./signatures.js";
 import type { NewEvent, Recorded } from "./types.js";
 import { takesAsIs } from "./unchanged.js";
@@ -98,9 +101,11 @@ export class Calls implements Record<keyof Context, unknown> {
   spawn(workflow: { name: string } | string, value?: unknown, options: SpawnOptions = {}) {
     this.#checkInput(workflow, value);
     this.#copy.mustArrive(options.firstSignal?.input, `input of signal ${options.firstSignal?.name}`);
+    const passSignal = encodePassSignal({ ...options, signal: options.firstSignal });
+    if (passSignal && !this.#copy.host.features.has("passSignal")) throw this.#copy.forbid("passSignal needs a newer node: upgrade edri");
     const read = (run: unknown) => ({ id: (run as Message).id, number: Number((run as Message).number) });
     return this.#waits.operation(
-      { op: "spawn", ...encodeStart(workflow, value, options), with: options.firstSignal },
+      { op: "spawn", ...encodeStart(workflow, value, options), with: options.firstSignal, passSignal },
       {},
       read,
     );
@@ -140,13 +145,20 @@ export class Calls implements Record<keyof Context, unknown> {
       try {
         return await parse(schema, input, `signal ${name}`);
       } catch (why) {
-        badSignals.set(error, name);
-        const message = why instanceof Error ? why.message : describe(why);
-        this.#copy.reportUndecoded(message);
-        throw Object.assign(error, { message });
+        throw undecodedSignal(this.#copy, name, error, why);
       }
     };
     return this.#waits.receive([name], options, ({ input }) => (wrong ? check(input, wrong) : input));
+  }
+
+  receiveBatch(name: string, options: BatchOptions & Checking<unknown> = {}) {
+    if ((options.max ?? 1) < 1) throw new TypeError(`max in options of receiveBatch is ${options.max}: pass 1 or more`);
+    return this.#waits.wait(options.signal, undefined, "", (settle) => {
+      const waiter = new BatchWaiter(this.#copy, this.#waits, name, options, settle);
+      this.#copy.reads("peek");
+      if (!waiter.wake()) this.#copy.waiters.add(waiter);
+      return () => waiter.stop();
+    });
   }
 
   receiveAny(names: readonly string[], options: WaitOptions = {}) {

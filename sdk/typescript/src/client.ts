@@ -9,6 +9,8 @@ import { uniqueId } from "./guards.js";
 import { register } from "./hosts.js";
 import { commitOnce } from "./once.js";
 import * as rules from "./options.js";
+import { type OutputOptions, type OutputPart, OutputReader } from "./output.js";
+import { encodePassSignal } from "./pass-signal.js";
 import { decodeQueue, encodeSet, type KeyLimits, type Limits, type QueueState } from "./queues.js";
 import { readBatches, readEvents } from "./reader.js";
 import { type RepairPreview, Repairs, type ResetOptions, type RetryOptions } from "./repairs.js";
@@ -311,6 +313,7 @@ export class Client {
   start<Out>(workflow: runs.Startable<void, Out>): Promise<Run<Out>>;
   start(workflow: string, input?: unknown, options?: StartOptions): Promise<Run>;
   async start(workflow: string | runs.Startable<never, unknown>, input?: unknown, options: StartOptions = {}) {
+    encodePassSignal(options); // before the start gets a default id
     const op = { ...options, op: "start" as const, workflow, input, id: wire.runId(options) };
     if (typeof workflow !== "string" && workflow.options.input)
       await definitions.check(workflow.options.input, input, workflow.name);
@@ -358,6 +361,11 @@ export class Client {
     { signal }: { signal?: AbortSignal } = {},
   ): Promise<Arrived<T>> {
     return runs.wait(this.#transport, run, signal);
+  }
+
+  /** Yields the output of a run's steps as they write it. It ends when the run ends, even if the run fails. */
+  output<T = unknown>(run: Run | string, options: OutputOptions = {}): AsyncGenerator<OutputPart<T>, void> {
+    return new OutputReader<T>(this.#transport, options).read(run);
   }
 
   /** Returns a run as it stands, or undefined if it is unknown. */

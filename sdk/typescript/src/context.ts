@@ -34,6 +34,16 @@ export interface WaitOptions extends Cancelable {
   timeout?: Duration;
 }
 
+/** When a batch of signals is complete. Without `quiet` and `within`, it has the signals that have already come. */
+export interface BatchOptions extends Cancelable {
+  /** The batch is complete with this many signals. Default: 1,000. */
+  max?: number;
+  /** The batch is complete when no signal has come for this time. */
+  quiet?: Duration;
+  /** The batch is complete this long after the call has seen its first signal. */
+  within?: Duration;
+}
+
 export interface ChildOptions
   extends Cancelable, Pick<StartOptions, "id" | "reuse" | "attributes" | "memo" | "priority"> {
   /** If a run with this id is open, "fail" (the default) fails the child, and "terminate" replaces the open run. */
@@ -47,7 +57,7 @@ export interface ChildOptions
 }
 
 export interface SpawnOptions
-  extends Omit<ChildOptions, "signal" | "onClose" | "conflict">, Pick<StartOptions, "conflict"> {
+  extends Omit<ChildOptions, "signal" | "onClose" | "conflict">, Pick<StartOptions, "conflict" | "passSignal"> {
   /** The `name` and `input` of a signal that the run gets first, even if the run is already open. */
   firstSignal?: { name: string; input?: unknown };
 }
@@ -121,6 +131,12 @@ export interface Context {
   /** Returns the input of the oldest signal with this name. If it does not fit `schema`, it throws TypeError. */
   receive<T = unknown>(name: string, options?: WaitOptions & { schema?: undefined }): Promise<Arrived<T>>;
   receive<T = unknown>(name: string, options?: WaitOptions & Checking<T>): Promise<T>;
+  /**
+   * Waits for at least one signal with this name, and returns the inputs of a batch, the oldest first.
+   * The batch ends before a signal that does not fit `schema`. If that signal is the first, the call throws TypeError.
+   */
+  receiveBatch<T = unknown>(name: string, options?: BatchOptions & { schema?: undefined }): Promise<Arrived<T>[]>;
+  receiveBatch<T = unknown>(name: string, options?: BatchOptions & Checking<T>): Promise<T[]>;
   /** Returns the oldest signal that has one of the names. */
   receiveAny<Name extends string>(
     names: readonly Name[],

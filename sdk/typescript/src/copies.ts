@@ -31,7 +31,7 @@ export class Copies {
     const program = start && this.#programs.get(`${start.workflow}/${start.version}`);
     if (program) {
       const send = (line: string) => this.#copies.get(id) === copy && this.link.send(line);
-      const copy: Copy = new Copy(id, start, program, send, this.warn);
+      const copy: Copy = new Copy(id, start, program, send, this.warn, this.link);
       this.#copies.set(id, copy);
     }
     this.#schedule(id, (copy) => copy.play(turn));
@@ -43,6 +43,7 @@ export class Copies {
 
   /** The promises of a dropped copy never settle, so none of its code runs again. */
   drop(id: number): void {
+    this.#copies.get(id)?.inputs.releaseAll();
     this.#copies.delete(id);
   }
 

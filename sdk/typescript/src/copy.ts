@@ -6,9 +6,11 @@
 import { Branches } from "./branches.js";
 import { parse } from "./definitions.js";
 import { describe, Failure } from "./errors.js";
-import { canceled, encodeFailure, encodeValue, failureOf, shorten } from "./failures.js";
+import { canceled, checkLength, encodeFailure, encodeValue, failureOf, shorten } from "./failures.js";
 import { type Guarded, isPlaying, placeOf } from "./guards.js";
+import { CopyInputs } from "./inputs.js";
 import { fromJSON, toJSON } from "./json.js";
+import type { Link } from "./link.js";
 import { GlobalRandom, Random } from "./random.js";
 import type { Judge } from "./rules.js";
 import { checkSent, refusal } from "./unchanged.js";
@@ -39,6 +41,7 @@ export interface Program {
   place: string;
   /** The workflow has a schema for its input. */
   parsesInput: boolean;
+  recordsInputs: boolean;
   /** Returns the command that ends the code. */
   run(copy: Copy): Promise<Message>;
 }
@@ -61,6 +64,7 @@ export const badSignals = new WeakMap<object, string>();
 export class Copy implements Guarded {
   readonly root = new Scope();
   readonly branches = new Branches(this);
+  readonly inputs = new CopyInputs(this);
   readonly mailbox: { name: string; input?: unknown }[] = [];
   readonly waiters = new Set<Waiter>();
   readonly operations = new Map<number, (news: Message) => void>();
@@ -101,6 +105,7 @@ export class Copy implements Guarded {
     readonly program: Program,
     private readonly send: (line: string) => void,
     private readonly warn: (message: string, error: unknown) => void,
+    readonly host: Pick<Link, "features" | "inputs">,
   ) {
     this.random = new Random(BigInt(start.seed ?? 0));
     this.#globalRandom = new GlobalRandom(this.random);
@@ -113,6 +118,7 @@ export class Copy implements Guarded {
     if (this.#said.size > 0) this.#said.clear();
     const signals: Message[] = turn.signals ?? [];
     let delivered = this.#deliver(signals, 0, undefined);
+    if (turn.marks) this.inputs.readMarks(turn.marks);
     if (this.#ended || this.#last) return;
     if (turn.start) {
       const finish = (command: Message) => this.#finish(command);
@@ -289,6 +295,7 @@ export class Copy implements Guarded {
   }
 
   #endOperation(news: Message): void {
+    this.inputs.release(news.seq);
     const end = this.operations.get(news.seq);
     if (!end) return;
     this.#globalRandom.reseed(news.seq, "end");
@@ -316,7 +323,9 @@ export class Copy implements Guarded {
   }
 
   #encode(command: Message, trace = this.start.trace): string {
-    return encodeValue(trace ? { ...command, at: placeOf(new Error()) } : command);
+    if (trace) command = { ...command, at: placeOf(new Error()) };
+    const text = toJSON(command);
+    return checkLength(command.op === "step" ? this.inputs.shrink(this.#seq + 1, command, text) : text);
   }
 
   /** Delivers the next signals if they came after this timer, or after none. Returns the index of the rest. */

@@ -8,6 +8,7 @@ import { Problem, Reject, Retry } from "./errors.js";
 import type { Asked, Subscriber } from "./handler.js";
 import { toJSON } from "./json.js";
 import { checkLine, type Link } from "./link.js";
+import { type Middleware, wrapHandler } from "./middleware.js";
 import * as rules from "./options.js";
 import { decode } from "./reader.js";
 import { checked, optional } from "./rules.js";
@@ -33,6 +34,7 @@ export class Deliveries {
     subscribers: readonly Subscriber[],
     private readonly link: Link,
     private readonly warn: (message: string, error: unknown) => void,
+    private readonly around: readonly Middleware[] = [],
   ) {
     for (const subscriber of subscribers) {
       if (this.#subscribers.has(subscriber.name)) throw new TypeError(`two handlers have the name ${subscriber.name}`);
@@ -69,7 +71,7 @@ export class Deliveries {
     if (progress) onProgress.set(delivery.signal, () => send(toJSON({ progress: { id } })));
     if (tunnel) running.tunnel = new HandlerTunnel(id, delivery, tunnel, send);
     try {
-      const handler = handlerOf(this.#subscribers.get(subscription), running.tunnel);
+      const handler = wrapHandler(this.around, subscription, handlerOf(this.#subscribers.get(subscription), running.tunnel));
       if (running.tunnel) {
         const writes = new Writes();
         writes.add(((await handler(delivery)) ?? []) as Write[]);

@@ -5,6 +5,7 @@ import { describe, Problem, Reject, Retry } from "./errors.js";
 import { Ids, type Keys } from "./ids.js";
 import { toJSON } from "./json.js";
 import * as rules from "./options.js";
+import { encodePassSignal } from "./pass-signal.js";
 import { checked } from "./rules.js";
 import { processing } from "./traces.js";
 import type { Attributes, Delivery, Effect, Handler, NewEvent, Recorded, Reply } from "./types.js";
@@ -84,7 +85,7 @@ export class Effects {
   encode(effect: Effect, index: number): Message {
     if (effect.op === "respond") return this.respond(effect);
     if (effect.op === "start") {
-      const { id, cause } = this.ids.ofStart(effect.id, index);
+      const { id, cause } = this.ids.ofStart(effect.id, index, encodePassSignal(effect));
       const { startRun } = encodeOp({ ...effect, id }, this.source);
       return { startRun: { ...startRun, cause: startRun.cause || cause } };
     }

@@ -49,7 +49,11 @@ export function shorten(text: string): string {
 
 /** Returns JSON that fits a line. */
 export function encodeValue(value: unknown): string {
-  const text = toJSON(value);
+  return checkLength(toJSON(value));
+}
+
+/** Throws unless the JSON fits a line. */
+export function checkLength(text: string): string {
   if (text.length <= maxLength) return text;
   throw new Failure("edri.too_large", `the value has ${text.length} characters, and the limit is 1 MiB`, {
     final: true,

@@ -19,9 +19,11 @@ export class Ids {
   }
 
   /** Returns the id of a start, and its cause if the cluster takes one. */
-  ofStart(chosenId: string | undefined, index: number): { id: string; cause?: string } {
+  ofStart(chosenId: string | undefined, index: number, passesSignal = false): { id: string; cause?: string } {
     const { generation } = this.keys;
     if (!generation) return { id: chosenId || `effect/${this.effectKey}/${index}` };
+    // Two such starts with one id can make two runs, whose effect ids must differ.
+    if (chosenId && passesSignal) return { id: chosenId, cause: `${this.effectKey}/${index}` };
     if (chosenId) return { id: chosenId, cause: `${this.effectKey}/id/${chosenId}` };
     return { id: `effect/${generation}/${this.position}/${index}`, cause: `${this.effectKey}/${index}` };
   }

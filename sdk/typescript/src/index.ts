@@ -12,6 +12,8 @@ export type { Arrived, Json } from "./arrived.js";
 export type * from "./types.js";
 export { type Asked, type Conversation, handler, type HandlerOptions, type Subscriber } from "./handler.js";
 export { type KeyLimits, type Limits, type Queue, queue, type QueueState } from "./queues.js";
+export type { Middleware, Work } from "./middleware.js";
+export type { OutputOptions, OutputPart } from "./output.js";
 export type { RepairPreview, ResetOptions, RetryOptions } from "./repairs.js";
 export { TimeoutError } from "./thrown.js";
 export type { Upload } from "./uploads.js";

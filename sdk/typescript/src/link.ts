@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { describe, EdriError, NoToken } from "./errors.js";
 import type { Settings } from "./hosts.js";
+import { InputStore } from "./inputs.js";
 import { isInterrupted } from "./interrupts.js";
 import { fromJSON } from "./json.js";
 import { watchNode } from "./node-monitor.js";
@@ -44,6 +45,9 @@ interface Ending extends Closed {
 }
 
 export class Link {
+  /** The features that the host has named in its hello. */
+  features: ReadonlySet<string> = new Set();
+  readonly inputs = new InputStore();
   readonly #shared = new Int32Array(new SharedArrayBuffer(12));
   readonly #stopping = new AbortController();
   #thread?: Worker;
@@ -231,7 +235,10 @@ export class Link {
       const decoded = fromJSON(line) as Message;
       const kind = Object.keys(decoded)[0] ?? "";
       const message = decoded[kind];
-      if (kind === "hello") ending.worked = true;
+      if (kind === "hello") {
+        ending.worked = true;
+        this.features = new Set(message.features);
+      }
       if (kind !== "bye") worker.receive(kind, message, line);
       else {
         ending.bye = message;

@@ -39,7 +39,7 @@ declare module "node:https" {
 
 declare module "node:buffer" {
   export interface Buffer extends Uint8Array<ArrayBuffer> {
-    toString(encoding?: "base64" | "utf8", start?: number, end?: number): string;
+    toString(encoding?: "base64" | "utf8" | "latin1", start?: number, end?: number): string;
     subarray(start?: number, end?: number): Buffer;
     readUInt16BE(offset: number): number;
     readUInt32BE(offset: number): number;
@@ -113,8 +113,8 @@ declare module "node:crypto" {
   const all: object;
   export default all;
   interface Hash {
-    update(data: string | Uint8Array): Hash;
-    digest(encoding: "base64" | "hex"): string;
+    update(data: string | Uint8Array, encoding?: "latin1"): Hash;
+    digest(encoding: "base64" | "hex" | "latin1"): string;
   }
   export function createHash(name: string): Hash;
   export function randomBytes(size: number): import("node:buffer").Buffer;

@@ -110,6 +110,7 @@ export const start: Fields<types.StartOptions> = {
   cause: nullable(is.text),
   priority: nullable(digits),
   signal: firstSignal,
+  passSignal: flag,
 };
 
 type Kinds<T extends { op: string }> = { [Kind in T["op"]]: Omit<Fields<T & { op: Kind }>, "op"> };
@@ -296,4 +297,6 @@ export const worker: Fields<WorkOptions> = {
   grace: duration,
   signal,
   onReady: callback,
+  around: optional(listOf(is.callback)),
+  inherit: texts,
 };

@@ -53,6 +53,7 @@ async function serve(transport: Transport, peer: Peer, signal: AbortSignal, onHe
   try {
     const path = new URL(url + "/edri.v1.Tunnels/Connect").pathname;
     const stream = session.request({ ":method": "POST", ":path": path, "content-type": streamType, ...headers });
+    stream.on("error", () => {}); // the loop below gets errors, but Bun emits another when the session is destroyed
     stream.on("response", (response) => {
       const status = Number(response[":status"]);
       if (status === 200) return;

@@ -26,7 +26,7 @@ export function programOf({ code, options, place }: Workflow): Program {
       return { op: "fail", error: await compensate(copy, encodeFailure(failure)) };
     }
   };
-  return { place, run, parsesInput: !!options.input };
+  return { place, run, parsesInput: !!options.input, recordsInputs: !!options.recordInputs };
 }
 
 async function compensate(copy: Copy, error: Message): Promise<Message> {

@@ -5,6 +5,7 @@ import type { Client } from "./client.js";
 import type * as context from "./context.js";
 import * as o from "./options.js";
 import { duration, flag, integer, ms, run, schema, signal, text } from "./options.js";
+import type { OutputOptions } from "./output.js";
 import type { ResetOptions, RetryOptions } from "./repairs.js";
 import * as is from "./rules.js";
 import { anything, condition, type Fields, type Judge, optional, type Rule } from "./rules.js";
@@ -106,7 +107,7 @@ const retry = { run, options: options<RetryOptions>({ note: text, repeat: o.text
 const point = is.shape<ResetOptions>({ step: text, seq: integer, revision: integer, reason: text, dropSignals: flag, ...risks });
 
 /** The methods of Client that return no promise. */
-export const iterators = "read follow readBatches followBatches entries watch readUpload runs history".split(" ");
+export const iterators = "read follow readBatches followBatches entries watch readUpload runs history output".split(" ");
 
 export const ofClient: Record<keyof Client, Signature> = {
   close: {},
@@ -159,6 +160,7 @@ export const ofClient: Record<keyof Client, Signature> = {
   cancel: { run, reason: text },
   terminate: { run, reason: text },
   wait: { run, options: cancelable },
+  output: { run, options: options<OutputOptions>({ after: text, signal }) },
   describe: { run },
   runs: { filter: condition(is.text) },
   history: { run },
@@ -195,7 +197,7 @@ export const ofContext: Record<Exclude<keyof context.Context, "info" | "signal">
     input,
     options: options<context.ChildOptions>({ ...start, signal, onClose: optional(is.choice("terminate", "cancel", "abandon")) }),
   },
-  spawn: { workflow: o.workflow, input, options: options<context.SpawnOptions>({ ...start, firstSignal: o.firstSignal }) },
+  spawn: { workflow: o.workflow, input, options: options<context.SpawnOptions>({ ...start, firstSignal: o.firstSignal, passSignal: flag }) },
   signalRun: { id: is.text, name },
   emitAt: { time: is.time, stream: o.stream, event: emitted },
   request: {
@@ -214,6 +216,7 @@ export const ofContext: Record<Exclude<keyof context.Context, "info" | "signal">
     }),
   },
   receive: { name, options: options({ ...wait, schema }) },
+  receiveBatch: { name, options: options({ max: integer, quiet: duration, within: duration, signal, schema }) },
   receiveAny: { names: is.listOf(name), options: options(wait) },
   tryReceive: { name },
   until: { condition: is.callback, options: options(wait) },

@@ -14,7 +14,8 @@ import type { Run } from "./types.js";
 import type { Message } from "./wire.js";
 import { type WorkOptions, work } from "./work.js";
 
-export interface TestOptions extends Pick<WorkOptions, "workflows" | "steps" | "handlers" | "concurrency" | "warn"> {
+export interface TestOptions
+  extends Pick<WorkOptions, "workflows" | "steps" | "handlers" | "concurrency" | "warn" | "around" | "inherit"> {
   /** The program edri. Default: EDRI_BINARY, else the package edri-bin-PLATFORM-ARCH, else edri on the PATH. */
   binary?: string;
 }

@@ -189,6 +189,8 @@ export interface StartOptions {
   priority?: number;
   /** The run gets this signal first, also if it is under way already. */
   signal?: { name: string; input?: unknown };
+  /** If the open run ends without reading `signal`, a new run starts with it. Needs `id` and conflict "use". */
+  passSignal?: boolean;
 }
 
 export interface Start extends StartOptions {

@@ -11,7 +11,7 @@ import { type ErrorClass, errorOf } from "./thrown.js";
 import type { Message } from "./wire.js";
 
 /** Ends a wait with the result of a function, or with its error. */
-type Settle = (result: () => unknown) => void;
+export type Settle = (result: () => unknown) => void;
 
 /** Begins a wait. It returns the function that cancels it, which reports whether the wait is over at once. */
 type Begin = (settle: Settle) => (error: Failure) => boolean;

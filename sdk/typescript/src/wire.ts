@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import { describe } from "./errors.js";
 import { uniqueId } from "./guards.js";
 import { fromJSON, toJSON } from "./json.js";
+import { encodePassSignal } from "./pass-signal.js";
 import type { Attributes, Due, Entry, NewEvent, Op, Recorded, Run, Start } from "./types.js";
 import { checkSent, checkStart } from "./unchanged.js";
 
@@ -86,6 +87,7 @@ export function encodeStart(start: Start): Message {
     correlation,
     cause,
     priority,
+    passSignal: encodePassSignal(start),
     input: encodeInput(start.input),
     reuse: start.reuse?.toUpperCase(),
     conflict: start.conflict?.toUpperCase(),

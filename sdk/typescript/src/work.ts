@@ -7,10 +7,11 @@ import { Client } from "./client.js";
 import { Copies } from "./copies.js";
 import { Deliveries, handlerOf, typesOf } from "./deliveries.js";
 import { type Duration, milliseconds } from "./duration.js";
-import { hasCode, OutcomeUnknown } from "./errors.js";
+import { EdriError, hasCode, OutcomeUnknown } from "./errors.js";
 import type { Subscriber } from "./handler.js";
 import { settingsOf } from "./hosts.js";
 import { Link, NoHost } from "./link.js";
+import { type Middleware, wrapHandler } from "./middleware.js";
 import * as rules from "./options.js";
 import { declared } from "./queues.js";
 import { checked, only, shape } from "./rules.js";
@@ -27,6 +28,10 @@ export interface WorkOptions extends ClientOptions {
   steps?: readonly Step[];
   /** The handlers of the subscriptions that this worker consumes. */
   handlers?: readonly Subscriber[];
+  /** Middleware that wraps each attempt of a step or handler. The first is the outermost. */
+  around?: readonly Middleware[];
+  /** The members of a run's memo that its children and spawned runs inherit. */
+  inherit?: readonly string[];
   /** Connects as this client does, instead of by the other options. */
   client?: Client;
   /** The worker's name for people. Default: HOSTNAME/PID. */
@@ -60,7 +65,7 @@ export async function work(options: WorkOptions): Promise<void> {
   } catch (error) {
     if (!(error instanceof NoHost) || workflows.length > 0) throw error;
     settingsOf(client).warn(`edri: the handlers fetch their events: ${error.detail}`, error);
-    await fetchAll(client, handlers, stop);
+    await fetchAll(client, options, stop);
   } finally {
     signals?.remove();
     if (!options.client) await client.close();
@@ -68,12 +73,12 @@ export async function work(options: WorkOptions): Promise<void> {
 }
 
 async function serve(client: Client, options: WorkOptions, stop: AbortSignal): Promise<void> {
-  const { workflows = [], steps = [], handlers = [] } = options;
+  const { workflows = [], steps = [], handlers = [], around, inherit } = options;
   const settings = settingsOf(client);
   const link = new Link(settings);
   const copies = new Copies(workflows, link, settings.warn);
-  const attempts = new Attempts(steps, link, client, settings.warn);
-  const deliveries = new Deliveries(handlers, link, settings.warn);
+  const attempts = new Attempts(steps, link, client, settings.warn, around);
+  const deliveries = new Deliveries(handlers, link, settings.warn, around);
   const graceMs = milliseconds(options.grace ?? "5s");
   const hello = {
     sdk: `typescript ${VERSION}`,
@@ -84,23 +89,31 @@ async function serve(client: Client, options: WorkOptions, stop: AbortSignal): P
       const retentionMs = milliseconds(options.retention);
       const queue = declared(options.queue);
       const same = { description, attributes, retentionCount, crashFails, keyAttribute, recordInputs, expectedErrors };
-      return { name, version, ...same, retentionMs, queue, exactReplay: true, reportsUnfinished: true };
+      return { name, version, ...same, retentionMs, queue, inherit, exactReplay: true, reportsUnfinished: true };
     }),
+  };
+  const onHello = () => {
+    if (inherit?.length && workflows.length > 0 && !link.features.has("memo")) {
+      throw new EdriError("invalid", "the option inherit needs a newer node: upgrade edri");
+    }
+    options.onReady?.();
   };
   const receive = (kind: string, message: Message, line: string) => {
     if (kind === "turn") copies.turn(message);
-    else if (kind === "hello") options.onReady?.();
+    else if (kind === "hello") onHello();
     else if (kind === "log") log(client, message);
     else if (kind === "look") copies.look(message);
     else if (kind === "drop") copies.drop(message.copy);
     else if (kind === "step") attempts.step(message);
+    else if (kind === "hold") link.inputs.hold(message.ref);
+    else if (kind === "release") link.inputs.release(message.ref);
     else if (kind === "cancel") attempts.cancel(message);
     else if (kind === "forget") attempts.forget(message.key);
     else if (kind === "deliver") void deliveries.deliver(message);
     else if (kind === "abort") deliveries.abort(message.id, "the delivery has timed out or lost its lease");
     else deliveries.receive(kind, message, line);
   };
-  const disconnected = () => [copies, attempts, deliveries].forEach((part) => part.disconnected());
+  const disconnected = () => [copies, attempts, deliveries, link.inputs].forEach((part) => part.disconnected());
 
   for (const each of handlers) await subscribe(client, each, stop);
   if (stop.aborted) return;
@@ -141,15 +154,16 @@ async function subscribe(client: Client, subscriber: Subscriber, stop: AbortSign
 }
 
 /** Serves handlers without a host. If one consumer fails, all stop. */
-async function fetchAll(client: Client, handlers: readonly Subscriber[], stop: AbortSignal): Promise<void> {
+async function fetchAll(client: Client, { handlers = [], around = [] }: WorkOptions, stop: AbortSignal): Promise<void> {
   const all = new AbortController();
   const end = () => all.abort();
   if (stop.aborted) return;
   stop.addEventListener("abort", end);
   const consuming = handlers.map((each) => {
     const { concurrency, timeout } = each.options;
+    const handler = wrapHandler(around, each.name, handlerOf(each));
     return client
-      .consume(each.name, handlerOf(each), { concurrency, timeoutMs: milliseconds(timeout), signal: all.signal })
+      .consume(each.name, handler, { concurrency, timeoutMs: milliseconds(timeout), signal: all.signal })
       .finally(end);
   });
   await Promise.allSettled(consuming);

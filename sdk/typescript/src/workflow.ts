@@ -74,6 +74,8 @@ export interface Attempt {
   readonly effectId: string;
   readonly runId: string;
   readonly workflow: string;
+  /** The memo with which the run was started. */
+  readonly memo?: unknown;
   /** The details of the last heartbeat of earlier attempts. */
   readonly details: unknown;
   /** Aborted when the step is canceled or timed out, or the worker has lost the run. */
@@ -82,6 +84,8 @@ export interface Attempt {
   readonly client: Client;
   /** Adds effects. They are committed once, with the step's result. */
   commit(...effects: Write[]): void;
+  /** Adds a JSON value to the run's output, which Client.output reads. A retry's output replaces this attempt's output. */
+  output(item: unknown): void;
   /** Says that the step is alive. The next attempt gets the details. */
   heartbeat(details?: unknown): void;
 }

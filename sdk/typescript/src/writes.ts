@@ -5,7 +5,7 @@ import { describe } from "./errors.js";
 import { fromJSON, toJSON } from "./json.js";
 import * as rules from "./options.js";
 import { checked } from "./rules.js";
-import type { NewEvent } from "./types.js";
+import type { NewEvent, StartOptions } from "./types.js";
 import { checkSent, checkStart } from "./unchanged.js";
 import { refusing } from "./unsendable.js";
 import { copyAttributes, dueTime, encodeData, encodeOp, type Message } from "./wire.js";
@@ -48,6 +48,7 @@ function encode(write: Write): [string, Message] {
       return ["delete", { bucket: write.bucket, key: write.key, expected: write.expected }];
     case "start": {
       const { workflow, input, id, attributes, priority, signal } = write;
+      if ((write as StartOptions).passSignal) throw new TypeError("commit does not support passSignal: use ctx.spawn");
       checkStart(workflow, input, signal);
       const name = typeof workflow === "string" ? workflow : workflow.name;
       return ["start", fromJSON(toJSON({ workflow: name, input, id, attributes, priority, signal })) as Message];

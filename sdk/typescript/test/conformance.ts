@@ -13,6 +13,7 @@ import {
   type Workflow,
   workflow,
 } from "edri";
+import { applicationFlows, setScope } from "./conformance-applications.js";
 import { errorFlows } from "./conformance-errors.js";
 import { cleanupWorkflows } from "./conformance-cleanup.js";
 import { valueFlows } from "./conformance-values.js";
@@ -234,5 +235,6 @@ workflows.push(...replayFlows(record));
 workflows.push(...timeoutFlows(traced, write, echo, record));
 workflows.push(...valueFlows(traced, write, record));
 workflows.push(...errorFlows(traced, slow, echo, add));
+workflows.push(...applicationFlows(traced, record));
 
-await work({ workflows, steps, warn() {} });
+await work({ workflows, steps, inherit: ["tenant"], around: [setScope], warn() {} });

@@ -29,5 +29,9 @@ declare module "node:fs/promises" {
 }
 
 declare module "node:async_hooks" {
+  export class AsyncLocalStorage<T> {
+    run<R>(store: T, call: () => R): R;
+    getStore(): T | undefined;
+  }
   export function createHook(callbacks: { init(): void }): { enable(): void; disable(): void };
 }

@@ -1,0 +1,143 @@
+// Middleware, large inputs, batches of signals and output, beyond the conformance suite. It needs the program edri.
+import { deepEqual, rejects } from "node:assert/strict";
+import { after, test } from "node:test";
+import { eventType, Failure, handler, type Middleware, type OutputPart, step, workflow } from "edri";
+import { testCluster } from "edri/testing";
+import { InputStore } from "../src/inputs.js";
+import { callInside } from "../src/middleware.js";
+import { take } from "./harness.js";
+import { count } from "./schemas.js";
+
+const identify = step("identify", (input: object) => Object.keys(input).join());
+const large = workflow("large", 1, async (ctx, size: number) => {
+  const text = 'é"<\n'.repeat(size / 12);
+  const both = await Promise.all([ctx.run(identify, { a: text, b: 1 }), ctx.run(identify, { b: 1, a: text })]);
+  await ctx.sleep("1h");
+  return both;
+});
+const tooLarge = workflow("too-large", 1, (ctx) => ctx.run(identify, ["<".repeat(11 << 20)]));
+
+const checked = workflow("checked", 1, async (ctx) => {
+  const batches: unknown[] = [];
+  for (let i = 0; i < 3; i++) batches.push(await ctx.receiveBatch("n", { schema: count(), quiet: "1m" }).catch(() => "bad"));
+  return batches;
+});
+const impatient = workflow("impatient", 1, async (ctx) => {
+  await ctx.withTimeout("1m", (ctx) => ctx.receiveBatch("n", { quiet: "1h" })).catch(() => {});
+  return ctx.receiveBatch("n");
+});
+
+const taken: { n: unknown; effectId: string }[] = [];
+const note = step("note", (n: unknown, { effectId }) => void taken.push({ n, effectId }));
+const takesOne = workflow("takes-one", 1, async (ctx) => {
+  await ctx.receive("n").then((n) => ctx.run(note, n));
+  await ctx.sleep("1h");
+});
+const passing = (input: number) => ({ id: "taker", conflict: "use", signal: { name: "n", input }, passSignal: true }) as const;
+const Edited = eventType("edited");
+const starter = handler("starter").on(Edited, () => [3, 3].map((n) => ({ op: "start", workflow: takesOne, ...passing(n) })));
+
+const speak = step("speak", async (round: number, { number, output, client, runId }) => {
+  if (round === 0 && number === 1) {
+    output("wrong");
+    await take(client.output(runId), 1);
+    throw new Failure("cut");
+  }
+  for (let i = 0; i < 100; i++) output(round * 100 + i);
+});
+const speaks = workflow("speaks", 1, async (ctx, round: number) => {
+  await ctx.run(speak, round);
+  if (round === 0) await ctx.continueAsNew(1);
+});
+
+const wrapped: string[] = [];
+const noteWork: Middleware = ({ name, run, memo, event }, next) => {
+  wrapped.push(`${name} ${run ?? event?.type} ${memo}`);
+  return next();
+};
+
+const cluster = await testCluster({
+  workflows: [large, tooLarge, checked, impatient, takesOne, speaks],
+  steps: [identify, note, speak],
+  handlers: [starter],
+  around: [noteWork],
+  warn() {},
+});
+after(() => cluster.close());
+const { client } = cluster;
+
+test("large inputs reach their steps as they are, and are freed", async () => {
+  const { add } = InputStore.prototype;
+  const isKept: (() => boolean)[] = [];
+  InputStore.prototype.add = function (json) {
+    const ref = add.call(this, json);
+    isKept.push(() => this.get(ref) !== undefined);
+    return ref;
+  };
+  for (const size of [120_000, 1_200_000]) deepEqual(await cluster.result(await client.start(large, size)), ["a,b", "b,a"]);
+  await rejects(cluster.result(await client.start(tooLarge)), { type: "edri.too_large", message: /69206020 bytes/ });
+  deepEqual(new Set(isKept.map((ask) => ask())), new Set([false]));
+});
+
+test("a wrong signal costs no other signal of its batch", async () => {
+  const run = await client.start(checked);
+  for (const n of ["1", "2", "x", "3"]) await client.signal(run, "n", { n });
+  deepEqual(await cluster.result(run), [[1, 2], "bad", [3]]);
+});
+
+test("a canceled batch takes no signal", async () => {
+  deepEqual(await cluster.result(await client.start(impatient, undefined, { signal: { name: "n", input: 1 } })), [1]);
+});
+
+test("each passed signal gets a run with its own effect ids, inside the middleware", async () => {
+  for (const n of [1, 2]) await client.start(takesOne, undefined, { ...passing(n), memo: "acme" });
+  await client.append("edits", Edited(null));
+  await cluster.advance("5h");
+  deepEqual(taken.map(({ n }) => n), [1, 2, 3, 3]);
+  deepEqual(new Set(taken.map(({ effectId }) => effectId)).size, 4);
+  for (const work of ["note taker acme", "starter edited undefined"]) deepEqual(wrapped.includes(work), true, work);
+});
+
+test("passSignal refuses options that could lose the signal", async () => {
+  for (const wrong of [{ id: undefined }, { signal: undefined }, { conflict: "fail" }, { reuse: "never" }, { cause: "c" }] as const) {
+    await rejects(client.start(takesOne, undefined, { ...passing(1), ...wrong }), { message: /passSignal/ });
+  }
+});
+
+test("middleware neither hides an error nor replaces a result", async () => {
+  const work = { name: "pay" };
+  const fail = (message: string) => () => Promise.reject(new Error(message));
+  deepEqual(await callInside([(_, next) => next().then(() => 2), (_, next) => void next()], work, () => 1), 1);
+  await rejects(callInside([(_, next) => next().catch(() => 2)], work, fail("own")), { message: "own" });
+  await rejects(callInside([(_, next) => next().catch(fail("other"))], work, fail("own")), { message: "own" });
+  await rejects(callInside([(_, next) => next().then(fail("other"))], work, () => 1), { message: "other" });
+  await rejects(callInside([() => {}], work, () => 1), { message: /without calling next/ });
+  await rejects(callInside([(_, next) => next().then(next)], work, () => 1), { message: /twice/ });
+});
+
+function shown(parts: OutputPart[]): unknown[] {
+  const calls = new Map<string, unknown[]>();
+  for (const { call, items, replaces } of parts) calls.set(call, replaces ? items : [...(calls.get(call) ?? []), ...items]);
+  return [...calls.values()].flat();
+}
+
+test("a reader follows output through a retry and continue-as-new, and resumes after any part", async () => {
+  const run = await client.start(speaks, 0);
+  const reader = client.output(run);
+  const first = (await reader.next()).value as OutputPart;
+  deepEqual(first.items, ["wrong"]);
+  const [rest] = await Promise.all([take(reader), cluster.result(run)]);
+  const parts = [first, ...rest];
+  deepEqual(shown(parts), [...Array(200).keys()]);
+  for (const [i, { position }] of parts.entries()) deepEqual(await take(client.output(run.id, { after: position })), parts.slice(i + 1));
+  await rejects(take(client.output(run, { after: `${run.number}/gone/0` })), { code: "compacted" });
+});
+
+test("a signal aborts a read of output", async () => {
+  const stop = new AbortController();
+  const run = await client.start(checked);
+  const refused = rejects(take(client.output(run, { signal: stop.signal })), { name: "AbortError" });
+  await cluster.advance();
+  stop.abort();
+  await refused;
+});
