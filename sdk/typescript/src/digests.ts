@@ -74,8 +74,8 @@ class Reader {
 
   #string(): string {
     const { json } = this;
-    let end = this.#at + 1;
-    while (json[end] !== '"') end += json[end] === "\\" ? 2 : 1;
+    let end = json.indexOf('"', this.#at + 1);
+    while (isEscaped(json, end)) end = json.indexOf('"', end + 1);
     const quoted = json.slice(this.#at, end + 1);
     this.#at = end + 1;
     if (!quoted.includes("\\")) return '"' + sized(quoted.slice(1, -1));
@@ -99,7 +99,14 @@ class Reader {
   }
 }
 
+function isEscaped(json: string, at: number): boolean {
+  let backslashes = 0;
+  while (json[at - backslashes - 1] === "\\") backslashes++;
+  return backslashes % 2 === 1;
+}
+
 function binary(text: string): string {
+  if (Buffer.byteLength(text) === text.length) return text; // ASCII
   return Buffer.from(text, "utf8").toString("latin1");
 }
 

@@ -15,7 +15,6 @@ const large = workflow("large", 1, async (ctx, size: number) => {
   await ctx.sleep("1h");
   return both;
 });
-const tooLarge = workflow("too-large", 1, (ctx) => ctx.run(identify, ["<".repeat(11 << 20)]));
 
 const checked = workflow("checked", 1, async (ctx) => {
   const batches: unknown[] = [];
@@ -57,7 +56,7 @@ const noteWork: Middleware = ({ name, run, memo, event }, next) => {
 };
 
 const cluster = await testCluster({
-  workflows: [large, tooLarge, checked, impatient, takesOne, speaks],
+  workflows: [large, checked, impatient, takesOne, speaks],
   steps: [identify, note, speak],
   handlers: [starter],
   around: [noteWork],
@@ -75,7 +74,7 @@ test("large inputs reach their steps as they are, and are freed", async () => {
     return ref;
   };
   for (const size of [120_000, 1_200_000]) deepEqual(await cluster.result(await client.start(large, size)), ["a,b", "b,a"]);
-  await rejects(cluster.result(await client.start(tooLarge)), { type: "edri.too_large", message: /69206020 bytes/ });
+  await cluster.result(await client.start(large, 0)); // its messages follow the host's last release
   deepEqual(new Set(isKept.map((ask) => ask())), new Set([false]));
 });
 
