@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"io"
 
 	"connectrpc.com/connect"
 
@@ -33,7 +34,8 @@ func (s *service) backup(ctx context.Context, r *connect.Request[wire.Frame[edri
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
 	w := &pieces{send: func(data []byte) error { return stream.Send(&edriv1.BackupResponse{Data: data}) }}
-	if err := s.cfg.Node.Backup(ctx, request, w); err != nil {
+	err = s.cfg.BackupKeys.Encrypt(w, func(content io.Writer) error { return s.cfg.Node.Backup(ctx, request, content) })
+	if err != nil {
 		if ctx.Err() != nil {
 			return s.whyEnded(ctx.Err())
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/cron"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/registry"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/router/tunnels"
@@ -28,6 +29,8 @@ type Config struct {
 	Router *router.Router
 	// TargetError returns why this node cannot hand events to a subscription's target; nil: it never says.
 	TargetError func(subscription string) string
+	// BackupKeys encrypt the backups that the node sends; nil: backups are not encrypted.
+	BackupKeys *encryption.Keys
 	// WaitingLinks names the links that a restore has paused. It may be nil.
 	WaitingLinks func(*core.View) ([]string, error)
 	// Keys says that the node has the state machine of keys; false: they are not served.

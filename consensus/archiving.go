@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/consensus/internal/archiver"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
 )
 
@@ -36,6 +37,8 @@ type ArchiveConfig struct {
 	Lag   time.Duration // how long a write waits for its upload; default 5 s
 	// HoldBytes of Raft's log are kept while the archive lacks them; default 1 GiB.
 	HoldBytes int64
+	// Keys encrypt new objects and decrypt existing objects; nil: new objects are not encrypted.
+	Keys *encryption.Keys
 }
 
 // ArchiveProgress says how far the uploads to the archive are. A follower learns it from the leader's pulse.
@@ -77,7 +80,7 @@ func newArchiving(s shared, cfg Config, peers requester, files *files, writes *w
 	}
 	files.entries.released = a.released
 	a.uploads = archiver.New(archiver.Config{
-		Store: cfg.Archive.Store, Lag: cfg.Archive.Lag, Logger: s.logger,
+		Store: cfg.Archive.Store, Keys: cfg.Archive.Keys, Lag: cfg.Archive.Lag, Logger: s.logger,
 		SegmentBytes: cmp.Or(cfg.SegmentBytes, core.DefaultSegmentBytes),
 		Node: archiver.Node{
 			ID: cfg.Name, State: s.core.Load, View: s.core.View, Now: s.clocks.now, LeadsIn: s.leadsIn,

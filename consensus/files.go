@@ -59,7 +59,7 @@ func newFiles(s shared, cfg Config, peers filesNetwork, results results, success
 		},
 		results:     results,
 		replaceable: succession.replaceable,
-		archive:     segmentArchive{Store: cfg.Archive.Store},
+		archive:     segmentArchive{Store: cfg.Archive.Store, keys: cfg.Archive.Keys},
 		flushBegan:  make(chan struct{}, 1),
 		flushNow:    make(chan struct{}, 1),
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/format/archive"
 )
@@ -25,7 +26,8 @@ const (
 
 // segmentArchive is the archive as a source of segments.
 type segmentArchive struct {
-	objects.Store              // nil: the node has no archive
+	objects.Store // nil: the node has no archive
+	keys          *encryption.Keys
 	pausedUntil   atomic.Int64 // ns since 1970
 }
 
@@ -34,11 +36,12 @@ type segmentArchive struct {
 func (a *segmentArchive) Get(ctx context.Context, name string, offset, length int64) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, archivePatience)
 	defer cancel()
-	data, err := a.Store.Get(ctx, name, offset, length)
+	data, err := archive.Encrypted(a.Store, a.keys).Get(ctx, name, offset, length)
 	if err == nil {
 		return data, nil
 	}
-	onlyThisObject := errors.Is(err, fs.ErrNotExist) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, objects.ErrFrozen)
+	onlyThisObject := errors.Is(err, fs.ErrNotExist) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, objects.ErrFrozen) ||
+		errors.Is(err, archive.ErrDamaged)
 	if !onlyThisObject {
 		a.pausedUntil.Store(time.Now().Add(archivePause).UnixNano())
 	}

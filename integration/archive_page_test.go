@@ -22,6 +22,18 @@ func TestRehearsalsOfTheArchivePageRun(t *testing.T) {
 	t.Parallel()
 	chapters, err := guide.Read(archivePage)
 	must(t, err)
+	runArchiveChapters(t, chapters)
+}
+
+func TestCommandsOfTheEncryptionPageRun(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	chapters, err := guide.Read("../docs/encryption.md")
+	must(t, err)
+	runArchiveChapters(t, append([]guide.Chapter{chapterOf(t, archivePage, "Turn on continuous backup")}, chapters...))
+}
+
+func runArchiveChapters(t *testing.T, chapters []guide.Chapter) {
 	folder := t.TempDir()
 	page := guide.Chapter{Blocks: []guide.Block{{Language: "sh", Lines: []string{"export EDRI_ARCHIVE_LAG=200ms"}}}}
 	for _, chapter := range chapters {

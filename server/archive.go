@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/secrets"
 )
@@ -23,6 +24,9 @@ func (c *Config) checkArchive() *problem {
 	bucket := strings.HasPrefix(c.Archive, "s3://")
 	if err := secrets.CheckName(c.ArchiveSecret); c.ArchiveSecret != "" && err != nil {
 		return &problem{"archive-secret", err}
+	}
+	if encryption.IsKey(c.BackupKey) {
+		return wrong("backup-key", "must be the name of a file in the secrets directory, and not the key itself")
 	}
 	_, err := c.openArchive()
 	switch {

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus/backup"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/pace"
 	"github.com/edri-io/edri/store"
 )
@@ -65,6 +66,8 @@ type BackupOptions struct {
 	Stale bool   // see client.BackupOptions
 	// Progress, if not nil, is called with the bytes received and the bytes checked so far.
 	Progress func(received, checked int64)
+	// KeyFile is the path of the file with the encryption keys. It must be set exactly if the node encrypts backups.
+	KeyFile string
 }
 
 // ErrExists says that the target file already exists.
@@ -79,15 +82,18 @@ func TakeBackup(ctx context.Context, c *client.Client, o BackupOptions) (BackupI
 		}
 		return BackupInfo{}, fmt.Errorf("back up to %s: %w", o.Path, err)
 	}
+	keys, err := encryption.ReadKeys(o.KeyFile)
+	if err != nil {
+		return BackupInfo{}, err
+	}
 	request := client.BackupOptions{Rate: o.Rate, Stale: o.Stale}
 	if o.Since != "" {
-		var err error
-		if request.Since, err = earlier(o.Since); err != nil {
+		if request.Since, err = earlier(o.Since, keys); err != nil {
 			return BackupInfo{}, err
 		}
 	}
 	temp := store.TempPath(o.Path)
-	info, err := receiveBackup(ctx, c, request, temp, o)
+	info, err := receiveBackup(ctx, c, request, temp, o, keys)
 	if err == nil {
 		err = store.Rename(nil, temp, o.Path)
 	}
@@ -106,8 +112,8 @@ func removeFile(path string) error {
 }
 
 // earlier lists a backup and those before it, with the sealed segments of each.
-func earlier(path string) ([]client.EarlierBackup, error) {
-	f, err := backup.Open(path)
+func earlier(path string, keys *encryption.Keys) ([]client.EarlierBackup, error) {
+	f, err := backup.OpenWithKeys(path, keys)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +135,7 @@ func earlier(path string) ([]client.EarlierBackup, error) {
 	return all, nil
 }
 
-func receiveBackup(ctx context.Context, c *client.Client, request client.BackupOptions, temp string, o BackupOptions) (BackupInfo, error) {
+func receiveBackup(ctx context.Context, c *client.Client, request client.BackupOptions, temp string, o BackupOptions, keys *encryption.Keys) (BackupInfo, error) {
 	file, err := os.OpenFile(temp, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return BackupInfo{}, err
@@ -142,6 +148,11 @@ func receiveBackup(ctx context.Context, c *client.Client, request client.BackupO
 		}
 		_, err := file.Seek(0, io.SeekStart)
 		return writerFunc(func(p []byte) (int, error) {
+			if received == 0 {
+				if err := checkEncryption(p, keys); err != nil {
+					return 0, err
+				}
+			}
 			n, err := file.Write(p)
 			received += int64(n)
 			o.report(received, 0)
@@ -154,7 +165,7 @@ func receiveBackup(ctx context.Context, c *client.Client, request client.BackupO
 	if err := errors.Join(err, file.Close()); err != nil {
 		return BackupInfo{}, err
 	}
-	return VerifyBackup(ctx, temp, VerifyOptions{Rate: o.Rate, Progress: func(n int64) { o.report(received, n) }})
+	return verifyBackup(ctx, temp, keys, VerifyOptions{Rate: o.Rate, Progress: func(n int64) { o.report(received, n) }})
 }
 
 func (o *BackupOptions) report(received, checked int64) {
@@ -171,6 +182,8 @@ func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 type VerifyOptions struct {
 	Rate     int64            // bytes per second; 0: no limit
 	Progress func(read int64) // may be nil. Each byte is read twice
+	// KeyFile is the path of the file with the encryption keys. It is needed if the data is encrypted.
+	KeyFile string
 }
 
 // DamageError names the parts of a backup, or the files of a data directory, that
@@ -200,7 +213,15 @@ func (e *DamageError) Is(target error) bool { return target == ErrDamaged }
 // VerifyBackup reads and checks a whole backup. It does not check the earlier backups that this one
 // needs. If it finds damage, it returns a *DamageError together with the info.
 func VerifyBackup(ctx context.Context, path string, o VerifyOptions) (BackupInfo, error) {
-	f, err := backup.Open(path)
+	keys, err := encryption.ReadKeys(o.KeyFile)
+	if err != nil {
+		return BackupInfo{}, err
+	}
+	return verifyBackup(ctx, path, keys, o)
+}
+
+func verifyBackup(ctx context.Context, path string, keys *encryption.Keys, o VerifyOptions) (BackupInfo, error) {
+	f, err := backup.OpenWithKeys(path, keys)
 	if err != nil {
 		return BackupInfo{}, err
 	}

@@ -60,6 +60,7 @@ type Config struct {
 	Archive       string        // folder or s3:// URL; empty: there is none
 	ArchiveSecret string        // name of a secret, or "aws"
 	ArchiveLag    time.Duration // how long a commit may wait before it is archived
+	BackupKey     string        // name of the secret with the keys that encrypt the archive and backups; empty: no encryption
 
 	CatchupRate int64 // bytes a second
 

@@ -35,6 +35,7 @@ func (s *Server) openHTTP(hosts []string) error {
 	handler, err := api.Handler(api.Config{
 		Node:        s.node,
 		Router:      s.machines.Router,
+		BackupKeys:  s.backupKeys,
 		TargetError: s.targets.trouble,
 
 		WaitingLinks: connector.Waiting,

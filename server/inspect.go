@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/consensus/backup"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/encryption"
 )
 
 // Inspection lists the contents of a data directory or a backup.
@@ -73,15 +74,21 @@ type InspectedLog struct {
 // Inspect reads and checks a whole backup or data directory. No node may have the directory open.
 // If Inspect finds damage, it lists it in the result and also returns a *DamageError.
 func Inspect(ctx context.Context, path string) (Inspection, error) {
+	return InspectWithKey(ctx, path, "")
+}
+
+// InspectWithKey is Inspect for a backup that may be encrypted. keyFile is the path of the file with the keys, or empty.
+func InspectWithKey(ctx context.Context, path, keyFile string) (Inspection, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return Inspection{}, fmt.Errorf("inspect: %w", err)
 	}
-	inspect := inspectBackup
+	var i Inspection
 	if info.IsDir() {
-		inspect = inspectDirectory
+		i, err = inspectDirectory(ctx, path)
+	} else {
+		i, err = inspectBackup(ctx, path, keyFile)
 	}
-	i, err := inspect(ctx, path)
 	if err != nil {
 		return Inspection{}, err
 	}
@@ -127,8 +134,12 @@ func inspectDirectory(ctx context.Context, path string) (Inspection, error) {
 	return i, nil
 }
 
-func inspectBackup(ctx context.Context, path string) (_ Inspection, err error) {
-	f, err := backup.Open(path)
+func inspectBackup(ctx context.Context, path, keyFile string) (_ Inspection, err error) {
+	keys, err := encryption.ReadKeys(keyFile)
+	if err != nil {
+		return Inspection{}, err
+	}
+	f, err := backup.OpenWithKeys(path, keys)
 	if err != nil {
 		return Inspection{}, err
 	}

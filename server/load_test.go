@@ -98,7 +98,7 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 		"site": "/shop", "gateway-listen": "127.0.0.1:8081", "gateway-cert": "/s.crt", "gateway-key": "/s.key", "gateway-insecure": "true", "gateway-rate": "9", "gateway-trusted-proxies": "10.0.0.0/8",
 		"gateway-spool": "/spool", "gateway-spool-quota": "1GiB",
 		"push-proxy": "http://proxy.test:3128", "push-proxy-secret": "proxy.login", "push-proxy-except": "example.org",
-		"archive": "/archive", "archive-secret": "bucket.key", "archive-lag": "1s",
+		"archive": "/archive", "archive-secret": "bucket.key", "archive-lag": "1s", "backup-key": "backup.key",
 		"push-allow": "127.0.0.0/8,::1/128", "log-level": "debug", "log-format": "json",
 		"max-event-bytes": "10KiB", "max-commit-bytes": "2MiB", "max-commit-ops": "7", "dedup-window": "5",
 		"segment-bytes": "1MiB", "retention-age": "1d", "flush-interval": "1s", "session-ttl": "2h",

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/consensus/backup"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/internal/node/machines"
 )
@@ -41,6 +42,8 @@ type RestoreOptions struct {
 	// directory is ready for another restore.
 	AtTime     time.Time
 	AtPosition event.Position
+	// KeyFile is the path of the file with the encryption keys. It is needed if the data is encrypted.
+	KeyFile string
 }
 
 // RestoreInfo is the result of a restore.
@@ -70,10 +73,14 @@ func Restore(ctx context.Context, o RestoreOptions) (_ RestoreInfo, err error) {
 	if err := checkRestore(&o); err != nil {
 		return RestoreInfo{}, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
-	if o.Archive.Place != "" {
-		return o.fromArchive(ctx)
+	keys, err := encryption.ReadKeys(o.KeyFile)
+	if err != nil {
+		return RestoreInfo{}, err
 	}
-	chain, err := backup.OpenChain(o.Path, o.Earlier)
+	if o.Archive.Place != "" {
+		return o.fromArchive(ctx, keys)
+	}
+	chain, err := backup.OpenChainWithKeys(o.Path, o.Earlier, keys)
 	if err != nil {
 		return RestoreInfo{}, err
 	}

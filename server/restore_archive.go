@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/server/internal/restorer"
@@ -46,7 +47,7 @@ func replayed(r restorer.Result) *Replayed {
 	}
 }
 
-func (o ArchiveOptions) open(ctx context.Context, target restorer.Target, progress func(bytes int)) (*restorer.Source, error) {
+func (o ArchiveOptions) open(ctx context.Context, keys *encryption.Keys, target restorer.Target, progress func(bytes int)) (*restorer.Source, error) {
 	store, err := objects.OpenExisting(o.Place, objects.WithSecretFile(o.SecretFile))
 	if errors.Is(err, objects.ErrNoCredentials) {
 		return nil, fmt.Errorf("%w: %w; give --archive-secret FILE, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY", ErrConfig, err)
@@ -58,7 +59,7 @@ func (o ArchiveOptions) open(ctx context.Context, target restorer.Target, progre
 	if err != nil {
 		return nil, err
 	}
-	cfg := restorer.Config{Store: store, Target: target, Machines: mux, Progress: progress, Patience: archivePatience}
+	cfg := restorer.Config{Store: store, Keys: keys, Target: target, Machines: mux, Progress: progress, Patience: archivePatience}
 	if o.Epoch != "" {
 		cfg.Epoch, err = event.ParseEpoch(o.Epoch)
 		if err != nil {
@@ -68,8 +69,8 @@ func (o ArchiveOptions) open(ctx context.Context, target restorer.Target, progre
 	return restorer.Open(ctx, cfg)
 }
 
-func (o *RestoreOptions) fromArchive(ctx context.Context) (RestoreInfo, error) {
-	source, err := o.Archive.open(ctx, restorer.Target{Time: o.AtTime, Position: o.AtPosition}, o.counter(0))
+func (o *RestoreOptions) fromArchive(ctx context.Context, keys *encryption.Keys) (RestoreInfo, error) {
+	source, err := o.Archive.open(ctx, keys, restorer.Target{Time: o.AtTime, Position: o.AtPosition}, o.counter(0))
 	if err != nil {
 		return RestoreInfo{}, err
 	}
@@ -96,6 +97,8 @@ type VerifyArchiveOptions struct {
 	TempDir string
 	// Progress, if not nil, is told of the bytes that are read.
 	Progress func(bytes int)
+	// KeyFile is the path of the file with the encryption keys. It is needed if the data is encrypted.
+	KeyFile string
 }
 
 // VerifiedArchive is the result of VerifyArchive.
@@ -110,7 +113,11 @@ type VerifiedArchive struct {
 // VerifyArchive checks each object that a restore to any time needs, and restores the archive's end into
 // a temporary folder. It needs no running node. If it finds problems, it returns them with ErrDamaged.
 func VerifyArchive(ctx context.Context, o VerifyArchiveOptions) (VerifiedArchive, error) {
-	source, err := o.Archive.open(ctx, restorer.Target{}, o.Progress)
+	keys, err := encryption.ReadKeys(o.KeyFile)
+	if err != nil {
+		return VerifiedArchive{}, err
+	}
+	source, err := o.Archive.open(ctx, keys, restorer.Target{}, o.Progress)
 	if err != nil {
 		return VerifiedArchive{}, err
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/checking"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/freeport"
 	"github.com/edri-io/edri/internal/base/silence"
 	"github.com/edri-io/edri/internal/node/machines"
@@ -83,7 +84,8 @@ type Server struct {
 	port         net.Listener
 	socket       net.Listener // nil: it could not be opened
 	members      fromMembers
-	certs        *certificates // nil: the node speaks no TLS
+	certs        *certificates    // nil: the node speaks no TLS
+	backupKeys   *encryption.Keys // nil: the node does not encrypt
 	clients      *connections
 	rights       *rights
 	targets      *targets
@@ -130,6 +132,10 @@ func New(cfg Config, opts Options) (*Server, error) {
 	if nodeConfig.Archive, err = cfg.openArchive(); err != nil {
 		return nil, errors.Join(err, port.Close())
 	}
+	if s.backupKeys, err = cfg.readBackupKeys(); err != nil {
+		return nil, errors.Join(err, port.Close())
+	}
+	nodeConfig.Archive.Keys = s.backupKeys
 	if err := s.addMachines(&nodeConfig); err != nil {
 		return nil, errors.Join(err, port.Close())
 	}

@@ -145,6 +145,8 @@ var settings = []Setting{
 		get: func(c *Config) string { return c.Archive }},
 	text("archive-secret", "NAME", "", "file in the secrets directory with the access keys of the archive's S3 bucket, or aws to use the machine's IAM role",
 		func(c *Config) *string { return &c.ArchiveSecret }),
+	text("backup-key", "NAME", "", "file in the secrets directory with the keys that encrypt the archive and backups; create it with 'edri archive keygen'",
+		func(c *Config) *string { return &c.BackupKey }),
 	interval("archive-lag", "5s", 100*time.Millisecond, time.Hour, "longest time that a write waits for its upload to the archive",
 		func(c *Config) *time.Duration { return &c.ArchiveLag }),
 	{Name: "log-level", Value: "LEVEL", Default: "info", Doc: "lowest level to log: debug, info, warn or error",

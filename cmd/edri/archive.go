@@ -13,7 +13,7 @@ import (
 func (a *app) archiveCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "archive", Short: "Show and control the continuous backup"}
 	a.group(cmd)
-	cmd.AddCommand(a.archiveStatusCommand(), a.archiveSetCommand(), a.archiveResumeCommand(), a.archiveVerifyCommand())
+	cmd.AddCommand(a.archiveStatusCommand(), a.archiveSetCommand(), a.archiveResumeCommand(), a.archiveVerifyCommand(), a.archiveKeygenCommand())
 	return cmd
 }
 

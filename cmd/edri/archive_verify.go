@@ -33,6 +33,7 @@ longer reach the archive.`,
 		RunE: a.does(func(ctx context.Context, _ []string) error { return a.verifyArchive(ctx, options, quiet) }),
 	}
 	archiveFlags(cmd, &options.Archive)
+	keyFileFlag(cmd, &options.KeyFile)
 	cmd.Flags().StringVar(&options.TempDir, "temp-dir", "", "a directory with room for the data of one node (default: the system's)")
 	cmd.Flags().BoolVar(&quiet, "quiet", false, "do not show progress")
 	return cmd

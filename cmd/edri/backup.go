@@ -16,10 +16,11 @@ import (
 const defaultRate = "32MiB"
 
 type backupFlags struct {
-	since string
-	rate  string
-	quiet bool
-	stale bool
+	since   string
+	keyFile string
+	rate    string
+	quiet   bool
+	stale   bool
 }
 
 func (a *app) backupCommand() *cobra.Command {
@@ -55,6 +56,7 @@ an incremental backup, you need the whole chain of backup files.`,
 }
 
 func (f *backupFlags) register(cmd *cobra.Command) {
+	keyFileFlag(cmd, &f.keyFile)
 	cmd.Flags().StringVar(&f.rate, "rate", defaultRate, "maximum bytes read per second, to limit the load on the disk; 0 for no limit")
 	cmd.Flags().BoolVar(&f.quiet, "quiet", false, "do not show progress")
 }
@@ -99,7 +101,7 @@ func (a *app) backup(ctx context.Context, path string, f backupFlags) error {
 	defer c.Close()
 	p := newByteProgress(a.stderr, f.quiet)
 	info, err := server.TakeBackup(ctx, c, server.BackupOptions{
-		Path: path, Since: f.since, Rate: rate, Stale: f.stale,
+		Path: path, Since: f.since, Rate: rate, Stale: f.stale, KeyFile: f.keyFile,
 		Progress: func(received, checked int64) { p.received.Store(received); p.checked.Store(checked) },
 	})
 	p.stop()
@@ -117,7 +119,7 @@ func (a *app) verifyBackups(ctx context.Context, paths []string, f backupFlags) 
 	var failed error
 	for _, path := range paths {
 		p := newByteProgress(a.stderr, f.quiet)
-		info, err := server.VerifyBackup(ctx, path, server.VerifyOptions{Rate: rate, Progress: p.checked.Store})
+		info, err := server.VerifyBackup(ctx, path, server.VerifyOptions{Rate: rate, KeyFile: f.keyFile, Progress: p.checked.Store})
 		p.stop()
 		if err != nil && info.ID == "" {
 			return err

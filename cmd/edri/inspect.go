@@ -16,7 +16,8 @@ import (
 )
 
 func (a *app) inspectCommand() *cobra.Command {
-	return &cobra.Command{
+	var keyFile string
+	cmd := &cobra.Command{
 		Use:   "inspect PATH",
 		Short: "Describe and check a data directory or a backup, offline",
 		Long: `Check every page, row, record and digest of a data directory or a backup file. The
@@ -31,12 +32,14 @@ to disk. A node that was killed recovers later writes from its Raft log when it 
 		Example: `  edri inspect /var/lib/edri
   edri inspect monday.edri --output json`,
 		Args: cobra.ExactArgs(1),
-		RunE: a.does(func(ctx context.Context, args []string) error { return a.inspect(ctx, args[0]) }),
+		RunE: a.does(func(ctx context.Context, args []string) error { return a.inspect(ctx, args[0], keyFile) }),
 	}
+	keyFileFlag(cmd, &keyFile)
+	return cmd
 }
 
-func (a *app) inspect(ctx context.Context, path string) error {
-	i, err := server.Inspect(ctx, path)
+func (a *app) inspect(ctx context.Context, path, keyFile string) error {
+	i, err := server.InspectWithKey(ctx, path, keyFile)
 	if err != nil && !errors.Is(err, server.ErrDamaged) || i.Kind == "" {
 		return err
 	}

@@ -61,6 +61,7 @@ again.`,
 		return a.restore(ctx, f)
 	})
 	archiveFlags(cmd, &f.options.Archive)
+	keyFileFlag(cmd, &f.options.KeyFile)
 	flags := cmd.Flags()
 	flags.StringVar(&f.at, "at", "", "point-in-time recovery from an archive: a time with its zone, an age such as 10m, or a position")
 	flags.StringVar(&f.options.DataDir, "data-dir", "", "the data directory; must be empty or not exist (required)")

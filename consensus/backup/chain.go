@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/fault"
 	"github.com/edri-io/edri/store"
 )
@@ -38,8 +39,13 @@ func (e *MissingError) Error() string {
 
 // OpenChain opens a backup with earlier ones, in any order; those that are not
 // needed do no harm. One that is needed and not there is a *MissingError.
-func OpenChain(path string, earlier []string) (_ *Chain, err error) {
-	f, err := Open(path)
+func OpenChain(path string, earlier []string) (*Chain, error) {
+	return OpenChainWithKeys(path, earlier, nil)
+}
+
+// OpenChainWithKeys is OpenChain for backups that may be encrypted. keys may be nil.
+func OpenChainWithKeys(path string, earlier []string, keys *encryption.Keys) (_ *Chain, err error) {
+	f, err := OpenWithKeys(path, keys)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +56,7 @@ func OpenChain(path string, earlier []string) (_ *Chain, err error) {
 		}
 	}()
 	for _, path := range earlier {
-		e, err := Open(path)
+		e, err := OpenWithKeys(path, keys)
 		if err != nil {
 			return nil, err
 		}

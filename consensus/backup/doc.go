@@ -25,6 +25,8 @@
 // The state is that of one index of the Raft log. The last segment may go on
 // behind it; that rest is cut off when the backup is opened, as after a crash.
 //
+// An encrypted backup is an age file with this content.
+//
 // # Incremental backups
 //
 // A sealed segment is known by its digest (package log), which is the same on all

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/store"
 )
 
@@ -25,7 +26,10 @@ type File struct {
 // Open opens the backup at path. It returns ErrNotBackup for another or a truncated
 // file, store.ErrFormat for a newer version, store.ErrCorrupt for a damaged manifest.
 // It does not read the parts: see Verify.
-func Open(path string) (*File, error) {
+func Open(path string) (*File, error) { return OpenWithKeys(path, nil) }
+
+// OpenWithKeys is Open for a backup that may be encrypted. keys may be nil.
+func OpenWithKeys(path string, keys *encryption.Keys) (*File, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("open backup: %w", err)
@@ -37,7 +41,7 @@ func Open(path string) (*File, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open backup %s: %w", path, err), file.Close())
 	}
-	f, err := parse(file, info.Size())
+	f, err := decryptAndParse(file, info.Size(), keys)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open backup %s: %w", path, err), file.Close())
 	}
@@ -67,6 +71,17 @@ func (f *File) Close() error {
 		return nil
 	}
 	return f.file.Close()
+}
+
+func decryptAndParse(file io.ReaderAt, size int64, keys *encryption.Keys) (*File, error) {
+	if !encryption.IsEncrypted(file) {
+		return parse(file, size)
+	}
+	content, err := keys.Decrypt(file, size, store.ErrCorrupt)
+	if err != nil {
+		return nil, err
+	}
+	return parse(content, content.Size())
 }
 
 // parse reads the ends of a backup of size bytes.
@@ -150,5 +165,5 @@ func (f *File) segment(i int) *io.SectionReader {
 	return io.NewSectionReader(f.r, f.at[i], f.Segments[i].Part.Size)
 }
 
-// Size is how many bytes the file has.
+// Size is how many bytes the file has, before any encryption.
 func (f *File) Size() int64 { return f.size }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
 )
@@ -22,9 +23,10 @@ const (
 
 // The sides of the archive's measurement.
 const (
-	withoutArchive = "without an archive"
-	withArchive    = "with an archive"
-	hangingArchive = "with a hanging archive"
+	withoutArchive   = "without an archive"
+	withArchive      = "with an archive"
+	hangingArchive   = "with a hanging archive"
+	encryptedArchive = "with an encrypted archive"
 )
 
 // archiveFigures has one side's figure of each round.
@@ -35,7 +37,7 @@ type archiveFigures struct {
 // archive measures an archive's cost, its lag and a replay. Each measurement has a new cluster, and
 // ends it: uploads that went on would slow the next side down.
 func (b *bench) archive(ctx context.Context) error {
-	sides := []string{withoutArchive, withArchive, hangingArchive}
+	sides := []string{withoutArchive, withArchive, encryptedArchive, hangingArchive}
 	figures := make([]archiveFigures, len(sides))
 	for range b.rounds {
 		for i, name := range sides {
@@ -51,6 +53,7 @@ func (b *bench) archive(ctx context.Context) error {
 			mebibytes(int64(middle(f.earlyMemory))), middle(f.earlyMemory)/middle(plain.earlyMemory),
 			mebibytes(int64(middle(f.memory))), middle(f.memory)/middle(plain.memory))
 	}
+	atLeast(0.95, "appends, encrypted archive ÷ unencrypted archive", "appends/s", middle(figures[2].rate), middle(archived.rate))
 	fmt.Printf("the longest lag at half of that rate: %.1f s, %.2f of archive-lag\n", middle(archived.lag), middle(archived.lag)/archiveLag.Seconds())
 	fmt.Printf("replay: %.0f events/s, %.2f of the appends without an archive; medians of %d rounds\n",
 		middle(archived.replay), middle(archived.replay)/middle(plain.rate), b.rounds)
@@ -82,6 +85,13 @@ func (b *bench) archiveRound(ctx context.Context, side string, f *archiveFigures
 	var args []string
 	if side != withoutArchive {
 		args = []string{"--archive", objectstest.Place(server.URL), "--secrets", a.dir, "--archive-secret", "key", "--archive-lag", archiveLag.String()}
+	}
+	if side == encryptedArchive {
+		key, err := encryption.NewKey()
+		if err := errors.Join(err, os.WriteFile(filepath.Join(a.dir, "backup.key"), []byte(key), 0o600)); err != nil {
+			return err
+		}
+		args = append(args, "--backup-key", "backup.key")
 	}
 	if a.cluster, err = a.another(ctx, "nodes", args...); err != nil {
 		return err

@@ -18,6 +18,7 @@ var runBy = map[blocks]string{
 	{"README.md", "sh"}:                  "TestWorkflowOfTheReadmeRuns",
 	{"README.md", "python"}:              "TestWorkflowOfTheReadmeRuns",
 	{"archive.md", "sh"}:                 "TestRehearsalsOfTheArchivePageRun",
+	{"encryption.md", "sh"}:              "TestCommandsOfTheEncryptionPageRun",
 	{"archive.md", "yaml"}:               "TestABucketWhoseKeyChangesUnderLoadIsRestoredWhole",
 	{"delivery.md", "sh"}:                "TestCommandsOfTheUsersPagesRun",
 	{"deploy.md", "sh"}:                  "TestKubernetesChaptersRun",

@@ -154,6 +154,7 @@ var external = map[string][]string{
 	"pgregory.net/rapid":                     {},
 	"google.golang.org/protobuf":             {"router/connector", "event", "log", "core", "timers", "router", "cron", "workflows/wire", "workflows/workflowstest", "api/edriv1/...", "api", "client", "traces", "integration/collector"},
 	"go.opentelemetry.io":                    {"traces", "integration/collector"},
+	"filippo.io/age":                         {"internal/base/encryption"},
 	"github.com/minio/minio-go/v7":           {"internal/base/objects"},
 	"github.com/parquet-go/parquet-go":       {"internal/ui/export"},
 	"github.com/robfig/cron/v3":              {"cron"},

@@ -21,6 +21,7 @@ peers: [n1=127.0.0.1:7421]
 #
 # archive: s3://backups/edri?endpoint=https://s3.example.org
 # archive-secret: bucket.key
+# backup-key: backup.key
 #
 # Or name an existing folder that all nodes share. Under systemd, add ReadWritePaths=-/mnt/backup
 # with 'systemctl edit edri'.

@@ -10,7 +10,9 @@ import (
 
 	"github.com/edri-io/edri/consensus/internal/keeper"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
+	"github.com/edri-io/edri/internal/format/archive"
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
@@ -24,11 +26,12 @@ const (
 	restoredAlarm = "archive: restored"
 )
 
-// Config configures an Archiver. All fields are required.
+// Config configures an Archiver. All fields but Keys are required.
 type Config struct {
 	Node
 	Store objects.Store
-	Lag   time.Duration // how long entries wait for more
+	Keys  *encryption.Keys // nil: new objects are not encrypted
+	Lag   time.Duration    // how long entries wait for more
 	// SegmentBytes is the size of a full segment. A base has the active one, so it may be as large.
 	SegmentBytes int64
 	Logger       *slog.Logger
@@ -36,9 +39,10 @@ type Config struct {
 
 // Archiver is one node's work for the archive.
 type Archiver struct {
-	cfg  Config
-	kept *keeper.Archive
-	term atomic.Pointer[Term] // nil unless the node leads and may write
+	cfg    Config
+	stored objects.Store // cfg.Store without decryption
+	kept   *keeper.Archive
+	term   atomic.Pointer[Term] // nil unless the node leads and may write
 
 	uploadedBytes, failures, gaps atomic.Uint64
 
@@ -50,8 +54,10 @@ type Archiver struct {
 
 // New returns an Archiver that does nothing before Run.
 func New(cfg Config) *Archiver {
+	stored := cfg.Store
+	cfg.Store = archive.Encrypted(stored, cfg.Keys)
 	kept := &keeper.Archive{Store: cfg.Store, State: cfg.keeperState, Now: cfg.Now}
-	return &Archiver{cfg: cfg, kept: kept, began: time.Now()}
+	return &Archiver{cfg: cfg, stored: stored, kept: kept, began: time.Now()}
 }
 
 // Run works until ctx ends.

@@ -19,7 +19,8 @@ const (
 
 var errErasure = errors.New("an erasure has begun")
 
-// uploadBaseIfDue takes a base daily unless nothing was written, after a gap or an erasure, and after many entries.
+// uploadBaseIfDue takes a base daily unless nothing was written, and after a gap, an erasure, a change of
+// the key or many entries.
 func (t *Term) uploadBaseIfDue(ctx context.Context) error {
 	erasure, err := t.lastErasure()
 	if err != nil || t.State().Erased() < erasure { // the node's files still have erased events
@@ -28,7 +29,7 @@ func (t *Term) uploadBaseIfDue(ctx context.Context) error {
 	last, outgrown := t.chain.newestBase(t.SegmentBytes)
 	old := t.State().Meta().Stamp-last.Stamp >= int64(baseInterval)
 	wanted := t.baseWanted.Swap(false) // a wish that comes during the upload needs another base
-	if !outgrown && !old && last.Erasure >= erasure && !wanted {
+	if !outgrown && !old && last.Erasure >= erasure && last.Key == t.Keys.Current() && !wanted {
 		return nil
 	}
 	err = t.takeBase(ctx, erasure)
@@ -88,6 +89,7 @@ func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
 	defer spool.Close()
 	name := archive.NewName(archive.Base, t.Epoch, staged.Index, t.nameTerm())
 	name.Position, name.Stamp, name.Erasure = staged.Position, staged.Stamp, erasure
+	name.Key = t.Keys.Current()
 	w := archive.NewWriter(ctx, t.Store, name, spool)
 	if err := staged.Write(w); err != nil {
 		t.discard(ctx, name)

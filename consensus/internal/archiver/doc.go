@@ -15,5 +15,8 @@
 //  3. A write counts as archived when a base and an unbroken chain of entries lead to it.
 //  4. No write waits for this package, and no error leaves it. A failed step is repeated. If it fails
 //     for a minute, there is an alarm.
-//  5. No object is held in memory. It is read from the journal's file, or from a temporary file.
+//  5. An object is read from the journal's file, or from a temporary file. Only an encrypted object is
+//     held in memory, during its upload.
+//  6. A base and the segments that it names have the same key. So an old key is needed only until
+//     its last base expires.
 package archiver

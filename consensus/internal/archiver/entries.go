@@ -86,6 +86,7 @@ func (t *Term) putEntries(ctx context.Context, w *archive.EntriesWriter, after a
 }
 
 func (t *Term) encodeEntries(ctx context.Context, w *archive.EntriesWriter, to io.Writer, after archive.Point, last uint64, known *archive.End) (archive.File, error) {
+	w.Key = t.Keys.Current()
 	if err := w.Begin(to, t.Epoch, t.nameTerm()); err != nil {
 		return archive.File{}, err
 	}

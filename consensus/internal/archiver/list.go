@@ -68,6 +68,9 @@ func (t *Term) findChain(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := t.checkKey(newest.Name); err != nil {
+		return err
+	}
 	return t.checkHistory(ctx, newest.Name)
 }
 

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io/fs"
 	"time"
+
+	"github.com/edri-io/edri/internal/format/archive"
 )
 
 const (
@@ -41,8 +43,12 @@ func (a *Archiver) probe(ctx context.Context) error {
 	if p.Base == "" || p.Stopped {
 		return nil
 	}
+	base, _ := archive.ParseObject(p.Base)
+	if err := a.cfg.checkKey(base); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, probeInterval)
 	defer cancel()
-	_, err := a.cfg.Store.Get(ctx, p.Base, 0, 1)
+	_, err := a.stored.Get(ctx, p.Base, 0, 1)
 	return err
 }

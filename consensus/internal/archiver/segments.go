@@ -30,14 +30,15 @@ func (t *Term) uploadSegments(ctx context.Context) error {
 }
 
 // validRows returns the rows of the archived segments by digest. It leaves out a row whose object
-// has events that this node has erased.
+// has events that this node has erased, or is not encrypted with the current key.
 func (t *Term) validRows() (map[[32]byte]core.ArchivedSegment, error) {
 	v := t.View()
 	defer v.Close()
 	rows, err := v.ArchivedSegments()
 	valid := make(map[[32]byte]core.ArchivedSegment, len(rows))
 	for _, row := range rows {
-		if row.Erased >= t.State().Journal().ErasedBytes(row.First) {
+		name, _ := archive.ParseName(row.Object)
+		if name.Key == t.Keys.Current() && row.Erased >= t.State().Journal().ErasedBytes(row.First) {
 			valid[row.Digest] = row
 		}
 	}
@@ -64,6 +65,7 @@ func (t *Term) uploadSegment(ctx context.Context, journal *log.Journal, info log
 	}
 	file := archive.File{Name: archive.NewName(archive.Segment, t.Epoch, t.State().Meta().Index, t.Number), Size: content.Size()}
 	file.Position, file.Digest, file.Erased = info.First, info.Digest, erased
+	file.Key = t.Keys.Current()
 	if file.Sum, err = archive.SumOf(content); err != nil {
 		return err
 	}

@@ -106,6 +106,9 @@ func (t *Term) begin(ctx context.Context) error {
 	if err := t.own(ctx); err != nil {
 		return err
 	}
+	if err := t.checkKeys(ctx); err != nil {
+		return err
+	}
 	if err := t.beginKeeping(ctx); err != nil {
 		return err
 	}

@@ -20,13 +20,15 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 )
 
 type bucket struct {
 	conn   *connection
 	name   string
-	prefix string // empty, or ends with a slash
+	prefix string             // empty, or ends with a slash
+	sse    encrypt.ServerSide // nil: uploads have no header for server-side encryption
 }
 
 // openBucket never quotes a URL in an error, since a user may have put a secret there.
@@ -44,17 +46,35 @@ func openBucket(place string, cfg S3Config) (Store, error) {
 		return nil, fmt.Errorf("read the parameters: %w", err)
 	}
 	for name, values := range parameters {
-		if name != "endpoint" && name != "region" || values[0] == "" {
-			return nil, fmt.Errorf("parameter %q: must be endpoint=URL or region=REGION", name)
+		if !slices.Contains([]string{"endpoint", "region", "sse", "sse-key"}, name) || values[0] == "" {
+			return nil, fmt.Errorf("parameter %q: must be endpoint=URL, region=REGION, sse=ALGORITHM or sse-key=ID", name)
 		}
 	}
 	cfg.Endpoint = cmp.Or(parameters.Get("endpoint"), cfg.Endpoint, "https://s3.amazonaws.com")
 	cfg.Region = cmp.Or(parameters.Get("region"), cfg.Region)
+	sse, err := serverSideEncryption(parameters.Get("sse"), parameters.Get("sse-key"))
+	if err != nil {
+		return nil, err
+	}
 	conn, err := newConnection(cfg)
 	if err != nil {
 		return nil, err
 	}
-	return &bucket{conn: conn, name: u.Host, prefix: keyPrefix(prefix)}, nil
+	return &bucket{conn: conn, name: u.Host, prefix: keyPrefix(prefix), sse: sse}, nil
+}
+
+func serverSideEncryption(algorithm, key string) (encrypt.ServerSide, error) {
+	switch {
+	case algorithm == "aws:kms":
+		return encrypt.NewSSEKMS(key, nil)
+	case key != "":
+		return nil, errors.New("the parameter sse-key needs sse=aws:kms")
+	case algorithm == "AES256":
+		return encrypt.NewSSE(), nil
+	case algorithm != "":
+		return nil, errors.New("the parameter sse must be AES256 or aws:kms")
+	}
+	return nil, nil
 }
 
 func keyPrefix(folder string) string {
@@ -74,6 +94,7 @@ func (b *bucket) Put(ctx context.Context, name string, content io.ReaderAt, size
 	defer borrowed.release()
 	return b.call(ctx, "put", name, timeFor(size), func(ctx context.Context, api *minio.Core) error {
 		plain := minio.PutObjectOptions{DisableContentSha256: true} // turns aws-chunked off
+		plain.ServerSideEncryption = b.sse
 		_, err := api.PutObject(ctx, b.name, b.prefix+name, io.NewSectionReader(borrowed, 0, size), size,
 			base64.StdEncoding.EncodeToString(md.Sum(nil)), hex.EncodeToString(sha.Sum(nil)), plain)
 		return err

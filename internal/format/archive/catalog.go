@@ -77,7 +77,7 @@ func hasAllPieces(list []objects.Object, f File) bool {
 		i, found := slices.BinarySearchFunc(list, f.piece(number), func(o objects.Object, name string) int {
 			return cmp.Compare(o.Name, name)
 		})
-		if !found || list[i].Size != f.pieceSize(number) {
+		if !found || list[i].Size != f.storedSize(f.pieceSize(number)) {
 			return false
 		}
 	}

@@ -34,5 +34,11 @@
 // The checksum covers the name, so an object of another cluster or index is refused. Entries of
 // every type are there, so a missing index always means a loss. Two objects may overlap.
 //
+// # Encryption
+//
+// The name of an encrypted file ends with -KEY, the id of its key, before any piece number. Encrypted entries
+// end with -KEY-BYTES. Each object is a separate age file, and all sizes in names are sizes before
+// encryption. Marks have no data, and are never encrypted. See Encrypted.
+//
 // A writer or reader is for one goroutine. No error of this package is an error of package store.
 package archive

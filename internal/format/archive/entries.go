@@ -14,6 +14,7 @@ import (
 	"github.com/klauspost/compress/s2"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
 )
 
@@ -59,6 +60,8 @@ type End struct {
 
 // EntriesWriter encodes objects of entries, one after the other. Call Begin on the zero value.
 type EntriesWriter struct {
+	Key encryption.KeyID // with which the store will encrypt the objects
+
 	out     summed
 	packer  *s2.Writer
 	name    Name
@@ -122,6 +125,10 @@ func (w *EntriesWriter) Finish(end End) (File, error) {
 	if _, err := w.out.Write(binary.BigEndian.AppendUint64(state, end.State.Hash)); err != nil {
 		return File{}, err
 	}
+	if !w.Key.IsZero() {
+		w.name.Key = w.Key
+		w.name.Bytes = w.out.size + sha256.Size
+	}
 	w.out.sum.Write([]byte(w.name.String()))
 	_, err := w.out.Write(w.out.sum.Sum(nil))
 	return File{w.name, w.out.size}, err
@@ -129,6 +136,10 @@ func (w *EntriesWriter) Finish(end End) (File, error) {
 
 // ReadEntries fetches an object of entries and checks all of it. The caller owns the entries.
 func ReadEntries(ctx context.Context, store objects.Store, f File) ([]Entry, StateHash, error) {
+	f, err := f.withContentSize()
+	if err != nil {
+		return nil, StateHash{}, err
+	}
 	if f.Size < int64(headBytes+tailBytes) || f.Size > maxEntriesBytes {
 		return nil, StateHash{}, fmt.Errorf("%s is %w: it has %d bytes", f, ErrDamaged, f.Size)
 	}
@@ -152,6 +163,10 @@ func ReadEntries(ctx context.Context, store objects.Store, f File) ([]Entry, Sta
 
 // CheckEntries compares an object of entries with its checksum, and needs little memory.
 func CheckEntries(ctx context.Context, store objects.Store, f File) error {
+	f, err := f.withContentSize()
+	if err != nil {
+		return err
+	}
 	return checkSum(f, NewReader(ctx, store, f))
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/encryption"
 )
 
 // Kind is the kind of a file, and the name of its folder.
@@ -50,6 +51,9 @@ type Name struct {
 	Erased  int64          // segment: how many bytes of records were erased
 	Sum     [16]byte       // segment: see SumOf
 	Next    event.Epoch    // mark: the epoch that has taken over
+
+	Key   encryption.KeyID // zero: the file is not encrypted
+	Bytes int64            // encrypted entries: the size before encryption
 }
 
 // NewName returns a name with a new ID. The caller adds the fields of the kind.
@@ -75,10 +79,22 @@ func (n *Name) fields() []any {
 	return nil
 }
 
+// keyFields returns pointers to the fields that the name of an encrypted file adds.
+func (n *Name) keyFields() []any {
+	if n.Kind == Entries {
+		return []any{n.Key[:], &n.Bytes}
+	}
+	return []any{n.Key[:]}
+}
+
 // String returns the file's path in the archive, without the ending of a piece.
 func (n Name) String() string {
 	text := fmt.Appendf(nil, "%s/%s/%020d", n.Epoch, n.Kind, n.Index)
-	for _, field := range n.fields() {
+	fields := n.fields()
+	if !n.Key.IsZero() {
+		fields = append(fields, n.keyFields()...)
+	}
+	for _, field := range fields {
 		text = append(text, '-')
 		switch field := field.(type) {
 		case *uint64:
@@ -99,6 +115,9 @@ func ParseName(text string) (Name, bool) {
 	n := Name{Kind: Kind(kind)}
 	parts := append([]string{epoch}, strings.Split(rest, "-")...)
 	fields := append([]any{n.Epoch[:], &n.Index}, n.fields()...)
+	if len(parts) > len(fields) {
+		fields = append(fields, n.keyFields()...)
+	}
 	if n.fields() == nil || len(parts) != len(fields) {
 		return Name{}, false
 	}

@@ -260,4 +260,6 @@ const (
 	// WhereFindings adds the operation that saves the findings of a subscription's where, and lets the cursor
 	// of a read carry findings.
 	WhereFindings = 6
+	// EncryptedArchive lets a leader write encrypted objects, which an older leader would report as lost.
+	EncryptedArchive = 6
 )

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/format/archive"
 )
@@ -18,7 +19,8 @@ import (
 // Config says what to restore. Store and Machines are required.
 type Config struct {
 	Store    objects.Store
-	Epoch    event.Epoch // zero: the only epoch that can be meant
+	Keys     *encryption.Keys // nil: only unencrypted objects can be read
+	Epoch    event.Epoch      // zero: the only epoch that can be meant
 	Target   Target
 	Machines *core.Mux
 	Progress func(bytes int) // is told of the bytes taken from the archive; default: nobody
@@ -48,7 +50,7 @@ func Open(ctx context.Context, cfg Config) (*Source, error) {
 	if cfg.Progress == nil {
 		cfg.Progress = func(int) {}
 	}
-	cfg.Store = patient{cfg.Store, cfg.Patience}
+	cfg.Store = archive.Encrypted(patient{cfg.Store, cfg.Patience}, cfg.Keys)
 	s := &Source{cfg: cfg, catalog: catalog, end: catalog.End(), segments: map[[32]byte][]archive.File{}}
 	for _, c := range catalogs {
 		for _, f := range c.Segments {
@@ -151,6 +153,19 @@ func (s *Source) Check() error {
 			return target.outOfReach(s.whyEnded(span.To.Index), span.To)
 		}
 		break
+	}
+	return s.checkKeys(s.bases()[0])
+}
+
+// checkKeys returns encryption.ErrKey if a restore from a base would meet a file that it cannot decrypt.
+func (s *Source) checkKeys(base archive.File) error {
+	for _, f := range append([]archive.File{base}, s.catalog.Chain(base.Index)...) {
+		if err := s.cfg.Keys.Check(f.Key); err != nil {
+			return fmt.Errorf("read the archive at position %s: %w", describe(f.Point()), err)
+		}
+		if s.cfg.Target.before(f.Point()) {
+			break
+		}
 	}
 	return nil
 }

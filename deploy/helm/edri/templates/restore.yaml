@@ -42,6 +42,9 @@ spec:
             {{- with get $settings "archive-secret" }}
             - --archive-secret={{ if ne . "aws" }}{{ required "archive.secret needs the value secrets" $settings.secrets }}/{{ end }}{{ . }}
             {{- end }}
+            {{- with get $settings "backup-key" }}
+            - --key-file={{ required "backup-key needs the value secrets" $settings.secrets }}/{{ . }}
+            {{- end }}
             - --data-dir=/var/lib/edri
             - --node-id={{ $pod }}
             - --raft-advertise={{ $pod }}.{{ include "edri.domain" . }}:7421

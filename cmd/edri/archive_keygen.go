@@ -1,0 +1,48 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/internal/base/encryption"
+)
+
+func (a *app) archiveKeygenCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "keygen FILE",
+		Short: "Create a key that encrypts the archive and backups",
+		Long: `Write a new encryption key to FILE, which must not exist. Copy the file into the secrets
+directory of each node, and name it in the setting backup-key. No server is needed.
+
+Keep another copy of the file away from the nodes. Nobody can restore an encrypted archive
+or backup without its key.`,
+		Example: `  edri archive keygen backup.key`,
+		Args:    cobra.ExactArgs(1),
+		RunE:    a.does(func(_ context.Context, args []string) error { return a.createKeyFile(args[0]) }),
+	}
+}
+
+func (a *app) createKeyFile(path string) error {
+	key, err := encryption.NewKey()
+	if err != nil {
+		return err
+	}
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if err != nil {
+		return fmt.Errorf("create the key file: %w", err)
+	}
+	_, err = file.WriteString(key)
+	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return fmt.Errorf("write the key file: %w", err)
+	}
+	fmt.Fprintf(a.stderr, "Wrote %s. Keep a copy away from the nodes: a restore needs it.\n", printable(path))
+	return nil
+}
+
+func keyFileFlag(cmd *cobra.Command, path *string) {
+	cmd.Flags().StringVar(path, "key-file", "", "file with the encryption keys, if the nodes have the setting backup-key")
+}
