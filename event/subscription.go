@@ -119,7 +119,7 @@ func (s *Subscription) Fields() []SubscriptionField {
 		numberField("max_hold_age", &s.MaxHoldAge, time.Second, 10*365*24*time.Hour,
 			"age up to which retention keeps pending events and dead letters"),
 		numberField("max_hold_bytes", &s.MaxHoldBytes, 1<<20, 1<<50,
-			"retention keeps a pending event or dead letter until this many bytes follow it, or until its age limit"),
+			"protect a pending event or dead letter from deletion until newer events total this size"),
 		numberField("priority", &s.Priority, -100, 100,
 			"subscriptions with a higher priority are served first"),
 		textField("dead_letter_stream", &s.DeadLetterStream, checkDeadLetterStream,

@@ -13,7 +13,7 @@ import (
 
 const exportRepairHelp = `
 
---repair exports nothing and needs no cluster. Earlier releases of edri wrote an incorrect
+--repair exports nothing and needs no cluster. Releases before 0.6.0 wrote an incorrect
 Parquet page index, which makes filtered Spark queries miss rows. The repair removes that
 index from the files in DEST. File names and rows do not change. If the repair is
 interrupted, run it again.`

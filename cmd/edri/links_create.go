@@ -61,9 +61,10 @@ func (a *app) linksUpdateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "update NAME",
 		Short: "Change a link's settings",
-		Long: `Change the given settings and keep the others. A list replaces the whole old list, and an
-empty value unsets a setting. New patterns apply only to events after the link's current
-position. Run this command on the cluster on which you created the link.`,
+		Long: `Change the given settings and keep the others. A flag that takes a list, such as --send,
+replaces the whole old list, and an empty value unsets a setting. New patterns apply only
+to events after the link's current position. Run this command on the cluster on which you
+created the link.`,
 		Example: `  edri links update hub --share 'order.*,stock.*,price.*'
   edri links update hq --rate 64KiB --receive ''`,
 		Args: cobra.ExactArgs(1),

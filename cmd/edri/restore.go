@@ -21,14 +21,16 @@ func (a *app) restoreCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore [FILE [EARLIER...]]",
 		Short: "Create a node's data directory from a backup or an archive, offline",
-		Long: `Create the data directory of one node from the backup FILE. For an incremental backup,
-also name the earlier backups. The directory must be empty. The node forms a new cluster
-with the whole history and a new epoch. Start it, then let empty nodes join.
+		Long: `Create the data directory of one node from the backup FILE. If FILE is an incremental
+backup, pass the backup files that it builds on as further arguments. The data directory
+must be empty. The node forms a new cluster with the whole history and a new epoch. Start
+the restored node, then let nodes with empty data directories join it.
 
 With --archive in place of FILE, the command restores all archived writes, or only the
 writes committed at or before --at. If a gap or a damaged object in the archive prevents
 the restore, the error names the last position that can be restored. The restore only
-reads the archive. The new cluster writes to it after 'edri archive resume'.
+reads the archive. The new cluster writes to the archive only after you run
+'edri archive resume'.
 
 The history, the deduplication window, settings and named producers are restored, so an
 import can continue. Client sessions are not restored. The new cluster rejects cursors and
@@ -45,7 +47,7 @@ Work that the backup has recorded keeps its idempotency keys (effect ids). Work 
 the backup may be repeated with different keys, so check your external systems for
 duplicates afterwards. To clone a site, use --new-site. --new-site refuses a backup with
 open runs. The restore upgrades the data to this program's feature level, so the nodes
-must not run an older release.
+must not run a release older than this program.
 
 If a restore is interrupted, no node can start on the directory. Empty it and restore
 again.`,

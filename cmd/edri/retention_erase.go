@@ -16,11 +16,12 @@ func (a *app) retentionEraseCommand() *cobra.Command {
 		Use:   "erase",
 		Short: "Erase deleted events from the disks of all nodes",
 		Long: `Erase from all disks the events that a purge or retention has deleted, for example for a
-GDPR request. Each node rewrites the affected files at 16 MiB a second, or 1 MiB while
-events arrive. A node needs 256 MiB of free space beyond its disk reserve, and waits while
-it writes a backup or sends a snapshot. A node that is down erases when it returns. In a
-paused cluster, the erasure may not finish until you run 'edri cluster resume'. The
-command waits for all nodes. If you interrupt the command, the nodes continue erasing.
+GDPR request. Each node rewrites the affected files at 16 MiB a second, or at 1 MiB a
+second while new events are being appended. A node needs 256 MiB of free space beyond its
+disk reserve, and waits while it writes a backup or sends a snapshot. A node that is down
+erases when it returns. In a paused cluster, the erasure may not finish until you run
+'edri cluster resume'. The command waits for all nodes. If you interrupt the command, the
+nodes continue erasing.
 
 The nodes also wipe the remains of deleted keys and runs, and the error messages of failed
 deliveries whose events are gone. Keys, workflow runs and dead letters are also recorded

@@ -29,9 +29,9 @@ segment file are deleted. --bytes deletes whole segments. The --bytes limit coun
 stored events, but not their indexes.
 
 With --stream-prefix, --type-prefix or both, --age sets a rule for the matching events.
-The cluster-wide limits also apply to these events. A cluster can have up to 100 rules. A
-rule can take a minute to delete an event. A rule does not delete events that deliveries
-or stored runs still need.
+The cluster-wide limits also apply to these events. A cluster can have up to 100 rules. An
+event can remain for a minute after it has reached a rule's age limit. A rule does not
+delete events that deliveries or stored runs still need.
 
 The command lists the consumers that delay the deletion or would lose events. Use
 --dry-run to see this list without changing anything.`,

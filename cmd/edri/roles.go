@@ -123,7 +123,8 @@ unchanged.
         - limit: {requests: 100/s, bytes: 10MiB/s}
 
 A name matches exactly, or as a prefix if it ends in *. Anything that no grant allows is
-denied. All callers with the role share its rate limit, and each node counts separately.
+denied. All callers with the role share its rate limit, but each node applies the limit
+only to the requests that it receives.
 
 If a caller has several roles, the rate limits of all these roles apply. The limits of the
 principal "anonymous" apply only to callers without a role of their own. In a streaming

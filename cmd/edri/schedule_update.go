@@ -23,7 +23,8 @@ The exit code is 4 if someone else changes the schedule at the same time, or if 
 not at --revision.
 
 The schedule keeps its identity, its counters, its paused state and its open requests.
-Times that were already due fire with the old settings. A new --limit counts from zero.`,
+Times that were already due fire with the old settings. If you set a new --limit, earlier
+fires do not count towards it.`,
 		Example: `  edri schedule update report --cron '0 8 * * 1-5' --jitter 1m
   edri schedule update report --revision 3 --data-file report.json`,
 		Args: cobra.ExactArgs(1),

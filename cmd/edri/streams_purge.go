@@ -19,8 +19,8 @@ func (a *app) streamsPurgeCommand() *cobra.Command {
 		Short: "Permanently delete a stream's oldest events, or the events of many streams",
 		Long: `Delete the events of a stream before a revision. This cannot be undone. No read returns
 them afterwards, and reading the stream from an earlier revision fails with the code
-compacted. New events continue the stream's numbering. To purge the whole stream, give
-its last revision plus one.
+compacted. New events continue the stream's numbering. To purge the whole stream, set
+--before to the stream's last revision plus one.
 
 With --stream-prefix, delete all events of all streams with that prefix, for example
 those of one tenant. After an error, run the command again to continue.

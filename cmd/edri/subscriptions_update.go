@@ -17,9 +17,9 @@ func (a *app) subscriptionsUpdateCommand() *cobra.Command {
 		Use:   "update NAME",
 		Short: "Change a subscription's filter or settings",
 		Long: `Change the given settings and keep the others. A new filter replaces the whole old one
-and applies to events after the cursor. You can change the ordering key only while no
-event is pending. Lowering the version needs --force, and lets workers with the older
-definition connect again.
+and applies to the events that the subscription has not reached yet. You can change the
+ordering key only while no event is pending. Lowering the version needs --force, and lets
+workers with the older definition connect again.
 
 If the new filter drops waiting events, an alarm in 'edri cluster status' shows their
 number. To clear the alarm, run this command again, with or without flags.

@@ -26,7 +26,8 @@ func (a *app) workflowCommand() *cobra.Command {
 		Long: `Start, inspect and control workflow runs.
 
 For the argument RUN, give a run id to select the latest run with that id, or ID/NUMBER to
-select one specific run. If a run's own id has the form ID/NUMBER, that run is chosen.`,
+select one specific run. An argument such as order/7 can mean either: it selects the run
+whose id is "order/7" if that run exists, and otherwise run number 7 of "order".`,
 	}
 	a.group(cmd)
 	cmd.AddCommand(

@@ -178,12 +178,13 @@ func (a *app) workflowResetCommand() *cobra.Command {
 		about: `If the run is still open, it is terminated. A new run with the same id keeps the history
 up to the chosen point. Steps that had not finished at that point run again, even
 at-most-once steps, and with new effect ids. The command lists the steps that will run
-again. The run's attributes return to the values that they had at the chosen point. Later
-signals are delivered again, but later updates are not.
+again. The run's attributes return to the values that they had at the chosen point.
+Signals that arrived after the chosen point are delivered again, but updates are not.
 
-A reset always accepts the risk "repeat", described below. If the run has already executed
-a compensation, such as a refund, its finished steps may have been undone. To keep any of
-these steps, you must accept the risk "undone" with --accept.` + singleRiskHelp,
+A reset is meant to repeat work, so you need not accept the risk "repeat", described
+below. If the run has already executed a compensation, such as a refund, its finished
+steps may have been undone. To keep any of these steps, you must accept the risk "undone"
+with --accept.` + singleRiskHelp,
 		short: "Restart a run from a point in its history",
 		example: `  edri workflow reset order-7 --step charge --reason 'was charged from the wrong account'
   edri workflow reset order-7 --revision 12 --drop-signals`,

@@ -14,7 +14,8 @@ func (a *app) workflowDismissForgottenCommand() *cobra.Command {
 		Use:   "dismiss-forgotten WORKFLOW COUNT",
 		Short: "Dismiss the failures that retention has deleted",
 		Long: `Dismiss the warning that retention has deleted unresolved runs. Give the count that
-'edri workflow failures' prints. Runs that were deleted since then stay counted.`,
+'edri workflow failures' prints. If retention has deleted more runs since you read the
+count, the warning remains for the additional runs.`,
 		Example: `  edri workflow dismiss-forgotten fulfil 5`,
 		Args:    cobra.ExactArgs(2),
 		RunE: a.does(func(ctx context.Context, args []string) error {

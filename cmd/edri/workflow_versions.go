@@ -28,13 +28,13 @@ func (a *app) workflowVersionsCommand() *cobra.Command {
   WAITING    open runs that wait for a worker
   NOT BEGUN  runs that have no worker and have recorded nothing yet
 
-New runs use the newest version that workers serve, unless they are started with a
-version. If that version has had no worker for 30 s, new runs use an earlier version that
-has a worker. --set pins the version for new runs, until you give --set auto.
+A run that is started without an explicit version uses the workflow's newest version. If
+the newest version has had no worker for 30 s, such runs use an earlier version that has a
+worker. --set pins the version for new runs, until you give --set auto.
 
 --move moves runs that have not begun to another version, even if they were started with
-a version. If such a run lost its worker during a step, that step may already have had
-effects outside the cluster.`,
+an explicit version. If such a run lost its worker during a step, that step may already
+have had effects outside the cluster.`,
 		Example: `  edri workflow versions
   edri workflow versions fulfil --set 1 --move 2
   edri workflow versions fulfil --set auto`,

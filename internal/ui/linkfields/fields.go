@@ -34,12 +34,12 @@ func Of(c *client.LinkConfig) []Field {
 		list("receive", "PATTERNS", &c.Receive, "copy these types from the other side"),
 		list("ask", "PATTERNS", &c.Ask, "forward requests of these types to the other cluster"),
 		list("answer", "PATTERNS", &c.Answer, "handle requests of these types for the other cluster"),
-		list("share", "PATTERNS", &c.Share, "send these types; receive, ask and answer them as the local subscriptions demand"),
+		list("share", "PATTERNS", &c.Share, "send all events of these types, and receive the types that local subscriptions select; also routes requests"),
 		text("stream-prefix", "PREFIX", &c.StreamPrefix, "take only events and requests of streams with this prefix"),
 		text("prefix", "PREFIX", &c.Prefix, "add this prefix to the stream name of each copied event and forwarded request"),
 		size("rate", &c.Rate, "maximum compressed bytes a second in each direction; default: no limit"),
-		age("max-hold-age", &c.MaxHoldAge, "age up to which retention keeps events that the other side lacks; default 7d"),
-		size("max-hold-bytes", &c.MaxHoldBytes, "retention keeps an uncopied event until this many bytes follow it; default 10GiB"),
+		age("max-hold-age", &c.MaxHoldAge, "protect an unreplicated event from deletion until it is this old; default 7d"),
+		size("max-hold-bytes", &c.MaxHoldBytes, "protect an unreplicated event from deletion until newer events total this size; default 10GiB"),
 	}
 }
 
