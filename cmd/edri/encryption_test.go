@@ -87,7 +87,7 @@ func TestAnArchiveIsEncryptedAndItsKeyRotated(t *testing.T) {
 	for _, key := range []string{"", "new"} {
 		m.restartWith(key)
 		m.says(exitOK, "kv put late yes")
-		m.awaits(exitAlarm, "archive status", "missing encryption key", "backup-key")
+		m.awaits(exitOK, "archive status", "missing encryption key", "backup-key")
 		m.stop()
 		if now := list(); !slices.Equal(now, earlier) {
 			t.Fatalf("with the key file %q, the archive went from %d to %d objects", key, len(earlier), len(now))
@@ -96,7 +96,9 @@ func TestAnArchiveIsEncryptedAndItsKeyRotated(t *testing.T) {
 	m.restartWith("both")
 	awaitBase("new")
 	m.appendArchived(place, "fourth")
-	m.awaits(exitOK, "archive status")
+	if status := m.says(exitOK, "archive status"); strings.Contains(status, "problem") {
+		t.Errorf("with all keys, the archive has a problem:\n%s", status)
+	}
 	m.says(exitOK, "archive verify --quiet"+m.flag("both"), "sound")
 	m.refuses("archive verify --quiet --temp-dir DIR" + m.flag("new"))
 	m.stop()
@@ -119,7 +121,7 @@ func TestAnArchiveIsEncryptedAndItsKeyRotated(t *testing.T) {
 	m.expectWork()
 	m.says(exitOK, "kv get late", "yes")
 	m.says(exitOK, "archive resume")
-	m.awaits(exitAlarm, "archive status", "missing encryption key", "backup-key")
+	m.awaits(exitOK, "archive status", "missing encryption key", "backup-key")
 }
 
 func TestBackupsAreEncryptedByTheNode(t *testing.T) {
@@ -162,7 +164,7 @@ func TestANodeWithoutItsKeyFileDoesNotStart(t *testing.T) {
 	loaded := sure(server.Load(server.Sources{Preset: map[string]string{
 		"node-id": "n1", "peers": "n1=" + r.raft, "data-dir": t.TempDir(), "listen": r.address, "raft-listen": r.raft, "backup-key": "absent",
 	}}))
-	_, err := server.New(loaded.Config, server.Options{Logger: slog.New(slog.DiscardHandler)})
+	_, err := server.New(loaded.Config, server.Options{Logger: slog.New(slog.DiscardHandler), Exit: func(int) {}})
 	if !errors.Is(err, server.ErrConfig) || !strings.Contains(err.Error(), "backup-key") {
 		t.Errorf("got %v, want an error that names the setting", err)
 	}
