@@ -19,10 +19,11 @@ const clocks = workflow("clocks", 1, async (ctx) => {
   return [...((await ctx.run(echo, times)) as number[]), ...times];
 });
 
-let processId: string | undefined;
+let executions = 0;
 const draws = workflow("draws", 1, async (ctx) => {
   ctx.onQuery("draw", () => Math.random());
-  processId ??= randomUUID(); // only the first execution draws this value
+  executions++;
+  for (let i = 0; i < executions; i++) randomUUID(); // a library draws a different number of values in each replay
   const drawn: unknown[] = [ctx.random()];
   const recorded = [await ctx.run(echo, drawn[0])];
   await ctx.receive("go");
