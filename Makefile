@@ -19,6 +19,8 @@ GEN_CONNECT := connectrpc.com/connect/cmd/protoc-gen-connect-go@v1.21.1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 OTEL_PYTHON := python=3.11 opentelemetry-sdk=1.40.0 opentelemetry-exporter-otlp-proto-http=1.40.0 pydantic=2.14.1 mypy=2.3.0
 OUTSIDE     := postgresql=18.6 python=3.14 psycopg=3.3.3 duckdb-cli=1.5.1 jq=1.8.2 kubernetes-helm=4.2 minio-server=2025.01.20.14.49.07
+RECIPES     := python=3.13 nodejs=24.16.0 openai-agents=0.10.5 openai=2.29.0 django=6.0.3 fastapi-core=0.136.3 uvicorn=0.54.0 \
+               httpx=0.28.1 psycopg=3.2.3 boto3=1.43.107
 
 # The program that makes the site. By default micromamba installs it.
 export MDBOOK ?= $(BIN)/.mdbook/bin/mdbook
@@ -133,6 +135,13 @@ outside: ## Install PostgreSQL, DuckDB, jq, Helm and MinIO, with which make test
 	rm -rf $(BIN)/.outside
 	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.outside --override-channels --channel conda-forge $(OUTSIDE)
 
+.PHONY: recipes
+recipes: ## Install Django, FastAPI, Next.js and the agent libraries, with which make test-all runs the recipes (needs micromamba; 1 GB)
+	rm -rf $(BIN)/.recipes
+	micromamba create --yes --quiet --no-pyc --prefix $(BIN)/.recipes --override-channels --channel conda-forge $(RECIPES)
+	cp .ci/recipes/package*.json $(BIN)/.recipes
+	cd $(BIN)/.recipes && PATH="$(BIN)/.recipes/bin:$$PATH" npm ci --ignore-scripts --no-audit --no-fund
+
 .PHONY: race
 race: ## Run all tests with the race detector (long; needs a C compiler)
 	@CGO_ENABLED=1 $(SUITE) -race -timeout 2h $(PACKAGES)
@@ -220,7 +229,7 @@ buckets: ## Install SeaweedFS and Garage, the S3 servers that make soak tries be
 soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hours)
 	if command -v micromamba; then $(MAKE) pandas; fi
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
-	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
+	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./integration/recipes ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
 	if command -v micromamba; then $(MAKE) spark buckets; fi
 	EDRI_SOAK=1 $(GO) test -count=1 -v -run Bucket ./internal/base/objects
 	EDRI_SOAK=1 $(GO) test -count=1 -v -run Spark ./internal/ui/export
