@@ -91,7 +91,13 @@ func (n need) check(ctx context.Context, c caller, message any) (rights []core.R
 			return nil, invalid(err)
 		}
 	}
-	return rights, c.needsFresh(ctx, rights...)
+	err = c.needsFresh(ctx, rights...)
+	if event.CodeOf(err) == event.CodeDenied {
+		for _, right := range rights {
+			c.lacked(right)
+		}
+	}
+	return rights, err
 }
 
 func generated(message any) (proto.Message, error) {
@@ -213,6 +219,9 @@ func (c *checkedConn) again() bool {
 func (c *checkedConn) checkLocked() error {
 	if c.caller.stillNeeds(c.rights...) == nil {
 		return nil
+	}
+	for _, right := range c.rights {
+		c.caller.lacked(right)
 	}
 	err := errReopen()
 	c.end(err)

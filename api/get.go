@@ -47,7 +47,7 @@ func (s *service) recordAt(ctx context.Context, p event.Position, fresh freshnes
 	v := s.cfg.Node.View()
 	defer v.Close()
 	r, err := v.Journal().Get(p)
-	if err == nil && !callerOf(ctx).may(core.Read, core.Streams, r.Stream) {
+	if err == nil && callerOf(ctx).eventRights().hides(&r) {
 		return log.Record{}, event.Errorf(event.CodeNotFound, "position %d has no event that you may read", p)
 	}
 	return r, err

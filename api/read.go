@@ -7,12 +7,10 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/filter"
 	origins "github.com/edri-io/edri/internal/origin"
@@ -69,10 +67,6 @@ func readsLikeAnExport(r *edriv1.ReadRequest) bool {
 		r.Consistency == edriv1.Consistency_CONSISTENCY_LINEARIZABLE
 }
 
-// hiddenStream is read in the place of a stream that the reader may not see: errors would tell that
-// it was purged. Nothing is ever in it.
-const hiddenStream = "edri/hidden"
-
 // beginScan begins a read that leaves out hidden events; from the zero caller none is hidden.
 func (s *service) beginScan(ctx context.Context, reader caller, request *edriv1.ReadRequest, tail bool) (*scan, error) {
 	if _, err := newQuery(request); err != nil {
@@ -108,9 +102,9 @@ func (s *service) beginScan(ctx context.Context, reader caller, request *edriv1.
 	if err := s.await(ctx, fresh); err != nil {
 		return nil, err
 	}
-	if request.Stream != "" && !reader.may(core.Read, core.Streams, request.Stream) {
-		request = proto.CloneOf(request)
-		request.Stream = hiddenStream
+	request, quiet, err := s.restrictRead(reader, request)
+	if err != nil {
+		return nil, err
 	}
 	begun, err := newScan(s.cfg.Node, request, tail)
 	if err == nil {
@@ -118,6 +112,9 @@ func (s *service) beginScan(ctx context.Context, reader caller, request *edriv1.
 	}
 	if err == nil && (request.Cursor != "" || request.From != 0) {
 		err = begun.warnOfGaps()
+	}
+	if err == nil && quiet {
+		begun.warning = ""
 	}
 	return begun, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 )
 
@@ -22,6 +23,11 @@ const (
 // Refusals counts requests that lacked a credential or a right, and logs some of
 // them. A nil one does nothing.
 type Refusals struct {
+	// Lacked, if set before the first request, is called with each right for which a commit, a stream or a call that
+	// names its object is refused. granted reports whether the principal has got the right since. If the commit had a
+	// handler's effects, subscription names the handler's subscription.
+	Lacked func(principal, subscription string, right core.Right, granted func() bool)
+
 	total  *prometheus.CounterVec
 	logger *slog.Logger
 
@@ -75,4 +81,15 @@ func (r *Refusals) mayLog(principal string, now time.Time) bool {
 	}
 	r.logged[principal] = now
 	return true
+}
+
+// lacked reports a right of a refused call, unless the caller has that right.
+func (c caller) lacked(right core.Right) { c.lackedIn("", right) }
+
+// lackedIn is lacked for the handler of a subscription.
+func (c caller) lackedIn(subscription string, right core.Right) {
+	granted := func() bool { return c.needs(right) == nil }
+	if c.refusals != nil && c.refusals.Lacked != nil && !granted() {
+		c.refusals.Lacked(c.principal, subscription, right, granted)
+	}
 }

@@ -193,7 +193,7 @@ func (s *scan) batch(emit func(*log.Record) (bytes int, err error)) (events int,
 	}
 	r := v.Journal().Read(narrowed)
 	defer r.Close()
-	hides := s.reader.hides(core.Read, core.Streams)
+	rights := s.reader.eventRights()
 	hidden := 0
 	searched := s.search.newBatch()
 	for bytes := 0; events < batchEvents && bytes < batchBytes && hidden < batchHidden && s.left > 0 && !searched.spent(); {
@@ -205,7 +205,11 @@ func (s *scan) batch(emit func(*log.Record) (bytes int, err error)) (events int,
 			return events, s.hi < s.lo || !s.query.Reverse && s.lo > v.Journal().Last(), nil
 		}
 		record := r.Record()
-		if hides != nil && hides(record.Stream) {
+		hides, err := rights.hidesIn(v, &s.query, &record)
+		if err != nil {
+			return events, false, err
+		}
+		if hides {
 			hidden++
 			s.move(record.Position, record.Position)
 			continue

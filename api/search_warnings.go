@@ -39,7 +39,7 @@ func (s *scan) warnOfFindings() {
 func examplesFor(c caller, v *core.View) filter.Examples {
 	return func(p event.Position) ([]byte, string, int64) {
 		r, err := v.Journal().Get(p)
-		if err != nil || !c.may(core.Read, core.Streams, r.Stream) {
+		if err != nil || c.eventRights().hides(&r) {
 			return nil, "", 0
 		}
 		return r.Event, r.Stream, r.Stamp

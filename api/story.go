@@ -55,7 +55,7 @@ func (s *service) story(ctx context.Context, request *edriv1.StoryRequest) (*edr
 			t.subscriptions = append(t.subscriptions, subscription)
 		}
 	}
-	source := story.Source{Journal: t.v.Journal(), Hides: t.caller.hides(core.Read, core.Streams), Settled: t.settled}
+	source := story.Source{Journal: t.v.Journal(), Hides: t.caller.eventRights().hides, Settled: t.settled}
 	found, err := story.Of(ctx, source, event.Position(request.Position))
 	if err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func (t *teller) maker(r *log.Record, id string) (string, error) {
 	return s.Config.Name, nil
 }
 
-// tellRun adds the run to an event of its history. Whoever may read a history may read all workflows.
+// tellRun adds the run to an event of its history. A caller who sees that event may read the run's workflow.
 func (t *teller) tellRun(m *edriv1.StoryEvent, r story.Record) {
 	m.Run = fmt.Sprintf("%s/%d", strings.TrimPrefix(m.Stream, event.RunStreamPrefix), r.Run)
 	m.Workflow, _ = url.PathUnescape(strings.TrimPrefix(m.Source, "/edri/workflows/")) // the engine has escaped it

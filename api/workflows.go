@@ -110,9 +110,12 @@ func (s *service) getRun(ctx context.Context, m *edriv1.GetRunRequest) (*edriv1.
 	}
 	v := s.cfg.Node.View()
 	defer v.Close()
-	r, err := runFor(ctx, v, m.Id, m.Number, core.Read)
+	r, err := runFor(ctx, v, m.Id, m.Number, core.Control, core.Read)
 	if err != nil {
 		return nil, err
+	}
+	if !callerOf(ctx).may(core.Read, core.Workflows, r.Type) {
+		return runOutline(&r), nil
 	}
 	d, err := engine.DetailsOf(v, r.Number, true)
 	if err != nil {
@@ -202,13 +205,18 @@ func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 	if r.First != r.Number {
 		m.First = r.First
 	}
-	for _, h := range r.History {
-		m.History = append(m.History, &edriv1.RevisionRange{From: uint64(h.From), To: uint64(h.To), Since: uint64(h.Since)})
-	}
+	m.History = rangeMessages(r)
 	for _, o := range d.Open {
 		m.Open = append(m.Open, &edriv1.OpenItem{Kind: edriv1.OpenItem_Kind(o.Kind), Seq: o.Seq, Due: o.Due, What: o.What})
 	}
 	return m
+}
+
+func rangeMessages(r *engine.Run) (list []*edriv1.RevisionRange) {
+	for _, h := range r.History {
+		list = append(list, &edriv1.RevisionRange{From: uint64(h.From), To: uint64(h.To), Since: uint64(h.Since)})
+	}
+	return list
 }
 
 func (s *service) queryRun(ctx context.Context, m *edriv1.QueryRunRequest) (*edriv1.QueryRunResponse, error) {

@@ -271,7 +271,7 @@ func (c *Client) History(ctx context.Context, run string, ranges []workflows.Ran
 			}
 		}
 		if len(rest) > 0 {
-			yield(event.Recorded{}, event.Errorf(event.CodeUnavailable, "the history of run %s is incomplete, or the caller lacks the right to read all workflows", run))
+			yield(event.Recorded{}, event.Errorf(event.CodeUnavailable, "the history of run %s is incomplete, or the caller lacks the right to read its workflow (on a node of an earlier release, all workflows)", run))
 		}
 	}
 }

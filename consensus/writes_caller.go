@@ -16,6 +16,11 @@ type Caller struct {
 	// everything. It is called for each submission, and again where rights are taken away before a
 	// commit is executed.
 	Grants func() (Grants, uint64)
+	// InsteadOfAppend returns a right that serves in the place of the rights to an event's stream and
+	// source, or false if there is none. It may be nil.
+	InsteadOfAppend func(v *core.View, stream string, encoded []byte) (core.Right, bool)
+	// Lacked is called with the right for which a commit is refused. It may be nil.
+	Lacked func(core.Right)
 }
 
 // Grants are the rights of a caller.
@@ -26,6 +31,7 @@ type Grants interface {
 
 // permit checks the commits of one submission.
 type permit struct {
+	caller   Caller
 	seal     core.Seal
 	level    uint32                            // the cluster's feature level
 	grants   Grants                            // nil: everything is allowed
@@ -39,7 +45,7 @@ type permit struct {
 // permitOf returns the permit of a caller. Its close must follow.
 func (w *writes) permitOf(caller Caller) permit {
 	meta := w.core.Load().Meta()
-	p := permit{seal: core.Seal{Principal: caller.Principal, Editions: meta.Editions}, level: meta.Feature, machines: w.machines}
+	p := permit{caller: caller, seal: core.Seal{Principal: caller.Principal, Editions: meta.Editions}, level: meta.Feature, machines: w.machines}
 	if rules, ok := w.machines.EventRules(); ok {
 		p.seal.Editions[core.Types], p.fits = rules.Edition, rules.Check
 	}
@@ -73,15 +79,22 @@ func (p *permit) check(commit []byte) error {
 		return err
 	}
 	var refused *event.Error
+	var appended core.Right // to the stream of the last event; the right to its source follows
 	p.seal.Granted = p.seal.Granted.Reset()
 	unseen, err := p.machines.Rights(p.view, commit, func(r core.Right) {
 		if refused != nil {
 			return
 		}
+		if r.Object != core.Sources {
+			appended = r
+		}
 		var has bool
 		if r.Deferred {
 			p.seal.Granted, has = p.seal.Granted.With(r, p.grants.Allows)
-		} else if has = p.grants.Allows(r); !has {
+		} else if has = p.grants.Allows(r) || p.allowsInstead(appended); !has {
+			if p.caller.Lacked != nil {
+				p.caller.Lacked(r)
+			}
 			refused = r.LackedBy(cmp.Or(p.seal.Principal, "anonymous"), p.grants.Allows)
 		}
 		p.behind = p.behind || r.Unseen && !has
@@ -91,6 +104,15 @@ func (p *permit) check(commit []byte) error {
 	}
 	p.seal.Unseen = unseen
 	return err
+}
+
+// allowsInstead reports whether the caller has a right that replaces the right to append an event.
+func (p *permit) allowsInstead(r core.Right) bool {
+	if r.Verb != core.Append || r.Event == nil || p.caller.InsteadOfAppend == nil {
+		return false
+	}
+	other, ok := p.caller.InsteadOfAppend(p.view, r.Name, r.Event)
+	return ok && p.grants.Allows(other)
 }
 
 // fitAll notes the events of a commit that do not fit their types.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/core"
@@ -116,6 +117,9 @@ func (m *Machine) act(tx *core.Tx, s *schedule, f fire, batch uint64) (fired, er
 	})
 	if refused, ok := errors.AsType[*event.Error](err); ok {
 		s.Failed++
+		if lacksRight(refused) {
+			tx.Note(noteDenied{name: string(s.name), reason: refused.Message, incarnation: s.incarnation, revision: s.revision, fired: s.Fired})
+		}
 		return fired{id: f.id(), reason: refused.Error()}, tellFailed(tx, s, f, refused.Error())
 	}
 	if err != nil {
@@ -126,4 +130,10 @@ func (m *Machine) act(tx *core.Tx, s *schedule, f fire, batch uint64) (fired, er
 		s.Late++
 	}
 	return fired{id: f.id(), position: d.position, reason: d.reason}, nil
+}
+
+// lacksRight reports whether an action has failed for a right that the schedule's maker lacked. If the right is
+// to another workflow's run, the engine answers exists, so that it reveals nothing about that run.
+func lacksRight(err *event.Error) bool {
+	return err.Code == event.CodeDenied || err.Code == event.CodeExists && strings.Contains(err.Message, "belongs to a run of another workflow")
 }

@@ -65,11 +65,12 @@ func (s *Scheduler) observe(index uint64, notes []any) {
 // Lead tells the machine the times of its schedules until ctx ends. The leader runs it.
 func (s *Scheduler) Lead(ctx context.Context, node Node) error {
 	l := &leader{
-		node: node, logger: s.logger, inbox: inbox.New(),
+		node: node, logger: s.logger, inbox: inbox.New(), denied: map[string]noteDenied{},
 	}
 	s.leading.Store(l)
 	defer s.leading.Store(nil)
 	defer node.ClearAlarm(replaceAlarm) // the next leader looks for itself
+	defer l.clearDenied()
 	return l.run(ctx)
 }
 
@@ -90,6 +91,8 @@ type leader struct {
 	// replacing are schedules of which a fire waits for canceled runs to end.
 	replacing map[string]awaited
 	nextJudge int64
+	// denied has the schedules whose last action lacked a right, by name.
+	denied map[string]noteDenied
 }
 
 func (l *leader) run(ctx context.Context) error {

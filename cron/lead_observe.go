@@ -115,6 +115,8 @@ func (l *leader) note(notes []any) error {
 			l.backfilled(n)
 		case noteReplaces:
 			l.replaces(n.name)
+		case noteDenied:
+			l.raiseDenied(n)
 		case noteCounted: // of the tally
 		case outcome:
 			if err := l.ended(n.jobs); err != nil {

@@ -41,6 +41,9 @@ func (l *leader) judge() error {
 		return nil
 	}
 	l.nextJudge = now + int64(judgeEvery)
+	if err := l.judgeDenied(); err != nil {
+		return err
+	}
 	late, first := 0, Schedule{}
 	if len(l.replacing) > 0 {
 		v := l.node.View()

@@ -31,3 +31,9 @@ type noteBackfilled struct {
 	cursor             int64
 	waits, ended       bool // waits: for the end of a fire's run
 }
+
+// noteDenied says that a schedule's action has failed for a missing right.
+type noteDenied struct {
+	name, reason                 string
+	incarnation, revision, fired uint64 // of the schedule at that time
+}

@@ -31,6 +31,7 @@ func (s *Server) openHTTP(hosts []string) error {
 	if err != nil {
 		return err
 	}
+	refusals.Lacked = s.lockouts.Refused
 	streams, endStreams := context.WithCancel(context.Background()) // ended by stop
 	handler, err := api.Handler(api.Config{
 		Node:        s.node,

@@ -92,3 +92,14 @@ func (s *Server) dialMember(ctx context.Context, _, address string) (net.Conn, e
 	s.members.take(far)
 	return near, nil
 }
+
+// watchLockouts raises the alarms about refused workers and consumers until ctx ends.
+func (s *Server) watchLockouts(ctx context.Context) {
+	leader, err := s.clientAs(access.Local)
+	if err != nil {
+		s.logger.Error("refused workers will raise no alarm", "error", err)
+		return
+	}
+	defer leader.Close()
+	s.lockouts.Run(ctx, s.node, leader)
+}

@@ -26,6 +26,7 @@ import (
 	"github.com/edri-io/edri/internal/worker/host"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/router/connector"
+	"github.com/edri-io/edri/server/internal/lockouts"
 )
 
 // How long the parts of a graceful stop may take: together less than stopWithin,
@@ -99,6 +100,8 @@ type Server struct {
 	failed  sync.Once
 	tasks   sync.WaitGroup
 	rates   rates
+
+	lockouts lockouts.Watcher
 }
 
 // New opens the ports and the data directory. Close or Run must follow.
@@ -246,6 +249,7 @@ func (s *Server) Run(ctx context.Context) error {
 		return errors.Join(err, s.stop(&runningManagers{stop: func() {}}))
 	}
 	s.tasks.Go(func() { s.watchReady(watched) })
+	s.tasks.Go(func() { s.watchLockouts(watched) })
 	s.tasks.Go(func() { s.sampleRates(watched) })
 	s.tasks.Go(func() { s.machines.Workflows.Count(watched, s.node.View) })
 	select {

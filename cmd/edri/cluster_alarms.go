@@ -111,3 +111,9 @@ func checkNodes(nodes []explain.Node) error {
 	}
 	return fmt.Errorf("%w: %s", errUnhealthy, strings.Join(found, "; "))
 }
+
+// warnOfMissingPermissions repeats the alarms about permissions that block a workflow, subscription or schedule.
+func (a *app) warnOfMissingPermissions(ctx context.Context, c *client.Client, kind, name string) {
+	nodes := explain.AskNodes(ctx, c, min(askEachFor, a.timeout))
+	a.warn(explain.MissingPermissions(explain.Alarms(nodes), kind, name))
+}

@@ -25,6 +25,9 @@ func (a *app) scheduleShowCommand() *cobra.Command {
 				if a.output != outputText {
 					return a.writeJSON(newScheduleJSON(s))
 				}
+				if s.Failed > 0 {
+					defer a.warnOfMissingPermissions(ctx, c, "schedule", s.Name)
+				}
 				return a.writeSchedule(s)
 			})
 		}),

@@ -33,6 +33,9 @@ pending events.`,
 				if a.output != outputText {
 					return a.writeJSON(subscriptionJSON(s))
 				}
+				if s.Members == 0 {
+					defer a.warnOfMissingPermissions(ctx, c, "subscription", s.Name)
+				}
 				if err := a.writeSubscription(s); err != nil || s.Backlog == nil {
 					return err
 				}

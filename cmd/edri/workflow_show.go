@@ -84,6 +84,9 @@ func (a *app) writeRun(ctx context.Context, c *client.Client, r client.Run) erro
 		}
 		movesTo = explain.ServedVersion(list)
 	}
+	if explain.LacksWorker(r) {
+		defer a.warnOfMissingPermissions(ctx, c, "workflow", r.Type)
+	}
 	out := bytes.NewBuffer(renderRun(r, t, movesTo))
 	writeRetryAdvice(out, r, explain.AdviseRetry(ctx, c, r))
 	_, err := out.WriteTo(a.stdout)

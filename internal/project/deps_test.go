@@ -85,14 +85,17 @@ var layers = map[string]string{
 	"traces":         "FORMATS",
 
 	// The services of a node.
-	"managers/push":    "FORMATS managers internal/worker/hosted",
-	"router/connector": "FORMATS PROTO log core consensus router router/links managers client internal/worker/hosted internal/node/wake",
+	"managers/push":          "FORMATS managers internal/worker/hosted",
+	"router/connector":       "FORMATS PROTO log core consensus router router/links managers client internal/worker/hosted internal/node/wake",
+	"api/internal/runevents": "FORMATS core log workflows workflows/engine",
+
 	"api/internal/...": "FORMATS log workflows",
 	"api":              "MACHINES PROTO consensus consensus/backup schema/... workflows workflows/wire api/internal/... internal/node/wake internal/worker/...",
 	"gateway/...":      "FORMATS schema/... managers client gateway/...",
 	"server/login":     "event store",
 	"server":           "MACHINES PROTO SDK internal/... consensus/... router/connector managers/push workflows/wire api bench server/login server/internal/...",
 
+	"server/internal/lockouts": "BASE core client",
 	"server/internal/restorer": "STATE consensus/backup",
 
 	// Programs.

@@ -67,7 +67,7 @@ func (d *dispatcher) failureTroubles(v *core.View, now int64, add adder) error {
 	lasting := d.lastingFailures(now)
 	for cause, in := range d.troubles.index.incidents() {
 		alarmed := in.runs(workflows.FailurePaused) > 0 || in.runs(workflows.FailureFailed, workflows.FailureTimedOut, workflows.FailureUnfinished) >= failedMany ||
-			slices.ContainsFunc(in, func(g *failureGroup) bool { return lasting[g] || g.blamed })
+			slices.ContainsFunc(in, func(g *failureGroup) bool { return lasting[g] || g.blamed || g.lacksRight })
 		for _, g := range in {
 			g.alarmed = alarmed
 		}
@@ -151,6 +151,9 @@ func (in incident) alarm(run string, example Unresolved) core.PrivateAlarm {
 		a.Public += " and " + event.FormatCount(more, "other")
 	}
 	a.Public += ": " + strings.Join(counts, " and ")
+	if slices.ContainsFunc(in, func(g *failureGroup) bool { return g.lacksRight }) {
+		a.Public += " (missing permission)"
+	}
 	if example.Step != "" {
 		run += ", in step " + example.Step
 	}

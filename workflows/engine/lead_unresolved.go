@@ -33,6 +33,7 @@ type failureGroup struct {
 	runs             []failedRun // by number; never empty
 	alarmed          bool
 	blamed           bool // it is an alarm at once, because its step harms other runs
+	lacksRight       bool // it is an alarm at once, because only an administrator can help
 }
 
 type failedRun struct {
@@ -91,6 +92,7 @@ func (x *failureIndex) read(v *core.View, number uint64) error {
 	g := x.groups[id]
 	if g == nil {
 		g = &failureGroup{id: id, workflow: u.Workflow, state: u.State, cause: u.cause(), errorType: digestOf(u.errorType), blamed: u.blamed}
+		g.lacksRight = u.lacksRight()
 		x.groups[id] = g
 	}
 	failed := failedRun{number, u.Time, sumsOf(u.Error)}

@@ -52,6 +52,10 @@ func (u *Unresolved) cause() digest {
 	return digestOf(u.errorType, text[:min(len(text), maxGistBytes)])
 }
 
+// lacksRight reports whether the error quotes the cluster's refusal for a missing right. SDKs and parents wrap
+// that refusal in errors of many types, so only its words identify it.
+func (u *Unresolved) lacksRight() bool { return strings.Contains(u.Error, " lacks the right {may: ") }
+
 // Group returns the id of the failures with the same workflow, state, cause and unfinished work.
 func (u *Unresolved) Group() string {
 	return digestOf(u.Workflow, string(u.State), u.cause().String()+u.Unfinished).String()

@@ -74,7 +74,7 @@ func (s *search) entryOf(r *log.Record) (*entry, error) {
 	}
 	e := &entry{
 		position: r.Position, stamp: r.Stamp, cause: r.Cause, id: string(h.ID), correlation: string(h.Correlation),
-		copied: r.Origin != "", hidden: s.Hides != nil && s.Hides(r.Stream), request: string(h.Kind) == event.KindRequest,
+		copied: r.Origin != "", hidden: s.Hides != nil && s.Hides(r), request: string(h.Kind) == event.KindRequest,
 	}
 	if e.cause == 0 {
 		e.causation, _ = h.Attribute(event.AttrCausation)

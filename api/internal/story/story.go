@@ -25,8 +25,8 @@ const (
 // Source is where a story is looked for.
 type Source struct {
 	Journal *log.View
-	// Hides reports the streams that the reader may not see; nil: none.
-	Hides func(stream string) bool
+	// Hides reports the events that the reader may not see; nil: none.
+	Hides func(r *log.Record) bool
 	// Settled returns the last positions before the commits that settled an event, as far as they
 	// are known. It may be nil.
 	Settled func(r *log.Record) ([]event.Position, error)

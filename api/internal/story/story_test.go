@@ -168,7 +168,7 @@ func (h *history) tell(p event.Position, hides func(string) bool) (Story, error)
 	h.flushed = len(h.records)
 	v := h.journal.View()
 	defer v.Close()
-	return Of(context.Background(), Source{Journal: v, Hides: hides}, p)
+	return Of(context.Background(), Source{Journal: v, Hides: func(r *log.Record) bool { return hides != nil && hides(r.Stream) }}, p)
 }
 
 // edges are the position and the parent of each event.

@@ -45,6 +45,11 @@ func (v *visit) health() health {
 	return *v.knownHealth
 }
 
+// MissingPermissions returns the alarms about permissions that block a workflow, subscription or schedule.
+func (v *visit) MissingPermissions(kind, name string) []string {
+	return explain.MissingPermissions(v.health().Alarms, kind, name)
+}
+
 func (v *visit) readHealth() (h health) {
 	h.Nodes = explain.AskNodes(v.ctx, v.client, statusTimeout)
 	h.Alarms = explain.Alarms(h.Nodes)

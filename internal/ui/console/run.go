@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/ui/explain"
 	"github.com/edri-io/edri/workflows"
@@ -77,14 +76,6 @@ func loadRunHead(v *visit, tab string) (*runHead, error) {
 		h.Parent = &parent
 	}
 	return h, nil
-}
-
-// mayReadHistory returns an error that names the right which the history of a run needs.
-func mayReadHistory(v *visit, id string) error {
-	if stream := workflows.HistoryStream(id); !v.May(core.Read, core.Streams, stream) || !v.May(core.Read, core.Workflows, "*") {
-		return event.Errorf(event.CodeDenied, "to see a run's history, you need read on the stream %s and on all workflows", stream)
-	}
-	return nil
 }
 
 type runPage struct {
@@ -163,9 +154,7 @@ func loadRun(v *visit) (any, error) {
 		}
 		p.Attributes = append(p.Attributes, runAttribute{name, cmp.Or(text, string(value)), name + " = " + string(value)})
 	}
-	if p.LineErr = mayReadHistory(v, h.ID); p.LineErr == nil {
-		p.Line, p.LineErr = explain.ReadTimeline(v.ctx, v.client, h.Run)
-	}
+	p.Line, p.LineErr = explain.ReadTimeline(v.ctx, v.client, h.Run)
 	if p.LineErr != nil {
 		p.Line = explain.NewTimeline(h.Run, time.Now())
 	}
@@ -287,7 +276,7 @@ func loadHistory(v *visit) (any, error) {
 		return nil, err
 	}
 	from, err := numberOf(v.query, "from")
-	if err = cmp.Or(err, mayReadHistory(v, h.ID)); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	ranges := slices.Clone(h.History)

@@ -28,9 +28,13 @@ type Alarm struct {
 }
 
 const (
+	adviceToGrant  = "Add the permission to the role. Start the program again if it has exited."
 	adviceToRetry  = "Fix the cause, then retry the runs."
 	adviceToRepair = "Fix the cause, then retry the runs. Dismiss failed runs that need no retry."
 )
+
+// lacksPermission follows the name in an alarm about a missing permission.
+const lacksPermission = " is blocked by a missing permission: "
 
 // alarmKinds sorts alarms by their texts, which nodes of every release send. The first match counts.
 // The group of a pattern is the name, and follows the command.
@@ -38,6 +42,9 @@ var alarmKinds = []struct {
 	pattern               *regexp.Regexp
 	kind, advice, command string
 }{
+	{regexp.MustCompile(`^subscription (".*?")` + lacksPermission), "subscription", adviceToGrant, "edri subscriptions show"},
+	{regexp.MustCompile(`^workflow (.+?)` + lacksPermission), "workflow", adviceToGrant, "edri workflow versions"},
+	{regexp.MustCompile(`^schedule (.+?)` + lacksPermission), "schedule", "Give its runs another id, or update it as a principal with the permission.", "edri schedule show"},
 	{regexp.MustCompile(`^subscription (".*?") has been stuck .*; its target [^"]*$`), "subscription", "Check its target.", "edri subscriptions show"},
 	{regexp.MustCompile(`^subscription (".*?") has been stuck .*it has no members`), "subscription", "Start the program that consumes it.", "edri subscriptions show"},
 	{regexp.MustCompile(`^subscription (".*?") has been stuck `), "subscription", "Look at its oldest pending event. Fix the handler, or skip the event.", "edri subscriptions show"},
@@ -73,6 +80,16 @@ func Alarms(nodes []Node) []Alarm {
 		}
 	}
 	return list
+}
+
+// MissingPermissions returns the texts of the alarms about permissions that block a workflow, subscription or schedule.
+func MissingPermissions(alarms []Alarm, kind, name string) (texts []string) {
+	for _, a := range alarms {
+		if a.Kind == kind && a.Name == name && strings.Contains(a.Text, lacksPermission) {
+			texts = append(texts, a.Text)
+		}
+	}
+	return texts
 }
 
 func alarmOf(text string) Alarm {

@@ -1,0 +1,104 @@
+package server
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/managers"
+	"github.com/edri-io/edri/workflows"
+)
+
+func (g *gate) alarmsFor(c *client.Client) string {
+	return strings.Join(must[client.Status](g.T)(c.Status(g.ctx)).Alarms, "\n")
+}
+
+func TestWorkThatAMissingPermissionBlocksSaysSo(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	g.role("team", "define workflows unworked", "define,work workflows parent,writer", "start workflows parent", "define schedules nightly",
+		"consume subscriptions handled")
+	g.role("former", "define,work workflows revoked")
+	team := g.as("team")
+
+	for _, name := range []string{"undefined", "unworked"} {
+		flow := workflows.Define(name, 1, speak.Do)
+		g.startFlow(flow, name, "")
+		g.workAs("team", flow)
+	}
+
+	revoked := workflows.Define("revoked", 1, speak.Do)
+	g.workAs("former", revoked)
+	must[string](t)(g.startFlow(revoked, "revoked", "").Result(g.ctx))
+	g.fine(g.admin.UnbindRole(g.ctx, "token/former", "former"))
+	g.startFlow(revoked, "revoked", "")
+
+	parent := workflows.Define("parent", 1, func(ctx workflows.Context, in string) (string, error) { return revoked.RunChild(ctx, in) })
+	writer := workflows.Define("writer", 1, workflows.NewStep("write", func(ctx context.Context, _ string) (string, error) {
+		workflows.Effects(ctx).Emit("ledger", "written", 1)
+		return "", nil
+	}, workflows.StepOptions{Retry: workflows.Retry{Initial: time.Hour}}).Do)
+	g.workAs("team", parent, writer)
+	g.startFlow(parent, "parent", "")
+	g.startFlow(writer, "writer", "")
+
+	for _, name := range []string{"idle", "mail"} {
+		g.subscribe(access.Admin, event.Subscription{Name: name, StreamPrefix: name + "/"})
+		g.ask("team", "Subscriptions/Fetch", `{"subscription":"`+name+`"}`)
+	}
+	g.subscribe(access.Admin, event.Subscription{Name: "handled", StreamPrefix: "mail/"})
+	g.background(func(ctx context.Context) error {
+		return team.Consume(ctx, "handled", managers.Consumer{Handle: func(context.Context, managers.Delivery) (s managers.Settlement) {
+			s.Effects.Appends = []managers.Append{{Stream: "sent", Expected: event.ExpectAny, Event: event.Event{ID: "1", Source: "/mail", Type: "sent"}}}
+			return s
+		}})
+	})
+	g.put("mail/1", "mail.wanted", "1")
+
+	start := client.ScheduleAction{Start: &workflows.Start{Type: "parent", ID: "unworked"}}
+	must[client.Schedule](t)(team.CreateSchedule(g.ctx, "nightly", client.ScheduleSpec{Every: 24 * time.Hour, Action: start}))
+	must[client.Fired](t)(g.admin.Trigger(g.ctx, "nightly"))
+
+	causes := map[string]string{ // by the console's page
+		"run?id=undefined":          `token/team lacks the right .may: .define., workflows: \S+undefined`,
+		"run?id=unworked":           `token/team lacks the right .may: .work., workflows: \S+unworked`,
+		"run?id=revoked":            `token/former lacks the right .may: .work., workflows: \S+revoked`,
+		"run?id=parent":             `token/team lacks the right .may: .start., workflows: \S+revoked`,
+		"run?id=writer":             `token/team lacks the right .may: .append., streams: \S+ledger`,
+		"subscription?name=mail":    `token/team lacks the right .may: .consume., subscriptions: \S+mail`,
+		"subscription?name=handled": `token/team lacks the right .may: .append., streams: \S+sent`,
+		"schedule?name=nightly":     `nightly is blocked by a missing permission.*another workflow`,
+	}
+	for _, cause := range causes {
+		await(g.ctx, t, cause, func() bool { return regexp.MustCompile(cause).MatchString(g.alarmsFor(g.admin)) })
+	}
+	g.bind(access.Operator, access.Operator)
+	if alarms := g.alarmsFor(g.as(access.Operator)); strings.Contains(alarms, "token/") || strings.Contains(alarms, "idle") ||
+		strings.Count(alarms, "missing permission") != len(causes) {
+		t.Errorf("an operator sees:\n%s", alarms)
+	}
+	g.fine(g.admin.BindRole(g.ctx, access.Anonymous, access.Reader)) // so that the console needs no login
+	pages := g.withConsole(http.NotFoundHandler())
+	for path, cause := range causes {
+		page := httptest.NewRecorder()
+		pages.ServeHTTP(page, httptest.NewRequestWithContext(g.ctx, http.MethodGet, "/console/"+path, nil))
+		if !regexp.MustCompile(cause).Match(page.Body.Bytes()) {
+			t.Errorf("the page %s does not match %s:\n%s", path, cause, page.Body)
+		}
+	}
+
+	g.fine(g.admin.BindRole(g.ctx, "token/team", access.Worker), g.admin.DeleteSchedule(g.ctx, "nightly"),
+		g.admin.ResumeRun(g.ctx, client.RunID{ID: "parent"}, ""), g.admin.RetryStep(g.ctx, client.RunID{ID: "writer"}, 0))
+	g.workAs("team", workflows.Define("undefined", 1, speak.Do))
+	g.workAs("team", revoked) // another principal takes the place of the refused worker
+	g.shows("", func() (string, error) { return g.alarmsFor(g.admin), nil })
+}
