@@ -22,10 +22,10 @@ const scriptPath = ownPath + "edri.js"
 // scriptMark is the placeholder for the script's element. It is random, so users cannot forge it.
 var scriptMark = "edri:" + rand.Text()
 
-// isEndless reports whether the answer to a request is a stream of events: of a route with events, or of
+// isEndless reports whether the answer to a request is a stream of events: of a route with events or output, or of
 // the live blocks of a page.
 func (rt *route) isEndless(r *http.Request) bool {
-	return rt.events != nil || rt.takesWebSocket() || rt.isLive() && isEventSource(r)
+	return rt.events != nil || rt.output != nil || rt.takesWebSocket() || rt.isLive() && isEventSource(r)
 }
 
 func isEventSource(r *http.Request) bool {
@@ -78,6 +78,19 @@ func (x *exchange) sendEvents(rt *route) error {
 	hub, err := x.following()
 	if err == nil {
 		hub.ServeEvents(x.w, x.r, x.streamOptions(rt), live.Stream(stream))
+	}
+	return err
+}
+
+// sendOutput sends the output of a run until the run ends.
+func (x *exchange) sendOutput(rt *route) error {
+	run, err := rt.output.fill(x.fields.part)
+	if err != nil {
+		return err
+	}
+	hub, err := x.following()
+	if err == nil {
+		hub.ServeOutput(x.w, x.r, x.streamOptions(rt), run)
 	}
 	return err
 }

@@ -101,6 +101,8 @@ func (rt *route) describe(c components, pathNames []string) object {
 		about["summary"] = "WebSocket for " + strings.Join(slices.Sorted(maps.Keys(rt.socket)), ", ")
 	case rt.events != nil:
 		about["summary"] = "events"
+	case rt.output != nil:
+		about["summary"] = "output"
 	case rt.page == nil:
 		about["summary"] = "data"
 	}
@@ -156,6 +158,8 @@ func (rt *route) responses(c components) object {
 		all["101"] = object{"description": "a WebSocket with messages in JSON"}
 	case rt.events != nil:
 		all["200"] = content("events as they happen", "text/event-stream", textSchema)
+	case rt.output != nil:
+		all["200"] = content("the output of a run", "text/event-stream", textSchema)
 	case rt.then != nil:
 		all["303"] = object{"description": "redirects to " + rt.then.text}
 	case rt.account != "":

@@ -24,6 +24,7 @@ type route struct {
 	// One of these is set, or only page and with.
 	request, notify *eventType
 	events          *blanks
+	output          *blanks // the id of a run
 	tunnel          *eventType
 	account         string // an action such as login
 	webhook         *webhookRoute
@@ -110,6 +111,7 @@ var routeOptions = map[string]func(*loader, reader, *route, member){
 	"request":  func(l *loader, r reader, made *route, m member) { made.request = l.site.typeOf(r.text(m)) },
 	"notify":   func(l *loader, r reader, made *route, m member) { made.notify = l.site.typeOf(r.text(m)) },
 	"events":   func(_ *loader, r reader, made *route, m member) { made.events = r.blanks(m) },
+	"output":   func(_ *loader, r reader, made *route, m member) { made.output = r.blanks(m) },
 	"stream":   func(_ *loader, r reader, made *route, m member) { made.stream = r.blanks(m) },
 	"then":     func(_ *loader, r reader, made *route, m member) { made.then = r.blanks(m) },
 	"message":  func(_ *loader, r reader, made *route, m member) { made.message = r.blanks(m) },
@@ -147,7 +149,7 @@ func (r *route) faults(options []member) (faults []string) {
 	given := map[string]bool{}
 	for _, o := range options {
 		given[o.name] = true
-		if slices.Contains([]string{"request", "notify", "events", "tunnel", "socket", "account"}, o.name) && (o.name != "events" || r.socket == nil) {
+		if slices.Contains([]string{"request", "notify", "events", "output", "tunnel", "socket", "account"}, o.name) && (o.name != "events" || r.socket == nil) {
 			actions = append(actions, o.name)
 		}
 	}
@@ -166,13 +168,15 @@ func (r *route) faults(options []member) (faults []string) {
 		fault("tunnel needs the method GET, and no page")
 	case given["max_body"] && (r.method == "GET" || r.request == nil):
 		fault("max_body needs a request and a method other than GET, because the gateway keeps files only until their response")
+	case r.output != nil && (r.method != "GET" || given["page"]):
+		fault("output needs the method GET, and no page")
 	case r.events != nil && r.method != "GET":
 		fault("events needs the method GET")
 	case r.method == "GET" && r.notify != nil, r.method == "GET" && r.request != nil && !r.request.isUnrecorded():
 		fault("GET must change nothing, since other sites can make browsers send it: use POST, or a request with recorded: false")
 	}
 	for name, of := range map[string][]string{
-		"message": {"then"}, "changes": {"with"}, "stream": {"request", "notify", "socket", "tunnel"}, "then": {"request", "notify", "account"}, "from": {"request", "notify", "page", "with", "socket", "tunnel"},
+		"message": {"then"}, "changes": {"with"}, "stream": {"request", "notify", "socket", "tunnel"}, "then": {"request", "notify", "account"}, "from": {"request", "notify", "page", "with", "socket", "tunnel", "output"},
 		"wait": {"request"}, "raw": {"max_body"}, "form": {"request", "notify", "account"},
 	} {
 		if given[name] && !slices.ContainsFunc(of, func(o string) bool { return given[o] }) {
@@ -205,7 +209,7 @@ func (r *route) typeFaults() (faults []string) {
 		faults = append(faults, fmt.Sprintf("%s is a %s in %s, not a %s", t.name, t.checks.Kind(), typesFile, kind))
 	}
 	var used []string
-	for _, b := range []*blanks{r.stream, r.events} {
+	for _, b := range []*blanks{r.stream, r.events, r.output} {
 		if b != nil {
 			used = append(used, b.names...)
 		}

@@ -61,6 +61,8 @@ func (x *exchange) follow(rt *route) error {
 		return x.serveSocket(rt)
 	case rt.events != nil:
 		return x.sendEvents(rt)
+	case rt.output != nil:
+		return x.sendOutput(rt)
 	case rt.page == nil:
 		return x.sendData(rt)
 	case rt.isEndless(x.r):

@@ -27,7 +27,7 @@ func (x *exchange) socketEvents(rt *route) (eventServer, error) {
 		return nil, err
 	}
 	last := x.r.URL.Query().Get("last")
-	if last != "" {
+	if last != "" && last != live.Start {
 		if _, err := live.ParseID(last); err != nil {
 			return nil, err
 		}

@@ -49,6 +49,27 @@ func (j *journal) read(ctx context.Context, channels []Channel, after, to ID) ([
 	return b, upTo, nil
 }
 
+// start returns the place before the oldest remaining event of the channels, or now if that is earlier.
+func (j *journal) start(ctx context.Context, channels []Channel, now ID) (ID, error) {
+	free, err := j.slots.take(ctx)
+	if err != nil {
+		return ID{}, err
+	}
+	defer free()
+	at := now
+	for _, c := range channels {
+		q := c.query()
+		q.Epoch, q.MinPosition, q.Limit = now.Epoch, now.Position, 1
+		for e, err := range j.client.Read(ctx, q) {
+			if err != nil {
+				return ID{}, err
+			}
+			at.Position = min(at.Position, e.Position-1)
+		}
+	}
+	return at, nil
+}
+
 // readChannel returns events of a channel, and the position up to which they are all.
 func (j *journal) readChannel(ctx context.Context, c Channel, after, to ID) ([]event.Recorded, event.Position, error) {
 	q := c.query()

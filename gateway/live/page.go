@@ -41,7 +41,7 @@ type Page struct {
 // it, it gets all blocks at once. An event reset means that the page must be loaded again. Changes
 // that come fast are shown together, ten times a second at most.
 func (h *Hub) ServePage(w http.ResponseWriter, r *http.Request, o Options, p Page) {
-	h.serve(w, r, o, func(v *viewer, known bool) host {
+	h.serve(w, r, o, p.Channels, func(v *viewer, known bool) host {
 		if !known {
 			v.at.Position = 0
 		}

@@ -12,6 +12,9 @@ import (
 // startPatience is how long a client waits for a hub that does not know the cluster yet.
 const startPatience = 5 * time.Second
 
+// Start is the value of the parameter last that asks for all remaining events.
+const Start = "start"
+
 // Options configure one connection.
 type Options struct {
 	// Lasts limits the life of the connection. The client then reconnects, is authorized again, and misses
@@ -24,12 +27,14 @@ type Options struct {
 //	id: EPOCH-POSITION
 //	data: the event in the JSON of CloudEvents, with edristream and edriposition
 //
-// A client resumes by sending its last id in the header Last-Event-ID or the parameter last. Other clients
-// get events from now on. If events may be missing, the stream begins with an event reset that has the
+// A client resumes by sending its last id in the header Last-Event-ID or the parameter last. With last=start,
+// it begins at the oldest remaining event. Other clients get events from now on.
+//
+// If events may be missing, the stream begins with an event reset that has the
 // reason. The client must then reload its data.
 func (h *Hub) ServeEvents(w http.ResponseWriter, r *http.Request, o Options, channels ...Channel) {
 	name := "events " + nameOf(channels)
-	h.serve(w, r, o, func(*viewer, bool) host {
+	h.serve(w, r, o, channels, func(*viewer, bool) host {
 		return h.enter(name, channels, func() host {
 			return &feed{room: room{hub: h, name: name, channels: channels}}
 		})
@@ -37,7 +42,7 @@ func (h *Hub) ServeEvents(w http.ResponseWriter, r *http.Request, o Options, cha
 }
 
 // serve answers a request. enter returns the room of a viewer, who may be known by an id.
-func (h *Hub) serve(w http.ResponseWriter, r *http.Request, o Options, enter func(v *viewer, known bool) host) {
+func (h *Hub) serve(w http.ResponseWriter, r *http.Request, o Options, channels []Channel, enter func(v *viewer, known bool) host) {
 	if !h.begun() {
 		sse.Postpone(w) // the browser comes back to another gateway
 		return
@@ -50,7 +55,7 @@ func (h *Hub) serve(w http.ResponseWriter, r *http.Request, o Options, enter fun
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	defer context.AfterFunc(h.ctx, cancel)()
-	at, known, err := h.placeOf(ctx, r)
+	at, known, err := h.placeOf(ctx, r, channels)
 	if event.CodeOf(err) == event.CodeInvalid {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
@@ -72,11 +77,12 @@ func (h *Hub) serve(w http.ResponseWriter, r *http.Request, o Options, enter fun
 
 // placeOf returns after which place a client goes on, and whether it has named an id. An id that no
 // hub of this cluster can have given out becomes the zero ID, which leads to a reset.
-func (h *Hub) placeOf(ctx context.Context, r *http.Request) (at ID, known bool, err error) {
+func (h *Hub) placeOf(ctx context.Context, r *http.Request, channels []Channel) (at ID, known bool, err error) {
+	last := r.URL.Query().Get("last")
 	if header := r.Header.Get("Last-Event-ID"); header != "" {
 		at, _ = ParseID(header) // a browser sends the id of whatever was at this URL before
 		known = true
-	} else if last := r.URL.Query().Get("last"); last != "" {
+	} else if last != "" && last != Start {
 		if at, err = ParseID(last); err != nil {
 			return at, true, err
 		}
@@ -87,6 +93,10 @@ func (h *Hub) placeOf(ctx context.Context, r *http.Request) (at ID, known bool, 
 	now, err := h.Now(ctx)
 	if err != nil {
 		return ID{}, known, err
+	}
+	if !known && last == Start {
+		at, err = h.journal.start(ctx, channels, now)
+		return at, true, err
 	}
 	if !known {
 		return now, false, nil
