@@ -220,7 +220,10 @@ func (p *preview) addUnreached(purge *core.Deletion) error {
 	for _, u := range places {
 		p.answer.Unreached = append(p.answer.Unreached, &edriv1.Unreached{Kind: u.Kind, Name: u.Name, Count: u.Count})
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return p.addUnreachedOutput(purge)
 }
 
 func lossMessage(l core.Loss) *edriv1.Loss {

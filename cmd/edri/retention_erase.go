@@ -25,7 +25,7 @@ nodes continue erasing.
 
 The nodes also wipe the remains of deleted keys and runs, and the error messages of failed
 deliveries whose events are gone. Keys, workflow runs and dead letters are also recorded
-as events. To erase these events, first purge the streams kv/BUCKET, run/ID and
+as events. To erase these events, first purge the streams kv/BUCKET, run/ID, output/ID and
 dead/SUBSCRIPTION. If a queue's key, such as a customer id, has no waiting or running
 work, the queue keeps only a hash of the key. The command lists the places from which it
 cannot erase data.

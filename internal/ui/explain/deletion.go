@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/edri-io/edri/client"
@@ -73,6 +74,9 @@ func unreachedText(u client.Unreached) string {
 	case "responses":
 		return fmt.Sprintf("not reached: %s to deleted requests of unknown streams, the first at position %s; read from there, and purge what must go",
 			event.FormatCount(int(u.Count), "response"), u.Name)
+	case "output":
+		return fmt.Sprintf("not reached: %s named like the output of a purged run; check and purge %s",
+			event.FormatCount(int(u.Count), "stream"), cmp.Or(u.Name, "output/ID"))
 	case "hidden":
 		return fmt.Sprintf("not reached: %s that you may not read", event.FormatCount(int(u.Count), "stream"))
 	case "queue":
