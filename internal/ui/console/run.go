@@ -88,6 +88,7 @@ type runPage struct {
 	Waits      []explain.Wait
 	WantsInput bool
 	Attributes []runAttribute
+	Output     *runOutput
 
 	Axis     axis
 	Rows     []timelineRow
@@ -158,6 +159,7 @@ func loadRun(v *visit) (any, error) {
 	if p.LineErr != nil {
 		p.Line = explain.NewTimeline(h.Run, time.Now())
 	}
+	p.Output = loadOutput(v, h.RunID)
 	t := p.Line
 	if h.Paused && t.Pause != nil {
 		p.Diagnosis = t.Pause.Diagnose(h.Run)

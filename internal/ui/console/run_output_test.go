@@ -1,0 +1,49 @@
+package console_test
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/workflows"
+)
+
+func TestARunShowsTheOutputOfItsNewestAttempt(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	h := open(t)
+	seen, see := context.WithCancel(t.Context())
+	defer see()
+	answer := workflows.NewStep("answer", func(ctx context.Context, _ any) (any, error) {
+		if workflows.Attempt(ctx) > 1 {
+			return nil, errors.Join(workflows.Output(ctx, "second <b>"), workflows.Output(ctx, "wording"))
+		}
+		_ = workflows.Output(ctx, "first wording")
+		<-seen.Done()
+		return nil, errors.New("the model hung up")
+	}, workflows.StepOptions{Retry: workflows.Retry{Initial: time.Millisecond}})
+	chat := workflows.Define("chat", 1, answer.Do)
+	h.workOn(chat)
+	run, err := chat.Start(t.Context(), h.client, nil, workflows.StartOptions{ID: "c"})
+	h.must(err)
+	h.await("run?id=c", "first wording")
+	see()
+	_, err = run.Result(t.Context())
+	h.must(err)
+	if body := h.get("run?id=c").Body; !strings.Contains(body, "<pre>second &lt;b&gt;wording</pre>") || strings.Contains(body, "first wording") {
+		t.Errorf("want only the second attempt's output in:\n%s", body)
+	}
+
+	runs := client.Grant{May: []string{"read"}, Names: map[string][]string{"workflows": {"*"}, "streams": {"run/*"}}}
+	h.must(h.client.SetRole(t.Context(), client.Role{Name: "runs", Grants: []client.Grant{runs}}))
+	page := h.as("runs").get("run?id=c")
+	h.expect(page, http.StatusOK, "answer")
+	if strings.Contains(page.Body, "wording") {
+		t.Error("a role without the stream sees the output")
+	}
+}
