@@ -118,6 +118,10 @@ func (p *play) act(ctx context.Context, a action) (err error) {
 		_, err = p.client.ResetRun(ctx, run, client.Reset{Step: a.Reset})
 	case a.RetryScheduled != "":
 		err = p.retryScheduled(ctx, a)
+	case a.Output != nil:
+		err = p.checkOutput(ctx, a.Output)
+	case a.ReadOutput != "":
+		err = p.checkReader(ctx, a.ReadOutput)
 	case a.Complete != "":
 		err = available(ctx, func() error {
 			_, err := p.client.CompleteStep(ctx, run, client.Completion{Step: a.Complete, Result: a.Input})

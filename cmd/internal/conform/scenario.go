@@ -50,7 +50,8 @@ type failure struct {
 
 type action struct {
 	Pause, Resume                                                  bool
-	Tell, Reset, RetryScheduled                                    string
+	Tell, Reset, RetryScheduled, ReadOutput                        string
+	Output                                                         []any
 	During                                                         string
 	Pass, Signal, Query, Update, Cancel, Complete, Append, Respond string
 	Attributes                                                     map[string]any

@@ -27,7 +27,7 @@ func run() error {
 		return err
 	}
 	defer c.Close()
-	runner, err := workflows.NewRunner(workflows.Config{}, slices.Concat(all(), cleanupWorkflows(), replayFlows(), applicationFlows(), valueFlows())...)
+	runner, err := workflows.NewRunner(workflows.Config{}, slices.Concat(all(), cleanupWorkflows(), replayFlows(), applicationFlows(), valueFlows(), outputFlows(c))...)
 	if err != nil {
 		return err
 	}
