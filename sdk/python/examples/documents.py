@@ -62,14 +62,12 @@ def find_keywords(text: str) -> list[str]:
 @app.step(heartbeat=30, retry=edri.RetryPolicy(attempts=5))
 async def summarize(document: Document) -> str:
     """Takes the first sentence of each paragraph. A language model's answer would be streamed in the same way."""
-    attempt, stream = edri.attempt(), "summaries/" + document.id
+    attempt = edri.attempt()
     paragraphs = [" ".join(lines.split()) for lines in document.text.split("\n\n") if lines.strip()]
-    sentences = [re.split(r"(?<=[.!?]) ", paragraph)[0] for paragraph in paragraphs]
-    for i in range(attempt.details or 0, len(sentences)):  # a retry goes on from the last heartbeat
-        # Readers get this event at once. With its id, a retry cannot append it again.
-        await app.client.append(stream, edri.Event("summary.part", sentences[i], id=f"{attempt.effect_id}/{i}"))
-        attempt.heartbeat(i + 1)
-    attempt.commit(edri.Append(stream, edri.Event("summary.ended")))
+    sentences = [re.split(r"(?<=[.!?]) ", paragraph)[0] for paragraph in paragraphs] or ["The document is empty."]
+    for sentence in sentences:  # a retry starts over, and its output replaces this attempt's
+        attempt.output(sentence)
+        attempt.heartbeat()
     return " ".join(sentences)
 
 
@@ -106,11 +104,15 @@ async def review(document: Document) -> Report:
 
 def submit(id: str, file: str) -> None:
     with edri.Client() as client:
-        client.start(review, Document(id, Path(file).read_text()), id=id, reuse="never")
-        for event in client.follow("summaries/" + id):
-            if event.type == "summary.ended":
+        run = client.start(review, Document(id, Path(file).read_text()), id=id, reuse="never")
+        for i, part in enumerate(client.output(run)):
+            if part.replaces and i > 0:
+                print("The summary starts over:")
+            for sentence in part.items:
+                print(sentence, flush=True)
+            if part.done:
                 return
-            print(event.data, flush=True)
+        sys.exit("the run ended without a summary")
 
 
 if __name__ == "__main__":

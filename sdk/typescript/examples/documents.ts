@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 import { argv } from "node:process";
 import { Client, work } from "edri";
-import { review, steps, SummaryEnded } from "./pipeline.js";
+import { review, steps } from "./pipeline.js";
 
 const [command, id, file] = argv.slice(2);
 const client = new Client({ source: "/documents" });
@@ -15,9 +15,12 @@ if (command === "work") {
   await work({ client, workflows: [review], steps });
 } else if (command === "submit" && file) {
   await client.start(review, { id, text: readFileSync(file, "utf8") }, { id, reuse: "never" });
-  for await (const event of client.follow({ stream: "summaries/" + id })) {
-    if (event.type === SummaryEnded.type) break;
-    console.log(event.data);
+  let begun = false;
+  for await (const part of client.output(id)) {
+    if (part.replaces && begun) console.log("The summary starts over:");
+    begun = true;
+    for (const sentence of part.items) console.log(sentence);
+    if (part.done) break;
   }
 } else {
   throw new Error("usage: documents.js work | submit ID FILE");

@@ -5,8 +5,6 @@ export type Document = { id: string; text: string };
 export type Decision = { by: string; approved: boolean };
 export type Report = { words: number; keywords: string[]; summary: string; approvedBy: string };
 
-export const SummaryPart = eventType<string>("summary.part");
-export const SummaryEnded = eventType<void>("summary.ended");
 export const Published = eventType<Report>("document.published");
 
 const saveDraft = step("save_draft", ({ id, text }: Document, attempt) => {
@@ -29,22 +27,17 @@ const findKeywords = step("find_keywords", { timeout: "30s" }, (text: string) =>
 });
 
 // It takes the first sentence of each paragraph. A language model's answer would be streamed in the same way.
-const summarize = step(
-  "summarize",
-  { heartbeat: "30s", retry: { attempts: 5 } },
-  async ({ id, text }: Document, attempt) => {
-    const paragraphs = text.split("\n\n").map((lines) => lines.trim().replace(/\s+/g, " "));
-    const sentences = paragraphs.filter(Boolean).map((paragraph) => paragraph.split(/(?<=[.!?]) /)[0]);
-    // A retry goes on from the last heartbeat.
-    for (let i = Number(attempt.details ?? 0); i < sentences.length; i++) {
-      // Readers get this event at once. With its id, a retry cannot append it again.
-      await attempt.client.append("summaries/" + id, SummaryPart(sentences[i], { id: `${attempt.effectId}/${i}` }));
-      attempt.heartbeat(i + 1);
-    }
-    attempt.commit({ op: "append", stream: "summaries/" + id, event: SummaryEnded() });
-    return sentences.join(" ");
-  },
-);
+const summarize = step("summarize", { heartbeat: "30s", retry: { attempts: 5 } }, ({ text }: Document, attempt) => {
+  const paragraphs = text.split("\n\n").map((lines) => lines.trim().replace(/\s+/g, " "));
+  const sentences = paragraphs.filter(Boolean).map((paragraph) => paragraph.split(/(?<=[.!?]) /)[0]);
+  if (sentences.length === 0) sentences.push("The document is empty.");
+  // A retry starts over, and its output replaces this attempt's.
+  for (const sentence of sentences) {
+    attempt.output(sentence);
+    attempt.heartbeat();
+  }
+  return sentences.join(" ");
+});
 
 const publish = step("publish", ({ id, report }: { id: string; report: Report }, attempt) => {
   attempt.commit(
