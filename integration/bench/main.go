@@ -170,6 +170,8 @@ var all = []struct {
 	{"waiting", (*bench).waiting, "memory of a node with 192 MiB while two million runs wait for a worker; needs 4 GB and the right to make cgroups"},
 	{"dbos", (*bench).dbos, "runs of three steps beside DBOS's Go SDK, after 'make peers outside'"},
 	{"steps", (*bench).steps, "runs of three steps in each SDK, beside the TypeScript SDKs of DBOS and Restate; after 'make peers outside'"},
+	{"chat", (*bench).chat, "bytes of the history of a long conversation, divided by the bytes of its messages"},
+	{"output", (*bench).output, "tokens that 64 TypeScript runs stream to their readers, beside DBOS's streams; after 'make peers outside'"},
 	{"traces", (*bench).traces, "rates with traces divided by rates without, on one node"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old"},
 	{"tunnels", (*bench).tunnels, "rates, memory and pauses of tunnels; a gateway's memory during an upload of -upload MiB"},
