@@ -46,6 +46,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"nginx":        sdk.worksBehindNginx,
 		"gateway":      sdk.guardsSite,
 		"uploads":      sdk.runsPage("sdk-uploads"),
+		"output":       sdk.runsPage("output"),
 		"elsewhere":    sdk.runsPage("workflows-elsewhere"),
 		"version":      sdk.showsVersion,
 		"traces":       sdk.makesSpans,
