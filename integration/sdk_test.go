@@ -134,6 +134,7 @@ func typeSDKPage(t *testing.T, s *shell, page, example string, afterwards ...str
 				commands = append(commands, b.Commands()...)
 			case b.Language == "text":
 				commands[len(commands)-1] += " >printed && diff - printed <<'END'\n" + text + "END"
+			case b.Language == "go": // package guide checks that a test has this code
 			case file != nil:
 				commands = append(commands, "cat >"+file[1]+" <<'END'\n"+text+"END")
 			case text != string(exampleCode):

@@ -130,6 +130,7 @@ var testLayers = map[string]string{
 	"client":               "api core server",
 	"internal/ui/sqldb":    "server", // to restore a backup
 	"server":               "integration/line",
+	"gateway":              "workflows", // to write the output of a run
 	"traces":               "SDK gateway integration/collector",
 	"internal/worker/host": "SDK",
 	"internal/project":     "internal/node/machines",

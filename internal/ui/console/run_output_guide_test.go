@@ -16,7 +16,6 @@ import (
 
 // The following code is in docs/output.md.
 
-// chat.go
 var answerStep = workflows.NewStep("answer", func(ctx context.Context, question string) (string, error) {
 	tokens := []string{"You ", "asked: ", question}
 	for _, token := range tokens {
