@@ -30,8 +30,9 @@ func (p *program) devCommand() *cobra.Command {
 and survives a restart.
 
 With --site, the node also serves a web application for development. Each time you save
-a file, it applies types.yaml, runs the workers of site.yaml and reloads the pages in
-your browser. Errors appear in the browser.`,
+one of the application's files, the node registers the event types in types.yaml, runs the
+workers listed in site.yaml and reloads the pages in your browser. Errors appear in the
+browser.`,
 		Example: `  edri-server dev
   edri-server dev --site ./shop
   edri-server dev --data-dir /tmp/trial --listen 127.0.0.1:0`,

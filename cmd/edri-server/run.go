@@ -19,9 +19,10 @@ func (p *program) runCommand() *cobra.Command {
 		Long: `Run one node of a cluster. A cluster has one, three or five nodes.
 
 To create a cluster, start each node with the same --peers: the Raft addresses of all
-nodes. To add a node later, start it with --join and the API URL of any member. It
-catches up and then becomes a voter. Add --replace if it replaces another node. To
-restart a node, run the same command again.
+nodes. To add a node later, start it with --join and the API URL of any member. The new
+node copies the cluster's data, and then becomes a voting member. If the new node takes
+the place of an old node, also give --replace. To restart a node, run the same command
+again.
 
 A setting comes from the first of these places that has it:
   1. its flag                     --node-id

@@ -15,8 +15,9 @@ func (p *program) switchCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "switch",
 		Short: "Run a node of a switch, which forwards events and requests between clusters",
-		Long: `Run a node of a switch. Other clusters link to a switch with 'edri links create --share',
-and it forwards events and requests between them.
+		Long: `Run a node of a switch, which is a cluster that acts as a hub between other clusters.
+Other clusters link to a switch with 'edri links create --share', and the switch forwards
+events and requests between them.
 
 This is 'edri-server run' with different defaults: the node forms a single-node cluster
 unless you give --peers or --join, and it keeps events for 7 days. See 'edri-server run

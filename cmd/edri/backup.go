@@ -29,13 +29,14 @@ func (a *app) backupCommand() *cobra.Command {
 		Use:   "backup FILE",
 		Short: "Back up a running cluster",
 		Long: `Write a consistent backup of the cluster's state and event history to FILE, which must not
-exist. Any node can serve the backup; a follower is usually the least busy. Writes and
-retention continue meanwhile. FILE appears only after the backup is complete, synced and
-verified.
+exist. Any node can serve the backup; a follower is usually the least busy. During the
+backup, the cluster keeps accepting writes and deleting expired events. FILE appears only
+after the backup is complete, synced and verified.
 
-With --since EARLIER, the backup is incremental. It leaves out the event files (segments)
-that the backup EARLIER, or a backup on which EARLIER builds, already contains. To restore
-an incremental backup, you need the whole chain of backup files.`,
+With --since EARLIER, the backup is incremental. EARLIER is the file of a previous backup.
+The new backup leaves out the event files (segments) that are already in EARLIER or in its
+chain of older backups. To restore an incremental backup, you need the whole chain of
+backup files.`,
 		Example: `  edri backup sunday.edri
   edri backup monday.edri --since sunday.edri
   edri backup verify monday.edri
@@ -67,8 +68,8 @@ func (a *app) backupVerifyCommand() *cobra.Command {
 		Use:   "verify FILE...",
 		Short: "Check backups for damage",
 		Long: `Check each FILE for corruption: its digests, its pages, the checksum of each row and the
-digest of each segment. Also check that no position is missing. No server is needed. The
-exit code is 11 if anything is damaged.
+digest of each segment. Also check that the backup's event history has no gaps. No server
+is needed. The exit code is 11 if anything is damaged.
 
 To write a backup to a file named verify, run 'edri backup ./verify'.`,
 		Example: `  edri backup verify sunday.edri monday.edri`,

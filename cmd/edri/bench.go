@@ -24,11 +24,13 @@ func (a *app) benchAppendCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "append",
 		Short: "Measure durable appends and compare them with the disk's limit",
-		Long: `Measure durable appends. Each producer waits for its answer before it appends again. The
-events stay in the history.
+		Long: `Measure how fast the cluster appends events and syncs them to disk. Each producer waits
+until its append is confirmed before it sends the next event. The events stay in the
+history.
 
 With --limit-dir, the command also measures the highest write rate that the disk allows,
-for comparison. Name a directory on the file system that holds the data directories.`,
+for comparison. Set the flag to a directory on the same file system as the nodes' data
+directories.`,
 		Example: `  edri bench append --limit-dir ./data
   edri bench append --producers 64,256 --duration 5s`,
 		Args: cobra.NoArgs,

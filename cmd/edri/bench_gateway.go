@@ -25,10 +25,10 @@ func (a *app) benchGatewayCommand() *cobra.Command {
   cached pages, static files       net/http with the same bytes
   one event to many SSE clients    a loop that writes to as many sockets
 
-The report also gives the memory of the idle SSE clients. The gateway and the handlers
-run in this process, and the SSE clients run in a second process. Both processes need a
-file descriptor for each SSE client. The events and the event type set edri-bench stay in
-the cluster.`,
+The report also gives the memory used for idle server-sent events (SSE) clients. The
+gateway and the handlers run in this process, and the SSE clients run in a second process.
+Both processes need a file descriptor for each SSE client. The benchmark leaves its events
+in the cluster, and a set of event types named "edri-bench".`,
 		Example: `  edri bench gateway
   edri bench gateway --clients 64 --duration 5s --sse-clients 0`,
 		Args: cobra.NoArgs,

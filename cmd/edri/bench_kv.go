@@ -14,9 +14,9 @@ func (a *app) benchKeysCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "kv",
 		Short: "Measure linearizable reads and durable writes of keys",
-		Long: `Measure linearizable reads and durable writes of keys, in turn. Each client waits for
-its answer before it asks again. The command creates the bucket edri-bench and deletes
-it afterwards. The bucket's events stay in the history.`,
+		Long: `Measure linearizable reads and durable writes of keys, in separate measurements. Each
+client waits for its answer before it asks again. The command creates the bucket
+edri-bench and deletes it afterwards. The bucket's events stay in the history.`,
 		Example: `  edri bench kv
   edri bench kv --clients 1,64,256 --duration 5s`,
 		Args: cobra.NoArgs,

@@ -14,9 +14,9 @@ func (a *app) benchScheduleCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "schedule",
 		Short: "Measure how late schedules fire",
-		Long: `Measure the delay from a schedule's due time until a reader has its event. One
-measurement spreads the schedules evenly over --spread. In a second measurement, all
-schedules are due in the same second.
+		Long: `Measure the delay from a schedule's due time until a reader receives the scheduled event.
+In one measurement, the due times are distributed evenly over the period given by
+--spread. In a second measurement, all schedules are due in the same second.
 
 This machine's clock must agree with the cluster's. The schedules are deleted
 afterwards. Their events stay in the history.`,

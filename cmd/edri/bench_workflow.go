@@ -15,8 +15,8 @@ func (a *app) benchWorkflowCommand() *cobra.Command {
 		Use:   "workflow",
 		Short: "Measure workflow runs and compare them with appends",
 		Long: `Measure concurrent runs of a workflow with three trivial steps, from start to end. The
-worker runs in this process. For comparison, measure the appends of the same number of
-producers.
+worker runs in this process. For comparison, the command also measures plain appends, with
+one producer for each concurrent run.
 
 The events stay in the history. The runs are deleted after a minute.`,
 		Example: `  edri bench workflow

@@ -20,7 +20,8 @@ func (a *app) certsCreateCommand() *cobra.Command {
 "admin". Each certificate gets its own directory. HOST is a name or an address at which
 clients reach the node. Node certificates are also valid for localhost, 127.0.0.1 and ::1.
 
-The --out directory must not exist. It appears only when it is complete.`,
+The --out directory must not exist. The directory appears only after all certificates have
+been written.`,
 		Example: `  edri certs create n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3,edri.example.org
   edri certs show certs`,
 		Args: cobra.MinimumNArgs(1),

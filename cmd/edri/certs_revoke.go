@@ -18,9 +18,10 @@ func (a *app) certsRevokeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "revoke PATH|HASH",
 		Short: "Revoke a lost or stolen key",
-		Long: `Revoke a key. All nodes then refuse every certificate for that key, and close its
-connections within seconds. PATH is a certificate file or directory. HASH is the key's
-hash, which 'edri certs show' and 'edri certs renew --new-key' print.
+		Long: `Revoke the key of a TLS certificate. All nodes then refuse every certificate for that key.
+Within seconds, they also close the connections that use such a certificate. PATH is a
+certificate file or directory. HASH is the key's hash, which 'edri certs show' and
+'edri certs renew --new-key' print.
 
 To give the owner a new key, run 'edri certs renew --new-key'.`,
 		Example: `  edri certs revoke certs/billing

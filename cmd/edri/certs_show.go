@@ -21,8 +21,9 @@ func (a *app) certsShowCommand() *cobra.Command {
 its owner trusts. PATH is a certificate file, a directory with certificates, or the parent
 of such directories.
 
-A key is shown as the SHA-256 hash of its public part. Renewal keeps that hash. The exit
-code is 1 if a certificate has expired or does not match its key.`,
+A key is shown as the SHA-256 hash of its public part. The hash stays the same when you
+renew the certificate without --new-key. The exit code is 1 if a certificate has expired
+or does not match its key.`,
 		Example: `  edri certs show certs
   edri certs show /etc/edri/tls --output json`,
 		Args: cobra.MinimumNArgs(1),

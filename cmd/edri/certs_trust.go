@@ -19,8 +19,8 @@ func (a *app) certsTrustCommand() *cobra.Command {
 		Long: `Add an authority to ca.crt in each directory. DIR is the directory of a node or a client, or
 the parent of such directories. PATH is the authority's directory or a certificate file.
 
---only removes all other authorities. The command fails if an authority to be removed
-signed the directory's own certificate: renew that certificate first.
+--only removes all other authorities. You cannot remove the authority that signed the
+directory's own certificate. Renew that certificate with the new authority first.
 
 Copy each changed ca.crt to its machine. Nodes reload it automatically.`,
 		Example: `  edri certs trust certs --ca certs/ca2

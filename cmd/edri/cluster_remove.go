@@ -13,12 +13,12 @@ func (a *app) clusterRemoveCommand() *cobra.Command {
 		Use:   "remove MEMBER",
 		Short: "Remove a node from the cluster permanently",
 		Long: `Remove a node from the cluster. MEMBER is its name or server id. The node stops with
-exit code 14. It can join again only with an empty data directory. A leader hands over
-its leadership first.
+exit code 14. It can join again only with an empty data directory. If the node is the
+leader, it first transfers leadership to another node.
 
-You cannot remove the last voter. A removal that would leave no quorum of reachable
-nodes needs --force. If another membership change is in progress, the command waits for
-up to --timeout.`,
+You cannot remove the last voting node. If too few of the remaining nodes are reachable to
+form a quorum, the command fails unless you give --force. If another membership change is
+in progress, the command waits for up to --timeout.`,
 		Example: `  edri cluster remove n3`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

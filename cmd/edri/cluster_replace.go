@@ -19,8 +19,8 @@ func (a *app) clusterReplaceCommand() *cobra.Command {
 start the new node with an empty data directory, and with its usual flags or --join.
 
 The rest is automatic: the new node catches up, OLD is removed, and the new node becomes
-a voter. Meanwhile the cluster tolerates as many failures as before.
-'edri cluster status' shows the progress.
+a voter. The replacement does not reduce the number of node failures that the cluster
+tolerates. 'edri cluster status' shows the progress.
 
 To do the same in one step, without this command:
   edri-server run --join URL --replace OLD`,

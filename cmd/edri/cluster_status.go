@@ -27,8 +27,9 @@ func (a *app) clusterStatusCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the role, progress and readiness of each node",
-		Long: `Ask each node for its status: the nodes in --server and all members that they know. If a
-node does not answer, its row shows the reason. If no node answers, the exit code is 5.
+		Long: `Show the status of each node. The command contacts the nodes in --server, and all other
+cluster members that these nodes report. If a node does not answer, its row shows the
+reason. If no node answers, the exit code is 5.
 
   ROLE           leader, follower, candidate or starting
   TERM           grows with every election

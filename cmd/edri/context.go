@@ -30,7 +30,8 @@ server, so that the context's credentials are never sent to other servers. A con
 with --context always applies, and overrides EDRI_URL and the other variables.
 
 Contexts are stored in edri/contexts.yaml in your configuration directory, or in the file
-that EDRI_CONTEXTS names. The file holds only the paths of certificates and tokens.`,
+that EDRI_CONTEXTS names. The file contains no secrets, only the paths of your certificate
+and token files.`,
 		Example: `  edri context add production --server edri.example.org --tls certs/admin
   edri context use production
   edri cluster status`,
@@ -199,7 +200,7 @@ func (a *app) contextShowCommand() *cobra.Command {
 func (a *app) contextRemoveCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "rm NAME",
-		Short:   "Delete a context; its certificates and tokens stay",
+		Short:   "Delete a context, but not its certificate and token files",
 		Example: `  edri context rm staging`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(_ context.Context, args []string) error {

@@ -23,9 +23,10 @@ func (a *app) appendCommand() *cobra.Command {
 		Short: "Append one event",
 		Long: `Append one event and wait until it is committed.
 
-Source and id identify an event. If the same event is already in the stream, the command
-succeeds and reports a duplicate. If the stored event has another stream or other
-content, the command fails with id_conflict.`,
+An event is identified by the combination of its "source" and "id" attributes. If the same
+event is already in the stream, the command succeeds and reports a duplicate. If an event
+with the same source and id exists in another stream or with different content, the
+command fails with the error "id_conflict".`,
 		Example: `  edri events append --stream order/1 --type order.placed --data '{"total":7}'
   edri events append --stream order/1 --type order.paid --expected 1
   edri events append --stream order/1 --type order.expired --deliver-at 1d`,

@@ -15,8 +15,9 @@ func (a *app) eventsCountCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "count",
 		Short: "Count events in the history",
-		Long: `Count the events that 'edri events query' lists with the same flags. That includes edri's
-own events, unless you give --hide-own or a type. To count by groups, use 'edri sql'.`,
+		Long: `Count the events that 'edri events query' lists with the same flags. The count includes
+the events that edri itself writes, unless you give --hide-own or filter by type. To count
+by groups, use 'edri sql'.`,
 		Example: `  edri events count --type order.placed --where 'data.total > 100 and time >= "1d"'`,
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {

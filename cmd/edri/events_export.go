@@ -30,15 +30,17 @@ and delete objects.
 
 Files are named day=DATE/EPOCH-FIRST-LAST.parquet, where DATE is the day (in UTC) on which
 the events were committed. The command starts a new file at 128 MiB and at midnight. With
---follow, it also finishes a file after --every and when interrupted. An unfinished file
-is kept in TMPDIR. Each file has the same columns as the "events" table of 'edri sql',
-with times in microseconds. The progress is saved in DEST/_export. 'edri retention erase'
-does not change exported files.
+--follow, the command also finishes the current file at the interval set by --every, and
+when you interrupt it. Until a file is finished, it is kept in the temporary directory
+(TMPDIR). Each file has the same columns as the "events" table of 'edri sql', with times
+in microseconds. The progress is saved in DEST/_export. 'edri retention erase' does not
+change exported files.
 
 All exports to the same DEST must use the same cluster, filter and read permissions; --to
-and --until may change. If you start a second export to DEST, the first export fails. An
-export also fails if a restore has lost exported events, or if retention or a purge may
-have deleted events before their export.
+and --until may change. If you start an export while another export to DEST is running,
+the earlier export fails. An export also fails if the cluster was restored from a backup
+that lacks events already in DEST, or if retention or a purge may have deleted events
+before their export.
 
 --follow creates a paused subscription named export-ID. This subscription keeps retention
 from deleting unexported events, within the limits --max-hold-age and --max-hold-bytes of

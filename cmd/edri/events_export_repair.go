@@ -13,10 +13,11 @@ import (
 
 const exportRepairHelp = `
 
---repair exports nothing and needs no cluster. Releases before 0.6.0 wrote an incorrect
-Parquet page index, which makes filtered Spark queries miss rows. The repair removes that
-index from the files in DEST. File names and rows do not change. If the repair is
-interrupted, run it again.`
+With --repair, the command fixes previously exported files instead of exporting events,
+and does not connect to the cluster. Releases before 0.6.0 wrote an incorrect Parquet page
+index, which makes filtered Spark queries miss rows. The repair removes that index from
+the files in DEST. File names and rows do not change. If the repair is interrupted, run it
+again.`
 
 func (a *app) repairExport(ctx context.Context, cmd *cobra.Command, place string) (err error) {
 	cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {

@@ -32,8 +32,8 @@ code is 1. Import an intact copy to add the rest. A last line without a line fee
 imported only if it is a complete event, so you can import a file that is still being
 written.
 
-The import survives failovers. If the cluster is unavailable, it retries
-for 2m, or for --timeout if you set it.
+The import survives failovers. If the cluster is unavailable, the command retries for 2
+minutes, or for --timeout if you set it.
 
 After an interruption or a correction of the file, run the same command again. Only
 missing events are added, so nothing is stored twice.
@@ -42,14 +42,15 @@ Bad lines do not stop the import. The command prints the first ten bad lines, an
 bad lines to FILE.rejected. Correct the lines in FILE.rejected, and import that file.
 
 The cluster saves the import's progress under a producer name. By default the name is
-derived from the file's content. If you set --producer, the input may grow between runs.
-A cluster keeps up to 100,000 names; 'edri producers' lists and deletes them.
+derived from the file's content. If you choose a fixed name with --producer, you can
+append lines to the input later, and run the command again to import only the new lines. A
+cluster keeps up to 100,000 names; 'edri producers' lists and deletes them.
 
 Events exported from another cluster keep their streams. Events that edri itself wrote
 are left out. If an exported event has no "time" attribute, the import sets the attribute
 to the original commit time. The added time changes the idempotency keys (effect ids) that
-handlers get for the event. To bring back events that a restore has lost, give
---keep-times.
+handlers get for the event. With --keep-times, no time is added. Use this flag when you
+import events that were lost in a restore, so that their idempotency keys stay the same.
 
 With --strict, the import stops at the first bad line and stores nothing after it. This
 is much slower, because each line waits for the previous one. If the cluster rejected the

@@ -21,19 +21,21 @@ func (a *app) queryCommand() *cobra.Command {
 		Long: `Read the events that match all given flags, oldest first. With --limit, the cursor for
 the next page is printed to standard error.
 
---where takes a condition. It uses no index, so also give --type or --stream if you can.
+--where filters events by a condition on the fields below. The condition cannot use an
+index, so narrow the search with --type or --stream if you can.
 
   data.a.b, data.a[0], data["odd name"]   a value in JSON data
   data.a[*].b                             any element of an array
-  id, type, source, subject, stream       a string, as is the extension ext.NAME
-  time                                    the event's own time, or else its commit's
+  id, type, source, subject, stream       an attribute; ext.NAME for an extension
+  time                                    the event's time, or else its commit time
 
 Compare with =, !=, <, <=, >, >=, "in (a, b)", "prefix" or "contains". To test whether a
 field is present, write "exists FIELD". Combine conditions with "and", "or", "not" and
-parentheses. Values are "strings", exact numbers, true, false, null, and times such as
-"2026-12-18 10:00" in UTC or "1d" ago. If a field is missing or has a different type than
-the value, the comparison is false. The exception is "a != b", which means "not (a = b)".
-A condition may be up to 8 KiB long, and may use up to 8 different field paths.
+parentheses. A value is a string in double quotes, a number, true, false, null or a time.
+Numbers are compared without rounding. Write a time in UTC, such as "2026-12-18 10:00", or
+as an age, such as "1d" for one day ago. If a field is missing or has a different type
+than the value, the comparison is false. The exception is "a != b", which means "not (a =
+b)". A condition may be up to 8 KiB long, and may use up to 8 different field paths.
 
 The operators <, <=, > and >= treat a numeric string such as "70.50" as a number when the
 other side is a number. Two strings that both contain times are compared chronologically.

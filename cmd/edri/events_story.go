@@ -20,10 +20,11 @@ func (a *app) eventsStoryCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "story POSITION",
 		Short: "Show what caused an event, and what came of it",
-		Long: `Show the causes of an event and all that followed from it, as a tree. The story follows
-deliveries, requests, schedules, runs and links. It also names the subscriptions that have
-not handled an event yet, or have stopped retrying it. A * marks the chosen event, and the
-column AFTER shows the time since that event.
+		Long: `Show the causes of an event and all that followed from it, as a tree. This tree, called a
+story, traces cause and effect across deliveries, requests, schedules, workflow runs and
+links. The output also names the subscriptions that have not handled an event yet, or have
+stopped retrying it. A * marks the chosen event, and the column AFTER shows the time since
+that event.
 
 A story shows at most the 1,000 events that are nearest to the chosen event. The tree
 stops at events that you may not read, and at deleted events.

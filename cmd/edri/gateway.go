@@ -82,7 +82,8 @@ func (a *app) gatewayNewCommand() *cobra.Command {
 		Use:   "new DIR",
 		Short: "Create a small example site",
 		Long: `Create a small site in a new directory: a guestbook with a form and a page of entries. The
-site needs only a running node. With --login, visitors sign up and log in before they write.`,
+site needs only a running node. With --login, visitors must sign up and log in before they
+can write a guestbook entry.`,
 		Example: `  edri gateway new guestbook
   edri gateway new club --login
   edri gateway run guestbook`,

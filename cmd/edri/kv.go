@@ -19,7 +19,8 @@ func (a *app) kvCommand() *cobra.Command {
 		Use:   "kv",
 		Short: "Put, get and watch keys",
 		Long: `Put, get and watch keys. Each key belongs to a bucket. Every change is also an event in
-the stream kv/BUCKET. The first put to the bucket "default" creates it.`,
+the stream kv/BUCKET. The bucket "default" is created automatically when you first write a
+key to it.`,
 	}
 	a.group(cmd)
 	cmd.AddCommand(

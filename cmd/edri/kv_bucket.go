@@ -63,8 +63,9 @@ func (a *app) bucketUpdateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "update NAME",
 		Short: "Change a bucket's limits",
-		Long: `Change the given limits and keep the others. New limits apply to later writes. A key's
-history is shortened at its next change. Existing keys keep their time to live.`,
+		Long: `Change the given limits and keep the others. New limits apply to later writes. If you
+lower --history, a key's excess revisions are removed the next time the key changes.
+Existing keys keep their time to live.`,
 		Example: `  edri kv bucket update sessions --ttl 1h`,
 		Args:    cobra.ExactArgs(1),
 	}

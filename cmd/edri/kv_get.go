@@ -120,8 +120,9 @@ func (a *app) kvHistoryCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history KEY",
 		Short: "List the revisions of a key, oldest first",
-		Long: `List the revisions of a key, including deletions. The bucket's --history sets how many
-are kept. The stream kv/BUCKET has all changes until retention deletes them.`,
+		Long: `List the revisions of a key, including deletions. The bucket's --history setting limits
+the number of revisions kept for each key. The stream kv/BUCKET has all changes until
+retention deletes them.`,
 		Example: `  edri kv history greeting`,
 		Args:    cobra.ExactArgs(1),
 	}

@@ -19,7 +19,8 @@ func (a *app) kvPutCommand() *cobra.Command {
 		Use:   "put KEY [VALUE]",
 		Short: "Set a key",
 		Long: `Set a key to a value. The change is applied once, even if the command has to retry. With
---revision, the key must be at that revision; 0 means that it must not exist.`,
+--revision, the write succeeds only if the key currently has that revision. With
+--revision 0, the write succeeds only if the key does not exist.`,
 		Example: `  edri kv put greeting hello
   edri kv put config/a --file a.json --content-type application/json --revision 7
   date | edri kv put now - --ttl 1m`,

@@ -31,8 +31,8 @@ and there is no "else", the exit code is 4.
             {"delete":{"key":"a","revision":7,"purge":true}}],
    "else": [{"get":{"key":"a"}}]}
 
-Give a binary value as value_base64. Each part may name a "bucket"; the default is
---bucket.`,
+For a binary value, use the field "value_base64" instead of "value". Each condition and
+operation may have a "bucket" field, which defaults to the value of --bucket.`,
 		Example: `  edri kv txn move.json
   echo '{"then":[{"put":{"key":"a","value":"1"}},{"put":{"key":"b","value":"1"}}]}' | edri kv txn`,
 		Args: cobra.MaximumNArgs(1),

@@ -23,10 +23,12 @@ func (a *app) kvWatchCommand() *cobra.Command {
 printed together. If a node fails, the command continues without missing or repeating a
 change. With --from, it starts with the past changes that retention has kept.
 
-A cursor lets a later watch of the same keys resume. --cursors prints a cursor after each
-group of changes, and every few seconds while nothing changes. An interrupted watch prints
-its last cursor to standard error. A watch that stops at --limit also prints its last
-cursor, unless the limit cut off changes that had already arrived.`,
+A cursor records how far a watch has read, so that you can later resume watching the same
+keys from that point. --cursors prints a cursor after each group of changes, and every few
+seconds while nothing changes. An interrupted watch prints its last cursor to standard
+error. A watch that stops at --limit also prints its last cursor, but only if it has
+printed every change that it received. Otherwise, resuming at the cursor would skip
+changes.`,
 		Example: `  edri kv watch greeting
   edri kv watch --prefix config/ --from 1 --output jsonl
   edri kv watch --prefix config/ --cursors --output jsonl

@@ -41,8 +41,8 @@ func (a *app) linksPauseCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "pause NAME",
 		Short: "Pause a link",
-		Long: `Stop a link until it is resumed. Both sides keep the events that the other side lacks, up
-to --max-hold-age and --max-hold-bytes.`,
+		Long: `Stop a link until it is resumed. Each cluster keeps the events that it has not yet sent to
+the other cluster, within the link's limits --max-hold-age and --max-hold-bytes.`,
 		Example: `  edri links pause hub --note "the line is metered until Monday"`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

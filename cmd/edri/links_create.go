@@ -17,16 +17,17 @@ func (a *app) linksCreateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create NAME --to ADDRESSES",
 		Short: "Create a link to another cluster",
-		Long: `Create a link, which replicates events between two clusters. This cluster opens the
-connection for both directions. The selected events are copied in order and once each,
-even after an outage. Two clusters can have only one link.
+		Long: `Create a link, which replicates events between two clusters. The cluster on which you run
+the command connects to the other cluster, and events can travel in both directions. The
+selected events are copied in order and once each, even after an outage. Two clusters can
+have only one link.
 
-A pattern is an event type, or a prefix followed by *. Separate patterns by commas, and
-quote them.
+Flags such as --share select events by patterns. A pattern is an event type, or a prefix
+followed by *. Separate patterns by commas, and quote them.
 
 A SECRET is the name of a file in each node's secrets directory, not a path on this machine.
 
-The command waits a few seconds for the first contact. If the other cluster is
+The command waits a few seconds for the link to connect. If the other cluster is
 unreachable, the command warns and succeeds, and the link keeps trying.`,
 		Example: `  edri links create hub --to hub.example.org --token hub.token --share 'order.*,stock.*'
   edri links create hq --to 10.0.0.1,10.0.0.2,10.0.0.3 --ca hq.crt --token hq.token \

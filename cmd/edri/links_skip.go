@@ -14,8 +14,9 @@ func (a *app) linksSkipCommand() *cobra.Command {
 		Use:   "skip NAME [POSITION]",
 		Short: "Skip the event that stops a link",
 		Long: `Skip the event that the destination refuses, so that later events are copied. The
-destination records edri.link.skipped in its stream links/NAME. 'edri links show' names
-the event. Give its position to be sure that you skip no other event.
+destination records edri.link.skipped in its stream links/NAME. 'edri links show' shows
+the position of the refused event. Pass that position as POSITION, so that you cannot skip
+a different event by accident.
 
 If you instead fix the reason why the event was refused, the link copies the event and
 continues automatically.`,

@@ -66,13 +66,15 @@ func (a *app) producersRemoveCommand() *cobra.Command {
 		Long: `Delete producer names. The cluster forgets the progress of these imports. Their events
 stay.
 
-If you import the same input again, the import starts at line 1. It stores nothing
-twice, but events that retention or a purge has deleted come back. The exception is a
-CSV file without ids that has grown or changed: all of its rows are stored again.
+If you import the same input again, the import starts at line 1. Events that retention or
+a purge has deleted are imported again. Events that still exist are not stored twice. The
+exception is a CSV file without ids that has grown or changed: all of its rows are stored
+again.
 
 If you delete the producer name of a running import, the import continues and creates the
-name again. A program that uses the name with client.Producer gets session_expired. If
-that program starts again at its first event, old events can be stored twice.`,
+name again. If a Go program is using the deleted name through client.Producer, the program
+gets the error "session_expired". If that program starts again at its first event, old
+events can be stored twice.`,
 		Example: `  edri producers rm journal
   edri producers ls --prefix import-sha256- | awk '$1 < "2026-01-01" {print $3}' | xargs edri producers rm`,
 		Args: cobra.MinimumNArgs(1),

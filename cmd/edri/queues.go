@@ -61,7 +61,8 @@ func (a *app) queuesSetCommand() *cobra.Command {
 	cmd.Long = `Create a queue, or change its limits. Limits that you do not name stay as they are, and
 the value 0 removes a limit. Lowering a limit does not stop work that has already started.
 
-With --key, the flags --at-once, --rate and --weight apply to that key alone.`
+With --key, the flags --at-once, --rate and --weight apply only to the runs and steps with
+that queue key, such as one customer's id.`
 	cmd.Example = `  edri queues set imports --at-once 50 --at-once-per-key 1
   edri queues set bank --rate 6000 --per 1m
   edri queues set imports --key c-17 --at-once 20 --weight 3`

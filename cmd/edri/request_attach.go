@@ -22,8 +22,8 @@ cluster keeps a request until one hour after its deadline. With --now, print the
 request's state without waiting.
 
 REQUEST is the id that 'edri request send' has printed: a position, or POSITION@EPOCH if
-the request was made after a restore. If a restore has lost the request, the command fails
-with epoch_changed.`,
+the request was made after a restore. If the cluster was restored from a backup that lacks
+the request, the command fails with the error "epoch_changed".`,
 		Example: `  edri request attach 4711
   edri request attach 4711 --now --output json`,
 		Args: cobra.ExactArgs(1),

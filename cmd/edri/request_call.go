@@ -17,8 +17,8 @@ func (a *app) requestCallCommand() *cobra.Command {
 		Long: `Send a request and print the data of its response. JSON output has the whole event.
 
 If no subscription matches the request, the command fails at once with no_responder. It
-also fails if the response is a problem (RFC 9457), or if the request becomes a dead
-letter.
+also fails if the handler responds with an error (RFC 9457 problem details), or if the
+request becomes a dead letter.
 
 With --gather N, wait until N responses have arrived or --within has passed. Then print
 the responses.`,

@@ -29,8 +29,9 @@ of 4000 events. The sizes are measured before compression. On disk, the compress
 and its indexes take less than half of the size shown.
 
 Each retention rule is shown with the position up to which it has deleted events. If a
-subscription, dead letter, request or run keeps events that are old enough to be deleted,
-a line marked "held" names that object and the rule that it delays.`,
+subscription, dead letter, request or run still needs events that are old enough to be
+deleted, the output has a line marked "held". This line shows who needs the events, and
+which rule is waiting.`,
 		Example: `  edri retention show
   edri retention show --output json`,
 		Args: cobra.NoArgs,

@@ -18,17 +18,17 @@ func (a *app) retentionEraseCommand() *cobra.Command {
 		Long: `Erase from all disks the events that a purge or retention has deleted, for example for a
 GDPR request. Each node rewrites the affected files at 16 MiB a second, or at 1 MiB a
 second while new events are being appended. A node needs 256 MiB of free space beyond its
-disk reserve, and waits while it writes a backup or sends a snapshot. A node that is down
-erases when it returns. In a paused cluster, the erasure may not finish until you run
-'edri cluster resume'. The command waits for all nodes. If you interrupt the command, the
-nodes continue erasing.
+disk reserve. A node postpones the erasure while it is writing a backup or sending a
+snapshot. A node that is down erases its copy of the events after it restarts. In a paused
+cluster, the erasure may not finish until you run 'edri cluster resume'. The command waits
+for all nodes. If you interrupt the command, the nodes continue erasing.
 
 The nodes also wipe the remains of deleted keys and runs, and the error messages of failed
 deliveries whose events are gone. Keys, workflow runs and dead letters are also recorded
 as events. To erase these events, first purge the streams kv/BUCKET, run/ID, output/ID and
-dead/SUBSCRIPTION. If a queue's key, such as a customer id, has no waiting or running
-work, the queue keeps only a hash of the key. The command lists the places from which it
-cannot erase data.
+dead/SUBSCRIPTION. Queue keys may contain personal data, such as a customer id. A queue
+keeps only a hash of a key once no work with that key is waiting or running. The command
+lists the places from which it cannot erase data.
 
 The Raft log keeps recent commits for up to one more hour. Earlier backups still contain
 the events, and so do incremental backups that build on them. After an erasure, make your

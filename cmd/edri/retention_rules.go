@@ -42,9 +42,10 @@ func (a *app) retentionUnsetCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "unset",
 		Short: "Remove a retention rule",
-		Long: `Remove a retention rule. Events that it has deleted do not come back. The rule stays
-listed with the age "off" until the cluster-wide limits have deleted all history up to the
-last event that the rule deleted.`,
+		Long: `Remove a retention rule. Events that it has deleted do not come back.
+'edri retention show' still lists the removed rule, with the age "off". This entry
+disappears once the cluster-wide limits have deleted the whole part of the history in
+which the rule left gaps.`,
 		Example: `  edri retention unset --stream-prefix run/`,
 		Args:    cobra.NoArgs,
 	}

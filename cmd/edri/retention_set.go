@@ -22,11 +22,11 @@ func (a *app) retentionSetCommand() *cobra.Command {
 		Short: "Set retention limits, or a rule for some streams or types",
 		Long: `Set the retention limits of the cluster. Limits that you leave out stay unchanged, and
 "off" removes a limit. An event is deleted permanently as soon as it exceeds any limit.
-Reading it then fails with the code compacted.
+Reading a deleted event fails with the error "compacted".
 
---age and --events delete single events. Disk space is freed when all events of a
-segment file are deleted. --bytes deletes whole segments. The --bytes limit counts the
-stored events, but not their indexes.
+The limits --age and --events apply to each event individually, but disk space is freed
+only when all events of a segment file are deleted. --bytes deletes whole segments. The
+--bytes limit counts the stored events, but not their indexes.
 
 With --stream-prefix, --type-prefix or both, --age sets a rule for the matching events.
 The cluster-wide limits also apply to these events. A cluster can have up to 100 rules. An

@@ -111,8 +111,8 @@ func (a *app) rolesApplyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "apply FILE",
 		Short: "Create or update roles from a file",
-		Long: `Create or update the roles in a YAML file; - reads standard input. Other roles stay
-unchanged.
+		Long: `Create or update the roles that a YAML file defines. If FILE is "-", the command reads
+standard input. Other roles stay unchanged.
 
     roles:
       billing:
@@ -122,16 +122,18 @@ unchanged.
         - {may: [work, start, signal], workflows: [fulfil]}
         - limit: {requests: 100/s, bytes: 10MiB/s}
 
-A name matches exactly, or as a prefix if it ends in *. Anything that no grant allows is
-denied. All callers with the role share its rate limit, but each node applies the limit
-only to the requests that it receives.
+Each entry with "may" grants permissions on the listed names. A name that ends in *
+matches every name with that prefix, and any other name must match exactly. An operation
+is denied unless an entry allows it. All callers with the role share its rate limit, but
+each node applies the limit only to the requests that it receives.
 
 If a caller has several roles, the rate limits of all these roles apply. The limits of the
 principal "anonymous" apply only to callers without a role of their own. In a streaming
 call, each message and each commit counts as a request. Above the limit, the node slows
-the call down. The limit on bytes covers both requests and responses. A large request is
-accepted whole, and the following requests wait longer to make up for it. Requests for the
-status do not count, since clients use them to find the leader.`,
+the call down. The limit on bytes covers both requests and responses. A single request
+that exceeds the byte rate is still accepted, but later requests are delayed to keep the
+average rate within the limit. Requests for a node's status do not count towards the
+limits, since clients use them to find the leader.`,
 		Example: `  edri roles apply roles.yaml
   edri roles show billing | edri roles apply - --server https://other:7420`,
 		Args: cobra.ExactArgs(1),
@@ -268,7 +270,7 @@ func quoted(v any) string {
 func (a *app) rolesRemoveCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "rm NAME...",
-		Short:   "Delete roles that no principal has",
+		Short:   "Delete roles; a role must not be bound to any principal",
 		Example: `  edri roles rm billing`,
 		Args:    cobra.MinimumNArgs(1),
 		RunE: a.does(func(ctx context.Context, names []string) error {

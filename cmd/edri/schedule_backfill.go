@@ -17,9 +17,10 @@ func (a *app) scheduleBackfillCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backfill NAME --from TIME",
 		Short: "Fire a schedule for a past time range",
-		Long: `Run a schedule's action once for each scheduled time from --from to --to, inclusive. Times
-at which it has already fired are fired again. No time is skipped: each request or run
-waits for the previous one to end. The schedule also keeps firing as usual.
+		Long: `Run a schedule's action once for each scheduled time from --from to --to, inclusive. The
+action runs even for times at which the schedule has already fired. If the action sends a
+request or starts a workflow run, the backfill waits for that request or run to end before
+it fires again, so no scheduled time is skipped. The schedule also keeps firing as usual.
 
 The command returns at once. 'edri schedule show' shows the progress, and --stop stops a
 backfill.`,

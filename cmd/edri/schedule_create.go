@@ -23,7 +23,7 @@ exactly once:
   --start-workflow  start a run
 
 Skipped and failed actions are reported as events in the stream schedule/NAME. The
-command prints the next three times, so that you can check them.`,
+command prints the schedule's next three due times, so that you can check them.`,
 		Example: `  edri schedule create report --cron '0 7 * * 1-5' --zone Europe/Berlin --type report.due --exclude-dates 2026-12-24/2026-12-31
   edri schedule create poll --every 30s --jitter 5s --request --within 20s --type poll.asked --overlap skip
   edri schedule create open --cron '0 9 * * 1-5' --zone Europe/Berlin --put open=yes`,

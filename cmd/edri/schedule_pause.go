@@ -12,7 +12,7 @@ func (a *app) schedulePauseCommand() *cobra.Command {
 	var note string
 	cmd := &cobra.Command{
 		Use:     "pause NAME",
-		Short:   "Pause a schedule; its times during the pause are skipped",
+		Short:   "Pause a schedule; actions due during the pause are skipped",
 		Example: `  edri schedule pause report --note 'until the move is done'`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
@@ -32,7 +32,7 @@ func (a *app) schedulePauseCommand() *cobra.Command {
 func (a *app) scheduleResumeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "resume NAME",
-		Short:   "Resume a paused schedule at its next time",
+		Short:   "Resume a paused schedule, starting with its next due time",
 		Example: `  edri schedule resume report`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

@@ -11,7 +11,7 @@ import (
 func (a *app) scheduleRemoveCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "rm NAME",
-		Short:   "Delete a schedule; its open requests continue",
+		Short:   "Delete a schedule, without canceling requests that it has sent",
 		Example: `  edri schedule rm report`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

@@ -15,9 +15,9 @@ func (a *app) scheduleTriggerCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "trigger NAME",
 		Short: "Fire a schedule now, even if it is paused",
-		Long: `Fire a schedule now, even if it is paused. Print the position of the result, or the
-reason why it did not fire. The exit code is 1 if the action fails. It is 0 if the
-overlap policy skips or delays the action.`,
+		Long: `Fire a schedule now, even if it is paused. Print the position of the resulting event, or
+the reason why the schedule did not fire. The exit code is 1 if the action fails. It is 0
+if the overlap policy skips or delays the action.`,
 		Example: `  edri schedule trigger report`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

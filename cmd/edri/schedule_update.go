@@ -19,12 +19,12 @@ func (a *app) scheduleUpdateCommand() *cobra.Command {
 		Long: `Change the given settings and keep the others. An empty value clears a setting:
 --zone ''.
 
-The exit code is 4 if someone else changes the schedule at the same time, or if it is
-not at --revision.
+The exit code is 4 if someone else changes the schedule at the same time, or if you give
+--revision and the schedule has a different revision.
 
 The schedule keeps its identity, its counters, its paused state and its open requests.
-Times that were already due fire with the old settings. If you set a new --limit, earlier
-fires do not count towards it.`,
+Actions that were already due before the update use the old settings. A new --limit counts
+only the times that the schedule fires after the update.`,
 		Example: `  edri schedule update report --cron '0 8 * * 1-5' --jitter 1m
   edri schedule update report --revision 3 --data-file report.json`,
 		Args: cobra.ExactArgs(1),

@@ -19,9 +19,9 @@ import (
 	"github.com/edri-io/edri/internal/ui/sqldb"
 )
 
-const sqlHelp = `Run SQL over the cluster's events, keys and runs. SQLite runs in this command, and reads
-with your permissions. Without statements, read standard input, or show a prompt on a
-terminal.
+const sqlHelp = `Run SQL over the cluster's events, keys and runs. The command has SQLite built in, and
+fetches the data from the cluster with your permissions. If you give no statements, the
+command reads them from standard input, or shows an interactive prompt in a terminal.
 
   events  position, stream, revision, type, id, source, subject, correlation, actor,
           cause, time, stamp, extensions, data (if it is JSON), bytes (other data)
@@ -35,7 +35,8 @@ selects a range of "position" or "stamp" (the commit time). To let the node eval
 conditions, select from events('FILTER'), where FILTER has the syntax of
 'edri events query --where'. Likewise, runs('FILTER') takes the syntax of
 'edri workflow ls --filter'. All reads of events stop at the same position, which is
-available as the SQL parameter ":last". Keys and runs are read as they are now.
+available as the SQL parameter ":last". The tables "keys" and "runs" always show the
+current state, not the state at that position.
 
 Times are UTC, such as 2026-03-01 10:00:00.5. Compare a time column with a date, RFC 3339
 or datetime('now', '-1 day'). A date means the start of that day. The column "time" is
@@ -52,19 +53,20 @@ string such as "19.99" as greater than every number, so convert the string with 
 as numeric).
 
 More functions: median, percentile(x, 95), stddev_samp, stddev_pop, corr, mode, and
-casefold, which also folds letters outside ASCII.
+casefold, which removes differences of case, even in non-ASCII letters.
 
 Deleted events: a statement that selects a specific stream, start position or start time
 ("stamp") fails if some of the selected events may have been deleted. Any other statement
 reads the events that still exist.
 
---db keeps your own tables in a file. All statements are one transaction. The command
-fails if the cluster was restored to a point before the last event read into the file. It
-also fails if events may have been deleted before a statement saw them.
-'edri retention erase' does not change the file, so delete the file and build it again.
+With --db, the tables that you create are saved in a SQLite file. All statements run in
+one transaction. The command fails if the file was built from events that the cluster has
+since lost in a restore. It also fails if events may have been deleted before a statement
+saw them. 'edri retention erase' does not change the file, so after an erasure, delete the
+file and build it again.
 
---output also takes csv. A string that a spreadsheet would run as a formula is prefixed
-with a single quote. Bytes are written as base64.`
+This command also supports --output csv. In CSV output, a string that a spreadsheet would
+run as a formula is prefixed with a single quote. Bytes are written as base64.`
 
 func (a *app) sqlCommand() *cobra.Command {
 	var cfg sqldb.Config

@@ -18,9 +18,9 @@ func (a *app) streamsPurgeCommand() *cobra.Command {
 		Use:   "purge STREAM --before REVISION | --stream-prefix PREFIX",
 		Short: "Permanently delete a stream's oldest events, or the events of many streams",
 		Long: `Delete the events of a stream before a revision. This cannot be undone. No read returns
-them afterwards, and reading the stream from an earlier revision fails with the code
-compacted. New events continue the stream's numbering. To purge the whole stream, set
---before to the stream's last revision plus one.
+the purged events afterwards, and reading the stream from an earlier revision fails with
+the code compacted. The stream's revision numbers do not restart after a purge. To purge
+the whole stream, set --before to the stream's last revision plus one.
 
 With --stream-prefix, delete all events of all streams with that prefix, for example
 those of one tenant. After an error, run the command again to continue.
@@ -39,8 +39,8 @@ processed, so use a new --producer to import a file again.
 To purge a run's history (the stream run/ID), first delete the run with
 'edri workflow rm'.
 
-The bytes stay on disk until 'edri retention erase' or retention removes them. Earlier
-backups keep them.`,
+The data of purged events stays on disk until 'edri retention erase' or retention removes
+it. Backups made before the purge still contain the events.`,
 		Example: `  edri streams purge order/1 --before 100
   edri streams purge --stream-prefix tenant-7/`,
 		Args: cobra.MaximumNArgs(1),

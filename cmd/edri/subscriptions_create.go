@@ -18,12 +18,12 @@ func (a *app) subscriptionsCreateCommand() *cobra.Command {
 		Use:   "create NAME",
 		Short: "Create a subscription",
 		Long: `Create a subscription (a consumer group). It delivers each matching event to one of its
-consumers, which edri calls members. An event may be redelivered, but its effects are
-committed only once. Without a filter, all events match except edri's own events and dead
-letters.
+consumers, which edri calls members. An event may be redelivered, but the handler's writes
+to edri (its effects) are committed only once. Without a filter, all events match except
+edri's own events and dead letters.
 
 With --push, --start-workflow or --signal, the nodes handle the events themselves, with
-your permissions. Such a subscription needs no program.
+your permissions. You do not need to run a consumer for such a subscription.
 
 A node's configuration file can also define a worker's subscription. The keys in that file
 are named after this command's flags, such as "ack-wait".`,

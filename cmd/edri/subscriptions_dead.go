@@ -33,8 +33,8 @@ func (a *app) subscriptionsDeadCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dead NAME",
 		Short: "List the dead letters of a subscription",
-		Long: `List a subscription's dead-letter queue: the events that it has stopped retrying, by
-position. Each row has the position, the time when retries stopped, the number of
+		Long: `List a subscription's dead-letter queue: the events that it has stopped retrying, sorted
+by position. Each row has the position, the time when retries stopped, the number of
 attempts, the last error and the event. JSON output has every attempt.`,
 		Example: `  edri subscriptions dead orders
   edri subscriptions dead orders --output jsonl`,

@@ -19,9 +19,10 @@ func (a *app) subscriptionsDismissCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dismiss NAME [POSITION...] --reason TEXT",
 		Short: "Delete dead letters without handling them",
-		Long: `Permanently delete the dead letters at the given positions, or all with --all. An event
-in the dead-letter stream records them and the reason. If the subscription has --on-dead
-hold, it then delivers the events that these dead letters were blocking.
+		Long: `Permanently delete the dead letters at the given positions, or all with --all. edri
+records the dismissal and your reason in the subscription's dead-letter stream. If the
+subscription has --on-dead hold, it then delivers the events that these dead letters were
+blocking.
 
 The exit code is 3 if a position is not a dead letter. The dead letters at the other
 positions are still dismissed.`,

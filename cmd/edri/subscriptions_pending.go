@@ -13,10 +13,12 @@ func (a *app) subscriptionsRetryCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "retry NAME POSITION",
 		Short: "Retry a pending event now",
-		Long: `Deliver a pending event again at once, without waiting for its backoff. Its failed
-attempts still count. For a dead letter, use 'edri subscriptions redrive'.
+		Long: `Deliver a pending event again at once, without waiting for its backoff. The event's
+earlier failed attempts still count towards the maximum number of attempts. For a dead
+letter, use 'edri subscriptions redrive'.
 
-The exit code is 3 if the event is not pending, and 4 if it does not wait for a retry.`,
+The exit code is 3 if the event is not pending, and 4 if the event is pending but is not
+waiting for a retry.`,
 		Example: `  edri subscriptions retry orders 17`,
 		Args:    cobra.ExactArgs(2),
 		RunE: a.does(func(ctx context.Context, args []string) error {
@@ -30,9 +32,10 @@ func (a *app) subscriptionsSkipCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "skip NAME POSITION --reason TEXT",
 		Short: "Finish a pending event without handling it",
-		Long: `Finish a pending event without handling it. The next event with the same ordering key is
-then delivered. An event in the dead-letter stream records the position and the reason. If
-a member is handling the event, its effects are not committed.
+		Long: `Mark a pending event as done without handling it. The next event with the same ordering
+key is then delivered. An event in the dead-letter stream records the position and the
+reason. If a consumer is handling the event at that moment, the handler's writes are not
+committed.
 
 The exit code is 3 if the event is not pending.`,
 		Example: `  edri subscriptions skip orders 17 --reason 'a test order'`,

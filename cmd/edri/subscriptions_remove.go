@@ -16,8 +16,9 @@ func (a *app) subscriptionsRemoveCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rm NAME",
 		Short: "Delete a subscription",
-		Long: `Delete a subscription or a push, with its pending deliveries and its list of dead letters.
-The command says how large this backlog is. The dead-letter stream stays.`,
+		Long: `Delete a subscription (including a push subscription), with its pending deliveries and its
+list of dead letters. The command prints the size of the discarded backlog. The events in
+the dead-letter stream are not deleted.`,
 		Example: `  edri subscriptions rm orders --dry-run
   edri subscriptions rm orders`,
 		Args: cobra.ExactArgs(1),

@@ -18,15 +18,16 @@ func (a *app) subscriptionsUpdateCommand() *cobra.Command {
 		Short: "Change a subscription's filter or settings",
 		Long: `Change the given settings and keep the others. A new filter replaces the whole old one
 and applies to the events that the subscription has not reached yet. You can change the
-ordering key only while no event is pending. Lowering the version needs --force, and lets
-workers with the older definition connect again.
+ordering key only while no event is pending. To lower the version number of the
+subscription's definition, give --force. Workers that declare the older version can then
+connect again.
 
 If the new filter drops waiting events, an alarm in 'edri cluster status' shows their
 number. To clear the alarm, run this command again, with or without flags.
 
-If you change the target with a flag such as --push, the nodes act from then on with your
-permissions. An empty --push, --start-workflow or --signal removes that part of the
-target.`,
+If you change the target with a flag such as --push, the nodes use your permissions to
+handle the subscription's events from then on. An empty --push, --start-workflow or
+--signal removes that part of the target.`,
 		Example: `  edri subscriptions update orders --ack-wait 2m --max-deliver 20`,
 		Args:    cobra.ExactArgs(1),
 	}

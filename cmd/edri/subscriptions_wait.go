@@ -20,8 +20,8 @@ func (a *app) subscriptionsWaitCommand() *cobra.Command {
 end of the history. Use this before you read a projection that the subscription updates.
 --timeout limits the wait.
 
-Dead letters and the events held back behind them count as handled. The command lists
-them, because the projection does not include them.`,
+The command does not wait for dead letters, or for events that a dead letter blocks. It
+lists these events, because the projection does not include them.`,
 		Example: `  edri subscriptions wait orders 4711
   edri subscriptions wait orders --timeout 1m`,
 		Args: cobra.RangeArgs(1, 2),

@@ -100,8 +100,8 @@ func (a *app) tokensRemoveCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "rm ID...",
 		Short: "Delete tokens by the ids that ls shows",
-		Long: `Delete tokens by the ids that 'edri tokens ls' shows. If you have found a lost token, you
-can give the token itself in the place of its id.`,
+		Long: `Delete tokens by the ids that 'edri tokens ls' shows. You can also pass the token itself
+instead of its id, for example to delete a leaked token.`,
 		Example: `  edri tokens rm "$(cat leaked.token)"`,
 		Args:    cobra.MinimumNArgs(1),
 		RunE: a.does(func(ctx context.Context, ids []string) error {

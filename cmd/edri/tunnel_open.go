@@ -34,12 +34,14 @@ func (a *app) tunnelOpenCommand() *cobra.Command {
 		Use:   "open --type TYPE",
 		Short: "Open a tunnel and join standard input and output to it",
 		Long: `Open a tunnel, send standard input to its handler, and print the handler's messages. The
-command ends when the handler does. It fails if the tunnel breaks, so the output is complete
-only after exit code 0. JSON output has an object for each message, with its number.
+command exits when the handler finishes. If the tunnel breaks, the command fails, so treat
+the output as complete only if the exit code is 0. JSON output has an object for each
+message, with its number.
 
-An interrupt closes the tunnel, unless it has a --key. To reconnect to a tunnel with a
-key, run the same command again. If the tunnel stores its messages (--kept), the command
-prints them from the beginning, or after the message number in --after.`,
+Interrupting the command closes the tunnel, unless you opened the tunnel with --key. To
+reconnect to a tunnel with a key, run the same command again. If the tunnel stores its
+messages (--kept), the command prints them from the beginning, or after the message number
+in --after.`,
 		Example: `  edri tunnel open --type file.store --subject report.pdf <report.pdf
   edri tunnel open --type chat.session --kept --lines --key "$(cat chat.key)"`,
 		Args: cobra.NoArgs,

@@ -51,7 +51,7 @@ kills the command, the attempt counts as failed. A tunnel that stores its messag
 tunnel) then runs the command again with the whole input, and skips the output that the
 caller has already received. The command must therefore produce the same output each time.
 
-TUNNEL_DATA has up to 64 KiB, and TUNNEL_ATTEMPT counts from 1.
+The variable TUNNEL_DATA holds at most 64 KiB. TUNNEL_ATTEMPT is 1 on the first attempt.
 
 If the tunnel breaks, the command and its children get SIGTERM, and SIGKILL after 5 s.
 Their standard input stays open, so they cannot mistake a partial file for a complete

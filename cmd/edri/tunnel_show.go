@@ -49,9 +49,10 @@ func (a *app) tunnelShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show ID",
 		Short: "Show a tunnel's handler, progress and outcome",
-		Long: `Show a tunnel, up to an hour after its end. Message counts are available only for tunnels
-that store their messages (kept tunnels). The value "read" is a message number: if another
-handler takes over, it gets only the caller's messages after that number.`,
+		Long: `Show a tunnel that is open, or that ended within the last hour. Message counts are
+available only for tunnels that store their messages (kept tunnels). The value "read" is a
+message number: if another handler takes over, it gets only the caller's messages after
+that number.`,
 		Example: `  edri tunnel show 42`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

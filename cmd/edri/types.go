@@ -26,8 +26,9 @@ func (a *app) typesApplyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "apply FILE",
 		Short: "Create or replace a set of event types from a file",
-		Long: `Create or replace a set of event types from a YAML or JSON file; - reads standard input.
-Types of this set that are not in the file are deleted. Other sets stay unchanged.
+		Long: `Create or replace a set of event types from a YAML or JSON file. If FILE is "-", the
+command reads standard input. Types of this set that are not in the file are deleted.
+Other sets stay unchanged.
 
     set: shop
     types:
@@ -40,9 +41,9 @@ Types of this set that are not in the file are deleted. Other sets stay unchange
 The cluster then refuses events whose data does not match the schema of their type. It
 also refuses unregistered types that have a prefix listed in "closed".
 
-A breaking change may refuse events that were accepted before. If the file contains a
-breaking change, nothing changes and the exit code is 4. To apply it anyway, give a reason
-with --break. The history records the reason.`,
+A change is breaking if it could make the cluster refuse events that the old types
+allowed. If the file contains a breaking change, nothing changes and the exit code is 4.
+To apply it anyway, give a reason with --break. The history records the reason.`,
 		Example: `  edri types apply types.yaml
   edri types apply types.yaml --break "orders without items are a mistake"`,
 		Args: cobra.ExactArgs(1),
@@ -58,8 +59,9 @@ func (a *app) typesCheckCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "check FILE",
 		Short: "Show how a file would change its set of event types",
-		Long: `Show how 'edri types apply' would change a set of event types, and change nothing; - reads standard input.
-The exit code is 4 if events that were accepted before would be refused.`,
+		Long: `Show how 'edri types apply' would change a set of event types, without changing anything.
+If FILE is "-", the command reads standard input. The exit code is 4 if events that were
+accepted before would be refused.`,
 		Example: `  edri types check types.yaml`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

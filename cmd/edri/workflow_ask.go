@@ -55,7 +55,8 @@ func (a *app) workflowUpdateCommand() *cobra.Command {
 		Long: `Send an update to a run and wait for the answer.
 
 The exit code is 5 if no answer arrives within --timeout. The cluster keeps the update
-until a worker takes the run. To wait again, repeat the command with the update's --id.
+until a worker is available to execute the run. To wait again, repeat the command with the
+update's --id.
 
 The exit code is 1 if the handler returns an error. JSON output then has {"error":...}
 with the error's type and details.`,

@@ -33,8 +33,9 @@ type change struct {
 const batchHelp = `
 
 With --filter, the command applies to all matching runs and prints a result for each.
-It skips runs that no longer need the change. After an interruption, repeat it with
---cursor to continue, or without --cursor to start again.
+It skips runs that no longer need the change. After an interruption, run the command again
+with --cursor to continue where it stopped, or without --cursor to start from the
+beginning.
 
 `
 
@@ -102,10 +103,10 @@ func simple(f func(*client.Client, context.Context, client.RunID, string) error)
 func (a *app) workflowCancelCommand() *cobra.Command {
 	return a.changeCommand(change{
 		use: "cancel RUN", short: "Ask a run to clean up and end", reason: "reason", done: "was asked to end",
-		about: `The calls on which the workflow is waiting return edri.canceled. Its code decides how
-and when to end. A paused run sees the cancellation when it is resumed. A run that still
-waits for its --delay ends at once. To end any run at once, use
-'edri workflow terminate'.`,
+		about: `In the workflow's code, the calls that are currently waiting fail with the error
+"edri.canceled". The code then decides how and when to end the run. A paused run sees the
+cancellation when it is resumed. A run that still waits for its --delay ends at once. To
+end any run at once, use 'edri workflow terminate'.`,
 		example: `  edri workflow cancel order-7 --reason 'the customer called'
   edri workflow cancel --filter 'type = "fulfil" and customer = "c-1" and status = "running"'`,
 		do: simple((*client.Client).CancelRun),
@@ -133,8 +134,9 @@ updates and timers wait until the run is resumed.`,
 func (a *app) workflowResumeCommand() *cobra.Command {
 	return a.changeCommand(change{
 		use: "resume RUN", short: "Resume a paused run", reason: "note", done: "goes on",
-		about: `A step with no attempts left is retried. An at-most-once step that may have taken
-effect needs 'edri workflow retry --repeat' or 'edri workflow complete' instead.`,
+		about: `If the run was paused because a step had used all its attempts, that step is retried. An
+at-most-once step that may already have taken effect is not retried. For such a step, use
+'edri workflow retry --repeat' or 'edri workflow complete' instead.`,
 		example: `  edri workflow resume --filter 'paused = true and type = "fulfil"'`,
 		do:      simple((*client.Client).ResumeRun),
 	})
@@ -176,15 +178,16 @@ func (a *app) workflowResetCommand() *cobra.Command {
 	return a.changeCommand(change{
 		use: "reset RUN", reason: "reason", done: "is reset",
 		about: `If the run is still open, it is terminated. A new run with the same id keeps the history
-up to the chosen point. Steps that had not finished at that point run again, even
-at-most-once steps, and with new effect ids. The command lists the steps that will run
-again. The run's attributes return to the values that they had at the chosen point.
-Signals that arrived after the chosen point are delivered again, but updates are not.
+up to the chosen point. Steps that had not finished at that point run again with new
+idempotency keys (effect ids). Even at-most-once steps run again. The command lists the
+steps that will run again. The run's attributes return to the values that they had at the
+chosen point. Signals that arrived after the chosen point are delivered again, but updates
+are not.
 
-A reset is meant to repeat work, so you need not accept the risk "repeat", described
-below. If the run has already executed a compensation, such as a refund, its finished
-steps may have been undone. To keep any of these steps, you must accept the risk "undone"
-with --accept.` + singleRiskHelp,
+A reset is meant to repeat work, so you do not have to pass the risk "repeat" (see below)
+to --accept. If the run has already executed a compensation, such as a refund, its
+finished steps may have been undone. If the new run would keep the result of such a step,
+you must accept the risk "undone" with --accept.` + singleRiskHelp,
 		short: "Restart a run from a point in its history",
 		example: `  edri workflow reset order-7 --step charge --reason 'was charged from the wrong account'
   edri workflow reset order-7 --revision 12 --drop-signals`,

@@ -25,16 +25,18 @@ func (a *app) workflowCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check [--dir DIR] [-- PROGRAM [ARGUMENT...]]",
 		Short: "Replay the histories of open runs with new code before it is deployed",
-		Long: `Replay the histories of runs with new code, by default those of all open runs. PROGRAM
-is your worker with the new code, in Go, Python or TypeScript. The command starts PROGRAM,
-makes it replay the histories instead of taking real work, and then stops it. No step is
+		Long: `Check that new workflow code is compatible with existing runs, by replaying their
+histories. By default, the command checks all runs that have not ended. PROGRAM is your
+worker with the new code, in Go, Python or TypeScript. The command starts PROGRAM, makes
+it replay the histories instead of taking real work, and then stops it. No step is
 executed. Calls that PROGRAM makes through edri's client libraries do not reach the
 cluster.
 
 The exit code is 1 if a run could not continue: the code diverges from the history,
 panics, cannot decode a recorded value, or lacks the run's workflow. It is also 1 if the
 code passes a different input to a step than the history recorded, although such a run
-could continue. If you meant the change, such as a new field, give --allow-changed-inputs.
+could continue. If you changed the input on purpose, for example by adding a field, give
+--allow-changed-inputs.
 
 Without --filter, PROGRAM also replays the failed runs that nobody has retried or
 dismissed. Such a run fails the check only if retrying it could reuse a step's idempotency

@@ -22,9 +22,9 @@ func (a *app) workflowConformCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "conform -- PROGRAM [ARGUMENT...]",
 		Short: "Test an SDK with the conformance suite",
-		Long: `Play the scenarios of the conformance suite against a program. This is for authors of
-SDKs. PROGRAM is a worker with the workflows that sdk/conformance/README.md specifies. The
-command starts it beside a temporary node, and does not use your cluster.
+		Long: `Test a workflow SDK by running the scenarios of edri's conformance suite. This command is
+for authors of SDKs. PROGRAM is a worker with the workflows that sdk/conformance/README.md
+specifies. The command starts it beside a temporary node, and does not use your cluster.
 
 Modes:
   plain    each scenario once
@@ -33,8 +33,8 @@ Modes:
   kill     once for each message, at which the program gets SIGKILL
 
 The program has one minute to start, and one minute for each execution of a scenario.
---timeout changes this limit. --verbose shows its output. The exit code is 1 if a scenario
-fails.`,
+--timeout changes this limit. --verbose shows the program's output. The exit code is 1 if
+a scenario fails.`,
 		Example: `  edri workflow conform -- python3 conformance.py
   edri workflow conform --mode cut,kill --only '^saga' -- node conformance.js
   edri workflow conform --mode plain --record histories -- python3 conformance.py`,

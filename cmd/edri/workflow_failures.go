@@ -123,8 +123,9 @@ func (a *app) writeFailureNotes(f client.Failures) {
 func (a *app) workflowDismissCommand() *cobra.Command {
 	return a.changeCommand(change{
 		use: "dismiss RUN", short: "Mark a failed run as needing no repair", reason: "note", done: "is dismissed",
-		about: `The run keeps its status, and no longer counts as unresolved. A later retry or reset
-reports the risk "decided", because it overrules the dismissal.`,
+		about: `The run keeps its status, but 'edri workflow failures' no longer counts it. If you later
+retry or reset the run, edri warns that you are overruling a dismissal. This risk is named
+"decided".`,
 		example: `  edri workflow dismiss order-7 --note 'refunded by hand'`,
 		do:      simple((*client.Client).DismissRun), needless: explain.NeedsNoDismissal,
 	})
@@ -146,9 +147,9 @@ func (a *app) bulkCommand(name, short string, b workflows.BulkRepair) *cobra.Com
 		Short: short,
 		Long: short + `.
 
-The cluster does the work with your permissions, and continues if you interrupt the
-command. It handles each run once, and ignores runs that fail later. The command prints
-the progress, and fails if any run could not be handled.`,
+The operation runs inside the cluster with your permissions, so it continues even if you
+interrupt the command. The cluster handles each run once, and ignores runs that fail
+later. The command prints the progress, and fails if any run could not be handled.`,
 		Example: "  edri workflow " + name + " fulfil --group 5e0c9a41d27b83f6",
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

@@ -36,10 +36,11 @@ func (a *app) workflowHostCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "host",
 		Short: "Serve Python and TypeScript workers outside the nodes",
-		Long: `Serve Python and TypeScript workers until interrupted. Every node can also serve these
-workers, so a separate host is optional. Run this command near workers that are far from
-the cluster, or to take their load off the nodes. Give the workers its URL in
-EDRI_HOST_URL. If this host stops, the workers fail over to the next host in their list.
+		Long: `Run a workflow host, the server to which Python and TypeScript workers connect, until
+interrupted. Every node can also serve these workers, so a separate host is optional. Run
+this command near workers that are far from the cluster, or to take their load off the
+nodes. Set the workers' environment variable EDRI_HOST_URL to this host's URL. If this
+host stops, the workers fail over to the next host in their list.
 
 The host has no permissions of its own. It passes each worker's token on to the cluster, and
 uses neither your token nor your certificate. From the --tls directory, it uses only ca.crt.

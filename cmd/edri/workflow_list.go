@@ -25,13 +25,15 @@ func (a *app) workflowListCommand() *cobra.Command {
 attribute, the runs are instead sorted by that attribute, highest value first. With
 --limit, the cursor for the next page is printed to standard error.
 
-If a run that has not ended is failing or paused, its last error or the reason follows
-its name in brackets. With --error, the errors of runs that have ended are shown too.
+For an unfinished run that is failing or paused, the last error or the reason for the
+pause is shown in brackets after the run's name. With --error, the errors of runs that
+have ended are shown too.
 ` + lastErrorsHelp + `
 
---by error counts the runs that ended with an error. It groups them by workflow, error
-type and message, and ignores words that contain a digit. Each row names one example
-run. Retried and reset runs do not count. See also 'edri workflow failures'.
+With "--by error", the command counts the runs that ended with an error. It groups them by
+workflow, error type and message, and ignores words in the message that contain a digit,
+such as order ids. Each row names one example run. Retried and reset runs do not count.
+See also 'edri workflow failures'.
 
 ` + explain.FilterHelp,
 		Example: `  edri workflow ls --status failed --since 1d --by error

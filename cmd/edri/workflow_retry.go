@@ -24,16 +24,16 @@ func (a *app) workflowRetryCommand() *cobra.Command {
 	repeats := &repeatList{riskFlags: riskFlags{app: a}, meaning: explain.RetryKeepsIDs}
 	return a.changeCommand(change{
 		use: "retry RUN", short: "Retry the failed steps of a run", reason: "note", done: "tries again",
-		about: `The run continues as if the failed step, request or child had only taken longer. A run
-that has already failed continues as a new run. Child workflows, timers and waits
-continue, and idempotency keys (effect ids) stay the same.
+		about: `The run continues as if the step, request or child workflow had never failed and were
+still in progress. A run that has already failed continues as a new run. Child workflows,
+timers and waits continue, and idempotency keys (effect ids) stay the same.
 
-An at-most-once step that may have taken effect needs --repeat or --result. You must also
-give --repeat for steps that cleaned up after the failure, and for a child workflow whose
-parent has continued without it. If the workflow reacted to the failure with other work,
-such as compensation, the run can only start over. To let the run start over, accept the
-risk "repeat" with --accept. To repeat only a part with new effect ids, use
-'edri workflow reset'.
+If an at-most-once step may already have taken effect, give --repeat to run it again, or
+--result to supply its result yourself. You must also give --repeat for steps that cleaned
+up after the failure, and for a child workflow whose parent has continued without it. If
+the workflow reacted to the failure with other work, such as compensation, the run can
+only start over. To let the run start over, accept the risk "repeat" with --accept. To
+repeat only a part of the run, with new idempotency keys, use 'edri workflow reset'.
 
 With --now, steps that wait for their next attempt are retried immediately.` + singleRiskHelp,
 		example: `  edri workflow retry order-7 --note 'the bank is back'

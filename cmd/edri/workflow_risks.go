@@ -17,7 +17,7 @@ import (
 
 const riskHelp = `
 
-A repair may have these risks:
+Before edri retries or resets (repairs) a run, it checks for these risks:
   repeat    work gets a new idempotency key, or an at-most-once step runs again
   undone    finished work is kept, although a refund or a cleanup may have undone it
   decided   a dismissal, a cancel or the answer to an update is overruled

@@ -26,8 +26,9 @@ events, signals and updates, with their attempts, start times and durations. The
 also says why a run is waiting or paused, and suggests commands for a paused run.
 
 A step appears in the timeline only after one of its attempts has ended or reported
-progress details. An at-most-once step appears as soon as it begins. After a reset, the
-timeline begins with the copied history.
+progress details. An at-most-once step appears as soon as it begins. If the run was
+created by a reset, the timeline begins with the history copied from the previous run. The
+output uses these labels:
 
   at work                   the run's worker, and the time since the last record
   worker                    no worker has this version

@@ -21,7 +21,8 @@ of the Python and TypeScript SDKs start it for you.
 
 The command prints the node's URL as a line of JSON. It stops, and deletes all data, when
 its standard input ends. The node replays a run's history each time the run makes
-progress, so code that is not deterministic pauses its run at once.
+progress, so nondeterministic workflow code is detected immediately, and the run is
+paused.
 
 The node's clock jumps only during POST /v1/test/time, and only while no step or handler
 runs. The body {"ms":86400000} lets a day pass. The body {"run":"ID"} lets time pass until

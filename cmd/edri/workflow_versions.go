@@ -33,8 +33,8 @@ the newest version has had no worker for 30 s, such runs use an earlier version 
 worker. --set pins the version for new runs, until you give --set auto.
 
 --move moves runs that have not begun to another version, even if they were started with
-an explicit version. If such a run lost its worker during a step, that step may already
-have had effects outside the cluster.`,
+an explicit version. A run also counts as not begun if its worker stopped during a step,
+before anything was recorded. That step may already have had effects outside the cluster.`,
 		Example: `  edri workflow versions
   edri workflow versions fulfil --set 1 --move 2
   edri workflow versions fulfil --set auto`,
