@@ -24,6 +24,9 @@ const (
 	archiveHoldBytes = 1 << 30
 	// drainPatience is how long a leader that stops waits for its last upload.
 	drainPatience = time.Second
+	// A node that stops waits contactPatience to hear from a leader, and else uploads for up to finishPatience.
+	contactPatience = 500 * time.Millisecond
+	finishPatience  = 2 * time.Second
 	// baseRate is how many bytes of a base are copied in a second, beside the writes of clients.
 	baseRate = 128 << 20
 
@@ -84,6 +87,7 @@ func newArchiving(s shared, cfg Config, peers requester, files *files, writes *w
 		SegmentBytes: cmp.Or(cfg.SegmentBytes, core.DefaultSegmentBytes),
 		Node: archiver.Node{
 			ID: cfg.Name, State: s.core.Load, View: s.core.View, Now: s.clocks.now, LeadsIn: s.leadsIn,
+			HasLeader: a.knowsLeader, Committed: a.committedIndex,
 			Propose: a.commitIn, Entries: a.source.read, Stage: a.stageBase, Spool: a.spool, Alarm: s.alarms.set,
 			BytesAfter: func(index uint64) int64 { return files.log.BytesSince(index) }, // the log opens later
 		},
@@ -118,6 +122,42 @@ func (a *archiving) drain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, drainPatience)
 	defer cancel()
 	a.uploads.Drain(ctx)
+}
+
+// uploadRest uploads the last writes of a node that stops, unless another node leads and will do so.
+func (a *archiving) uploadRest(ctx context.Context) {
+	r := a.raft.Load()
+	if a.uploads == nil || r == nil || a.hasFailed() {
+		return
+	}
+	for began := time.Now(); r.State() == raft.Follower && time.Since(began) < contactPatience; {
+		if a.knowsLeader() && r.LastContact().After(began) {
+			return
+		}
+		time.Sleep(contactPatience / 50)
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishPatience) // the handover may have used up ctx
+	defer cancel()
+	if err := a.uploads.UploadAlone(ctx); err != nil {
+		a.logger.Error("the archive may lack this node's last writes; keep the data directory, and start the node again to upload them",
+			"last_position", a.core.Load().Meta().Mark.Last, "error", err)
+	}
+}
+
+func (a *archiving) knowsLeader() bool {
+	r := a.raft.Load()
+	if r == nil {
+		return false
+	}
+	_, leader := r.LeaderWithID()
+	return leader != ""
+}
+
+func (a *archiving) committedIndex() uint64 {
+	if r := a.raft.Load(); r != nil {
+		return r.CommitIndex()
+	}
+	return 0
 }
 
 // tellArchive adds the archive to this node's pulse.

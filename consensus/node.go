@@ -143,6 +143,7 @@ func (n *Node) Close(ctx context.Context) error {
 
 func (n *Node) close(ctx context.Context) error {
 	n.HandOver(ctx)
+	n.archiving.uploadRest(ctx)
 	n.halt()
 	var err error
 	if !n.hasFailed() {

@@ -45,6 +45,7 @@ type Archiver struct {
 	term   atomic.Pointer[Term] // nil unless the node leads and may write
 
 	uploadedBytes, failures, gaps atomic.Uint64
+	uploadedAlone                 atomic.Uint64 // the index that UploadAlone has reached
 
 	mu       sync.Mutex
 	progress Progress
@@ -65,6 +66,7 @@ func (a *Archiver) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	running.Go(func() { a.probeLoop(ctx) })
+	running.Go(func() { a.aloneLoop(ctx) })
 	for {
 		number := a.cfg.LeadsIn()
 		if !a.mayWrite() {

@@ -5,7 +5,8 @@
 // (segments.go, bases.go), so no upload spans a base. The third checks and deletes (keeping.go).
 //
 // The leader's Progress travels in its pulse. From it the other nodes learn which entries they may
-// delete, and which object they must see if they have the same archive (probe.go).
+// delete, and which object they must see if they have the same archive (probe.go). A node that knows no
+// leader uploads its own last entries (alone.go).
 //
 // # Invariants
 //

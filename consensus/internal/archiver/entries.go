@@ -48,8 +48,7 @@ func (t *Term) entriesLoop(ctx context.Context) {
 
 // uploadEntries uploads one object, which ends at or before the state that meta describes.
 func (t *Term) uploadEntries(ctx context.Context, w *archive.EntriesWriter, meta core.Meta) error {
-	end := archive.End{Stamp: meta.Stamp, Position: meta.Mark.Last, State: archive.StateHash{Index: meta.Index, Hash: meta.Hash}}
-	file, err := t.putEntries(ctx, w, t.chain.last(), meta.Index, &end)
+	file, err := t.putEntries(ctx, w, t.chain.last(), meta.Index, endOf(meta))
 	if errors.Is(err, ErrEntryGone) {
 		t.Logger.Error("the archive has a gap, since the nodes could not keep all entries for it",
 			"after_index", t.chain.last().Index, "to_index", meta.Index)
@@ -62,6 +61,10 @@ func (t *Term) uploadEntries(ctx context.Context, w *archive.EntriesWriter, meta
 	}
 	t.chain.add(file)
 	return nil
+}
+
+func endOf(meta core.Meta) *archive.End {
+	return &archive.End{Stamp: meta.Stamp, Position: meta.Mark.Last, State: archive.StateHash{Index: meta.Index, Hash: meta.Hash}}
 }
 
 // putEntries uploads one object with the entries after a point, and at most up to last. known

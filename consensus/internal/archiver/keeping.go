@@ -43,7 +43,7 @@ func (a *Archiver) Resume(ctx context.Context, own func(earlier []event.Epoch) e
 func (n Node) keeperState() (keeper.State, error) {
 	v := n.View()
 	defer v.Close()
-	s := keeper.State{Epoch: v.Epoch, Index: v.Index, Term: v.Term, First: v.Mark.First}
+	s := keeper.State{Epoch: v.Epoch, Index: max(v.Index, n.Committed()), Term: v.Term, First: v.Mark.First}
 	var errs [4]error
 	s.Archive, errs[0] = v.Archive()
 	s.Erasure, errs[1] = v.Erasure()

@@ -44,52 +44,69 @@ func (t *Term) listKind(ctx context.Context, epoch event.Epoch, kind archive.Kin
 	return archive.CatalogOf(epoch, list), err
 }
 
-// findChain makes the chain of the newest base and the entries after it. Without a base, the chain
-// starts at the applied index.
+// findChain makes the chain, and stops the Term if another history has written the chain's end.
 func (t *Term) findChain(ctx context.Context) error {
-	catalog, err := t.listKind(ctx, t.Epoch, archive.Base)
+	newest, err := t.listChain(ctx)
 	if err != nil {
 		return err
+	}
+	if err := t.checkKey(newest); err != nil {
+		return err
+	}
+	foreign, err := t.isForeign(ctx, newest)
+	if foreign {
+		return t.stopForRival(t.keeper.Disown(ctx, newest))
+	}
+	return err
+}
+
+// listChain makes the chain of the newest base and the entries after it, and returns the newest file.
+// Without a base, the chain starts at the applied index, and the name is zero.
+func (t *Term) listChain(ctx context.Context) (archive.Name, error) {
+	catalog, err := t.listKind(ctx, t.Epoch, archive.Base)
+	if err != nil {
+		return archive.Name{}, err
 	}
 	if len(catalog.Bases) == 0 {
 		t.chain.begin(archive.File{})
 		t.chain.restart(t.State().Meta().Index)
-		return nil
+		return archive.Name{}, nil
 	}
 	base := catalog.Bases[len(catalog.Bases)-1]
 	t.chain.begin(base)
-	newest := base
-	err = t.listPages(ctx, t.Epoch, archive.Entries, base.Index+1, func(page []objects.Object) {
-		for _, f := range archive.CatalogOf(t.Epoch, page).Entries {
-			t.chain.add(f)
-			newest = f
-		}
-	})
-	if err != nil {
-		return err
-	}
-	if err := t.checkKey(newest.Name); err != nil {
-		return err
-	}
-	return t.checkHistory(ctx, newest.Name)
+	return t.extendChain(ctx, base.Name)
 }
 
-// checkHistory stops the Term if the cluster made its entry with a file's index after that file. Then the
+// extendChain adds the archive's entries after the chain's end. It returns their last file, or else newest.
+func (t *Term) extendChain(ctx context.Context, newest archive.Name) (archive.Name, error) {
+	err := t.listPages(ctx, t.Epoch, archive.Entries, t.chain.last().Index+1, func(page []objects.Object) {
+		for _, f := range archive.CatalogOf(t.Epoch, page).Entries {
+			t.chain.add(f)
+			newest = f.Name
+		}
+	})
+	return newest, err
+}
+
+// isForeign reports whether the cluster made its entry with a file's index after that file. Then the
 // disks were set back to an earlier state, and the chain would join two histories.
-func (t *Term) checkHistory(ctx context.Context, name archive.Name) error {
-	if name.Index > t.State().Meta().Index {
-		return t.stopForRival(t.keeper.Disown(ctx, name))
+func (t *Term) isForeign(ctx context.Context, name archive.Name) (bool, error) {
+	switch applied := t.State().Meta().Index; {
+	case name.Index == 0:
+		return false, nil
+	case name.Index > max(applied, t.Committed()):
+		return true, nil
+	case name.Index > applied:
+		return false, fmt.Errorf("this node has not applied the entries of %s yet", name)
 	}
 	entries, err := t.Entries(ctx, name.Index, name.Index)
 	switch {
 	case errors.Is(err, ErrEntryGone):
-		return nil // a node deletes an entry only after its upload, or for a gap
+		return false, nil // a node deletes an entry only after its upload, or for a gap
 	case err != nil:
-		return err
-	case entries[0].Term > name.Term || stampOf(entries[0]) > name.Stamp:
-		return t.stopForRival(t.keeper.Disown(ctx, name))
+		return false, err
 	}
-	return nil
+	return entries[0].Term > name.Term || stampOf(entries[0]) > name.Stamp, nil
 }
 
 // discard deletes the pieces of a failed upload. Each try has a new name, so the tries would fill the

@@ -17,11 +17,13 @@ var ErrEntryGone = errors.New("no member has the entry")
 
 // Node is the node as an Archiver uses it. Any goroutine may call the functions.
 type Node struct {
-	ID      string
-	State   func() *core.State
-	View    func() *core.View
-	Now     func() int64  // the cluster's time, in nanoseconds since 1970
-	LeadsIn func() uint64 // the term in which the node leads, or 0
+	ID        string
+	State     func() *core.State
+	View      func() *core.View
+	Now       func() int64  // the cluster's time, in nanoseconds since 1970
+	LeadsIn   func() uint64 // the term in which the node leads, or 0
+	HasLeader func() bool   // whether the node knows a leader, which may be the node itself
+	Committed func() uint64 // Raft's commit index
 	// Propose returns when the node has applied a commit. The node proposes it in the term, or never.
 	Propose func(ctx context.Context, term uint64, build func(waiter uint64) []byte) error
 

@@ -166,5 +166,5 @@ func (t *Term) problem() string {
 func (t *Term) publish() { t.archiver.update(t.chain.describe) }
 
 // nameTerm returns the term for the name of a base or of entries. A deposed leader may have applied
-// entries of a later term, and checkHistory needs a name that is not older than its entries.
+// entries of a later term, and isForeign needs a name that is not older than its entries.
 func (t *Term) nameTerm() uint64 { return max(t.Number, t.State().Meta().Term) }

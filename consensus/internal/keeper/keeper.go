@@ -17,12 +17,13 @@ const (
 // State is the part of the replicated state that concerns the archive.
 type State struct {
 	core.Archive
-	Epoch       event.Epoch
-	Index, Term uint64         // of the last applied entry
-	First       event.Position // retention has ended the events before it
-	Erasure     core.Erasure
-	Rows        []core.ArchivedSegment
-	Note        []byte
+	Epoch   event.Epoch
+	Index   uint64         // of the last committed entry, which another node may apply and upload first
+	Term    uint64         // of the last applied entry
+	First   event.Position // retention has ended the events before it
+	Erasure core.Erasure
+	Rows    []core.ArchivedSegment
+	Note    []byte
 }
 
 // epochs returns the epochs whose objects the cluster looks after, and its own epoch last.

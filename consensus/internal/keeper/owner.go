@@ -22,19 +22,7 @@ func (k *Keeper) Guard(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	epochs := state.epochs()
-	for _, epoch := range epochs {
-		marks, err := k.marks(ctx, epoch)
-		if err != nil {
-			return err
-		}
-		for _, mark := range marks {
-			if epoch == state.Epoch || !slices.Contains(epochs, mark.Next) {
-				return &RivalError{fmt.Sprintf("a restored cluster with the epoch %s has taken it over; to take it back, run 'edri archive resume'", mark.Next)}
-			}
-		}
-	}
-	if err := k.checkForeign(ctx, state.Epoch, k.note.Foreign); err != nil {
+	if err := k.checkOwner(ctx, &state, &k.note); err != nil {
 		return err
 	}
 	for _, kind := range []archive.Kind{archive.Base, archive.Entries} {
@@ -51,6 +39,35 @@ func (k *Keeper) Guard(ctx context.Context) error {
 	}
 	k.guarded = k.leader.Elapsed()
 	return nil
+}
+
+// CheckOwner is the part of Guard that a node can do without leading.
+func (a *Archive) CheckOwner(ctx context.Context) error {
+	state, err := a.State()
+	if err != nil {
+		return err
+	}
+	n, err := decodeNote(state.Note)
+	if err != nil {
+		return err
+	}
+	return a.checkOwner(ctx, &state, &n)
+}
+
+func (a *Archive) checkOwner(ctx context.Context, state *State, n *note) error {
+	epochs := state.epochs()
+	for _, epoch := range epochs {
+		marks, err := a.marks(ctx, epoch)
+		if err != nil {
+			return err
+		}
+		for _, mark := range marks {
+			if epoch == state.Epoch || !slices.Contains(epochs, mark.Next) {
+				return &RivalError{fmt.Sprintf("a restored cluster with the epoch %s has taken it over; to take it back, run 'edri archive resume'", mark.Next)}
+			}
+		}
+	}
+	return a.checkForeign(ctx, state.Epoch, n.Foreign)
 }
 
 // checkOrigin refuses a listed file of the own epoch that is ahead of the cluster.

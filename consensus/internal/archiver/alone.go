@@ -1,0 +1,86 @@
+package archiver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+// aloneLoop uploads the applied entries while the node knows no leader. The majority may never come back.
+func (a *Archiver) aloneLoop(ctx context.Context) {
+	var wasAlone, warned bool
+	for pause(ctx, max(a.cfg.Lag/2, filesInterval)) {
+		alone := !a.cfg.HasLeader()
+		var err error
+		if alone && wasAlone { // an ordinary election is over by now
+			err = a.UploadAlone(ctx)
+		}
+		if err != nil && !warned && ctx.Err() == nil {
+			a.cfg.Logger.Warn("there is no leader, and this node could not upload its last writes to the archive", "error", err)
+		}
+		wasAlone, warned = alone, err != nil
+	}
+}
+
+// UploadAlone uploads the applied entries that the archive lacks. It commits nothing, so it needs no majority.
+func (a *Archiver) UploadAlone(ctx context.Context) error {
+	meta, known := a.cfg.State().Meta(), a.Progress()
+	if known.Base == "" {
+		known.Index = 0 // entries without a base cannot be restored
+	}
+	if !a.mayWrite() || known.Stopped || max(known.Index, a.uploadedAlone.Load()) >= meta.Index {
+		return nil
+	}
+	t, ctx := newTerm(ctx, a, meta.Term)
+	defer t.end()
+	newest, err := t.listChainAfter(ctx, known.Index)
+	if err != nil {
+		return err
+	}
+	if newest.Index < meta.Index {
+		if err := t.checkOwnership(ctx, newest); err != nil {
+			return err
+		}
+		if err := errors.Join(t.checkKeys(ctx), t.checkKey(newest)); err != nil {
+			return err
+		}
+		var w archive.EntriesWriter
+		for t.chain.last().Index < meta.Index {
+			file, err := t.putEntries(ctx, &w, t.chain.last(), meta.Index, endOf(meta))
+			if err != nil {
+				return err
+			}
+			t.chain.add(file)
+		}
+		a.cfg.Logger.Info("uploaded the last writes to the archive", "index", meta.Index, "position", meta.Mark.Last)
+	}
+	a.uploadedAlone.Store(meta.Index)
+	return nil
+}
+
+// listChainAfter is listChain, but skips the objects up to an index that a leader has reported, unless it is 0.
+func (t *Term) listChainAfter(ctx context.Context, uploaded uint64) (archive.Name, error) {
+	if uploaded > 0 {
+		t.chain.restart(uploaded)
+		return t.extendChain(ctx, archive.Name{})
+	}
+	newest, err := t.listChain(ctx)
+	if err == nil && newest.Index == 0 {
+		err = errors.New("the archive has no base")
+	}
+	return newest, err
+}
+
+// checkOwnership refuses an archive that another cluster has taken over, or has written the newest file of.
+func (t *Term) checkOwnership(ctx context.Context, newest archive.Name) error {
+	foreign, err := t.isForeign(ctx, newest)
+	if err != nil {
+		return err
+	}
+	if foreign {
+		return fmt.Errorf("this cluster did not write %s", newest)
+	}
+	return t.archiver.kept.CheckOwner(ctx)
+}

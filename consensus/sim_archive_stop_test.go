@@ -1,0 +1,100 @@
+package consensus_test
+
+import (
+	"bytes"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/objects/objectstest"
+	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+// stoppingCluster has acknowledged writes that wait for their upload.
+type stoppingCluster struct {
+	*archivedCluster
+	first string // the leader
+	want  []string
+	log   bytes.Buffer // of all nodes; read it while they are stopped
+}
+
+func withUnarchivedWrites(t *testing.T, test func(c *stoppingCluster)) {
+	slow.Test(t)
+	withArchive(t, 3, func(archived *archivedCluster) {
+		c := &stoppingCluster{archivedCluster: archived}
+		logger := slog.New(slog.NewTextHandler(&c.log, nil))
+		c.adjust = func(_ string, cfg *consensus.Config) { cfg.Archive.Lag, cfg.Logger = 20*time.Second, logger }
+		c.begin()
+		c.write(10)
+		c.first = c.leader()
+		c.want = c.history(c.first)
+		test(c)
+	})
+}
+
+func (c *stoppingCluster) stopFollowers() {
+	for _, name := range c.names {
+		if name != c.first {
+			c.end(name, false)
+		}
+	}
+	time.Sleep(3 * time.Second) // of the simulated clock; the leader steps down
+}
+
+func (c *stoppingCluster) archivedPosition() event.Position {
+	return archive.Catalogs(c.objects())[0].End().Position
+}
+
+func TestAStopWithTheFollowersFirstArchivesTheLastWrites(t *testing.T) {
+	withUnarchivedWrites(t, func(c *stoppingCluster) {
+		c.stopFollowers()
+		if got := c.archivedPosition(); got != 0 {
+			c.Fatalf("position %d was uploaded before the stop", got)
+		}
+		c.endAll()
+		c.expectRestore(0, c.want)
+		c.begin()
+		c.write(1)
+		c.expectArchived(0)
+	})
+}
+
+func TestFollowersThatStopArchiveTheWritesOfACrashedLeader(t *testing.T) {
+	withUnarchivedWrites(t, func(c *stoppingCluster) {
+		time.Sleep(time.Second) // the followers apply the writes
+		c.end(c.first, true)
+		c.endAll()
+		c.expectRestore(0, c.want)
+	})
+}
+
+func TestANodeSaysThatItCouldNotArchiveAndUploadsAfterARestartAlone(t *testing.T) {
+	withUnarchivedWrites(t, func(c *stoppingCluster) {
+		c.stopFollowers()
+		c.bucket.Set(objectstest.Hangs)
+		c.endAll()
+		if got := strings.Count(c.log.String(), `ERROR msg="the archive may lack`); got != 1 {
+			c.Errorf("%d nodes told of the missing writes, want the last one:\n%s", got, &c.log)
+		}
+		c.bucket.heal()
+		c.start(c.first)
+		c.eventually("the writes are uploaded", func() bool { return c.archivedPosition() == 10 })
+		c.expectRestore(0, c.want)
+	})
+}
+
+func TestANodeAloneWritesNothingToAnArchiveThatWasTakenOver(t *testing.T) {
+	withUnarchivedWrites(t, func(c *stoppingCluster) {
+		epoch := c.leading().Epoch()
+		c.stopFollowers()
+		c.check(archive.PutMark(c.Context(), c.folder, epoch, event.Epoch{1}, 1, 1))
+		c.endAll()
+		if got := c.archivedPosition(); got != 0 {
+			c.Errorf("position %d was uploaded", got)
+		}
+	})
+}
