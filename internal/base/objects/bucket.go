@@ -50,7 +50,7 @@ func openBucket(place string, cfg S3Config) (Store, error) {
 			return nil, fmt.Errorf("parameter %q: must be endpoint=URL, region=REGION, sse=ALGORITHM or sse-key=ID", name)
 		}
 	}
-	cfg.Endpoint = cmp.Or(parameters.Get("endpoint"), cfg.Endpoint, "https://s3.amazonaws.com")
+	cfg.Endpoint = endpointOf(u, cfg)
 	cfg.Region = cmp.Or(parameters.Get("region"), cfg.Region)
 	sse, err := serverSideEncryption(parameters.Get("sse"), parameters.Get("sse-key"))
 	if err != nil {
@@ -186,6 +186,8 @@ func (b *bucket) call(ctx context.Context, verb, name string, limit time.Duratio
 		return nil
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case answer.StatusCode == http.StatusNotFound && answer.XMLName.Local == "": // the library has guessed the code
+		err = fmt.Errorf("%w: %s answered 404 without an S3 error code; check the endpoint and any proxy", ErrUnavailable, b.conn.endpoint.Host)
 	case answer.Code == minio.NoSuchKey:
 		err = fs.ErrNotExist
 	case answer.Code == "InvalidObjectState":

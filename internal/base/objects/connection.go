@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -28,6 +29,8 @@ type connection struct {
 	cfg      S3Config
 	endpoint *url.URL
 	dial     func(ctx context.Context, network, address string) (net.Conn, error)
+
+	sawVersion atomic.Bool // an answer has named a version of an object
 
 	mu   sync.Mutex
 	keys keys // of api
@@ -107,7 +110,8 @@ func (c *connection) newClient(signer *credentials.Credentials, roots *x509.Cert
 		},
 	}
 	return minio.NewCore(c.endpoint.Host, &minio.Options{
-		Creds: signer, Secure: c.endpoint.Scheme == "https", Region: c.cfg.Region, MaxRetries: attempts, Transport: transport,
+		Creds: signer, Secure: c.endpoint.Scheme == "https", Region: c.cfg.Region, MaxRetries: attempts,
+		Transport: s3Transport{next: transport, keys: signer, sawVersion: &c.sawVersion},
 	})
 }
 
