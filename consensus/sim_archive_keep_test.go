@@ -191,3 +191,20 @@ func TestANewSiteNeverTakesTheArchiveOfItsSource(t *testing.T) {
 		}
 	})
 }
+
+func TestTheArchiveIsCheckedWhileItRefusesDeletions(t *testing.T) {
+	slow.Test(t)
+	withArchive(t, 1, func(c *archivedCluster) {
+		c.beginWithSegments()
+		bases := c.catalog().Bases
+		c.bucket.refusesDelete.Store(archive.Base)
+		c.check(c.leading().SetArchiveKeep(c.Context(), 10*time.Second))
+		time.Sleep(time.Minute) // of the simulated clock
+		c.eventually("the refusal is an alarm", func() bool { return c.alarmed("n1", "delete old objects") })
+		c.changeAByte(bases[len(bases)-1])
+		c.eventually("the damage is an alarm", func() bool { return c.alarmed("n1", "is damaged") })
+		c.bucket.heal()
+		c.eventually("the first base goes", func() bool { return c.catalog().Bases[0] != bases[0] })
+		c.eventually("the alarm ends", func() bool { return !c.alarmed("n1", "delete old objects") })
+	})
+}

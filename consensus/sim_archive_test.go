@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"math/rand/v2"
 	"path/filepath"
@@ -41,8 +42,8 @@ type archivedCluster struct {
 // simBucket adds faults of one kind of files.
 type simBucket struct {
 	*objectstest.Faulty
-	hangsPut, hangsGet, changesGet atomic.Value // an archive.Kind each
-	met                            atomic.Int32 // calls that met one of these faults
+	hangsPut, hangsGet, changesGet, refusesDelete atomic.Value // an archive.Kind each
+	met                                           atomic.Int32 // calls that met one of these faults
 }
 
 func (b *simBucket) meets(fault *atomic.Value, object string) bool {
@@ -72,10 +73,17 @@ func (b *simBucket) Get(ctx context.Context, name string, offset, length int64) 
 	return data, err
 }
 
+func (b *simBucket) Delete(ctx context.Context, name string) error {
+	if b.meets(&b.refusesDelete, name) {
+		return fs.ErrPermission
+	}
+	return b.Faulty.Delete(ctx, name)
+}
+
 // heal ends the faults for later calls.
 func (b *simBucket) heal() {
 	b.Set(objectstest.Healthy)
-	for _, fault := range []*atomic.Value{&b.hangsPut, &b.hangsGet, &b.changesGet} {
+	for _, fault := range []*atomic.Value{&b.hangsPut, &b.hangsGet, &b.changesGet, &b.refusesDelete} {
 		fault.Store(archive.Kind(""))
 	}
 }

@@ -85,7 +85,8 @@ func (t *Term) keepLoop(ctx context.Context) {
 	for {
 		began := time.Now()
 		t.try(ctx, &t.tending, func(ctx context.Context) error { return t.stopForRival(t.keeper.Step(ctx)) })
-		t.checkSteps(keepAlarm, &t.tending)
+		t.try(ctx, &t.deleting, func(context.Context) error { return t.keeper.Refusal() })
+		t.checkSteps(keepAlarm, &t.tending, &t.deleting)
 		if !pause(ctx, min(filesInterval, t.Lag)+min(time.Since(began), patience)) {
 			return
 		}

@@ -31,7 +31,7 @@ type Term struct {
 	stop     context.CancelFunc // ends its goroutines; the Term and its alarms stay
 	alarms   sync.Map           // its keys are the subjects that were raised
 
-	entries, tending, segments, bases step
+	entries, tending, deleting, segments, bases step
 
 	keeper     *keeper.Keeper
 	chain      chain
@@ -44,6 +44,7 @@ func newTerm(ctx context.Context, a *Archiver, number uint64) (*Term, context.Co
 		Config: a.cfg, Epoch: a.cfg.State().Epoch(), Number: number, archiver: a,
 		entries:  step{name: "upload entries", maxPause: 5 * time.Second},
 		tending:  step{name: "check and delete objects", maxPause: time.Minute},
+		deleting: step{name: "delete old objects", maxPause: 10 * time.Second},
 		segments: step{name: "upload a segment", maxPause: 10 * time.Minute},
 		bases:    step{name: "upload a base", maxPause: 10 * time.Minute},
 	}
@@ -159,7 +160,7 @@ func (t *Term) checkSteps(subject string, steps ...*step) {
 }
 
 func (t *Term) problem() string {
-	return cmp.Or(t.entries.problem(), t.tending.problem(), t.bases.problem(), t.segments.problem())
+	return cmp.Or(t.entries.problem(), t.tending.problem(), t.bases.problem(), t.segments.problem(), t.deleting.problem())
 }
 
 // publish shows the chain in the status and in the node's pulse.

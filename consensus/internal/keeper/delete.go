@@ -1,6 +1,7 @@
 package keeper
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -12,8 +13,14 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// confirmInterval is how long a leader deletes before it confirms again that it may.
-const confirmInterval = 5 * time.Second
+const (
+	// confirmInterval is how long a leader deletes before it confirms again that it may.
+	confirmInterval = 5 * time.Second
+	// maxRefusals ends the deletions in one folder.
+	maxRefusals = 20
+	// firstRetry is the pause after a refused deletion. Each further pause is twice as long.
+	firstRetry = 10 * time.Second
+)
 
 var errKeepRaised = errors.New("the time to keep was raised during the deletion")
 
@@ -22,6 +29,8 @@ type plan struct {
 	keep   time.Duration
 	floors map[event.Epoch]uint64 // the index of each epoch's oldest kept base
 	needed map[archive.ID]bool    // the segments that kept bases and rows name
+
+	refusal error // of the first object that the store did not delete
 }
 
 func newPlan(s *survey, state *State, cutoff int64) *plan {
@@ -31,21 +40,26 @@ func newPlan(s *survey, state *State, cutoff int64) *plan {
 		if e != s.own() && s.own().oldestKept(cutoff) > 0 && e.end.Stamp <= cutoff {
 			floor = math.MaxUint64
 		}
-		p.floors[e.sound.Epoch] = floor
-		for _, base := range e.bases {
-			if base.Index < floor {
-				continue
-			}
-			for _, segment := range s.named[base.ID] {
-				p.need(s, segment.Value())
-			}
-		}
+		p.keepFrom(s, e, floor)
 	}
 	for _, row := range state.Rows {
 		name, _ := archive.ParseName(row.Object)
 		p.need(s, name)
 	}
 	return p
+}
+
+// keepFrom keeps an epoch's bases from an index on, and all objects that they need.
+func (p *plan) keepFrom(s *survey, e *epochSurvey, floor uint64) {
+	p.floors[e.sound.Epoch] = floor
+	for _, base := range e.bases {
+		if base.Index < floor {
+			continue
+		}
+		for _, segment := range s.named[base.ID] {
+			p.need(s, segment.Value())
+		}
+	}
 }
 
 // oldestKept returns the index of the newest sound base that is not after the cutoff, or 0.
@@ -74,29 +88,40 @@ func (p *plan) isBefore(name archive.Name) bool {
 	return name.Index < p.floors[name.Epoch]
 }
 
-// deleteOld deletes the objects that no restore needs, by the latest survey.
-func (k *Keeper) deleteOld(ctx context.Context) error {
+// plan applies the rule to the latest survey.
+func (k *Keeper) plan(ctx context.Context) (*plan, error) {
 	now, err := k.readClock(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	state, err := k.State()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	s := k.latest
 	// A base that is younger than the round may not be checked.
-	p := newPlan(s, &state, min(k.note.cutoff(now, state.Keep), k.note.Round.Began))
-	maps.DeleteFunc(k.note.Bases, func(_ string, base knownBase) bool { return base.Index < p.floors[state.Epoch] })
+	return newPlan(k.latest, &state, min(k.note.cutoff(now, state.Keep), k.note.Round.Began)), nil
+}
+
+// deleteOld deletes the objects that no restore needs. If the store refuses, that is no error, but p.refusal.
+func (k *Keeper) deleteOld(ctx context.Context, p *plan) error {
+	s := k.latest
+	maps.DeleteFunc(k.note.Bases, func(_ string, base knownBase) bool { return base.Index < p.floors[s.state.Epoch] })
 	if err := k.confirm(ctx, p); err != nil {
 		return err
 	}
-	for _, object := range k.firstToDelete(s, p) {
-		if err := k.delete(ctx, p, object); err != nil {
+	for _, e := range s.epochs {
+		if err := k.retireBases(ctx, p, e); err != nil {
 			return err
 		}
 	}
-	k.note.Unfinished = s.unfinished
+	for _, name := range s.unfinished {
+		if !k.note.Round.Open || !slices.Contains(k.note.Unfinished, name) {
+			continue // the previous round has not seen it, so its upload may be under way
+		}
+		if _, err := k.delete(ctx, p, name); err != nil {
+			return err
+		}
+	}
 	for _, e := range s.epochs {
 		for _, kind := range []archive.Kind{archive.Base, archive.Entries, archive.Segment} {
 			if err := k.deleteIn(ctx, p, folder(e.sound.Epoch, kind)); err != nil {
@@ -107,26 +132,28 @@ func (k *Keeper) deleteOld(ctx context.Context) error {
 	return nil
 }
 
-// firstToDelete returns the last piece of each old base, without which the base does not count. It adds
-// the temporary files that the previous round has seen too.
-func (k *Keeper) firstToDelete(s *survey, p *plan) (names []string) {
-	for _, e := range s.epochs {
-		for _, base := range e.bases {
-			if p.isBefore(base.Name) {
-				pieces := base.Objects()
-				names = append(names, pieces[len(pieces)-1])
-			}
+// retireBases deletes the last piece of each old base, without which the base does not count. A base that
+// the store refuses to delete becomes the oldest kept base.
+func (k *Keeper) retireBases(ctx context.Context, p *plan, e *epochSurvey) error {
+	oldestFirst := slices.SortedFunc(slices.Values(e.bases), func(a, b archive.File) int { return cmp.Compare(a.Index, b.Index) })
+	for _, base := range oldestFirst {
+		if !p.isBefore(base.Name) {
+			break
+		}
+		pieces := base.Objects()
+		deleted, err := k.delete(ctx, p, pieces[len(pieces)-1])
+		if err != nil {
+			return err
+		}
+		if !deleted {
+			p.keepFrom(k.latest, e, base.Index)
 		}
 	}
-	for _, name := range s.unfinished {
-		if slices.Contains(k.note.Unfinished, name) {
-			names = append(names, name)
-		}
-	}
-	return names
+	return nil
 }
 
 func (k *Keeper) deleteIn(ctx context.Context, p *plan, folder string) error {
+	refusals := 0
 	for object, err := range k.list(ctx, folder, "") {
 		if err != nil {
 			return err
@@ -135,24 +162,45 @@ func (k *Keeper) deleteIn(ctx context.Context, p *plan, folder string) error {
 		if !ok || p.needed[name.ID] {
 			continue
 		}
-		if !p.isBefore(name) {
-			break // names sort by index
+		if !p.isBefore(name) || refusals == maxRefusals { // names sort by index
+			break
 		}
-		if err := k.delete(ctx, p, object.Name); err != nil {
+		deleted, err := k.delete(ctx, p, object.Name)
+		if err != nil {
 			return err
+		}
+		if !deleted {
+			refusals++
 		}
 	}
 	return nil
 }
 
-func (k *Keeper) delete(ctx context.Context, p *plan, object string) error {
+func (k *Keeper) delete(ctx context.Context, p *plan, object string) (deleted bool, err error) {
 	if k.since(k.saved) >= confirmInterval {
 		if err := k.confirm(ctx, p); err != nil {
-			return err
+			return false, err
 		}
 	}
 	k.deletions.Add(1)
-	return k.Store.Delete(ctx, object)
+	refusal := k.Store.Delete(ctx, object)
+	if p.refusal == nil {
+		p.refusal = refusal
+	}
+	return refusal == nil, ctx.Err()
+}
+
+// Refusal returns why the last round has left old objects in the archive, or nil.
+func (k *Keeper) Refusal() error { return k.refusal }
+
+// noteRefusal takes in the result of the deletions, and sets the time of the next try.
+func (k *Keeper) noteRefusal(refusal error) {
+	if k.refusal == nil {
+		k.firstRefused = k.leader.Elapsed()
+	}
+	k.refusal = refusal
+	k.retryAt = k.leader.Elapsed() + k.since(k.firstRefused) + firstRetry
+	k.note.Round.Refused = refusal != nil
 }
 
 // confirm makes sure that the plan still holds. The node may have been paused for any time.

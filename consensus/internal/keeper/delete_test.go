@@ -227,3 +227,25 @@ func TestAReportDuringADeletionHasNoFault(t *testing.T) {
 		t.Errorf("error %v, faults %q, bases %q", err, r.Faults, bases)
 	}
 }
+
+func TestALockLongerThanKeepEndsNeitherChecksNorOtherDeletions(t *testing.T) {
+	w := newWorld(t)
+	c := w.newCluster(day)
+	w.locked = func(name string) bool { return w.now()-w.written[name].Stamp < int64(4*day) } // segments are not locked
+	w.live(8, c)
+	r, bases := c.report(), c.own(archive.Base)
+	if c.keeper.Refusal() == nil || r.Checked != w.now() || len(r.Faults) > 0 || len(bases) != 4 {
+		t.Errorf("refusal %v, %d bases, report %+v", c.keeper.Refusal(), len(bases), r)
+	}
+	harms["changed"](w, bases[3])
+	w.live(1, c)
+	if c.alarm == "" {
+		t.Error("the damage was not found")
+	}
+	w.locked = func(string) bool { return false }
+	c.elect()
+	c.settle()
+	if c.keeper.Refusal() != nil || len(w.names(bases[1])) > 0 {
+		t.Errorf("without the lock, the refusal is %v and the bases are %q", c.keeper.Refusal(), c.own(archive.Base))
+	}
+}

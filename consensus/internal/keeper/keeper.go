@@ -68,6 +68,9 @@ type Keeper struct {
 
 	guarded, surveyed, saved time.Duration // when each was last done, by Leader.Elapsed
 	clockOffset              int64         // the cluster's time less Leader.Elapsed; 0: not read yet
+
+	refusal               error         // see Refusal
+	firstRefused, retryAt time.Duration // by Leader.Elapsed
 }
 
 // New returns a Keeper that goes on from the note of the last leader.
@@ -106,7 +109,8 @@ func (k *Keeper) Step(ctx context.Context) error {
 			return err
 		}
 	}
-	if !k.note.Round.Open {
+	retry := k.note.Round.Refused && k.leader.Elapsed() >= k.retryAt
+	if !k.note.Round.Open && !retry {
 		return nil
 	}
 	return k.continueRound(ctx)
@@ -125,11 +129,19 @@ func (k *Keeper) continueRound(ctx context.Context) error {
 	if err := k.mend(ctx); err != nil {
 		return err
 	}
-	if err := k.deleteOld(ctx); err != nil {
+	p, err := k.plan(ctx)
+	if err != nil {
 		return err
 	}
-	k.note.Round.Open = false
-	k.note.Checked = k.Now()
+	if err := k.deleteOld(ctx, p); err != nil {
+		return err
+	}
+	k.noteRefusal(p.refusal)
+	if k.note.Round.Open {
+		k.note.Round.Open = false
+		k.note.Checked = k.Now()
+		k.note.Unfinished = k.latest.unfinished
+	}
 	return k.save(ctx)
 }
 

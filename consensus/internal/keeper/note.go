@@ -34,6 +34,8 @@ type round struct {
 	Began int64         `json:"began"` // 0: there is no base yet
 	Keep  time.Duration `json:"keep"`
 	Open  bool          `json:"open,omitempty"`
+	// Refused is true if the round has ended, but the store has not deleted all old objects.
+	Refused bool `json:"refused,omitempty"`
 	// The objects are checked up to After, in the epoch with this number in State.epochs.
 	Epoch int    `json:"epoch,omitempty"`
 	After string `json:"after,omitempty"`

@@ -34,8 +34,10 @@ type world struct {
 	elapsed time.Duration
 	skew    time.Duration // of the clusters' clock
 
+	locked   func(name string) bool // the store refuses to delete the object
 	onGet    func()
 	onDelete func() error
+	crash    context.CancelCauseFunc
 	writer   archive.EntriesWriter
 }
 
@@ -43,7 +45,8 @@ func newWorld(t *testing.T) *world {
 	t.Parallel()
 	return &world{
 		T: t, objects: map[string][]byte{}, written: map[string]written{}, frozen: map[string]bool{},
-		onGet: func() {}, onDelete: func() error { return nil },
+		locked: func(string) bool { return false },
+		onGet:  func() {}, onDelete: func() error { return nil },
 	}
 }
 
@@ -93,9 +96,14 @@ func (w *world) ListAfter(_ context.Context, folder, after string, limit int) (l
 }
 
 func (w *world) Delete(_ context.Context, name string) error {
+	if w.locked(name) {
+		return fs.ErrPermission
+	}
 	err := w.onDelete()
 	if err == nil {
 		delete(w.objects, name)
+	} else {
+		w.crash(err)
 	}
 	return err
 }
@@ -306,7 +314,14 @@ func (c *cluster) upload() {
 	c.base, c.baseWanted = name.ID, false
 }
 
-func (c *cluster) step() error { return c.keeper.Step(c.Context()) }
+// step runs one step. An error of onDelete ends the step as a crash does.
+func (c *cluster) step() error {
+	ctx, crash := context.WithCancelCause(c.Context())
+	defer crash(nil)
+	c.crash = crash
+	err := c.keeper.Step(ctx)
+	return errors.Join(err, context.Cause(ctx))
+}
 
 // settle does all work that is due.
 func (c *cluster) settle() {

@@ -85,6 +85,12 @@ func testManyAndLargeObjects(t *testing.T, store objects.Store) {
 	if got, err := store.ListAfter(t.Context(), ".", want[389].Name, 20); err != nil || !slices.Equal(got, want[390:410]) {
 		t.Errorf("a page: %v, %v", got, err)
 	}
+	if got, err := store.ListAfter(t.Context(), ".", want[9].Name, 2000); err != nil || !slices.Equal(got, want[10:]) {
+		t.Errorf("a page that takes two requests has %d objects, %v", len(got), err)
+	}
+	if objects.KeepsVersions(t.Context(), store) {
+		t.Error("a store without versioning keeps versions")
+	}
 	if got, err := store.Get(t.Context(), "0", 7, want[0].Size-7); err != nil || !bytes.Equal(got, large[7:]) {
 		t.Errorf("the large object differs: %v", err)
 	}
