@@ -47,6 +47,8 @@ type ArchiveStatus struct {
 	ErasedUntil time.Time `json:"erasedUntil,omitzero"`
 	// Problems are the faults that need a person.
 	Problems []string `json:"problems,omitempty"`
+	// Warnings are risks that do not stop a restore, such as a bucket that keeps deleted objects.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // RestorableRange is a part of the history that the archive has without a gap. Both ends are included.
@@ -62,7 +64,7 @@ type RestorableRange struct {
 func (c *Client) Archive() Archive { return Archive{c} }
 
 // Status asks the leader for its report. The leader lists the archive for it, unless brief is true.
-// A brief report lacks Ranges, Objects, Bytes and ErasedUntil.
+// A brief report lacks Ranges, Objects, Bytes, ErasedUntil and Warnings.
 func (a Archive) Status(ctx context.Context, brief bool) (ArchiveStatus, error) {
 	m, err := askIfKnown(ctx, a.c, archiveStatus, &edriv1.ArchiveStatusRequest{Brief: brief})
 	if err != nil {
@@ -72,6 +74,7 @@ func (a Archive) Status(ctx context.Context, brief bool) (ArchiveStatus, error) 
 		State: m.State, Place: m.Place, Keep: time.Duration(m.Keep), Lag: time.Duration(m.Lag),
 		ArchivedUntil: timeOf(m.ArchivedUntil), Objects: m.Objects, Bytes: m.Bytes,
 		Checked: timeOf(m.Checked), ErasedUntil: timeOf(m.ErasedUntil), Problems: m.Problems,
+		Warnings: m.Warnings,
 	}
 	for _, r := range m.Ranges {
 		status.Ranges = append(status.Ranges, RestorableRange{

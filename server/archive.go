@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"log/slog"
 	"path/filepath"
 	"strings"
 
@@ -18,6 +19,15 @@ func (c *Config) openArchive() (consensus.ArchiveConfig, error) {
 	}
 	store, err := objects.OpenExisting(c.Archive, objects.WithSecret(c.secretsDir(), c.ArchiveSecret))
 	return consensus.ArchiveConfig{Store: store, Place: c.Archive, Lag: c.ArchiveLag}, err
+}
+
+func (c *Config) logArchiveEndpoint(logger *slog.Logger) {
+	if endpoint := objects.Endpoint(c.Archive, objects.S3Config{}); endpoint != "" {
+		logger.Info("the archive is in a bucket", "endpoint", endpoint)
+	}
+	if warning := objects.EndpointWarning(c.Archive); warning != "" {
+		logger.Warn("a restore would use another S3 server than this node", "reason", warning)
+	}
 }
 
 func (c *Config) checkArchive() *problem {

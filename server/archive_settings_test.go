@@ -1,6 +1,7 @@
 package server
 
 import (
+	"log/slog"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -54,5 +55,15 @@ func TestANodeStartsWithoutItsArchivesFolderAndMetricsTell(t *testing.T) {
 	}
 	for _, series := range []string{`writing 1`, `index [1-9]`, `uploaded_bytes_total [1-9]`, `gaps_total 0`} {
 		await(series)
+	}
+}
+
+func TestANodeLogsItsEndpointAndWarnsOfAnotherInTheEnvironment(t *testing.T) {
+	t.Setenv("AWS_ENDPOINT_URL_S3", "http://127.0.0.1:1")
+	var log strings.Builder
+	cfg := Config{Archive: "s3://backup"}
+	cfg.logArchiveEndpoint(slog.New(slog.NewTextHandler(&log, nil)))
+	if !regexp.MustCompile(`endpoint=https://s3.amazonaws.com\n.*WARN.*http://127.0.0.1:1`).MatchString(log.String()) {
+		t.Errorf("the log is %s", &log)
 	}
 }

@@ -139,6 +139,7 @@ func New(cfg Config, opts Options) (*Server, error) {
 		return nil, errors.Join(err, port.Close())
 	}
 	nodeConfig.Archive.Keys = s.backupKeys
+	cfg.logArchiveEndpoint(s.logger)
 	if err := s.addMachines(&nodeConfig); err != nil {
 		return nil, errors.Join(err, port.Close())
 	}

@@ -86,12 +86,17 @@ type ArchiveStatus struct {
 	// Of this cluster.
 	Objects uint64 `protobuf:"varint,7,opt,name=objects,proto3" json:"objects,omitempty"`
 	Bytes   uint64 `protobuf:"varint,8,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	// When the leader last finished reading and checking all objects.
+	// When the leader last finished its daily check.
 	Checked int64 `protobuf:"varint,9,opt,name=checked,proto3" json:"checked,omitempty"`
 	// The archive still has erased events, until about this time.
 	ErasedUntil int64 `protobuf:"varint,10,opt,name=erased_until,json=erasedUntil,proto3" json:"erased_until,omitempty"`
 	// Faults that need a person.
-	Problems      []string `protobuf:"bytes,11,rep,name=problems,proto3" json:"problems,omitempty"`
+	Problems []string `protobuf:"bytes,11,rep,name=problems,proto3" json:"problems,omitempty"`
+	// Risks that do not stop a restore, such as a bucket that keeps deleted objects. A brief answer has none.
+	Warnings []string `protobuf:"bytes,12,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// After keep was shortened, the leader still keeps objects for previous_keep, until the time undo_until.
+	PreviousKeep  int64 `protobuf:"varint,13,opt,name=previous_keep,json=previousKeep,proto3" json:"previous_keep,omitempty"`
+	UndoUntil     int64 `protobuf:"varint,14,opt,name=undo_until,json=undoUntil,proto3" json:"undo_until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -203,6 +208,27 @@ func (x *ArchiveStatus) GetProblems() []string {
 	return nil
 }
 
+func (x *ArchiveStatus) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *ArchiveStatus) GetPreviousKeep() int64 {
+	if x != nil {
+		return x.PreviousKeep
+	}
+	return 0
+}
+
+func (x *ArchiveStatus) GetUndoUntil() int64 {
+	if x != nil {
+		return x.UndoUntil
+	}
+	return 0
+}
+
 // RestorableRange is a base, and the entries that follow it without a gap. Both ends are included.
 type RestorableRange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -283,7 +309,9 @@ func (x *RestorableRange) GetToPosition() uint64 {
 type SetArchiveRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Nanoseconds, from a second to 100 years.
-	Keep          int64 `protobuf:"varint,1,opt,name=keep,proto3" json:"keep,omitempty"`
+	Keep int64 `protobuf:"varint,1,opt,name=keep,proto3" json:"keep,omitempty"`
+	// A shorter keep takes effect at once, and not after a day.
+	Now           bool `protobuf:"varint,2,opt,name=now,proto3" json:"now,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -323,6 +351,13 @@ func (x *SetArchiveRequest) GetKeep() int64 {
 		return x.Keep
 	}
 	return 0
+}
+
+func (x *SetArchiveRequest) GetNow() bool {
+	if x != nil {
+		return x.Now
+	}
+	return false
 }
 
 type SetArchiveResponse struct {
@@ -439,7 +474,7 @@ const file_edriv1_archive_proto_rawDesc = "" +
 	"\n" +
 	"\x14edriv1/archive.proto\x12\aedri.v1\",\n" +
 	"\x14ArchiveStatusRequest\x12\x14\n" +
-	"\x05brief\x18\x01 \x01(\bR\x05brief\"\xc3\x02\n" +
+	"\x05brief\x18\x01 \x01(\bR\x05brief\"\xa3\x03\n" +
 	"\rArchiveStatus\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\tR\x05state\x12\x14\n" +
 	"\x05place\x18\x02 \x01(\tR\x05place\x12\x12\n" +
@@ -452,16 +487,21 @@ const file_edriv1_archive_proto_rawDesc = "" +
 	"\achecked\x18\t \x01(\x03R\achecked\x12!\n" +
 	"\ferased_until\x18\n" +
 	" \x01(\x03R\verasedUntil\x12\x1a\n" +
-	"\bproblems\x18\v \x03(\tR\bproblems\"\xa3\x01\n" +
+	"\bproblems\x18\v \x03(\tR\bproblems\x12\x1a\n" +
+	"\bwarnings\x18\f \x03(\tR\bwarnings\x12#\n" +
+	"\rprevious_keep\x18\r \x01(\x03R\fpreviousKeep\x12\x1d\n" +
+	"\n" +
+	"undo_until\x18\x0e \x01(\x03R\tundoUntil\"\xa3\x01\n" +
 	"\x0fRestorableRange\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\tR\x05epoch\x12\x1b\n" +
 	"\tfrom_time\x18\x02 \x01(\x03R\bfromTime\x12\x17\n" +
 	"\ato_time\x18\x03 \x01(\x03R\x06toTime\x12#\n" +
 	"\rfrom_position\x18\x04 \x01(\x04R\ffromPosition\x12\x1f\n" +
 	"\vto_position\x18\x05 \x01(\x04R\n" +
-	"toPosition\"'\n" +
+	"toPosition\"9\n" +
 	"\x11SetArchiveRequest\x12\x12\n" +
-	"\x04keep\x18\x01 \x01(\x03R\x04keep\"\x14\n" +
+	"\x04keep\x18\x01 \x01(\x03R\x04keep\x12\x10\n" +
+	"\x03now\x18\x02 \x01(\bR\x03now\"\x14\n" +
 	"\x12SetArchiveResponse\"\x16\n" +
 	"\x14ResumeArchiveRequest\"\x17\n" +
 	"\x15ResumeArchiveResponse2\xd3\x01\n" +

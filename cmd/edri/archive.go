@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/internal/base/objects"
 )
 
 func (a *app) archiveCommand() *cobra.Command {
@@ -101,17 +102,21 @@ func (a *app) withArchive(do func(context.Context, client.Archive) error) func(*
 
 func (a *app) writeArchiveStatus(s *client.ArchiveStatus) error {
 	keep, lag := shortDuration(s.Keep), s.Lag.Round(time.Millisecond).String()
+	endpoint := objects.Endpoint(s.Place, objects.S3Config{})
+	a.warnOfEndpoint(s.Place)
 	if a.output != outputText {
 		return a.writeJSON(struct {
 			*client.ArchiveStatus
-			Keep string `json:"keep"`
-			Lag  string `json:"lag"`
-		}{s, keep, lag})
+			Keep     string `json:"keep"`
+			Lag      string `json:"lag"`
+			Endpoint string `json:"endpoint,omitempty"`
+		}{s, keep, lag, endpoint})
 	}
 	table := newTable(a.stdout)
 	row := rowWriter(table)
 	row("state", s.State)
 	row("place", s.Place)
+	row("endpoint", endpoint)
 	row("keep", keep)
 	if s.State == "writing" {
 		row("lag", lag)
@@ -135,6 +140,9 @@ func (a *app) writeArchiveStatus(s *client.ArchiveStatus) error {
 	}
 	for _, problem := range s.Problems {
 		row("problem", problem)
+	}
+	for _, warning := range s.Warnings {
+		row("warning", warning)
 	}
 	return wrapWrite(table.Flush())
 }

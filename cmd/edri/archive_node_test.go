@@ -9,6 +9,7 @@ import (
 )
 
 // archivingNode runs another node, with an archive in a new folder, until the script ends. It sets EDRI_URL.
+// The folder "bucket" is served as a bucket.
 //
 //	archivingnode FOLDER
 func archivingNode(ts *testscript.TestScript, neg bool, args []string) {
@@ -18,7 +19,11 @@ func archivingNode(ts *testscript.TestScript, neg bool, args []string) {
 	dir, folder := ts.MkAbs("archiving"), ts.MkAbs(args[0])
 	ts.Check(os.Mkdir(dir, 0o700))
 	ts.Check(os.Mkdir(folder, 0o700))
-	url, stop, err := startNode(dir, map[string]string{"archive": folder, "archive-lag": "100ms"})
+	settings := map[string]string{"archive": folder, "archive-lag": "100ms"}
+	if args[0] == "bucket" {
+		serveVersionedBucket(ts, settings)
+	}
+	url, stop, err := startNode(dir, settings)
 	ts.Check(err)
 	ts.Defer(stop)
 	ts.Setenv("EDRI_URL", url)

@@ -48,6 +48,7 @@ func (a *app) verifyArchive(ctx context.Context, options server.VerifyArchiveOpt
 			return err
 		}
 	}
+	a.noteEndpoint(options.Archive.Place, quiet)
 	p := newByteProgress(a.stderr, quiet)
 	options.Progress = func(bytes int) { p.received.Add(int64(bytes)) }
 	verified, err := server.VerifyArchive(ctx, options)

@@ -76,6 +76,7 @@ again.`,
 }
 
 func (a *app) restore(ctx context.Context, f restoreFlags) error {
+	a.noteEndpoint(f.options.Archive.Place, f.quiet)
 	p := newByteProgress(a.stderr, f.quiet)
 	f.options.Logger = a.logger()
 	f.options.Progress = func(written, _ int64) { p.received.Store(written) }

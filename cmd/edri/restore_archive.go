@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/server"
 )
 
@@ -65,4 +66,18 @@ func parseZonedTime(flag, s string, now time.Time) (time.Time, error) {
 func writeReplayed(table io.Writer, r *server.Replayed) {
 	fmt.Fprintf(table, "as of\t%s, position %d\n", r.Time.Format(time.RFC3339Nano), r.Position)
 	fmt.Fprintf(table, "replayed\t%d events after the base, %d state hashes agree\n", r.Events, r.Hashes)
+}
+
+// noteEndpoint names the S3 server that this command is about to read, if the place is a bucket.
+func (a *app) noteEndpoint(place string, quiet bool) {
+	if endpoint := objects.Endpoint(place, objects.FromEnvironment()); endpoint != "" && !quiet {
+		a.note("Reading the archive from " + printable(endpoint) + ".")
+	}
+	a.warnOfEndpoint(place)
+}
+
+func (a *app) warnOfEndpoint(place string) {
+	if warning := objects.EndpointWarning(place); warning != "" {
+		a.warn([]string{warning})
+	}
 }

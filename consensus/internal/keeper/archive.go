@@ -40,6 +40,7 @@ type Report struct {
 	Checked        int64    // when the last round ended; 0: none has
 	ErasedUntil    int64    // about when the erased events are gone; 0: there are none
 	Faults         []string // the first of them
+	Warnings       []string
 }
 
 // Range is a span of an epoch that can be restored.
@@ -47,6 +48,9 @@ type Range struct {
 	Epoch string
 	archive.Span
 }
+
+const versionsWarning = "the bucket has versioning, so it keeps deleted objects and erased events until a lifecycle rule " +
+	"expires noncurrent versions; edri found no such rule, or lacks the permission s3:GetLifecycleConfiguration"
 
 // maxReportedFaults keeps a report readable.
 const maxReportedFaults = 20
@@ -75,6 +79,9 @@ func (a *Archive) report(ctx context.Context, uploaded archive.Point, brief bool
 	defer cancel()
 	if _, err := a.marks(limited, state.Epoch); err != nil {
 		return r, fmt.Errorf("list the archive: %w", err)
+	}
+	if objects.KeepsVersions(limited, a.Store) {
+		r.Warnings = append(r.Warnings, versionsWarning)
 	}
 	s, err := a.survey(ctx, state, &n, uploaded)
 	if err != nil {
