@@ -41,7 +41,7 @@ type ArchiveStatus struct {
 	// Objects and Bytes count this cluster's objects.
 	Objects uint64 `json:"objects,omitempty"`
 	Bytes   uint64 `json:"bytes,omitempty"`
-	// Checked is when the leader last finished reading and checking all objects.
+	// Checked is when the leader last finished its daily check.
 	Checked time.Time `json:"checked,omitzero"`
 	// ErasedUntil is set while the archive still has erased events. They are gone at about this time.
 	ErasedUntil time.Time `json:"erasedUntil,omitzero"`
@@ -63,7 +63,7 @@ type RestorableRange struct {
 // Archive returns the calls on the archive.
 func (c *Client) Archive() Archive { return Archive{c} }
 
-// Status asks the leader for its report. The leader lists the archive for it, unless brief is true.
+// Status asks the leader for its report. The leader lists the newest objects for it, unless brief is true.
 // A brief report lacks Ranges, Objects, Bytes, ErasedUntil and Warnings.
 func (a Archive) Status(ctx context.Context, brief bool) (ArchiveStatus, error) {
 	m, err := askIfKnown(ctx, a.c, archiveStatus, &edriv1.ArchiveStatusRequest{Brief: brief})

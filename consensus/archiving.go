@@ -42,6 +42,8 @@ type ArchiveConfig struct {
 	HoldBytes int64
 	// Keys encrypt new objects and decrypt existing objects; nil: new objects are not encrypted.
 	Keys *encryption.Keys
+	// CheckBudget is how many bytes of checked objects the leader reads again in a day; default 1 GiB.
+	CheckBudget int64
 }
 
 // ArchiveProgress says how far the uploads to the archive are. A follower learns it from the leader's pulse.
@@ -83,7 +85,7 @@ func newArchiving(s shared, cfg Config, peers requester, files *files, writes *w
 	}
 	files.entries.released = a.released
 	a.uploads = archiver.New(archiver.Config{
-		Store: cfg.Archive.Store, Keys: cfg.Archive.Keys, Lag: cfg.Archive.Lag, Logger: s.logger,
+		Store: cfg.Archive.Store, Keys: cfg.Archive.Keys, Lag: cfg.Archive.Lag, CheckBudget: cfg.Archive.CheckBudget, Logger: s.logger,
 		SegmentBytes: cmp.Or(cfg.SegmentBytes, core.DefaultSegmentBytes),
 		Node: archiver.Node{
 			ID: cfg.Name, State: s.core.Load, View: s.core.View, Now: s.clocks.now, LeadsIn: s.leadsIn,

@@ -208,3 +208,29 @@ func TestTheArchiveIsCheckedWhileItRefusesDeletions(t *testing.T) {
 		c.eventually("the alarm ends", func() bool { return !c.alarmed("n1", "delete old objects") })
 	})
 }
+
+func TestWithoutABudgetTheArchiveKeepsTheBaseBeforeADamagedOne(t *testing.T) {
+	slow.Test(t)
+	withArchive(t, 3, func(c *archivedCluster) {
+		c.adjust = func(_ string, cfg *consensus.Config) { cfg.Archive.CheckBudget = 1 }
+		c.beginWithSegments()
+		round := func(keep time.Duration) { // a shorter time begins a round
+			checked := c.archiveStatus().Checked
+			c.check(c.leading().SetArchiveKeep(c.Context(), keep))
+			c.eventually("a round ends", func() bool { return c.archiveStatus().Checked > checked })
+		}
+		round(2 * time.Hour)
+		want, bases := c.history(c.leader()), c.catalog().Bases
+		c.changeAByte(bases[len(bases)-1])
+		round(time.Hour)
+		if c.alarmed(c.leader(), "is damaged") {
+			c.Fatal("the leader read the base again, without a budget")
+		}
+		time.Sleep(20 * time.Second) // of the simulated clock
+		round(20 * time.Second)
+		c.end(c.leader(), true)
+		c.write(1)
+		c.eventually("the damage is an alarm", func() bool { return c.alarmed(c.leader(), "is damaged") })
+		c.expectRestore(len(want)-1, want[:len(want)-1])
+	})
+}

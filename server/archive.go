@@ -18,7 +18,7 @@ func (c *Config) openArchive() (consensus.ArchiveConfig, error) {
 		return consensus.ArchiveConfig{}, nil
 	}
 	store, err := objects.OpenExisting(c.Archive, objects.WithSecret(c.secretsDir(), c.ArchiveSecret))
-	return consensus.ArchiveConfig{Store: store, Place: c.Archive, Lag: c.ArchiveLag}, err
+	return consensus.ArchiveConfig{Store: store, Place: c.Archive, Lag: c.ArchiveLag, CheckBudget: c.ArchiveCheckBudget}, err
 }
 
 func (c *Config) logArchiveEndpoint(logger *slog.Logger) {

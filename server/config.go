@@ -62,6 +62,8 @@ type Config struct {
 	ArchiveLag    time.Duration // how long a commit may wait before it is archived
 	BackupKey     string        // name of the secret with the keys that encrypt the archive and backups; empty: no encryption
 
+	ArchiveCheckBudget int64 // bytes of old objects that are read again in a day
+
 	CatchupRate int64 // bytes a second
 
 	ScrubRate     int64         // bytes a second

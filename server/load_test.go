@@ -99,7 +99,7 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 		"gateway-spool": "/spool", "gateway-spool-quota": "1GiB",
 		"push-proxy": "http://proxy.test:3128", "push-proxy-secret": "proxy.login", "push-proxy-except": "example.org",
 		"archive": "/archive", "archive-secret": "bucket.key", "archive-lag": "1s", "backup-key": "backup.key",
-		"push-allow": "127.0.0.0/8,::1/128", "log-level": "debug", "log-format": "json",
+		"push-allow": "127.0.0.0/8,::1/128", "log-level": "debug", "log-format": "json", "archive-check-budget": "2GiB",
 		"max-event-bytes": "10KiB", "max-commit-bytes": "2MiB", "max-commit-ops": "7", "dedup-window": "5",
 		"segment-bytes": "1MiB", "retention-age": "1d", "flush-interval": "1s", "session-ttl": "2h",
 		"catchup-rate": "2MiB", "scrub-rate": "1MiB", "scrub-interval": "1h",

@@ -149,6 +149,8 @@ var settings = []Setting{
 		func(c *Config) *string { return &c.BackupKey }),
 	interval("archive-lag", "5s", 100*time.Millisecond, time.Hour, "longest time that a write waits for its upload to the archive",
 		func(c *Config) *time.Duration { return &c.ArchiveLag }),
+	size("archive-check-budget", "1GiB", mib, 1<<50, "amount of old archive data that the leader downloads again each day to detect corruption",
+		func(c *Config) *int64 { return &c.ArchiveCheckBudget }),
 	{Name: "log-level", Value: "LEVEL", Default: "info", Doc: "lowest level to log: debug, info, warn or error",
 		set: func(c *Config, s string) (err error) { c.LogLevel, err = parseLevel(s); return err },
 		get: func(c *Config) string { return formatLevel(c.LogLevel) }},

@@ -24,8 +24,8 @@ func (a *app) archiveStatusCommand() *cobra.Command {
 		Short: "Show the archive's lag, and the times that a restore can reach",
 		Long: `Show how far the archive (the continuous backup) lags behind the cluster, which time
 ranges you can restore to, and the gaps between these ranges. The leader lists the
-archive's files each time you run this command, so a missing file is reported immediately.
-A corrupt file is reported only after the leader's daily check, or by
+newest files each time you run this command. An older missing file is reported within a
+day. A corrupt file is reported only after the leader has read it again, or by
 'edri archive verify'.`,
 		Example: `  edri archive status
   edri archive status --output json`,

@@ -34,6 +34,7 @@ type Config struct {
 	Lag   time.Duration    // how long entries wait for more
 	// SegmentBytes is the size of a full segment. A base has the active one, so it may be as large.
 	SegmentBytes int64
+	CheckBudget  int64 // see keeper.Archive.Budget
 	Logger       *slog.Logger
 }
 
@@ -57,7 +58,7 @@ type Archiver struct {
 func New(cfg Config) *Archiver {
 	stored := cfg.Store
 	cfg.Store = archive.Encrypted(stored, cfg.Keys)
-	kept := &keeper.Archive{Store: cfg.Store, State: cfg.keeperState, Now: cfg.Now}
+	kept := &keeper.Archive{Store: cfg.Store, State: cfg.keeperState, Now: cfg.Now, Budget: cfg.CheckBudget}
 	return &Archiver{cfg: cfg, stored: stored, kept: kept, began: time.Now()}
 }
 

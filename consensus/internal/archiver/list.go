@@ -6,34 +6,22 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-const (
-	pageObjects = 5000
-	pageTimeout = time.Minute
-)
-
 // listPages hands over the readable objects of a kind from an index on, in order.
 func (t *Term) listPages(ctx context.Context, epoch event.Epoch, kind archive.Kind, from uint64, use func([]objects.Object)) error {
 	folder := fmt.Sprintf("%s/%s", epoch, kind)
-	after := fmt.Sprintf("%s/%020d", folder, from)
+	pager := objects.Pager{Store: t.Store, Folder: folder, After: fmt.Sprintf("%s/%020d", folder, from)}
 	for {
-		limited, cancel := context.WithTimeout(ctx, pageTimeout)
-		page, err := t.Store.ListAfter(limited, folder, after, pageObjects)
-		cancel()
-		if err != nil || len(page) == 0 {
+		page, err := pager.Next(ctx)
+		if len(page) == 0 {
 			return err
 		}
-		after = page[len(page)-1].Name
 		use(slices.DeleteFunc(page, func(o objects.Object) bool { return o.Frozen }))
-		if len(page) < pageObjects {
-			return nil
-		}
 	}
 }
 

@@ -13,11 +13,8 @@ import (
 )
 
 const (
-	// A list begins with a page of pageObjects, which may take pageTimeout. Later pages are up to
-	// maxPageGrowth times as large, since each page of a folder reads all its names.
-	pageObjects   = 4000
-	pageTimeout   = time.Minute
-	maxPageGrowth = 12
+	// pageTimeout is how long a short list may take.
+	pageTimeout = time.Minute
 	// reportPatience is how long a report waits for the archive's first answer.
 	reportPatience = 5 * time.Second
 )
@@ -27,8 +24,11 @@ type Archive struct {
 	Store objects.Store
 	State func() (State, error)
 	Now   func() int64 // the cluster's time
+	// Budget is how many bytes of checked objects are read again in a day. Default: defaultBudget.
+	Budget int64
 
 	manifests sync.Map // from a base's archive.ID to its []segmentName
+	summaries sync.Map // from an event.Epoch to the listing of its older entries
 	deletions atomic.Uint64
 	doubted   atomic.Bool // a report has found a fault that has had no alarm
 }
@@ -55,7 +55,8 @@ const versionsWarning = "the bucket has versioning, so it keeps deleted objects 
 // maxReportedFaults keeps a report readable.
 const maxReportedFaults = 20
 
-// Report lists the archive, unless brief is true. uploaded is the last entry that it must have.
+// Report lists the bases, the segments and the newest entries, unless brief is true. uploaded is the last
+// entry that the archive must have.
 func (a *Archive) Report(ctx context.Context, uploaded archive.Point, brief bool) (Report, error) {
 	deletions := a.deletions.Load()
 	r, err := a.report(ctx, uploaded, brief)
@@ -83,7 +84,7 @@ func (a *Archive) report(ctx context.Context, uploaded archive.Point, brief bool
 	if objects.KeepsVersions(limited, a.Store) {
 		r.Warnings = append(r.Warnings, versionsWarning)
 	}
-	s, err := a.survey(ctx, state, &n, uploaded)
+	s, err := a.survey(ctx, state, &n, uploaded, false)
 	if err != nil {
 		return r, err
 	}
@@ -129,23 +130,27 @@ func (s *survey) erasedUntil(n *note, now int64) int64 {
 // list yields the objects of a folder whose names sort behind after. An error is the last that it yields.
 func (a *Archive) list(ctx context.Context, folder, after string) iter.Seq2[objects.Object, error] {
 	return func(yield func(objects.Object, error) bool) {
-		for growth := 1; ; growth = min(4*growth, maxPageGrowth) {
-			limited, cancel := context.WithTimeout(ctx, time.Duration(growth)*pageTimeout)
-			page, err := a.Store.ListAfter(limited, folder, after, growth*pageObjects)
-			cancel()
+		pager := objects.Pager{Store: a.Store, Folder: folder, After: after}
+		for {
+			page, err := pager.Next(ctx)
 			if err != nil {
 				yield(objects.Object{}, err)
+			}
+			if len(page) == 0 {
 				return
 			}
 			for _, object := range page {
 				if !yield(object, nil) {
 					return
 				}
-				after = object.Name
-			}
-			if len(page) < growth*pageObjects {
-				return
 			}
 		}
 	}
+}
+
+// listFew lists a folder that has few objects.
+func (a *Archive) listFew(ctx context.Context, folder string) ([]objects.Object, error) {
+	ctx, cancel := context.WithTimeout(ctx, pageTimeout)
+	defer cancel()
+	return a.Store.List(ctx, folder)
 }

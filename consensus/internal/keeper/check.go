@@ -22,38 +22,76 @@ const (
 	maxDamaged = 1000
 )
 
-// checkSome reads and checks the next objects of the round. It reports whether they were the last.
+// checkSome checks the next objects of the round. It reports whether they were the last.
 func (k *Keeper) checkSome(ctx context.Context) (done bool, err error) {
 	began, r := k.leader.Elapsed(), &k.note.Round
-	for epochs := k.latest.state.epochs(); r.Epoch < len(epochs); r.Epoch++ {
-		for object, err := range k.list(ctx, epochs[r.Epoch].String(), r.After) {
-			if err != nil {
-				return false, err
-			}
-			if err := k.checkObject(ctx, object); err != nil {
-				return false, err
-			}
-			r.After = object.Name
-			if k.since(began) >= checkSlice {
-				return false, k.save(ctx)
-			}
+	for epochs := k.latest.state.epochs(); r.Epoch < len(epochs); {
+		if err := k.fillPage(ctx, epochs[r.Epoch].String()); err != nil {
+			return false, err
 		}
-		r.After = ""
+		if len(k.page) == 0 {
+			r.Epoch++
+			r.After, k.pager = "", nil
+			continue
+		}
+		if err := k.checkObject(ctx, k.page[0]); err != nil {
+			return false, err
+		}
+		r.After, k.page = k.page[0].Name, k.page[1:]
+		if k.since(began) >= checkSlice {
+			return false, k.save(ctx)
+		}
 	}
 	return true, nil
 }
 
-// checkObject checks the file that begins with an object, and notes the result.
+// fillPage lists more objects if all listed objects are checked. The list lasts for many steps.
+func (k *Keeper) fillPage(ctx context.Context, epoch string) (err error) {
+	if k.pager == nil {
+		k.pager = &objects.Pager{Store: k.Store, Folder: epoch, After: k.note.Round.After}
+	}
+	if len(k.page) == 0 {
+		k.page, err = k.pager.Next(ctx)
+	}
+	return err
+}
+
+// checkObject checks the file that begins with an object, if the file is new, was damaged, or has its turn.
 func (k *Keeper) checkObject(ctx context.Context, object objects.Object) error {
 	name, _ := archive.ParseObject(object.Name)
 	file, whole := k.latest.files[name.ID]
-	var err error
-	switch {
-	case name.Kind == archive.Entries && !object.Frozen:
-		err = archive.CheckEntries(ctx, k.Store, archive.File{Name: name, Size: object.Size})
-	case !whole || file.Objects()[0] != object.Name:
+	if name.Kind == archive.Entries {
+		file, whole = archive.File{Name: name, Size: object.Size}, !object.Frozen
+	}
+	if !whole || file.Objects()[0] != object.Name || k.latest.isNewerThanList(name) {
 		return nil
-	case name.Kind == archive.Base:
+	}
+	n, in := &k.note, folder(name.Epoch, name.Kind)
+	isNew := object.Name > n.Read[in]
+	hasTurn := !isNew && n.Reread.wants(&k.latest.state, n.Round.Epoch, file)
+	if !isNew && !hasTurn && !n.Damaged[name.ID.String()] {
+		return nil
+	}
+	if err := k.checkFile(ctx, file); err != nil {
+		return err
+	}
+	if isNew {
+		n.Read[in] = object.Name
+	}
+	if hasTurn {
+		n.Reread.spend(n.Round.Epoch, file)
+	}
+	return nil
+}
+
+// checkFile reads a file, and notes whether it is damaged.
+func (k *Keeper) checkFile(ctx context.Context, file archive.File) error {
+	name := file.Name
+	var err error
+	switch name.Kind {
+	case archive.Entries:
+		err = archive.CheckEntries(ctx, k.Store, file)
+	case archive.Base:
 		err = k.checkBase(ctx, file)
 	default:
 		_, err = io.Copy(io.Discard, archive.Checked(name, archive.NewReader(ctx, k.Store, file)))

@@ -19,6 +19,7 @@ func TestAfterEachDeletionEveryTimeWithinKeepRestores(t *testing.T) {
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w, random := newWorld(t), rand.New(rand.NewPCG(seed, 1))
+			w.budget = int64(seed % 2) // the default, or next to nothing
 			c := w.newCluster(time.Duration(6+random.IntN(66)) * time.Hour)
 			deletions, errCrash := 0, errors.New("crash")
 			for range 80 {

@@ -3,8 +3,9 @@
 // The leader runs a Keeper beside its uploads. It has three duties:
 //
 //	each minute  look for another cluster that writes to the archive, and stop (owner.go)
-//	each hour    list the archive (survey.go); tell of losses, and have them uploaded again (mend.go)
-//	each day     a round: read and check every object (check.go), then delete (delete.go)
+//	each hour    list new objects (survey.go); tell of losses, and have them uploaded again (mend.go)
+//	each day     a round: list all objects, read the new ones (check.go) and some old ones (budget.go),
+//	             then delete (delete.go)
 //
 // A new leader looks and lists at once. The round's progress and all findings are in a note of the
 // replicated state (note.go), so a round ends even if leaders change often.
@@ -21,5 +22,6 @@
 //  2. Marks stay, so a cluster that was taken over stays stopped.
 //  3. Bases are deleted first. So a crash leaves no base without its segments or entries.
 //  4. Time that a clock has skipped makes no object older.
-//  5. Memory grows with the number of bases and segments, but not with the objects of entries.
+//  5. With a bucket, memory grows with the number of bases and segments, but not with the objects of entries.
+//  6. A base is deleted only in a round that has read the oldest kept base and found it sound (proof.go).
 package keeper

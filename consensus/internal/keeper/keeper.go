@@ -6,6 +6,7 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
@@ -66,6 +67,9 @@ type Keeper struct {
 	seenBase archive.ID // the newest base before that survey
 	mending  bool       // by that survey, the archive needs a base
 
+	pager *objects.Pager   // of the round's check; nil: it continues from the note
+	page  []objects.Object // listed, and not checked yet
+
 	guarded, surveyed, saved time.Duration // when each was last done, by Leader.Elapsed
 	clockOffset              int64         // the cluster's time less Leader.Elapsed; 0: not read yet
 
@@ -79,6 +83,7 @@ func New(a *Archive, leader Leader) (*Keeper, error) {
 	if err != nil {
 		return nil, err
 	}
+	a.summaries.Clear() // other leaders may have changed the archive
 	n, err := decodeNote(state.Note)
 	return &Keeper{Archive: a, leader: leader, note: n}, err
 }
@@ -102,10 +107,11 @@ func (k *Keeper) Step(ctx context.Context) error {
 	}
 	if k.note.roundIsDue(&state, now) {
 		k.note.Round = round{Began: now, Keep: state.Keep, Open: true}
+		k.note.Reread.grant(k.Budget, &state)
 		k.latest = nil
 	}
-	if k.surveyIsDue() {
-		if err := k.mend(ctx); err != nil {
+	if full := k.doubted.Swap(false) || k.latest == nil; full || k.surveyIsDue() {
+		if err := k.mend(ctx, full); err != nil {
 			return err
 		}
 	}
@@ -118,7 +124,7 @@ func (k *Keeper) Step(ctx context.Context) error {
 
 func (k *Keeper) surveyIsDue() bool {
 	_, base := k.leader.Uploaded()
-	return k.doubted.Swap(false) || k.latest == nil || k.since(k.surveyed) >= surveyInterval || k.mending && base != k.seenBase
+	return k.since(k.surveyed) >= surveyInterval || k.mending && base != k.seenBase
 }
 
 func (k *Keeper) continueRound(ctx context.Context) error {
@@ -126,15 +132,16 @@ func (k *Keeper) continueRound(ctx context.Context) error {
 	if err != nil || !done {
 		return err
 	}
-	if err := k.mend(ctx); err != nil {
+	p, err := k.provenPlan(ctx)
+	if err != nil || p == nil {
 		return err
 	}
-	p, err := k.plan(ctx)
-	if err != nil {
-		return err
-	}
+	before := k.deletions.Load()
 	if err := k.deleteOld(ctx, p); err != nil {
 		return err
+	}
+	if k.deletions.Load() != before {
+		k.Doubt() // the summaries still count the deleted objects
 	}
 	k.noteRefusal(p.refusal)
 	if k.note.Round.Open {

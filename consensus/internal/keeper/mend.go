@@ -13,14 +13,14 @@ import (
 const maxKnownBases = 500
 
 // mend lists the archive, tells of new faults, and has the lost objects uploaded again.
-func (k *Keeper) mend(ctx context.Context) error {
+func (k *Keeper) mend(ctx context.Context, full bool) error {
 	k.latest = nil
 	uploaded, base := k.leader.Uploaded()
 	state, err := k.State()
 	if err != nil {
 		return err
 	}
-	s, err := k.survey(ctx, state, &k.note, uploaded)
+	s, err := k.survey(ctx, state, &k.note, uploaded, full)
 	if err != nil {
 		return err
 	}
@@ -89,6 +89,10 @@ func (k *Keeper) refill(ctx context.Context, e *epochSurvey) error {
 		if had, err := k.leader.Refill(ctx, h.after, h.last); !had || err != nil {
 			return err
 		}
+		// The new objects sort among the old ones.
+		k.summaries.Delete(e.sound.Epoch)
+		entries := folder(e.sound.Epoch, archive.Entries)
+		k.note.Read[entries] = min(k.note.Read[entries], fmt.Sprintf("%s/%020d", entries, h.after.Index+1))
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
 )
@@ -124,7 +125,7 @@ func TestAListOfManyPagesIsOneRange(t *testing.T) {
 	slow.Test(t)
 	w := newWorld(t)
 	c := w.newCluster(day)
-	for range pageObjects + 1 {
+	for range objects.PageObjects + 1 {
 		c.write()
 	}
 	if r := c.report(); len(r.Ranges) != 1 || r.Ranges[0].To.Index != c.state.Index || r.Objects != uint64(len(w.objects)) {

@@ -24,6 +24,10 @@ type note struct {
 	Unfinished []string             `json:"unfinished,omitempty"` // temporary files at the last round
 	Foreign    string               `json:"foreign,omitempty"`    // an object that this history did not make
 
+	// Read has the last object of each folder that a round has read. The objects after it are new.
+	Read   map[string]string `json:"read,omitempty"`
+	Reread reread            `json:"reread,omitzero"`
+
 	Told    []uint32 `json:"told,omitempty"` // checksums of the faults that have had their alarm
 	Fault   string   `json:"fault,omitempty"`
 	FaultAt int64    `json:"faultAt,omitempty"`
@@ -39,6 +43,7 @@ type round struct {
 	// The objects are checked up to After, in the epoch with this number in State.epochs.
 	Epoch int    `json:"epoch,omitempty"`
 	After string `json:"after,omitempty"`
+	Proof proof  `json:"proof,omitzero"`
 }
 
 type knownBase struct {
@@ -53,7 +58,7 @@ type jump struct {
 }
 
 func decodeNote(encoded []byte) (note, error) {
-	n := note{Bases: map[string]knownBase{}, Damaged: map[string]bool{}}
+	n := note{Bases: map[string]knownBase{}, Damaged: map[string]bool{}, Read: map[string]string{}}
 	if len(encoded) == 0 {
 		return n, nil
 	}

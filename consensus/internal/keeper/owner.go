@@ -107,9 +107,7 @@ func errForeign(name string) error {
 }
 
 func (a *Archive) marks(ctx context.Context, epoch event.Epoch) ([]archive.File, error) {
-	ctx, cancel := context.WithTimeout(ctx, pageTimeout)
-	defer cancel()
-	list, err := a.Store.List(ctx, folder(epoch, archive.Mark))
+	list, err := a.listFew(ctx, folder(epoch, archive.Mark))
 	return archive.CatalogOf(epoch, list).Marks, err
 }
 

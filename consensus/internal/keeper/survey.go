@@ -8,8 +8,6 @@ import (
 	"time"
 	"unique"
 
-	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
@@ -17,6 +15,7 @@ import (
 type survey struct {
 	state    State  // from before the list
 	uploaded uint64 // the index of the last uploaded entry before the list; 0: not known
+	full     bool   // all entries were listed
 	epochs   []*epochSurvey
 
 	files    map[archive.ID]archive.File  // the bases and segments that have all their pieces
@@ -55,9 +54,10 @@ func (s *survey) fault(format string, args ...any) {
 	s.faults = append(s.faults, fmt.Sprintf(format, args...))
 }
 
-func (a *Archive) survey(ctx context.Context, state State, n *note, uploaded archive.Point) (*survey, error) {
+// survey lists the archive. Unless full is true, an earlier list stands for the older entries.
+func (a *Archive) survey(ctx context.Context, state State, n *note, uploaded archive.Point, full bool) (*survey, error) {
 	s := &survey{
-		state: state, uploaded: uploaded.Index, files: map[archive.ID]archive.File{}, segments: map[archive.ID]bool{},
+		state: state, full: full, uploaded: uploaded.Index, files: map[archive.ID]archive.File{}, segments: map[archive.ID]bool{},
 		twins: map[content]archive.ID{}, named: map[archive.ID][]segmentName{}, damaged: map[string]bool{},
 	}
 	for _, epoch := range state.epochs() {
@@ -81,74 +81,11 @@ func (a *Archive) survey(ctx context.Context, state State, n *note, uploaded arc
 	return s, nil
 }
 
-func (a *Archive) listEpoch(ctx context.Context, s *survey, n *note, epoch event.Epoch) error {
-	e := &epochSurvey{sound: archive.Catalog{Epoch: epoch}}
-	var pieces []objects.Object
-	var frozen string
-	for object, err := range a.list(ctx, epoch.String(), "") {
-		if err != nil {
-			return err
-		}
-		if object.Unfinished {
-			s.unfinished = append(s.unfinished, object.Name)
-		}
-		name, ok := archive.ParseObject(object.Name)
-		if !ok || name.Kind == archive.Mark {
-			continue
-		}
-		s.objects++
-		s.bytes += uint64(object.Size)
-		if name.Term > e.newest.Term {
-			e.newest = name
-		}
-		if s.isNewerThanList(name) {
-			continue
-		}
-		id := name.ID.String()
-		if n.Damaged[id] && !s.damaged[id] {
-			s.damaged[id] = true
-			s.fault("%s is damaged", name)
-		}
-		if object.Frozen {
-			frozen = object.Name
-			object.Size = 0 // as useless as an empty object
-		}
-		if name.Kind == archive.Entries {
-			e.addEntries(name, object.Size > 0 && !s.damaged[id])
-		} else {
-			pieces = append(pieces, object)
-		}
-	}
-	if frozen != "" {
-		s.fault("objects are in cold storage, such as %s", frozen)
-	}
-	s.addFiles(e, archive.CatalogOf(epoch, pieces))
-	s.epochs = append(s.epochs, e)
-	return nil
-}
-
 // isNewerThanList reports whether the leader has uploaded a base or entries since the list began. A
 // folder's list may show such a file and lack the file before it, which would look like a loss.
 func (s *survey) isNewerThanList(name archive.Name) bool {
 	own := name.Epoch == s.state.Epoch && name.Term == s.state.Term
 	return own && name.Kind != archive.Segment && s.uploaded > 0 && name.Index > s.uploaded
-}
-
-// addEntries takes objects in the order of their last index, and joins neighbours.
-func (e *epochSurvey) addEntries(name archive.Name, sound bool) {
-	e.reach(name.Point())
-	if !sound {
-		return
-	}
-	runs := e.sound.Entries
-	for len(runs) > 0 && name.First <= runs[len(runs)-1].Index+1 {
-		before := runs[len(runs)-1]
-		name.First = min(name.First, before.First)
-		name.Position = max(name.Position, before.Position)
-		name.Stamp = max(name.Stamp, before.Stamp)
-		runs = runs[:len(runs)-1]
-	}
-	e.sound.Entries = append(runs, archive.File{Name: name})
 }
 
 func (e *epochSurvey) reach(p archive.Point) {

@@ -8,8 +8,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"maps"
 	"slices"
 	"strings"
@@ -19,7 +17,6 @@ import (
 	"github.com/edri-io/edri/consensus/backup"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
@@ -31,6 +28,9 @@ type world struct {
 	objects map[string][]byte
 	written map[string]written
 	frozen  map[string]bool
+	read    map[string]bool // the objects that Get was asked for
+	listed  int             // objects in the answers to lists
+	budget  int64           // of later leaders
 	elapsed time.Duration
 	skew    time.Duration // of the clusters' clock
 
@@ -44,7 +44,7 @@ type world struct {
 func newWorld(t *testing.T) *world {
 	t.Parallel()
 	return &world{
-		T: t, objects: map[string][]byte{}, written: map[string]written{}, frozen: map[string]bool{},
+		T: t, read: map[string]bool{}, objects: map[string][]byte{}, written: map[string]written{}, frozen: map[string]bool{},
 		locked: func(string) bool { return false },
 		onGet:  func() {}, onDelete: func() error { return nil },
 	}
@@ -59,59 +59,6 @@ func (w *world) must(err error) {
 	if err != nil {
 		w.Fatal(err)
 	}
-}
-
-func (w *world) Put(_ context.Context, name string, content io.ReaderAt, size int64) (err error) {
-	w.objects[name], err = io.ReadAll(io.NewSectionReader(content, 0, size))
-	return err
-}
-
-func (w *world) Get(_ context.Context, name string, offset, length int64) ([]byte, error) {
-	w.onGet()
-	switch data, ok := w.objects[name]; {
-	case !ok:
-		return nil, fs.ErrNotExist
-	case w.frozen[name]:
-		return nil, objects.ErrFrozen
-	case offset+length > int64(len(data)):
-		return nil, io.EOF
-	default:
-		return data[offset : offset+length], nil
-	}
-}
-
-func (w *world) List(ctx context.Context, folder string) ([]objects.Object, error) {
-	return w.ListAfter(ctx, folder, "", len(w.objects))
-}
-
-func (w *world) ListAfter(_ context.Context, folder, after string, limit int) (list []objects.Object, _ error) {
-	for _, name := range w.names(strings.TrimPrefix(folder, ".")) {
-		if name > after && len(list) < limit {
-			list = append(list, objects.Object{
-				Name: name, Size: int64(len(w.objects[name])), Frozen: w.frozen[name], Unfinished: strings.Contains(name, "/."),
-			})
-		}
-	}
-	return list, nil
-}
-
-func (w *world) Delete(_ context.Context, name string) error {
-	if w.locked(name) {
-		return fs.ErrPermission
-	}
-	err := w.onDelete()
-	if err == nil {
-		delete(w.objects, name)
-	} else {
-		w.crash(err)
-	}
-	return err
-}
-
-func (w *world) names(prefix string) []string {
-	names := slices.DeleteFunc(slices.Collect(maps.Keys(w.objects)), func(name string) bool { return !strings.HasPrefix(name, prefix) })
-	slices.Sort(names)
-	return names
 }
 
 // written is a file as it was put. A base needs segments.
@@ -171,7 +118,7 @@ func (c *cluster) restore() *cluster {
 }
 
 func (c *cluster) archive() *Archive {
-	return &Archive{Store: c.world, Now: c.now, State: func() (State, error) {
+	return &Archive{Store: c.world, Now: c.now, Budget: c.budget, State: func() (State, error) {
 		s := c.state
 		s.Rows = slices.Clone(s.Rows)
 		return s, nil

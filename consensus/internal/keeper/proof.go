@@ -1,0 +1,112 @@
+package keeper
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+// proof is a round's progress in reading the files that replace the files it is about to delete.
+type proof struct {
+	Files string `json:"files"` // a hash of their IDs
+	Read  int    `json:"read"`  // how many of them
+}
+
+// provenPlan returns a plan whose replacements this round has read and found sound, whatever the budget.
+// It returns nil if the reading needs another step.
+func (k *Keeper) provenPlan(ctx context.Context) (*plan, error) {
+	began, progress := k.leader.Elapsed(), &k.note.Round.Proof
+	for surveyed := false; ; surveyed = true {
+		p, err := k.plan(ctx)
+		if err != nil {
+			return nil, err
+		}
+		files := p.replacements(k.latest)
+		if hash := hashOf(files); progress.Files != hash {
+			*progress = proof{Files: hash}
+		}
+		if surveyed && progress.Read == len(files) {
+			return p, nil
+		}
+		for _, file := range files[progress.Read:] {
+			if err := k.checkFile(ctx, file); err != nil {
+				return nil, err
+			}
+			progress.Read++
+			if k.since(began) >= checkSlice {
+				return nil, k.save(ctx)
+			}
+		}
+		if err := k.mend(ctx, true); err != nil { // damage changes the plan
+			return nil, err
+		}
+	}
+}
+
+// replacements returns the files on which a restore depends more after the deletions than before, sorted by name.
+func (p *plan) replacements(s *survey) []archive.File {
+	files := map[archive.ID]archive.File{}
+	for _, e := range s.epochs {
+		for _, id := range p.replacementsOfBases(s, e) {
+			files[id] = s.files[id]
+		}
+	}
+	losesTwin := map[content]bool{}
+	for id := range s.segments {
+		if segment := s.files[id]; !p.needed[id] && p.isBefore(segment.Name) {
+			losesTwin[contentOf(segment.Name)] = true
+		}
+	}
+	for id := range s.segments {
+		if segment := s.files[id]; p.needed[id] && losesTwin[contentOf(segment.Name)] {
+			files[id] = segment
+		}
+	}
+	return slices.SortedFunc(maps.Values(files), func(a, b archive.File) int { return strings.Compare(a.String(), b.String()) })
+}
+
+// replacementsOfBases returns the oldest kept base and its segments, if the plan deletes a base of the epoch.
+// It leaves out the segments that all those old bases name too: if one is damaged, they are of no use either.
+func (p *plan) replacementsOfBases(s *survey, e *epochSurvey) []archive.ID {
+	old := slices.DeleteFunc(slices.Clone(e.bases), func(base archive.File) bool { return !p.isBefore(base.Name) })
+	if len(old) == 0 {
+		return nil
+	}
+	readable, namedBy := 0, map[segmentName]int{}
+	for _, base := range old {
+		named, ok := s.named[base.ID]
+		if ok {
+			readable++
+		}
+		for _, segment := range named {
+			namedBy[segment]++
+		}
+	}
+	// If the whole epoch goes, the cluster's own epoch has the oldest kept base.
+	sound := slices.Concat(e.sound.Bases, s.own().sound.Bases)
+	kept := sound[slices.IndexFunc(sound, func(base archive.File) bool { return !p.isBefore(base.Name) })]
+	ids := []archive.ID{kept.ID}
+	for _, segment := range s.named[kept.ID] {
+		switch name := segment.Value(); {
+		case namedBy[segment] == readable:
+		case s.segments[name.ID]:
+			ids = append(ids, name.ID)
+		default:
+			ids = append(ids, s.twins[contentOf(name)])
+		}
+	}
+	return ids
+}
+
+func hashOf(files []archive.File) string {
+	hash := sha256.New()
+	for _, file := range files {
+		hash.Write(file.ID[:])
+	}
+	return hex.EncodeToString(hash.Sum(nil))
+}
