@@ -21,6 +21,7 @@ func init() {
 type archivingNode interface {
 	ArchiveStatus(ctx context.Context, brief bool) (consensus.ArchiveStatus, error)
 	SetArchiveKeep(ctx context.Context, keep time.Duration) error
+	SetArchiveKeepNow(ctx context.Context, keep time.Duration) error
 	ResumeArchive(ctx context.Context) error
 }
 
@@ -36,7 +37,7 @@ func (s *service) archiveStatus(ctx context.Context, r *edriv1.ArchiveStatusRequ
 	response := &edriv1.ArchiveStatus{
 		State: status.Phase, Place: status.Place, Keep: int64(status.Keep), Lag: int64(status.Lag), ArchivedUntil: status.Until,
 		Objects: status.Objects, Bytes: status.Bytes, Checked: status.Checked, ErasedUntil: status.ErasedUntil, Problems: status.Problems,
-		Warnings: status.Warnings,
+		Warnings: status.Warnings, PreviousKeep: int64(status.PreviousKeep), UndoUntil: status.UndoUntil,
 	}
 	for _, r := range status.Ranges {
 		response.Ranges = append(response.Ranges, &edriv1.RestorableRange{
@@ -50,7 +51,11 @@ func (s *service) archiveStatus(ctx context.Context, r *edriv1.ArchiveStatusRequ
 func (s *service) setArchive(ctx context.Context, r *edriv1.SetArchiveRequest) (*edriv1.SetArchiveResponse, error) {
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
-	return &edriv1.SetArchiveResponse{}, s.cfg.Node.(archivingNode).SetArchiveKeep(ctx, time.Duration(r.Keep))
+	node := s.cfg.Node.(archivingNode)
+	if r.Now {
+		return &edriv1.SetArchiveResponse{}, node.SetArchiveKeepNow(ctx, time.Duration(r.Keep))
+	}
+	return &edriv1.SetArchiveResponse{}, node.SetArchiveKeep(ctx, time.Duration(r.Keep))
 }
 
 func (s *service) resumeArchive(ctx context.Context, _ *edriv1.ResumeArchiveRequest) (*edriv1.ResumeArchiveResponse, error) {

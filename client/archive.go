@@ -49,6 +49,10 @@ type ArchiveStatus struct {
 	Problems []string `json:"problems,omitempty"`
 	// Warnings are risks that do not stop a restore, such as a bucket that keeps deleted objects.
 	Warnings []string `json:"warnings,omitempty"`
+	// PreviousKeep is set after Keep was shortened. The leader keeps objects for this long until UndoUntil.
+	PreviousKeep time.Duration `json:"previousKeep,omitempty"`
+	// UndoUntil is when a shorter Keep takes effect.
+	UndoUntil time.Time `json:"undoUntil,omitzero"`
 }
 
 // RestorableRange is a part of the history that the archive has without a gap. Both ends are included.
@@ -74,7 +78,7 @@ func (a Archive) Status(ctx context.Context, brief bool) (ArchiveStatus, error) 
 		State: m.State, Place: m.Place, Keep: time.Duration(m.Keep), Lag: time.Duration(m.Lag),
 		ArchivedUntil: timeOf(m.ArchivedUntil), Objects: m.Objects, Bytes: m.Bytes,
 		Checked: timeOf(m.Checked), ErasedUntil: timeOf(m.ErasedUntil), Problems: m.Problems,
-		Warnings: m.Warnings,
+		Warnings: m.Warnings, PreviousKeep: time.Duration(m.PreviousKeep), UndoUntil: timeOf(m.UndoUntil),
 	}
 	for _, r := range m.Ranges {
 		status.Ranges = append(status.Ranges, RestorableRange{
@@ -86,9 +90,15 @@ func (a Archive) Status(ctx context.Context, brief bool) (ArchiveStatus, error) 
 }
 
 // SetKeep sets how far back a restore can go: from a second to 100 years. The leader deletes older
-// objects for good. It is safe to repeat.
+// objects for good. A shorter time takes effect after a day, so a second call can undo it. It is safe to repeat.
 func (a Archive) SetKeep(ctx context.Context, keep time.Duration) error {
 	_, err := invoke(ctx, a.c.repeat, archiveSet, &edriv1.SetArchiveRequest{Keep: int64(keep)})
+	return err
+}
+
+// SetKeepNow is SetKeep, but a shorter time takes effect at once and cannot be undone.
+func (a Archive) SetKeepNow(ctx context.Context, keep time.Duration) error {
+	_, err := invoke(ctx, a.c.repeat, archiveSet, &edriv1.SetArchiveRequest{Keep: int64(keep), Now: true})
 	return err
 }
 

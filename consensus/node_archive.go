@@ -1,11 +1,13 @@
 package consensus
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"strings"
 	"time"
 
+	"github.com/edri-io/edri/consensus/internal/archiver"
 	"github.com/edri-io/edri/consensus/internal/keeper"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -46,19 +48,57 @@ func (n *Node) ArchiveStatus(ctx context.Context, brief bool) (ArchiveStatus, er
 	return s, nil
 }
 
-// SetArchiveKeep sets how far back a restore from the archive can go. To repeat it is safe.
+// SetArchiveKeep sets how far back a restore from the archive can go. A shorter time takes effect after a
+// day, so that it can be undone. To repeat it is safe.
 func (n *Node) SetArchiveKeep(ctx context.Context, keep time.Duration) error {
+	if err := n.checkArchiveKeep(ctx, keep); err != nil {
+		return err
+	}
+	v := n.View()
+	state, err := archiver.KeeperState(v)
+	v.Close()
+	if err != nil {
+		return err
+	}
+	undo, err := state.UndoFor(keep, n.archiving.clocks.now())
+	if err == nil && !bytes.Equal(undo, state.Undo) {
+		err = n.commitArchiveUndo(ctx, undo)
+	}
+	if err != nil {
+		return err
+	}
+	return n.commitArchiveKeep(ctx, keep)
+}
+
+// SetArchiveKeepNow is SetArchiveKeep without the day in which a shorter time can be undone.
+func (n *Node) SetArchiveKeepNow(ctx context.Context, keep time.Duration) error {
+	if err := n.checkArchiveKeep(ctx, keep); err != nil {
+		return err
+	}
+	if err := n.commitArchiveKeep(ctx, keep); err != nil { // first, since the current time may be a mistake
+		return err
+	}
+	return n.commitArchiveUndo(ctx, nil)
+}
+
+func (n *Node) checkArchiveKeep(ctx context.Context, keep time.Duration) error {
 	if keep < time.Second || uint64(keep) > core.MostOf(core.SettingArchiveKeep) {
 		return event.Errorf(event.CodeInvalid, "keep %v: must be between a second and 100 years", keep)
 	}
-	if err := n.awaitArchiveLevel(ctx); err != nil {
-		return err
-	}
+	return n.awaitArchiveLevel(ctx)
+}
+
+func (n *Node) commitArchiveUndo(ctx context.Context, undo []byte) error {
+	return n.writes.execute(ctx, func(waiter uint64) []byte { return core.ArchiveNoteCommit(archiver.UndoNote, undo, waiter) })
+}
+
+func (n *Node) commitArchiveKeep(ctx context.Context, keep time.Duration) error {
 	return n.writes.execute(ctx, func(waiter uint64) []byte { return core.SettingCommit(core.SettingArchiveKeep, uint64(keep), waiter) })
 }
 
 // ResumeArchive makes this cluster the archive's writer, in place of the cluster that it was restored
-// from, and of other restored clusters. Call it on the leader. To repeat it is safe.
+// from, and of other restored clusters. A restored cluster takes over the last writer's time to keep, if
+// that is longer. Call it on the leader. To repeat it is safe.
 func (n *Node) ResumeArchive(ctx context.Context) error {
 	if n.uploads == nil {
 		return event.Errorf(event.CodeNotFound, "the leader has no archive; give all nodes the setting 'archive'")
@@ -67,6 +107,13 @@ func (n *Node) ResumeArchive(ctx context.Context) error {
 		return err
 	}
 	err := n.uploads.Resume(ctx, func(earlier []event.Epoch) error {
+		keep, err := n.uploads.InheritedKeep(ctx, earlier)
+		if err == nil && keep > 0 {
+			err = n.commitArchiveKeep(ctx, keep)
+		}
+		if err != nil {
+			return err
+		}
 		return n.writes.execute(ctx, func(waiter uint64) []byte { return core.OwnArchiveCommit(earlier, waiter) })
 	})
 	if _, ok := errors.AsType[*keeper.RivalError](err); ok {

@@ -87,7 +87,7 @@ func TestAfterAnErasureAndKeepNoObjectHasTheErasedText(t *testing.T) {
 		c.bucket.heal()
 		c.write(1)
 
-		c.check(c.leading().SetArchiveKeep(c.Context(), 3*time.Second))
+		c.check(c.leading().SetArchiveKeepNow(c.Context(), 3*time.Second))
 		c.eventually("the status has no erased events", func() bool { return c.archiveStatus().ErasedUntil == 0 })
 		c.stopRounds()
 		if kinds, problems := c.kindsWith(secret), c.archiveStatus().Problems; len(kinds)+len(problems) > 0 {
@@ -101,7 +101,7 @@ func TestAfterAnErasureAndKeepNoObjectHasTheErasedText(t *testing.T) {
 func (c *archivedCluster) stopRounds() {
 	checked := c.archiveStatus().Checked
 	c.eventually("a round ends", func() bool { return c.archiveStatus().Checked > checked })
-	c.check(c.leading().SetArchiveKeep(c.Context(), 24*time.Hour))
+	c.check(c.leading().SetArchiveKeepNow(c.Context(), 24*time.Hour))
 }
 
 func TestTheLeaderUploadsDamagedObjectsAgain(t *testing.T) {
@@ -113,7 +113,7 @@ func TestTheLeaderUploadsDamagedObjectsAgain(t *testing.T) {
 		want, catalog := c.history("n1"), c.catalog()
 		c.changeAByte(catalog.Segments[0])
 		c.changeAByte(catalog.Entries[len(catalog.Entries)-1])
-		c.check(c.leading().SetArchiveKeep(c.Context(), time.Hour)) // a shorter time begins a round
+		c.check(c.leading().SetArchiveKeepNow(c.Context(), time.Hour)) // a shorter time begins a round
 		c.eventually("there is an alarm", func() bool { return c.alarmed("n1", "is damaged") })
 		c.eventually("there is a new base", func() bool { return len(c.catalog().Bases) > len(catalog.Bases) })
 		if ranges := c.archiveStatus().Ranges; len(ranges) != 1 {
@@ -142,7 +142,8 @@ func TestACopyDeletesNothingUntilItResumes(t *testing.T) {
 		defer r.endAll()
 		r.write(1)
 		before := c.objects()
-		r.check(r.leading().SetArchiveKeep(r.Context(), 2*time.Second))
+		c.check(c.leading().SetArchiveKeep(c.Context(), 30*24*time.Hour))
+		r.check(r.leading().SetArchiveKeepNow(r.Context(), 2*time.Second))
 		time.Sleep(10 * time.Second) // of the simulated clock
 		if s := r.archiveStatus(); s.Phase != "restored" || len(s.Ranges) != 1 || len(c.objects()) < len(before) {
 			c.Fatalf("%d of %d objects are left; the copy's status is %+v", len(c.objects()), len(before), s)
@@ -150,6 +151,10 @@ func TestACopyDeletesNothingUntilItResumes(t *testing.T) {
 
 		r.check(r.leading().ResumeArchive(r.Context()))
 		c.eventually("the original stops", func() bool { return c.alarmed("n1", "has taken it over") })
+		if keep := r.archiveStatus().Keep; keep != 30*24*time.Hour {
+			c.Errorf("the copy keeps %v, want the time that the original got after the restore", keep)
+		}
+		r.check(r.leading().SetArchiveKeepNow(r.Context(), 2*time.Second))
 		c.eventually("the original's bases go", func() bool { return len(c.catalog().Bases) == 0 })
 		r.stopRounds()
 		r.expectArchived(0)
@@ -198,7 +203,7 @@ func TestTheArchiveIsCheckedWhileItRefusesDeletions(t *testing.T) {
 		c.beginWithSegments()
 		bases := c.catalog().Bases
 		c.bucket.refusesDelete.Store(archive.Base)
-		c.check(c.leading().SetArchiveKeep(c.Context(), 10*time.Second))
+		c.check(c.leading().SetArchiveKeepNow(c.Context(), 10*time.Second))
 		time.Sleep(time.Minute) // of the simulated clock
 		c.eventually("the refusal is an alarm", func() bool { return c.alarmed("n1", "delete old objects") })
 		c.changeAByte(bases[len(bases)-1])
@@ -216,7 +221,7 @@ func TestWithoutABudgetTheArchiveKeepsTheBaseBeforeADamagedOne(t *testing.T) {
 		c.beginWithSegments()
 		round := func(keep time.Duration) { // a shorter time begins a round
 			checked := c.archiveStatus().Checked
-			c.check(c.leading().SetArchiveKeep(c.Context(), keep))
+			c.check(c.leading().SetArchiveKeepNow(c.Context(), keep))
 			c.eventually("a round ends", func() bool { return c.archiveStatus().Checked > checked })
 		}
 		round(2 * time.Hour)
@@ -232,5 +237,23 @@ func TestWithoutABudgetTheArchiveKeepsTheBaseBeforeADamagedOne(t *testing.T) {
 		c.write(1)
 		c.eventually("the damage is an alarm", func() bool { return c.alarmed(c.leader(), "is damaged") })
 		c.expectRestore(len(want)-1, want[:len(want)-1])
+	})
+}
+
+func TestAShorterKeepDeletesNothingFromTheArchiveYetUnderAnyLeader(t *testing.T) {
+	slow.Test(t)
+	withArchive(t, 3, func(c *archivedCluster) {
+		c.beginWithSegments()
+		first := c.catalog().Bases[0]
+		for i, name := range c.names {
+			c.check(c.node(name).SetArchiveKeep(c.Context(), time.Duration(4-i)*time.Second))
+		}
+		c.end(c.leader(), true)
+		time.Sleep(15 * time.Second) // of the simulated clock
+		if s := c.archiveStatus(); c.catalog().Bases[0] != first || s.PreviousKeep != 7*24*time.Hour {
+			c.Fatalf("the bases are %v, and the status is %+v", c.catalog().Bases, s)
+		}
+		c.check(c.leading().SetArchiveKeepNow(c.Context(), 2*time.Second))
+		c.eventually("the first base goes", func() bool { return c.catalog().Bases[0] != first })
 	})
 }

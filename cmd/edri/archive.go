@@ -40,33 +40,6 @@ day. A corrupt file is reported only after the leader has read it again, or by
 	}
 }
 
-func (a *app) archiveSetCommand() *cobra.Command {
-	var keep time.Duration
-	cmd := &cobra.Command{
-		Use:   "set",
-		Short: "Set how far back a restore can go",
-		Long: `Set how far back point-in-time recovery can go. The default is 7 days. The leader deletes
-archive objects that are no longer needed, immediately and then once a day. A longer
---keep does not bring deleted objects back.
-
-Events that retention has deleted, and erased events, also stay in the archive for the
---keep period.`,
-		Example: `  edri archive set --keep 30d`,
-		Args:    cobra.NoArgs,
-		RunE: a.withArchive(func(ctx context.Context, archive client.Archive) error {
-			if keep < time.Second {
-				return usagef("--keep must be a duration of at least 1s, such as 30d or 36h")
-			}
-			if err := archive.SetKeep(ctx, keep); err != nil {
-				return err
-			}
-			return a.writeDone(map[string]string{"keep": shortDuration(keep)}, "The archive keeps %s.", shortDuration(keep))
-		}),
-	}
-	durationVar(cmd.Flags(), &keep, "keep", 0, "how far back a restore can go, such as 30d")
-	return cmd
-}
-
 func (a *app) archiveResumeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "resume",
@@ -77,13 +50,15 @@ copy. Do not run this command on such a copy: the original cluster would stop wr
 the archive, and raise an alarm.
 
 You can still restore to times before this restore, for the period set with
-'edri archive set --keep'. It is safe to repeat this command.`,
+'edri archive set --keep'. If the original cluster last had a longer period than the
+restored cluster, the longer period applies. It is safe to repeat this command.`,
 		Example: `  edri archive resume`,
 		Args:    cobra.NoArgs,
 		RunE: a.withArchive(func(ctx context.Context, archive client.Archive) error {
 			if err := archive.Resume(ctx); err != nil {
 				return err
 			}
+			a.noteResumedKeep(ctx, archive)
 			return a.writeDone(map[string]bool{"resumed": true}, "This cluster writes to the archive.")
 		}),
 	}
@@ -102,15 +77,20 @@ func (a *app) withArchive(do func(context.Context, client.Archive) error) func(*
 
 func (a *app) writeArchiveStatus(s *client.ArchiveStatus) error {
 	keep, lag := shortDuration(s.Keep), s.Lag.Round(time.Millisecond).String()
+	var previous string
+	if s.PreviousKeep > 0 {
+		previous = shortDuration(s.PreviousKeep)
+	}
 	endpoint := objects.Endpoint(s.Place, objects.S3Config{})
 	a.warnOfEndpoint(s.Place)
 	if a.output != outputText {
 		return a.writeJSON(struct {
 			*client.ArchiveStatus
-			Keep     string `json:"keep"`
-			Lag      string `json:"lag"`
-			Endpoint string `json:"endpoint,omitempty"`
-		}{s, keep, lag, endpoint})
+			Keep         string `json:"keep"`
+			Lag          string `json:"lag"`
+			Endpoint     string `json:"endpoint,omitempty"`
+			PreviousKeep string `json:"previousKeep,omitempty"`
+		}{s, keep, lag, endpoint, previous})
 	}
 	table := newTable(a.stdout)
 	row := rowWriter(table)
@@ -118,6 +98,9 @@ func (a *app) writeArchiveStatus(s *client.ArchiveStatus) error {
 	row("place", s.Place)
 	row("endpoint", endpoint)
 	row("keep", keep)
+	if previous != "" {
+		row("previous keep", previous+", applies until "+formatTime(s.UndoUntil))
+	}
 	if s.State == "writing" {
 		row("lag", lag)
 	}

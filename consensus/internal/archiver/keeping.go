@@ -17,6 +17,8 @@ const (
 	lossAlarm  = "archive: loss"
 	keepAlarm  = "archive: check"
 	keeperNote = "keeper"
+	// UndoNote is the name of the note with keeper.State.Undo.
+	UndoNote = "undo"
 	// lagsPerGuard makes a leader with the default lag look for another cluster once a minute.
 	lagsPerGuard = 12
 )
@@ -40,15 +42,28 @@ func (a *Archiver) Resume(ctx context.Context, own func(earlier []event.Epoch) e
 	return err
 }
 
+// InheritedKeep is keeper.Archive.InheritedKeep.
+func (a *Archiver) InheritedKeep(ctx context.Context, earlier []event.Epoch) (time.Duration, error) {
+	return a.kept.InheritedKeep(ctx, earlier)
+}
+
 func (n Node) keeperState() (keeper.State, error) {
 	v := n.View()
 	defer v.Close()
-	s := keeper.State{Epoch: v.Epoch, Index: max(v.Index, n.Committed()), Term: v.Term, First: v.Mark.First}
-	var errs [4]error
+	s, err := KeeperState(v)
+	s.Index = max(s.Index, n.Committed())
+	return s, err
+}
+
+// KeeperState reads the part of the state that concerns the archive. It needs no archive on this node.
+func KeeperState(v *core.View) (keeper.State, error) {
+	s := keeper.State{Epoch: v.Epoch, Index: v.Index, Term: v.Term, First: v.Mark.First}
+	var errs [5]error
 	s.Archive, errs[0] = v.Archive()
 	s.Erasure, errs[1] = v.Erasure()
 	s.Rows, errs[2] = v.ArchivedSegments()
 	s.Note, errs[3] = v.ArchiveNote(keeperNote)
+	s.Undo, errs[4] = v.ArchiveNote(UndoNote)
 	return s, errors.Join(errs[:]...)
 }
 

@@ -41,6 +41,9 @@ type Report struct {
 	ErasedUntil    int64    // about when the erased events are gone; 0: there are none
 	Faults         []string // the first of them
 	Warnings       []string
+	// After the time to keep was shortened, PreviousKeep still holds until UndoUntil.
+	PreviousKeep time.Duration
+	UndoUntil    int64
 }
 
 // Range is a span of an epoch that can be restored.
@@ -72,7 +75,14 @@ func (a *Archive) report(ctx context.Context, uploaded archive.Point, brief bool
 		return Report{}, err
 	}
 	n, err := decodeNote(state.Note)
+	if err != nil {
+		return Report{}, err
+	}
 	r := Report{Checked: n.Checked}
+	inForce, until, err := state.KeepInForce(a.Now())
+	if until != 0 {
+		r.PreviousKeep, r.UndoUntil = inForce, until
+	}
 	if err != nil || brief {
 		return r, err
 	}
@@ -91,6 +101,9 @@ func (a *Archive) report(ctx context.Context, uploaded archive.Point, brief bool
 	r.Objects, r.Bytes = s.objects, s.bytes
 	r.Faults = s.faults[:min(len(s.faults), maxReportedFaults)]
 	r.ErasedUntil = s.erasedUntil(&n, a.Now())
+	if r.ErasedUntil != 0 {
+		r.ErasedUntil = max(r.ErasedUntil, r.UndoUntil)
+	}
 	for _, e := range s.epochs {
 		for _, span := range e.sound.Spans() {
 			r.Ranges = append(r.Ranges, Range{e.sound.Epoch.String(), span})

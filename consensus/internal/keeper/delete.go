@@ -94,7 +94,7 @@ func (k *Keeper) plan(ctx context.Context) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	state, err := k.State()
+	state, err := k.stateInForce()
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +208,7 @@ func (k *Keeper) confirm(ctx context.Context, p *plan) error {
 	if err := k.save(ctx); err != nil {
 		return err
 	}
-	state, err := k.State()
+	state, err := k.stateInForce()
 	if err != nil {
 		return err
 	}

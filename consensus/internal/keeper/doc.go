@@ -15,6 +15,7 @@
 // The oldest kept base is the newest sound base that is older than the time to keep. An object from before
 // that base is deleted, unless a kept base or a row names it. An epoch that the cluster has taken over
 // follows the same rule. All of it counts as before the cluster's first base once its end is old enough too.
+// A shorter time to keep takes effect after a day (keep.go).
 //
 // # Invariants
 //

@@ -2,6 +2,7 @@ package keeper
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/edri-io/edri/core"
@@ -25,6 +26,7 @@ type State struct {
 	Erasure core.Erasure
 	Rows    []core.ArchivedSegment
 	Note    []byte
+	Undo    []byte // the previous time to keep; see KeepInForce
 }
 
 // epochs returns the epochs whose objects the cluster looks after, and its own epoch last.
@@ -70,6 +72,8 @@ type Keeper struct {
 	pager *objects.Pager   // of the round's check; nil: it continues from the note
 	page  []objects.Object // listed, and not checked yet
 
+	recorded time.Duration // the time to keep that the archive is known to have a record of
+
 	guarded, surveyed, saved time.Duration // when each was last done, by Leader.Elapsed
 	clockOffset              int64         // the cluster's time less Leader.Elapsed; 0: not read yet
 
@@ -101,13 +105,19 @@ func (k *Keeper) Step(ctx context.Context) error {
 			return err
 		}
 	}
-	state, err := k.State()
+	state, err := k.stateInForce()
 	if err != nil {
 		return err
 	}
-	if k.note.roundIsDue(&state, now) {
+	// An archive that is full must still be checked and emptied.
+	return errors.Join(k.recordKeep(ctx, &state), k.tend(ctx, &state, now))
+}
+
+// tend surveys, checks and deletes, as far as each is due.
+func (k *Keeper) tend(ctx context.Context, state *State, now int64) error {
+	if k.note.roundIsDue(state, now) {
 		k.note.Round = round{Began: now, Keep: state.Keep, Open: true}
-		k.note.Reread.grant(k.Budget, &state)
+		k.note.Reread.grant(k.Budget, state)
 		k.latest = nil
 	}
 	if full := k.doubted.Swap(false) || k.latest == nil; full || k.surveyIsDue() {

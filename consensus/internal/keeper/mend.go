@@ -16,7 +16,7 @@ const maxKnownBases = 500
 func (k *Keeper) mend(ctx context.Context, full bool) error {
 	k.latest = nil
 	uploaded, base := k.leader.Uploaded()
-	state, err := k.State()
+	state, err := k.stateInForce()
 	if err != nil {
 		return err
 	}

@@ -128,7 +128,7 @@ func TestAListOfManyPagesIsOneRange(t *testing.T) {
 	for range objects.PageObjects + 1 {
 		c.write()
 	}
-	if r := c.report(); len(r.Ranges) != 1 || r.Ranges[0].To.Index != c.state.Index || r.Objects != uint64(len(w.objects)) {
+	if r := c.report(); len(r.Ranges) != 1 || r.Ranges[0].To.Index != c.state.Index || r.Objects != uint64(len(w.objects)-1) { // without the time to keep
 		t.Errorf("the report on %d objects is %+v", len(w.objects), r)
 	}
 }

@@ -45,8 +45,8 @@ func TestAResumeStopsTheOriginalAndInheritsItsSegments(t *testing.T) {
 	w.live(2, restored)
 	restored.wantKept()
 	original.wantStopped()
-	if left := w.names(original.state.Epoch.String()); len(left) != 4 || len(original.own(archive.Mark)) != 1 {
-		t.Errorf("the old epoch has %q, want a mark and three segments", left)
+	if left := w.names(original.state.Epoch.String()); len(left) != 5 || len(original.own(archive.Mark)) != 1 {
+		t.Errorf("the old epoch has %q, want a mark, the time to keep and three segments", left)
 	}
 }
 

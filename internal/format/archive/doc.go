@@ -9,6 +9,7 @@
 //	EPOCH/segments/INDEX-TERM-ID-POSITION-DIGEST-ERASED-SUM.PIECE  a packed segment of the journal
 //	EPOCH/bases/INDEX-TERM-ID-POSITION-STAMP-ERASURE.PIECE         a backup without the archived segments
 //	EPOCH/marks/INDEX-TERM-ID-NEXT                                 the epoch NEXT has taken over
+//	EPOCH/keep/INDEX-NANOSECONDS                                   the time to keep; only package keeper uses it
 //
 // ID is random, so no name is used twice. A name of another form belongs to somebody else.
 //

@@ -1,0 +1,134 @@
+package keeper
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/archive"
+)
+
+// This file guards against a time to keep that gets shorter by mistake, or by a restore.
+
+const (
+	// undoTime is how long the previous time to keep still holds after a person has shortened it.
+	undoTime = day
+	// keepRecord is the name of an object in EPOCH/keep: the index, and the time to keep in nanoseconds.
+	keepRecord = "%020d-%020d"
+)
+
+// undo is the content of State.Undo.
+type undo struct {
+	Keep  time.Duration `json:"keep"` // the previous time
+	Since int64         `json:"since"`
+}
+
+// KeepInForce returns the time to keep by which objects are deleted. If that is still the previous time,
+// until says when it ends. Otherwise until is 0.
+func (s *State) KeepInForce(now int64) (keep time.Duration, until int64, err error) {
+	if len(s.Undo) == 0 {
+		return s.Keep, 0, nil
+	}
+	var u undo
+	if err := json.Unmarshal(s.Undo, &u); err != nil {
+		return 0, 0, fmt.Errorf("decode the archive's previous time to keep: %w", err)
+	}
+	n, err := decodeNote(s.Note)
+	left := u.Since - n.cutoff(now, undoTime)
+	if left <= 0 || u.Keep <= s.Keep {
+		return s.Keep, 0, err
+	}
+	return u.Keep, now + left, err
+}
+
+// UndoFor returns the value that Undo must have before the time to keep changes to keep.
+func (s *State) UndoFor(keep time.Duration, now int64) ([]byte, error) {
+	inForce, _, err := s.KeepInForce(now)
+	if err != nil || keep >= s.Keep {
+		return s.Undo, err
+	}
+	return json.Marshal(undo{Keep: inForce, Since: now})
+}
+
+// stateInForce returns the State with the Keep by which objects are deleted.
+func (k *Keeper) stateInForce() (State, error) {
+	state, err := k.State()
+	if err == nil {
+		state.Keep, _, err = state.KeepInForce(k.Now())
+	}
+	return state, err
+}
+
+// recordKeep writes the time to keep into the archive. A cluster that is restored to an earlier time has
+// the setting of that time, and could not learn of a longer one otherwise.
+func (k *Keeper) recordKeep(ctx context.Context, state *State) error {
+	if k.recorded == state.Keep {
+		return nil
+	}
+	recorded, old, err := k.recordedKeep(ctx, state.Epoch)
+	if err != nil {
+		return err
+	}
+	if recorded != state.Keep {
+		name := path.Join(keepFolder(state.Epoch), fmt.Sprintf(keepRecord, state.Index, state.Keep))
+		content := strings.NewReader(state.Keep.String()) // for people
+		if err := k.Store.Put(ctx, name, content, content.Size()); err != nil {
+			return err
+		}
+		for _, record := range old {
+			if record < name {
+				_ = k.Store.Delete(ctx, record) // only the last record counts
+			}
+		}
+	}
+	k.recorded = state.Keep
+	return nil
+}
+
+// recordedKeep returns the last recorded time to keep of an epoch, or 0, and the names of all records.
+func (a *Archive) recordedKeep(ctx context.Context, epoch event.Epoch) (last time.Duration, names []string, err error) {
+	list, err := a.listFew(ctx, keepFolder(epoch))
+	for _, object := range list {
+		var index uint64
+		var keep time.Duration
+		if _, err := fmt.Sscanf(path.Base(object.Name), keepRecord, &index, &keep); err == nil {
+			last = keep
+			names = append(names, object.Name)
+		}
+	}
+	return last, names, err
+}
+
+// InheritedKeep returns the time to keep of the cluster that last wrote to one of the epochs, if this cluster
+// was restored and has a shorter time. Otherwise it returns 0.
+func (a *Archive) InheritedKeep(ctx context.Context, earlier []event.Epoch) (time.Duration, error) {
+	state, err := a.State()
+	if err != nil || state.Owner == state.Epoch {
+		return 0, err
+	}
+	var longest time.Duration
+	for _, epoch := range earlier {
+		marks, err := a.marks(ctx, epoch)
+		if err != nil {
+			return 0, err
+		}
+		if slices.ContainsFunc(marks, func(mark archive.File) bool { return mark.Next != state.Epoch }) {
+			continue // another cluster wrote later
+		}
+		keep, _, err := a.recordedKeep(ctx, epoch)
+		if err != nil {
+			return 0, err
+		}
+		if keep > state.Keep {
+			longest = max(longest, keep)
+		}
+	}
+	return longest, nil
+}
+
+func keepFolder(epoch event.Epoch) string { return epoch.String() + "/keep" }
