@@ -131,4 +131,4 @@ func (a *Archive) InheritedKeep(ctx context.Context, earlier []event.Epoch) (tim
 	return longest, nil
 }
 
-func keepFolder(epoch event.Epoch) string { return epoch.String() + "/keep" }
+func keepFolder(epoch event.Epoch) string { return epoch.String() + "/" + archive.KeepFolder }

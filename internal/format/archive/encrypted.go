@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 
 	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
@@ -22,10 +23,14 @@ type encrypted struct {
 	keys *encryption.Keys
 }
 
+// Unwrap lets package objects tell a bucket from a folder.
+func (e encrypted) Unwrap() objects.Store { return e.Store }
+
 // Put implements objects.Store. It holds the encrypted object in memory.
 func (e encrypted) Put(ctx context.Context, object string, content io.ReaderAt, size int64) error {
 	f, _ := parseObject(object)
-	if f.Kind != Mark && f.Key != e.keys.Current() {
+	hasData := f.Kind != Mark && path.Base(path.Dir(object)) != KeepFolder
+	if hasData && f.Key != e.keys.Current() {
 		return fmt.Errorf("put %s: the name lacks the current key id %s", object, e.keys.Current())
 	}
 	if f.Key.IsZero() {

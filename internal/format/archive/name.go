@@ -22,6 +22,9 @@ const (
 	Mark    Kind = "marks"
 )
 
+// KeepFolder holds an epoch's records of the time to keep. They have no Name, and are not encrypted.
+const KeepFolder = "keep"
+
 func (k Kind) hasPieces() bool { return k == Segment || k == Base }
 
 // ID is the random part of a name.
