@@ -68,7 +68,7 @@ func TestAnArchiveIsEncryptedAndItsKeyRotated(t *testing.T) {
 		id := sure(encryption.ReadKeys(m.secrets + key)).Current()
 		m.awaitCatalog(place, func(c *archive.Catalog) bool { return c.Bases[len(c.Bases)-1].Key == id })
 	}
-	list := func() []string { return sure(filepath.Glob(place + "/*/*/[0-9]*")) }
+	list := func() []string { return sure(filepath.Glob(place + "/*/[^k]*/[0-9]*")) } // without the folder keep
 	m.restartWith("")
 	m.awaitCatalog(place, func(c *archive.Catalog) bool { return len(c.Bases) > 0 })
 	m.seal()
@@ -95,6 +95,8 @@ func TestAnArchiveIsEncryptedAndItsKeyRotated(t *testing.T) {
 	}
 	m.restartWith("both")
 	awaitBase("new")
+	m.says(exitOK, "archive set --keep 30d")
+	m.awaitCatalog(place, func(*archive.Catalog) bool { return len(sure(filepath.Glob(place+"/*/keep/*-00002592*"))) > 0 })
 	m.appendArchived(place, "fourth")
 	if status := m.says(exitOK, "archive status"); strings.Contains(status, "problem") {
 		t.Errorf("with all keys, the archive has a problem:\n%s", status)
