@@ -125,6 +125,11 @@ func (o origin) complete(e Effects) (Effects, error) {
 		}
 	}
 	done.Keys = e.Keys
+	for i := range e.Runs {
+		if err := e.Runs[i].CheckPassSignal(); err != nil {
+			return Effects{}, Reject(err)
+		}
+	}
 	if len(e.Runs) > 0 {
 		done.Runs = o.completeRuns(e.Runs)
 	}

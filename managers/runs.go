@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/lossless"
 )
 
@@ -26,6 +27,18 @@ type RunChange struct {
 	// Signal is the name of the signal to send; empty: none.
 	Signal      string
 	SignalInput []byte // JSON
+	// PassSignal starts the next run with the signal if the existing run ends without reading it.
+	// It needs ID, Workflow and Signal, and no Cause.
+	PassSignal bool
+}
+
+// CheckPassSignal refuses PassSignal if the other fields would lose the signal or its work. Workers call it before
+// they set the defaults.
+func (c *RunChange) CheckPassSignal() error {
+	if c.PassSignal && (c.ID == "" || c.Workflow == "" || c.Signal == "" || c.Cause != "") {
+		return event.Errorf(event.CodeInvalid, "run %q: PassSignal needs ID, Workflow and Signal, and no Cause", c.ID)
+	}
+	return nil
 }
 
 // Start starts a run of a workflow with an input, which is encoded as JSON. The id may be empty. For more
@@ -55,7 +68,7 @@ func (o origin) completeRuns(list []RunChange) []RunChange {
 	list = slices.Clone(list)
 	for i := range list {
 		if c := &list[i]; c.Workflow != "" {
-			c.Cause = cmp.Or(c.Cause, o.cause(c.ID, i))
+			c.Cause = cmp.Or(c.Cause, o.cause(c, i))
 			c.ID = cmp.Or(c.ID, "effect/"+o.delivery.counter()+"/"+o.commit+strconv.Itoa(i))
 			c.Correlation = cmp.Or(c.Correlation, o.correlation().String())
 		}
@@ -64,14 +77,14 @@ func (o origin) completeRuns(list []RunChange) []RunChange {
 }
 
 // cause returns the default cause of a start, empty if the cluster takes none yet. An id that the handler has
-// chosen stays right if the starts come in another order.
-func (o origin) cause(chosenID string, index int) string {
+// chosen stays right if the starts come in another order. With PassSignal, two starts with one id can make two runs.
+func (o origin) cause(c *RunChange, index int) string {
 	if o.delivery.EffectKey == "" {
 		return ""
 	}
 	prefix := o.delivery.EffectKey + "/" + o.commit
-	if chosenID != "" {
-		return prefix + "id/" + chosenID
+	if c.ID != "" && !c.PassSignal {
+		return prefix + "id/" + c.ID
 	}
 	return prefix + strconv.Itoa(index)
 }

@@ -318,12 +318,11 @@ func (t *task) complete() error {
 		}
 	}
 	for i := range e.Runs {
+		if err := e.Runs[i].CheckPassSignal(); err != nil {
+			return invalidEffects("effects", err)
+		}
 		if c := &e.Runs[i]; c.Workflow != "" {
-			if c.Cause == "" && t.r.run.Feature >= feature.RunKeys {
-				c.Cause = ids.StartCause(t.ids.hash, c.ID, i)
-			}
-			c.ID = cmp.Or(c.ID, t.ids.run(i))
-			c.Correlation = cmp.Or(c.Correlation, t.r.run.Correlation)
+			t.completeStart(c, i)
 		}
 	}
 	for i, k := range e.Keys {
@@ -332,6 +331,19 @@ func (t *task) complete() error {
 		}
 	}
 	return nil
+}
+
+// completeStart gives a start among the effects its defaults.
+func (t *task) completeStart(c *managers.RunChange, index int) {
+	if c.Cause == "" && t.r.run.Feature >= feature.RunKeys {
+		chosenID := c.ID
+		if c.PassSignal { // two such starts with one id can make two runs
+			chosenID = ""
+		}
+		c.Cause = ids.StartCause(t.ids.hash, chosenID, index)
+	}
+	c.ID = cmp.Or(c.ID, t.ids.run(index))
+	c.Correlation = cmp.Or(c.Correlation, t.r.run.Correlation)
 }
 
 // report gives the result to the run, unless the attempt has one already.

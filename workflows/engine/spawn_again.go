@@ -28,7 +28,10 @@ func (w *work) keepSpawns(r *run, spawns []byte) {
 
 // spawn starts a run that is no child of r.
 func (w *work) spawn(r *run, seq uint64, o startOp) (*run, error) {
-	if w.tx.Feature() >= feature.SpawnsPassSignals {
+	if o.kept != nil && w.tx.Feature() >= feature.SpawnsPassSignals {
+		if err := w.keepInherited(r, &o); err != nil {
+			return nil, err
+		}
 		if err := w.startAfterFailure(&o); err != nil {
 			return nil, err
 		}

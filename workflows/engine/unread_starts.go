@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -35,6 +36,30 @@ func (o *startOp) keptFor(r *run) []byte {
 		return nil
 	}
 	return o.kept
+}
+
+// keepInherited writes the correlation and the priority of a spawn into its kept message. The sender may
+// no longer exist when the start is executed again.
+func (w *work) keepInherited(sender *run, o *startOp) error {
+	const correlationField, priorityField = 11, 13
+	d, err := w.details(sender.number)
+	if err != nil {
+		return err
+	}
+	kept := wire.AppendBytes(nil, correlationField, o.correlation)
+	kept = wire.AppendUint(kept, priorityField, cmp.Or(uint64(o.priority), d.priority))
+	f := wire.Walk(o.kept)
+	for f.Next() {
+		switch {
+		case f.Number == correlationField, f.Number == priorityField: // no field may appear twice
+		case f.Varint:
+			kept = wire.AppendUint(kept, f.Number, f.Value)
+		default:
+			kept = wire.AppendMessage(kept, f.Number, f.Bytes)
+		}
+	}
+	o.kept = kept
+	return f.Err()
 }
 
 // keepStart notes a signal that has entered the inbox. start is nil for a plain signal.

@@ -86,12 +86,12 @@ func encodeRunChange(c *managers.RunChange) ([]byte, error) {
 	}
 	start := workflows.Start{
 		ID: c.ID, Type: c.Workflow, Input: c.Input, Attributes: c.Attributes, Priority: c.Priority, Correlation: c.Correlation, Signal: signal,
-		Cause: c.Cause,
+		Cause: c.Cause, PassSignal: c.PassSignal,
 	}
 	if signal != nil {
 		start.Conflict = workflows.ConflictUse
 	}
-	m, err := StartMessage(start)
+	m, err := startMessage(start)
 	if err != nil {
 		return nil, err
 	}

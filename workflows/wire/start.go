@@ -18,7 +18,7 @@ func StartMessage(s workflows.Start) (*edriv1.StartRun, error) {
 	return startMessage(s)
 }
 
-// startMessage allows PassSignal with a cause. A worker gives each spawn a cause that no other start has.
+// startMessage allows PassSignal with a cause. A worker gives each spawn and effect a cause that no other start has.
 func startMessage(s workflows.Start) (*edriv1.StartRun, error) {
 	m := &edriv1.StartRun{
 		Id: s.ID, Type: s.Type, Version: s.Version, Input: string(s.Input), Delay: int64(s.Delay), Timeout: int64(s.Timeout),

@@ -253,6 +253,7 @@ const (
 	// PlainNumbers lets a number in an event's data also end the waits for its plain form: 4711.0 matches 4711.
 	PlainNumbers = 6
 	// SpawnsPassSignals lets a spawn with pass_signal pass on the unread signals of a failed run, as a client's start does.
+	// The next run also inherits the spawn's priority and correlation.
 	SpawnsPassSignals = 6
 	// WhereConverts makes a new where of a subscription or an export convert strings to numbers and times, and
 	// use the stamp of an event without a time.
