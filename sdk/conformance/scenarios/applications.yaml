@@ -18,14 +18,6 @@
   modes: [plain]
   history: [step.failed measure, timer.fired, step.completed measure, completed]
 
-- name: large-input-above-the-limit
-  workflow: large-input
-  input: 67108863
-  result: edri.too_large
-  modes: [plain]
-  slow: true
-  history: [completed]
-
 - name: batch-full
   workflow: batch
   signals: [a, b, c, d]

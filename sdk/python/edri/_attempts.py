@@ -112,9 +112,8 @@ class Attempt:
         """Adds a JSON value of up to 256 KiB, such as a model's token, to the run's output. See Client.output.
 
         The item is sent in the background. The items of a later attempt replace the items of this attempt.
+        If an item cannot be encoded or stored, the attempt fails even if the step catches the error.
         """
-        with refusing():
-            encoded = to_json(item).encode()
         if not self._origin or not self._sender:
             raise RuntimeError("the worker's host is too old for output: upgrade the nodes and hosts")
         self._sender.check_process()
@@ -122,7 +121,7 @@ class Attempt:
             if self._has_returned:
                 raise RuntimeError(f"step {self._name} has ended, and takes no more output")
             output = self._output = self._output or OutputWriter(self._sender, self.run, self._name, self._origin)
-        output.add(encoded)
+        output.add(item)
 
     def heartbeat(self, details: Any = None) -> None:
         """Says that the step is alive. The next attempt gets the details, of up to 64 KiB; None keeps the last."""
@@ -191,9 +190,9 @@ class Attempt:
     def _encode_effects(self) -> bytes:
         return "".join(f',"{kind}":[{",".join(items)}]' for kind, items in self._effects.items()).encode()
 
-    def _return_after_output(self, value: bytes, done: Append | Failure) -> None:
+    def _return_after_output(self, value: bytes, done: Append | Exception) -> None:
         """The event that ends the output is the last effect, so the other effects keep their ids."""
-        if isinstance(done, Failure):
+        if isinstance(done, Exception):
             return self._fail(done)
         self._effects.setdefault("append", []).extend(map(to_json, worker_effects([done])["append"]))
         self._return(value + self._encode_effects())

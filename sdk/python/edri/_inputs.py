@@ -18,7 +18,7 @@ LARGE_INPUTS = "edri.inputs"
 """The version mark of a run whose steps may have inputs above 1 MiB. An earlier run may have caught edri.too_large."""
 SMALL_INPUT_CHARACTERS = 64 << 10
 
-_MAX_SENT_BYTES = 1 << 20
+_MAX_SENT_BYTES = (1 << 20) - 4096  # the host refuses a larger value
 _MAX_KEPT_BYTES = 64 << 20
 
 

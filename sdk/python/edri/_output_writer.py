@@ -1,4 +1,4 @@
-"""Appends the output of steps to their runs' streams. docs/output.md describes the events."""
+"""Appends the output of steps to their runs' streams. docs/host-protocol.md describes the events."""
 
 from __future__ import annotations
 
@@ -13,7 +13,9 @@ from typing import Any, cast
 
 from ._async_client import AsyncClient
 from ._errors import Failure
+from ._json import to_json
 from ._link import start_thread
+from ._mismatch import refusing
 from ._ops import Append, encode_op
 from ._servers import Server
 from ._text import Written
@@ -101,11 +103,22 @@ class OutputWriter:
         self._pending: deque[bytes] = deque()
         self._pending_bytes = 0
         self._sending = self._closed = False
-        self._failure: Failure | None = None
-        self._on_flushed: Callable[[Append | Failure], None] | None = None
+        self._failure: Exception | None = None
+        self._on_flushed: Callable[[Append | Exception], None] | None = None
 
-    def add(self, item: bytes) -> None:
-        """Queues the JSON of an item. If too much output waits, it blocks a thread, and raises on an event loop."""
+    def add(self, item: Any) -> None:
+        """Queues an item. If too much output waits, it blocks a thread, and raises on an event loop."""
+        try:
+            with refusing():
+                encoded = to_json(item).encode()
+            self._queue(encoded)
+        except Exception as error:
+            # The attempt fails even if a library catches the error, because the output would have a gap.
+            if not self._closed:
+                self._failure = error
+            raise
+
+    def _queue(self, item: bytes) -> None:
         if len(item) > _MAX_EVENT_BYTES:
             raise Failure("edri.too_large", f"an output item of {len(item)} bytes exceeds 256 KiB: split it", final=True)
         with self._changed:
@@ -121,7 +134,7 @@ class OutputWriter:
             self._pending.append(item)
             self._pending_bytes += len(item) + 1
 
-    def flush(self, on_flushed: Callable[[Append | Failure], None]) -> None:
+    def flush(self, on_flushed: Callable[[Append | Exception], None]) -> None:
         """Sends the remaining items. Then it passes on the event to commit with the result, or why items are missing."""
         with self._changed:
             self._closed = True

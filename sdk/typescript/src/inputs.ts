@@ -7,7 +7,8 @@ import type { Message } from "./wire.js";
 
 const inputsMark = "edri.inputs";
 const maxSentBytes = 64 << 10;
-const maxRecordedBytes = 1 << 20;
+/** The host refuses a larger value. */
+const maxRecordedBytes = (1 << 20) - 4096;
 const maxInputBytes = 64 << 20;
 const maxBytesPerCharacter = 6;
 

@@ -34,25 +34,13 @@ export class OutputWriter {
 
   add(item: unknown): void {
     if (this.#error) throw this.#error;
-    const json = toJSON(item);
-    const bytes = Buffer.byteLength(json);
-    if (bytes > maxEventBytes) {
-      throw new Failure("edri.too_large", `an output item has ${bytes} bytes, and the limit is 256 KiB`, { final: true });
+    try {
+      this.#queue(toJSON(item));
+    } catch (error) {
+      // The attempt fails even if a library catches the error, because the output would have a gap.
+      this.#error = error as Error;
+      throw error;
     }
-    let last = this.#pending.at(-1);
-    if (!last || last.bytes + bytes > maxEventBytes) {
-      if (this.#pending.length >= maxPendingEvents) {
-        // The attempt fails even if a library catches this error, because the output would have a gap.
-        this.#error = new Error("the step writes output faster than the cluster stores it: write less, or wait between items");
-        throw this.#error;
-      }
-      if (last) this.#endPause?.();
-      last = { items: [], bytes: 0 };
-      this.#pending.push(last);
-    }
-    last.items.push(json);
-    last.bytes += bytes + 1;
-    this.#sending ??= this.#send();
   }
 
   /** Waits until all items are stored. Returns the effect that marks them as the step's final output. */
@@ -69,6 +57,25 @@ export class OutputWriter {
     this.#pending = [];
     this.#closing = true;
     this.#endPause?.();
+  }
+
+  #queue(json: string): void {
+    const bytes = Buffer.byteLength(json);
+    if (bytes > maxEventBytes) {
+      throw new Failure("edri.too_large", `an output item has ${bytes} bytes, and the limit is 256 KiB`, { final: true });
+    }
+    let last = this.#pending.at(-1);
+    if (!last || last.bytes + bytes > maxEventBytes) {
+      if (this.#pending.length >= maxPendingEvents) {
+        throw new Error("the step writes output faster than the cluster stores it: write less, or wait between items");
+      }
+      if (last) this.#endPause?.();
+      last = { items: [], bytes: 0 };
+      this.#pending.push(last);
+    }
+    last.items.push(json);
+    last.bytes += bytes + 1;
+    this.#sending ??= this.#send();
   }
 
   async #send(): Promise<void> {

@@ -3,8 +3,9 @@ import { deepEqual, rejects } from "node:assert/strict";
 import { after, test } from "node:test";
 import { eventType, Failure, handler, type Middleware, type OutputPart, step, workflow } from "edri";
 import { testCluster } from "edri/testing";
-import { InputStore } from "../src/inputs.js";
+import { CopyInputs, InputStore } from "../src/inputs.js";
 import { callInside } from "../src/middleware.js";
+import { OutputWriter } from "../src/output-writer.js";
 import { take } from "./harness.js";
 import { count } from "./schemas.js";
 
@@ -78,6 +79,20 @@ test("large inputs reach their steps as they are, and are freed", async () => {
   deepEqual(new Set(isKept.map((ask) => ask())), new Set([false]));
 });
 
+/** Returns the digest that a copy sends for an input with this many bytes. */
+function digestSent(bytes: number, isMarked: boolean): { bytes: number } | undefined {
+  const copy = { host: { features: new Set(["digests"]), inputs: new InputStore() }, program: {}, adopts: () => isMarked };
+  const command = { op: "step", name: "measure", value: "x".repeat(bytes - 2) };
+  return JSON.parse(new CopyInputs(copy as never).shrink(1, command, JSON.stringify(command))).digest;
+}
+
+test("a run without the mark keeps the host's limit, and no input above 64 MiB is kept", async () => {
+  deepEqual(digestSent(1_044_480, false)?.bytes, 1_044_480);
+  deepEqual(digestSent(1_044_481, false), undefined);
+  deepEqual(digestSent(1_044_481, true)?.bytes, 1_044_481);
+  deepEqual(digestSent(67_108_865, true), { bytes: 67_108_865 });
+});
+
 test("a wrong signal costs no other signal of its batch", async () => {
   const run = await client.start(checked);
   for (const n of ["1", "2", "x", "3"]) await client.signal(run, "n", { n });
@@ -139,4 +154,12 @@ test("a signal aborts a read of output", async () => {
   await cluster.advance();
   stop.abort();
   await refused;
+});
+
+test("output with a gap fails the attempt, even if the step catches the error", async () => {
+  for (const item of ["x".repeat(300_000), NaN]) {
+    const writer = new OutputWriter(client, { run: "gap", origin: {} });
+    await rejects(Promise.resolve().then(() => writer.add(item)), { message: /256 KiB|NaN/ });
+    await rejects(writer.finish(), { message: /256 KiB|NaN/ });
+  }
 });

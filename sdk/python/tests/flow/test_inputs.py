@@ -3,10 +3,12 @@
 import json
 import unittest
 from pathlib import Path
+from unittest.mock import Mock
 
 import edri
 from edri import testing
 from edri._input_digest import input_digest, size_at_host
+from edri._inputs import input_field
 from playing import Player
 
 MIB = 1 << 20
@@ -65,6 +67,16 @@ class Inputs(unittest.TestCase):
         self.assertIn("exceeds 1 MiB", self.play(3 * MIB, features=())[0]["value"])
         self.assertIn("value", self.play(100_000, features=())[0])
         self.assertIn("upgrade", self.play(3 * MIB, features=(), **marked)[0]["message"])
+
+    def test_the_mark_is_needed_from_the_first_byte_that_the_host_refuses(self):
+        largest = 1_044_480 - len('{"text":""}')
+        self.assertEqual([c["op"] for c in self.play(largest)], ["step"])
+        self.assertEqual([c["op"] for c in self.play(largest + 1)], ["version", "step"])
+        self.assertNotIn("digest", list(self.play(largest + 1, replay=True)[0]))
+
+    def test_an_input_above_the_limit_is_not_kept(self):
+        copy = Mock(features={"digests"})
+        self.assertEqual(input_field(copy, "measure", "1" * (64 * MIB + 1), False), ('"digest":{"bytes":67108865}', None))
 
     def test_an_input_is_freed_when_neither_the_copy_nor_the_host_needs_it(self):
         for end in lambda: self.player.news(1, 7), lambda: self.player.close():

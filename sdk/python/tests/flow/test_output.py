@@ -5,6 +5,7 @@ import logging
 import threading
 import unittest
 from collections import defaultdict
+from contextlib import suppress
 from unittest.mock import patch
 
 import edri
@@ -31,7 +32,8 @@ def answer():
 @app.step(retry=edri.RetryPolicy(attempts=1))
 async def say(item):
     attempt = attempts[edri.attempt().run] = edri.attempt()
-    attempt.output(item)
+    with suppress(Exception):  # as a library does around its callbacks
+        attempt.output(item)
 
 
 @app.step()
@@ -112,6 +114,8 @@ class Output(unittest.TestCase):
     def test_a_step_fails_if_its_output_is_not_stored(self):
         with self.assertRaisesRegex(edri.RunFailed, "256 KiB"):
             self.cluster.result(self.client.start(chat, ["x" * 300_000]))
+        with patch("edri._output_writer._MAX_PENDING_BYTES", -1), self.assertRaisesRegex(edri.RunFailed, "more slowly"):
+            self.cluster.result(self.client.start(chat, ["too fast"]))
         with patch.object(OutputSender, "append", side_effect=edri.Error("denied", "no permission")):
             run = self.client.start(chat, ["lost"])
             self.assertRaisesRegex(edri.RunFailed, "output of step say.*no permission", self.cluster.result, run)
