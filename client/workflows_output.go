@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"slices"
-	"strings"
 	"sync"
 
 	"github.com/edri-io/edri/event"
@@ -77,28 +75,7 @@ func (o *outputRead) open(ctx context.Context, number uint64, after string) erro
 		}
 		return run, err
 	})
-	if err != nil {
-		return err
-	}
-	return o.checkPermission(ctx)
-}
-
-// checkPermission is needed because a read leaves out forbidden events without an error.
-func (o *outputRead) checkPermission(ctx context.Context) error {
-	identity, err := o.client.Identity(ctx)
-	if err != nil || identity.Everything {
-		return err
-	}
-	covers := func(pattern string) bool {
-		prefix, isPrefix := strings.CutSuffix(pattern, "*")
-		return pattern == o.rest.Stream || isPrefix && strings.HasPrefix(o.rest.Stream, prefix)
-	}
-	for _, g := range identity.Grants {
-		if slices.Contains(g.May, "read") && slices.ContainsFunc(g.Names["streams"], covers) {
-			return nil
-		}
-	}
-	return event.Errorf(event.CodeDenied, "%s may not read the stream %s", identity.Principal, o.rest.Stream)
+	return err
 }
 
 func (o *outputRead) read(ctx context.Context, waits bool) error {

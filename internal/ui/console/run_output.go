@@ -45,11 +45,10 @@ func (c *callOutput) Text() string {
 // loadOutput returns nil if the run has no output that the user may read.
 func loadOutput(v *visit, run client.RunID) *runOutput {
 	o := &runOutput{Stream: workflows.OutputStream(run.ID)}
-	if !v.May(core.Read, core.Streams, o.Stream) {
-		return nil
-	}
-	if _, err := v.client.Stream(v.ctx, o.Stream, client.ReadOptions{Consistency: client.Linearizable}); event.CodeOf(err) == event.CodeNotFound {
-		return nil
+	if v.May(core.Read, core.Streams, o.Stream) { // other readers of the workflow get the output, but not the stream's head
+		if _, err := v.client.Stream(v.ctx, o.Stream, client.ReadOptions{Consistency: client.Linearizable}); event.CodeOf(err) == event.CodeNotFound {
+			return nil
+		}
 	}
 	read := 0
 	for part, err := range v.client.StoredOutput(v.ctx, run, "") {

@@ -40,7 +40,7 @@ func readOutput(ctx context.Context, c *client.Client, run client.RunID) (map[st
 	return items, nil
 }
 
-func TestOutputNeedsItsOwnPermissionAndItsOwnPurge(t *testing.T) {
+func TestOutputNeedsReadOnItsWorkflowAndItsOwnPurge(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	h, ctx := open(t), t.Context()
@@ -55,13 +55,12 @@ func TestOutputNeedsItsOwnPermissionAndItsOwnPurge(t *testing.T) {
 		}
 	}
 	run := client.RunID{ID: "c"}
-	grant := client.Grant{May: []string{"read"}, Names: map[string][]string{"workflows": {"chat"}, "streams": {"output/c2*"}}}
-	h.must(h.client.SetRole(ctx, client.Role{Name: "narrow", Grants: []client.Grant{grant}}))
-	narrow := h.as("narrow").client
-	_, err := readOutput(ctx, narrow, client.RunID{ID: "c2"})
-	h.must(err)
-	if _, err := readOutput(ctx, narrow, run); event.CodeOf(err) != event.CodeDenied {
-		t.Errorf("without the stream: got %v, want denied", err)
+	for verb, want := range map[string]event.Code{"read": "", "control": event.CodeDenied} {
+		grant := client.Grant{May: []string{verb}, Names: map[string][]string{"workflows": {"chat"}}}
+		h.must(h.client.SetRole(ctx, client.Role{Name: verb, Grants: []client.Grant{grant}}))
+		if items, err := readOutput(ctx, h.as(verb).client, run); event.CodeOf(err) != want || err == nil && len(items) == 0 {
+			t.Errorf("%s on the workflow: got %s, %v, want the code %q", verb, items, err, want)
+		}
 	}
 
 	want := []client.Unreached{{Kind: "output", Name: "output/c", Count: 1}}

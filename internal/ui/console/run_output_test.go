@@ -39,11 +39,12 @@ func TestARunShowsTheOutputOfItsNewestAttempt(t *testing.T) {
 		t.Errorf("want only the second attempt's output in:\n%s", body)
 	}
 
-	runs := client.Grant{May: []string{"read"}, Names: map[string][]string{"workflows": {"*"}, "streams": {"run/*"}}}
-	h.must(h.client.SetRole(t.Context(), client.Role{Name: "runs", Grants: []client.Grant{runs}}))
-	page := h.as("runs").get("run?id=c")
-	h.expect(page, http.StatusOK, "answer")
-	if strings.Contains(page.Body, "wording") {
-		t.Error("a role without the stream sees the output")
+	for verb, sees := range map[string]bool{"read": true, "control": false} {
+		grant := client.Grant{May: []string{verb}, Names: map[string][]string{"workflows": {"chat"}}}
+		h.must(h.client.SetRole(t.Context(), client.Role{Name: verb, Grants: []client.Grant{grant}}))
+		page := h.as(verb).get("run?id=c")
+		if got := strings.Contains(page.Body, "wording"); got != sees || page.Status != http.StatusOK {
+			t.Errorf("%s on the workflow: status %d, shows the output: %v, want %v", verb, page.Status, got, sees)
+		}
 	}
 }

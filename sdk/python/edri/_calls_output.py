@@ -52,7 +52,6 @@ class _Reader:
         self._transport = transport
         self._collector = Collector(after)
         self._cursor = ""
-        self._found_events = False
         self._run: Message = {}
         self._asked_at = 0.0
         self._checked_run = 0  # the highest unknown number of a run that has caused a question
@@ -72,8 +71,6 @@ class _Reader:
                 pass
             finally:
                 await parts.aclose()
-            if not follows and not self._found_events:
-                await _check_permission(self._transport, "output/" + first["id"])
             if missing := self._collector.skips_to:
                 raise Error("compacted", f"the output of run {first['id']} has no part {missing}: read it again without after")
         for part in self._collector.withdraw_undone(_history(self._run)):
@@ -93,7 +90,6 @@ class _Reader:
                             self._silence = _SILENCE_AFTER_RESULT_SECONDS if part.done else _SILENCE_SECONDS
                             yield part
                 self._cursor = batch.cursor
-                self._found_events = self._found_events or bool(batch.events)
                 # The step of a terminated run may go on writing, and leave no silence.
                 if follows and time.monotonic() - self._asked_at > _MAX_SILENCE_SECONDS and await self._has_ended():
                     return
@@ -129,21 +125,6 @@ class _Reader:
     async def _get(self, request: Message, tries: Tries | None) -> None:
         self._run = await self._transport.call("Workflows/Get", {**request, "consistency": "CONSISTENCY_LINEARIZABLE"}, tries)
         self._asked_at = time.monotonic()
-
-
-async def _check_permission(transport: Transport, stream: str) -> None:
-    """A read leaves out the streams that the caller may not read. That must not look like a run without output."""
-    try:
-        identity = await transport.call("Inspect/WhoAmI", {})
-    except Error:
-        return
-    if identity.get("everything"):
-        return
-    for grant in identity.get("grants", []):
-        patterns = [p for names in grant.get("names", []) if names.get("object") == "streams" for p in names.get("names", [])]
-        if "read" in grant.get("may", []) and any(stream.startswith(p[:-1]) if p.endswith("*") else stream == p for p in patterns):
-            return
-    raise Error("denied", f"{identity.get('principal')} may not read the stream {stream}")
 
 
 def _history(run: Message) -> list[tuple[int, int]]:

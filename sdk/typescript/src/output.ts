@@ -70,7 +70,6 @@ export class OutputReader<T> {
     this.#firstRun = Number(this.#run.first ?? this.#run.number);
     this.#firstRevision = this.#history()[0]?.[0];
     yield* this.#readStream(false, this.options.signal);
-    if (this.#nextEvent === undefined) await this.#checkPermission();
     if (this.#catchingUp) throw new EdriError("compacted", `the output no longer has ${after}: read it again without after`);
     while (this.#run.status === "RUNNING" || this.#run.next) {
       if (!this.#run.next) yield* this.#tail();
@@ -79,17 +78,6 @@ export class OutputReader<T> {
     yield* this.#readStream(false, this.options.signal);
     yield* this.#withdrawUndone(this.#history());
     if (this.#run.status === "COMPLETED") yield* this.#withdraw((call) => !call.done);
-  }
-
-  /** A stream that the caller may not read looks like an empty stream. */
-  async #checkPermission(): Promise<void> {
-    const stream = `output/${this.#run.id}`;
-    const caller = await this.transport.call("Inspect/WhoAmI", {}, { signal: this.options.signal }).catch(() => undefined);
-    if (!caller || caller.everything) return;
-    const matches = (pattern: string) => (pattern.endsWith("*") ? stream.startsWith(pattern.slice(0, -1)) : pattern === stream);
-    const namesStream = ({ object, names }: Message) => object === "streams" && names?.some(matches);
-    if (caller.grants?.some(({ may, names }: Message) => may?.includes("read") && names?.some(namesStream))) return;
-    throw new EdriError("denied", `reading a run's output needs the permission read on the stream ${stream}`);
   }
 
   /** Follows the stream until the run ends. */

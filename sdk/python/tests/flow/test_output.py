@@ -121,21 +121,6 @@ class Output(unittest.TestCase):
             self.assertRaisesRegex(edri.RunFailed, "output of step say.*no permission", self.cluster.result, run)
         self.assertEqual(list(self.client.output(run)), [])
 
-    def test_a_missing_permission_does_not_look_like_empty_output(self):
-        run = self.client.start(chat, [None])
-        self.client.terminate(run)
-        call, streams = self.client._transport.call, ["orders/*"]
-
-        async def as_restricted(procedure, *args):
-            answer = await call(procedure, *args)
-            grant = {"may": ["read"], "names": [{"object": "streams", "names": streams}]}
-            return {"grants": [grant]} if procedure == "Inspect/WhoAmI" else answer
-
-        with patch.object(self.client._transport, "call", as_restricted):
-            self.assertRaisesRegex(edri.Error, "may not read", list, self.client.output(run))
-            streams.append("output/*")
-            self.assertEqual(list(self.client.output(run)), [])
-
 
 def written(attempt, index, items=None, run="1", call="1/1", history=((1, 5),)):
     data = {"origin": {"run": run, "call": call, "history": history}, "try": attempt, "index": index, "items": items}
