@@ -121,7 +121,7 @@ func showToNarrowRole(h *harness) {
 		}
 	}
 	team.expect(team.get("runs?since=1d"), http.StatusOK, "13 all")
-	team.expect(team.get("run?id=blocked-1"), http.StatusOK, "The run is paused")
+	team.expect(team.get("run?id=blocked-1"), http.StatusOK, "Step charge has no attempt")
 	team.expect(team.get("history?id=blocked-1"), http.StatusOK, "started")
 	team.expect(team.do("runs.retry", "run", fmt.Sprint("blocked-1/", team.run("blocked-1").Number)), http.StatusOK)
 	team.expect(team.do("subscription.pause", "name", "mail"), http.StatusForbidden)
