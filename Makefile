@@ -120,6 +120,11 @@ senders: ## Install the libraries of GitHub, Stripe and Standard Webhooks, with 
 	mkdir -p $(BIN)/.senders && cp .ci/senders/package*.json $(BIN)/.senders
 	cd $(BIN)/.senders && npm ci --ignore-scripts --no-audit --no-fund
 
+.PHONY: openid
+openid: ## Install an OpenID provider, with which make test-all checks single sign-on (needs npm)
+	mkdir -p $(BIN)/.openid && cp .ci/openid/package*.json $(BIN)/.openid
+	cd $(BIN)/.openid && npm ci --ignore-scripts --no-audit --no-fund
+
 .PHONY: runtimes
 runtimes: ## Install Bun, Deno, Jest and esbuild, with which make test-all runs the TypeScript SDK (needs npm)
 	mkdir -p $(BIN)/.runtimes && cp .ci/runtimes/package*.json $(BIN)/.runtimes

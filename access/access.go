@@ -35,6 +35,9 @@ func (a *Access) StateMachine() core.StateMachine {
 		core.Op(ops.AddToken, "add_token", decodeToken, nil, addToken).Since(feature.Access),
 		core.Op(ops.DeleteToken, "delete_token", decodeToken, nil, deleteToken).Since(feature.Access),
 		core.Op(ops.RevokeKey, "revoke_key", decodeRevoke, nil, revoke).Since(feature.Access),
+		core.Op(ops.RecordLogin, "record_login", parsePerson, nil, recordLogin).Since(feature.People).Spares(),
+		core.Op(ops.LockPerson, "lock_person", parsePerson, nil, lockPerson).Since(feature.People).Spares(),
+		core.Op(ops.RecordAudit, "record_audit", decodeAudit, nil, recordAudit).Since(feature.FullAudit).Spares(),
 	}}
 }
 
@@ -62,6 +65,7 @@ type known struct {
 	edition  uint64
 	roles    map[string]matcher // the ready-made ones too
 	bindings map[string][]string
+	people   map[string]Person
 	tokens   tokens
 	revoked  map[Key]bool
 	meters   map[string]*Meter // of the roles that have a limit
@@ -123,6 +127,13 @@ func (a *Access) opened(v *core.View) error {
 		}
 		(*part)[t.Hash] = t
 	}
+	people, err := People(v)
+	if err != nil {
+		return err
+	}
+	for _, p := range people {
+		next.people[p.Principal] = p
+	}
 	revoked, err := RevokedKeys(v)
 	if err != nil {
 		return err
@@ -137,7 +148,7 @@ func (a *Access) opened(v *core.View) error {
 
 // newKnown returns the memory of a new cluster, without its bindings.
 func newKnown() *known {
-	k := &known{roles: map[string]matcher{}, revoked: map[Key]bool{}}
+	k := &known{roles: map[string]matcher{}, people: map[string]Person{}, revoked: map[Key]bool{}}
 	for name, grants := range readyMade {
 		k.roles[name] = compile(grants)
 	}
@@ -153,6 +164,15 @@ func (k *known) combine() {
 		if principal != Anonymous {
 			k.rights[principal] = k.rightsOf(slices.Concat(anonymous, roles))
 			k.rights[principal].meters = k.metersOf(roles) // those of anonymous are for strangers
+		}
+	}
+	for principal, p := range k.people {
+		switch roles := k.rolesOf(p); {
+		case p.Locked:
+			k.rights[principal] = &Rights{}
+		case len(roles) > 0:
+			k.rights[principal] = k.rightsOf(slices.Concat(anonymous, roles))
+			k.rights[principal].meters = k.metersOf(roles)
 		}
 	}
 }

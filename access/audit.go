@@ -21,7 +21,12 @@ const (
 	typeTokenDeleted = "edri.token.deleted"
 	typeKeyRevoked   = "edri.key.revoked"
 	typeKeyRestored  = "edri.key.restored"
+	typeLocked       = "edri.role.locked"
+	typeUnlocked     = "edri.role.unlocked"
 )
+
+// TypeLogin is the type of a login's audit event.
+const TypeLogin = "edri.token.login"
 
 func auditRole(tx *core.Tx, o roleOp) error {
 	var data jsonwrite.Object

@@ -21,6 +21,7 @@
 //	'n' kind                 uvarint number of rows of that kind
 //	'r' name                 role; the ready-made ones have none
 //	'b' principal            its roles; without a row firstBindings hold
+//	'p' principal            a user of single sign-on: name, groups and lock
 //	't' SHA-256 of a token   name, and when it was made and ends
 //	'x' SHA-256 of a key     revoked key
 //

@@ -55,8 +55,8 @@ func proposeBind(ctx context.Context, p Proposer, o bindOp) error {
 	switch kind, name, _ := strings.Cut(o.principal, "/"); {
 	case o.principal == Local:
 		return event.Errorf(event.CodeInvalid, "%s is always an administrator", Local)
-	case o.principal != Anonymous && (kind == o.principal || name == "" && !o.unbind || !slices.Contains([]string{"token", "client", "cert", "oidc"}, kind)):
-		return event.Errorf(event.CodeInvalid, "principal %q is none of token/NAME, client/NAME, cert/NAME, oidc/NAME and %s", o.principal, Anonymous)
+	case o.principal != Anonymous && (kind == o.principal || name == "" && !o.unbind || !slices.Contains([]string{"token", "client", "cert", "oidc", "group"}, kind)):
+		return event.Errorf(event.CodeInvalid, "principal %q is none of token/NAME, client/NAME, cert/NAME, oidc/NAME, group/NAME and %s", o.principal, Anonymous)
 	}
 	return p.Propose(ctx, ops.BindRole, o.encode())
 }

@@ -21,6 +21,7 @@ const (
 	kindBinding kind = 'b'
 	kindToken   kind = 't'
 	kindRevoked kind = 'x'
+	kindPerson  kind = 'p'
 )
 
 // limits says how many rows of a kind there may be.
@@ -32,6 +33,7 @@ var limits = map[kind]struct {
 	kindBinding: {"principals with roles", MaxBindings},
 	kindToken:   {"tokens", MaxTokens},
 	kindRevoked: {"revoked keys", MaxRevoked},
+	kindPerson:  {"people who are locked out", MaxPeople}, // others make room, see putPerson
 }
 
 var errRow = fmt.Errorf("%w: row of the rights", store.ErrCorrupt)

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/access"
@@ -13,22 +14,27 @@ import (
 )
 
 func init() {
-	changeAccess(edriv1connect.AccessSetRoleProcedure, func(ctx context.Context, s *service, m *edriv1.Role) error {
+	changeAccess(edriv1connect.AccessSetRoleProcedure, "edri.role.set", func(ctx context.Context, s *service, m *edriv1.Role) error {
 		return access.SetRole(ctx, s.cfg.Node, roleOf(m))
 	})
-	changeAccess(edriv1connect.AccessDeleteRoleProcedure, func(ctx context.Context, s *service, m *edriv1.DeleteRoleRequest) error {
+	changeAccess(edriv1connect.AccessDeleteRoleProcedure, "edri.role.deleted", func(ctx context.Context, s *service, m *edriv1.DeleteRoleRequest) error {
 		return access.DeleteRole(ctx, s.cfg.Node, m.Name)
 	})
-	changeAccess(edriv1connect.AccessBindRoleProcedure, func(ctx context.Context, s *service, m *edriv1.BindRoleRequest) error {
+	changeAccess(edriv1connect.AccessBindRoleProcedure, "edri.role.bound", func(ctx context.Context, s *service, m *edriv1.BindRoleRequest) error {
 		if err := s.checkRole(ctx, m.Role); err != nil {
 			return err
 		}
+		if strings.HasPrefix(m.Principal, access.GroupPrefix) {
+			if err := s.checkPeople(ctx); err != nil {
+				return err
+			}
+		}
 		return access.Bind(ctx, s.cfg.Node, m.Principal, m.Role)
 	})
-	changeAccess(edriv1connect.AccessUnbindRoleProcedure, func(ctx context.Context, s *service, m *edriv1.BindRoleRequest) error {
+	changeAccess(edriv1connect.AccessUnbindRoleProcedure, "edri.role.unbound", func(ctx context.Context, s *service, m *edriv1.BindRoleRequest) error {
 		return access.Unbind(ctx, s.cfg.Node, m.Principal, m.Role)
 	})
-	changeAccess(edriv1connect.AccessAddTokenProcedure, func(ctx context.Context, s *service, m *edriv1.AccessToken) error {
+	changeAccess(edriv1connect.AccessAddTokenProcedure, "edri.token.created", func(ctx context.Context, s *service, m *edriv1.AccessToken) error {
 		return withHash(m.Hash, func(hash access.Key) error {
 			t := access.Token{Hash: hash, Name: m.Name}
 			if m.Ends != 0 {
@@ -37,20 +43,20 @@ func init() {
 			return access.AddToken(ctx, s.cfg.Node, t)
 		})
 	})
-	changeAccess(edriv1connect.AccessDeleteTokenProcedure, func(ctx context.Context, s *service, m *edriv1.DeleteTokenRequest) error {
+	changeAccess(edriv1connect.AccessDeleteTokenProcedure, "edri.token.deleted", func(ctx context.Context, s *service, m *edriv1.DeleteTokenRequest) error {
 		return withHash(m.Hash, func(hash access.Key) error { return access.DeleteToken(ctx, s.cfg.Node, hash) })
 	})
-	changeAccess(edriv1connect.AccessRevokeKeyProcedure, func(ctx context.Context, s *service, m *edriv1.RevokedKey) error {
+	changeAccess(edriv1connect.AccessRevokeKeyProcedure, "edri.key.revoked", func(ctx context.Context, s *service, m *edriv1.RevokedKey) error {
 		return withHash(m.Key, func(key access.Key) error { return access.Revoke(ctx, s.cfg.Node, key, m.Name) })
 	})
-	changeAccess(edriv1connect.AccessRestoreKeyProcedure, func(ctx context.Context, s *service, m *edriv1.RevokedKey) error {
+	changeAccess(edriv1connect.AccessRestoreKeyProcedure, "edri.key.restored", func(ctx context.Context, s *service, m *edriv1.RevokedKey) error {
 		return withHash(m.Key, func(key access.Key) error { return access.Restore(ctx, s.cfg.Node, key) })
 	})
-	unary(edriv1connect.AccessListProcedure, decoded((*service).listAccess), part(core.Read, core.PartAccess))
+	unary(edriv1connect.AccessListProcedure, decoded((*service).listAccess), part(core.Read, core.PartAccess).unaudited(onlyReads))
 }
 
 // changeAccess adds the row of a procedure that changes roles, tokens or revoked keys.
-func changeAccess[Req any](name string, change func(context.Context, *service, *Req) error) {
+func changeAccess[Req any](name, auditType string, change func(context.Context, *service, *Req) error) {
 	unary(name, decoded(func(s *service, ctx context.Context, request *Req) (*edriv1.AccessChanged, error) {
 		ctx, cancel := s.untilStop(ctx)
 		defer cancel()
@@ -58,7 +64,7 @@ func changeAccess[Req any](name string, change func(context.Context, *service, *
 			return nil, err
 		}
 		return &edriv1.AccessChanged{}, nil
-	}), part(core.Control, core.PartAccess))
+	}), part(core.Control, core.PartAccess).audited(auditType))
 }
 
 // checkRole returns not_found if there is no such role, also if it was made at another node just now.
@@ -106,6 +112,13 @@ func (s *service) listAccess(ctx context.Context, request *edriv1.ListAccessRequ
 	}
 	for _, b := range bindings {
 		response.Bindings = append(response.Bindings, &edriv1.RoleBinding{Principal: b.Principal, Roles: b.Roles})
+	}
+	people, err := access.People(v)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range people {
+		response.People = append(response.People, personMessage(p))
 	}
 	tokens, err := access.Tokens(v)
 	if err != nil {

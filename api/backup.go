@@ -13,13 +13,14 @@ import (
 	"github.com/edri-io/edri/consensus/backup"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
 )
 
 // backupPiece is how many bytes of a backup go into one message.
 const backupPiece = 256 << 10
 
 func init() {
-	serverStream(edriv1connect.AdminBackupProcedure, (*service).backup, part(core.Read, core.PartBackup))
+	serverStream(edriv1connect.AdminBackupProcedure, (*service).backup, part(core.Read, core.PartBackup).audited(typeBackupStarted))
 }
 
 func (s *service) backup(ctx context.Context, r *connect.Request[wire.Frame[edriv1.BackupRequest]], stream *connect.ServerStream[edriv1.BackupResponse]) error {
@@ -33,6 +34,8 @@ func (s *service) backup(ctx context.Context, r *connect.Request[wire.Frame[edri
 	}
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
+	var details jsonwrite.Object
+	s.audit(ctx, typeBackupStarted, details.String("server", s.cfg.Node.ServerID())) // before any data leaves
 	w := &pieces{send: func(data []byte) error { return stream.Send(&edriv1.BackupResponse{Data: data}) }}
 	err = s.cfg.BackupKeys.Encrypt(w, func(content io.Writer) error { return s.cfg.Node.Backup(ctx, request, content) })
 	if err != nil {

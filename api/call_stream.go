@@ -37,7 +37,7 @@ type callStream struct {
 }
 
 func init() {
-	twoWayStream(edriv1connect.RequestsCallStreamProcedure, (*service).callStream, byCommit, anyCommitSize)
+	twoWayStream(edriv1connect.RequestsCallStreamProcedure, (*service).callStream, byCommit.unaudited(dailyWork), anyCommitSize)
 }
 
 func (s *service) callStream(ctx context.Context, stream *connect.BidiStream[callFrame, callResultFrame]) error {

@@ -211,6 +211,8 @@ func (c caller) mayCall() *event.Error {
 		return event.Errorf(event.CodeUnavailable, "this node has lost contact with the leader and cannot check rights; try another node")
 	case g == nil || !nothing(g), c.principal != Anonymous && c.path == edriv1connect.InspectWhoAmIProcedure:
 		return nil
+	case c.person().GetLocked():
+		return event.Errorf(event.CodeDenied, "%s is locked out; an administrator ends the lock with '%s'", c.principal, shell.Edri("people unlock", c.principal))
 	case c.principal == Anonymous:
 		return event.Errorf(event.CodeUnauthenticated, "this cluster serves only callers with a token, or a certificate of an authority that this node trusts; "+
 			"'edri certs client' and 'edri tokens create' make them")

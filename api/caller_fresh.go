@@ -57,10 +57,15 @@ func admit(rights Rights, r *http.Request) (caller, *event.Error) {
 func judge(rights Rights, r *http.Request) (caller, *event.Error) {
 	c, err := identify(rights, r)
 	c.path = r.URL.Path
-	if err == nil && !isHealth(r) {
-		err = c.mayCall()
+	if err != nil || isHealth(r) {
+		return c, err
 	}
-	return c, err
+	if people, ok := rights.(singleSignOn); ok {
+		if err := people.RecordLogin(r.Context(), c.token); err != nil {
+			return c, err
+		}
+	}
+	return c, c.mayCall()
 }
 
 // servedWhileBehind reports whether a node that is behind serves a request

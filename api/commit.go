@@ -13,7 +13,7 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.EventsCommitProcedure, (*service).commit, byCommit)
+	unary(edriv1connect.EventsCommitProcedure, (*service).commit, byCommit.unaudited(perOperation))
 }
 
 // commit executes one commit and answers with its result, or with the error

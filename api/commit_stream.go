@@ -39,7 +39,7 @@ type commitStream struct {
 }
 
 func init() {
-	twoWayStream(edriv1connect.EventsCommitStreamProcedure, (*service).commitStream, byCommit, anyCommitSize)
+	twoWayStream(edriv1connect.EventsCommitStreamProcedure, (*service).commitStream, byCommit.unaudited(perOperation), anyCommitSize)
 }
 
 func (s *service) commitStream(ctx context.Context, stream *connect.BidiStream[commitsFrame, resultsFrame]) error {

@@ -14,7 +14,7 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.DelayedListProcedure, decoded((*service).listLater), filtered)
+	unary(edriv1connect.DelayedListProcedure, decoded((*service).listLater), filtered.unaudited(onlyReads))
 }
 
 func (s *service) listLater(ctx context.Context, request *edriv1.ListLaterRequest) (*edriv1.ListLaterResponse, error) {

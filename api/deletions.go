@@ -19,8 +19,8 @@ const maxLossesListed = 1000
 func init() {
 	previews := part(core.Control, core.PartRetention)
 	previews.changes = false
-	unary(edriv1connect.DeletionsPreviewProcedure, (*service).previewDeletion, previews)
-	unary(edriv1connect.DeletionsLinkBacklogProcedure, (*service).linkBacklog, on(core.Read, core.Links, (*edriv1.LinkBacklogRequest).GetName))
+	unary(edriv1connect.DeletionsPreviewProcedure, (*service).previewDeletion, previews.unaudited(onlyReads))
+	unary(edriv1connect.DeletionsLinkBacklogProcedure, (*service).linkBacklog, on(core.Read, core.Links, (*edriv1.LinkBacklogRequest).GetName).unaudited(onlyReads))
 }
 
 func (s *service) previewDeletion(ctx context.Context, f *wire.Frame[edriv1.PreviewDeletionRequest]) (*edriv1.DeletionPreview, error) {

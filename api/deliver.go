@@ -43,7 +43,7 @@ type deliverStream struct {
 
 func init() {
 	twoWayStreamAtLeader(edriv1connect.SubscriptionsDeliverProcedure, (*service).deliver,
-		on(core.Consume, core.Subscriptions, (*edriv1.DeliverRequest).GetSubscription), anyCommitSize)
+		on(core.Consume, core.Subscriptions, (*edriv1.DeliverRequest).GetSubscription).unaudited(dailyWork), anyCommitSize)
 }
 
 func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[deliverFrame, deliveredFrame]) (err error) {

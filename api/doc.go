@@ -18,6 +18,7 @@
 //	Types          event types and their schemas
 //	Links          links to other clusters, and the calls of their connectors
 //	Access         roles, tokens and revoked keys
+//	People         locks for users of single sign-on
 //	Cluster        status, members, retention and erasure
 //	Deletions      the readers that a deletion would take events from
 //	Failover       tells clients that a node is lost

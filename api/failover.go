@@ -16,7 +16,7 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.FailoverAwaitLossProcedure, decoded((*service).awaitLoss), need{why: "every client must find the nodes that work"})
+	unary(edriv1connect.FailoverAwaitLossProcedure, decoded((*service).awaitLoss), need{why: "every client must find the nodes that work"}.unaudited(onlyReads))
 }
 
 const (

@@ -23,9 +23,9 @@ const (
 
 func init() {
 	unaryAtLeader(edriv1connect.SubscriptionsFetchProcedure, decoded((*service).fetch),
-		on(core.Consume, core.Subscriptions, (*edriv1.FetchRequest).GetSubscription))
+		on(core.Consume, core.Subscriptions, (*edriv1.FetchRequest).GetSubscription).unaudited(dailyWork))
 	unaryAtLeader(edriv1connect.SubscriptionsExtendProcedure, decoded((*service).extend),
-		on(core.Consume, core.Subscriptions, (*edriv1.ExtendRequest).GetSubscription))
+		on(core.Consume, core.Subscriptions, (*edriv1.ExtendRequest).GetSubscription).unaudited(dailyWork))
 }
 
 // fetch answers with the next deliveries. This node leads.

@@ -18,8 +18,8 @@ const (
 )
 
 func init() {
-	unary(edriv1connect.EventsGetProcedure, decoded((*service).get), filtered)
-	unary(edriv1connect.EventsListStreamsProcedure, (*service).listStreams, filtered)
+	unary(edriv1connect.EventsGetProcedure, decoded((*service).get), filtered.unaudited(onlyReads))
+	unary(edriv1connect.EventsListStreamsProcedure, (*service).listStreams, filtered.unaudited(onlyReads))
 }
 
 func (s *service) get(ctx context.Context, request *edriv1.GetRequest) (*recordedFrame, error) {

@@ -26,8 +26,8 @@ const (
 )
 
 func init() {
-	unary(edriv1connect.KeysGetManyProcedure, (*service).getManyKeys, inHandler) // for each key
-	twoWayStream(edriv1connect.KeysGetStreamProcedure, (*service).getKeyStream, inHandler, anyCommitSize)
+	unary(edriv1connect.KeysGetManyProcedure, (*service).getManyKeys, inHandler.unaudited(onlyReads)) // for each key
+	twoWayStream(edriv1connect.KeysGetStreamProcedure, (*service).getKeyStream, inHandler.unaudited(onlyReads), anyCommitSize)
 }
 
 func (s *service) getManyKeys(ctx context.Context, f *getManyFrame) (*foundFrame, error) {

@@ -14,9 +14,9 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.InspectWhoAmIProcedure, decoded((*service).whoAmI), need{why: "callers learn only their own rights"})
-	unaryAtLeader(edriv1connect.InspectRatesProcedure, decoded((*service).rates), part(core.Read, core.PartStatus))
-	unary(edriv1connect.InspectCountRunsProcedure, decoded((*service).countRuns), filtered)
+	unary(edriv1connect.InspectWhoAmIProcedure, decoded((*service).whoAmI), need{why: "callers learn only their own rights"}.unaudited(onlyReads))
+	unaryAtLeader(edriv1connect.InspectRatesProcedure, decoded((*service).rates), part(core.Read, core.PartStatus).unaudited(onlyReads))
+	unary(edriv1connect.InspectCountRunsProcedure, decoded((*service).countRuns), filtered.unaudited(onlyReads))
 }
 
 func (s *service) whoAmI(ctx context.Context, _ *edriv1.WhoAmIRequest) (*edriv1.Identity, error) {
@@ -31,6 +31,7 @@ func (s *service) whoAmI(ctx context.Context, _ *edriv1.WhoAmIRequest) (*edriv1.
 		}
 	}
 	grants, _ := c.rights.GrantsOf(c.principal)
+	identity.Person = c.person()
 	identity.Everything = grants.Everything()
 	if rights, ok := grants.(*access.Rights); ok {
 		for _, role := range rights.Roles() {

@@ -39,35 +39,35 @@ const (
 )
 
 func init() {
-	onLinks(edriv1connect.LinksCreateProcedure, changesInHandler, Links.Create)
-	onLinks(edriv1connect.LinksUpdateProcedure, changesInHandler, Links.Update)
-	onLinks(edriv1connect.LinksGetProcedure, on(core.Read, core.Links, (*edriv1.LinkRequest).GetName),
+	onLinks(edriv1connect.LinksCreateProcedure, changesInHandler.audited("edri.control.created"), Links.Create)
+	onLinks(edriv1connect.LinksUpdateProcedure, changesInHandler.audited("edri.control.changed"), Links.Update)
+	onLinks(edriv1connect.LinksGetProcedure, on(core.Read, core.Links, (*edriv1.LinkRequest).GetName).unaudited(onlyReads),
 		func(l Links, ctx context.Context, _ consensus.Caller, r *edriv1.LinkRequest) (*edriv1.Link, error) {
 			return l.Get(ctx, r.Name)
 		})
-	onLinks(edriv1connect.LinksListProcedure, filtered,
+	onLinks(edriv1connect.LinksListProcedure, filtered.unaudited(onlyReads),
 		func(l Links, ctx context.Context, c consensus.Caller, _ *edriv1.ListLinksRequest) (*edriv1.ListLinksResponse, error) {
 			return l.List(ctx, c)
 		})
-	onLinks(edriv1connect.LinksPauseProcedure, on(core.Control, core.Links, (*edriv1.PauseLinkRequest).GetName),
+	onLinks(edriv1connect.LinksPauseProcedure, on(core.Control, core.Links, (*edriv1.PauseLinkRequest).GetName).audited("edri.control.paused"),
 		func(l Links, ctx context.Context, _ consensus.Caller, r *edriv1.PauseLinkRequest) (*edriv1.Link, error) {
 			return l.Pause(ctx, r.Name, r.Note)
 		})
-	onLinks(edriv1connect.LinksResumeProcedure, on(core.Control, core.Links, (*edriv1.LinkRequest).GetName),
+	onLinks(edriv1connect.LinksResumeProcedure, on(core.Control, core.Links, (*edriv1.LinkRequest).GetName).audited("edri.control.resumed"),
 		func(l Links, ctx context.Context, _ consensus.Caller, r *edriv1.LinkRequest) (*edriv1.Link, error) {
 			return l.Resume(ctx, r.Name)
 		})
-	onLinks(edriv1connect.LinksSkipProcedure, on(core.Control, core.Links, (*edriv1.SkipLinkEventRequest).GetName),
+	onLinks(edriv1connect.LinksSkipProcedure, on(core.Control, core.Links, (*edriv1.SkipLinkEventRequest).GetName).audited("edri.control.skipped"),
 		func(l Links, ctx context.Context, _ consensus.Caller, r *edriv1.SkipLinkEventRequest) (*edriv1.Link, error) {
 			return l.Skip(ctx, r.Name, r.Position)
 		})
-	onLinks(edriv1connect.LinksDeleteProcedure, changesInHandler,
+	onLinks(edriv1connect.LinksDeleteProcedure, changesInHandler.audited("edri.control.deleted"),
 		func(l Links, ctx context.Context, c consensus.Caller, r *edriv1.LinkRequest) (*edriv1.DeleteLinkResponse, error) {
 			return &edriv1.DeleteLinkResponse{}, l.Delete(ctx, c, r.Name)
 		})
-	unaryAtLeader(edriv1connect.LinksGreetProcedure, (*service).greetLink, changesInHandler)
-	serverStream(edriv1connect.LinksPullProcedure, (*service).pullLink, on(core.Connect, core.Links, (*edriv1.LinkPull).GetName))
-	twoWayStreamAtLeader(edriv1connect.LinksPushProcedure, (*service).pushLink, on(core.Connect, core.Links, (*edriv1.LinkPush).GetName))
+	unaryAtLeader(edriv1connect.LinksGreetProcedure, (*service).greetLink, changesInHandler.audited("edri.control.accepted"))
+	serverStream(edriv1connect.LinksPullProcedure, (*service).pullLink, on(core.Connect, core.Links, (*edriv1.LinkPull).GetName).unaudited(dailyWork))
+	twoWayStreamAtLeader(edriv1connect.LinksPushProcedure, (*service).pushLink, on(core.Connect, core.Links, (*edriv1.LinkPush).GetName).unaudited(dailyWork))
 }
 
 // onLinks adds a procedure that the leader's connector answers.

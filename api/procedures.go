@@ -153,6 +153,7 @@ func (s *service) mountProcedures(mux *http.ServeMux) {
 		edriv1connect.RepairsName:       s.cfg.Workflows == nil,
 		edriv1connect.LinksName:         s.cfg.Links == nil,
 		edriv1connect.AccessName:        s.cfg.Access == nil,
+		edriv1connect.PeopleName:        s.cfg.Access == nil,
 		edriv1connect.TunnelsName:       s.cfg.Tunnels == nil,
 	}
 	for _, p := range procedures {

@@ -63,3 +63,21 @@ func TestTheOverviewNamesEveryService(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryProcedureSaysWhetherItIsAudited(t *testing.T) {
+	t.Parallel()
+	manual, err := os.ReadFile("../docs/security-reference.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range procedures {
+		switch a := p.need.audit; {
+		case (a.eventType == "") == (a.exemption == ""):
+			t.Errorf("%s: its row must call either audited or unaudited", p.name)
+		case a.exemption == onlyReads && p.need.changes:
+			t.Errorf("%s changes state, but its row says that it only reads", p.name)
+		case a.eventType != "" && !strings.Contains(string(manual), "`"+strings.TrimPrefix(a.eventType, "edri.control.")+"`"):
+			t.Errorf("%s: docs/security-reference.md does not list %s", p.name, a.eventType)
+		}
+	}
+}

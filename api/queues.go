@@ -13,11 +13,11 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.QueuesSetProcedure, changeQueue[edriv1.SetQueue](ops.SetQueue), byCommit)
-	unary(edriv1connect.QueuesPauseProcedure, changeQueue[edriv1.PauseQueue](ops.PauseQueue), byCommit)
-	unary(edriv1connect.QueuesDeleteProcedure, changeQueue[edriv1.DeleteQueue](ops.DeleteQueue), byCommit)
-	unary(edriv1connect.QueuesGetProcedure, decoded((*service).getQueue), on(core.Read, core.Queues, (*edriv1.GetQueueRequest).GetName))
-	unary(edriv1connect.QueuesListProcedure, (*service).listQueues, filtered)
+	unary(edriv1connect.QueuesSetProcedure, changeQueue[edriv1.SetQueue](ops.SetQueue), byCommit.audited("edri.control.set"))
+	unary(edriv1connect.QueuesPauseProcedure, changeQueue[edriv1.PauseQueue](ops.PauseQueue), byCommit.audited("edri.control.paused"))
+	unary(edriv1connect.QueuesDeleteProcedure, changeQueue[edriv1.DeleteQueue](ops.DeleteQueue), byCommit.audited("edri.control.deleted"))
+	unary(edriv1connect.QueuesGetProcedure, decoded((*service).getQueue), on(core.Read, core.Queues, (*edriv1.GetQueueRequest).GetName).unaudited(onlyReads))
+	unary(edriv1connect.QueuesListProcedure, (*service).listQueues, filtered.unaudited(onlyReads))
 }
 
 // changeQueue returns the handler of an operation on a queue.

@@ -18,8 +18,8 @@ import (
 )
 
 func init() {
-	serverStream(edriv1connect.EventsReadProcedure, (*service).read, filtered)
-	serverStream(edriv1connect.EventsTailProcedure, (*service).tail, filtered)
+	serverStream(edriv1connect.EventsReadProcedure, (*service).read, filtered.unaudited(onlyReads))
+	serverStream(edriv1connect.EventsTailProcedure, (*service).tail, filtered.unaudited(onlyReads))
 }
 
 func (s *service) read(ctx context.Context, r *connect.Request[readFrame], stream *connect.ServerStream[responseFrame]) error {

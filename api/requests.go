@@ -21,9 +21,9 @@ type (
 )
 
 func init() {
-	unary(edriv1connect.RequestsSendProcedure, (*service).sendRequest, byCommit)
-	unary(edriv1connect.RequestsCallProcedure, (*service).call, byCommit)
-	unary(edriv1connect.RequestsAttachProcedure, decoded((*service).attach), inHandler)
+	unary(edriv1connect.RequestsSendProcedure, (*service).sendRequest, byCommit.unaudited(dailyWork))
+	unary(edriv1connect.RequestsCallProcedure, (*service).call, byCommit.unaudited(dailyWork))
+	unary(edriv1connect.RequestsAttachProcedure, decoded((*service).attach), inHandler.unaudited(onlyReads))
 }
 
 func (s *service) sendRequest(ctx context.Context, f *sendFrame) (*edriv1.RequestSent, error) {

@@ -17,6 +17,8 @@ type need struct {
 	// changes is true if the procedure changes state. If the caller loses a right during the call,
 	// or the leader's answer is lost, the caller must not be told that the change had no effect.
 	changes bool
+	// audit has no default, so that the author of each row decides.
+	audit auditing
 }
 
 // Procedures whose rights are checked later.

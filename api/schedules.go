@@ -22,25 +22,25 @@ const (
 )
 
 func init() {
-	unary(edriv1connect.SchedulesCreateProcedure, namedOp(ops.CreateSchedule, (*edriv1.CreateSchedule).GetName, (*service).changeSchedule), byCommit)
-	unary(edriv1connect.SchedulesUpdateProcedure, namedOp(ops.UpdateSchedule, (*edriv1.UpdateSchedule).GetName, (*service).changeSchedule), byCommit)
-	unary(edriv1connect.SchedulesDeleteProcedure, opWithoutResult[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse](ops.DeleteSchedule), byCommit)
-	unary(edriv1connect.SchedulesPauseProcedure, namedOp(ops.PauseSchedule, (*edriv1.PauseSchedule).GetName, (*service).changeSchedule), byCommit)
-	unary(edriv1connect.SchedulesTriggerProcedure, oneOp[edriv1.TriggerSchedule](ops.TriggerSchedule, (*edriv1.OpResult).GetScheduleFired), byCommit)
-	unary(edriv1connect.SchedulesBackfillProcedure, oneOp[edriv1.BackfillSchedule](ops.BackfillSchedule, (*edriv1.OpResult).GetBackfillBegun), byCommit)
-	unary(edriv1connect.SchedulesStopBackfillProcedure, namedOp(ops.StopBackfill, (*edriv1.StopBackfill).GetName, (*service).changeSchedule), byCommit)
+	unary(edriv1connect.SchedulesCreateProcedure, namedOp(ops.CreateSchedule, (*edriv1.CreateSchedule).GetName, (*service).changeSchedule), byCommit.audited("edri.control.created"))
+	unary(edriv1connect.SchedulesUpdateProcedure, namedOp(ops.UpdateSchedule, (*edriv1.UpdateSchedule).GetName, (*service).changeSchedule), byCommit.audited("edri.control.changed"))
+	unary(edriv1connect.SchedulesDeleteProcedure, opWithoutResult[edriv1.DeleteSchedule, edriv1.DeleteScheduleResponse](ops.DeleteSchedule), byCommit.audited("edri.control.deleted"))
+	unary(edriv1connect.SchedulesPauseProcedure, namedOp(ops.PauseSchedule, (*edriv1.PauseSchedule).GetName, (*service).changeSchedule), byCommit.audited("edri.control.paused"))
+	unary(edriv1connect.SchedulesTriggerProcedure, oneOp[edriv1.TriggerSchedule](ops.TriggerSchedule, (*edriv1.OpResult).GetScheduleFired), byCommit.audited("edri.control.triggered"))
+	unary(edriv1connect.SchedulesBackfillProcedure, oneOp[edriv1.BackfillSchedule](ops.BackfillSchedule, (*edriv1.OpResult).GetBackfillBegun), byCommit.audited("edri.control.backfilled"))
+	unary(edriv1connect.SchedulesStopBackfillProcedure, namedOp(ops.StopBackfill, (*edriv1.StopBackfill).GetName, (*service).changeSchedule), byCommit.audited("edri.control.stopped"))
 	unary(edriv1connect.SchedulesGetProcedure, decoded((*service).getSchedule),
-		on(core.Read, core.Schedules, (*edriv1.GetScheduleRequest).GetName))
-	unary(edriv1connect.SchedulesListProcedure, decoded((*service).listSchedules), filtered)
+		on(core.Read, core.Schedules, (*edriv1.GetScheduleRequest).GetName).unaudited(onlyReads))
+	unary(edriv1connect.SchedulesListProcedure, decoded((*service).listSchedules), filtered.unaudited(onlyReads))
 	unary(edriv1connect.SchedulesPreviewProcedure, decoded((*service).previewSchedule),
 		need{rights: func(request proto.Message) []core.Right {
 			if name := request.(*edriv1.PreviewScheduleRequest).Name; name != "" {
 				return []core.Right{{Verb: core.Read, Object: core.Schedules, Name: name}}
 			}
 			return nil // a preview of a spec reads no state
-		}})
-	unary(edriv1connect.SchedulesAppendLaterProcedure, oneOp[edriv1.AppendLater](ops.AppendLater, (*edriv1.OpResult).GetAppendsLater), byCommit)
-	unary(edriv1connect.SchedulesCancelLaterProcedure, opWithoutResult[edriv1.CancelLater, edriv1.CancelLaterResponse](ops.CancelLater), byCommit)
+		}}.unaudited(onlyReads))
+	unary(edriv1connect.SchedulesAppendLaterProcedure, oneOp[edriv1.AppendLater](ops.AppendLater, (*edriv1.OpResult).GetAppendsLater), byCommit.unaudited(dailyWork))
+	unary(edriv1connect.SchedulesCancelLaterProcedure, opWithoutResult[edriv1.CancelLater, edriv1.CancelLaterResponse](ops.CancelLater), byCommit.unaudited(dailyWork))
 }
 
 // changeSchedule executes an operation and returns how the schedule is then.

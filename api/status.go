@@ -15,7 +15,7 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.ClusterStatusProcedure, decoded((*service).status), filtered)
+	unary(edriv1connect.ClusterStatusProcedure, decoded((*service).status), filtered.unaudited(onlyReads))
 }
 
 func (s *service) status(ctx context.Context, _ *edriv1.StatusRequest) (*edriv1.StatusResponse, error) {

@@ -30,7 +30,7 @@ const (
 )
 
 func init() {
-	unary(edriv1connect.InspectStoryProcedure, decoded((*service).story), filtered)
+	unary(edriv1connect.InspectStoryProcedure, decoded((*service).story), filtered.unaudited(onlyReads))
 }
 
 // teller tells one story to one caller.

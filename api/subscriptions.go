@@ -13,11 +13,11 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.SubscriptionsCreateProcedure, (*service).createSubscription, byCommit)
-	unary(edriv1connect.SubscriptionsUpdateProcedure, namedOp(ops.UpdateSubscription, (*edriv1.UpdateSubscription).GetName, (*service).changeSubscription), byCommit)
-	unary(edriv1connect.SubscriptionsDeleteProcedure, opWithoutResult[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse](ops.DeleteSubscription), byCommit)
-	unary(edriv1connect.SubscriptionsPauseProcedure, namedOp(ops.PauseSubscription, (*edriv1.PauseSubscription).GetName, (*service).changeSubscription), byCommit)
-	unary(edriv1connect.SubscriptionsSeekProcedure, (*service).seekSubscription, byCommit)
+	unary(edriv1connect.SubscriptionsCreateProcedure, (*service).createSubscription, byCommit.audited("edri.control.created"))
+	unary(edriv1connect.SubscriptionsUpdateProcedure, namedOp(ops.UpdateSubscription, (*edriv1.UpdateSubscription).GetName, (*service).changeSubscription), byCommit.audited("edri.control.changed"))
+	unary(edriv1connect.SubscriptionsDeleteProcedure, opWithoutResult[edriv1.DeleteSubscription, edriv1.DeleteSubscriptionResponse](ops.DeleteSubscription), byCommit.audited("edri.control.deleted"))
+	unary(edriv1connect.SubscriptionsPauseProcedure, namedOp(ops.PauseSubscription, (*edriv1.PauseSubscription).GetName, (*service).changeSubscription), byCommit.audited("edri.control.paused"))
+	unary(edriv1connect.SubscriptionsSeekProcedure, (*service).seekSubscription, byCommit.audited("edri.control.moved"))
 }
 
 func (s *service) createSubscription(ctx context.Context, f *wire.Frame[edriv1.CreateSubscription]) (*edriv1.Subscription, error) {

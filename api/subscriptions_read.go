@@ -15,8 +15,8 @@ import (
 )
 
 func init() {
-	unaryAtLeader(edriv1connect.SubscriptionsGetProcedure, (*service).getSubscription, inHandler) // read or define
-	unaryAtLeader(edriv1connect.SubscriptionsListProcedure, (*service).listSubscriptions, filtered)
+	unaryAtLeader(edriv1connect.SubscriptionsGetProcedure, (*service).getSubscription, inHandler.unaudited(onlyReads)) // read or define
+	unaryAtLeader(edriv1connect.SubscriptionsListProcedure, (*service).listSubscriptions, filtered.unaudited(onlyReads))
 }
 
 func (s *service) subscription(ctx context.Context, name string) (*edriv1.Subscription, error) {

@@ -14,7 +14,7 @@ import (
 
 func init() {
 	unaryAtLeader(edriv1connect.SubscriptionsWaitProcedure, decoded((*service).waitSubscription),
-		on(core.Read, core.Subscriptions, (*edriv1.WaitSubscriptionRequest).GetName))
+		on(core.Read, core.Subscriptions, (*edriv1.WaitSubscriptionRequest).GetName).unaudited(onlyReads))
 }
 
 // waitSubscription answers once a subscription has handled all events up to a position, or

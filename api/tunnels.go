@@ -24,11 +24,11 @@ const (
 )
 
 func init() {
-	unary(edriv1connect.TunnelsOpenProcedure, (*service).openTunnel, byCommit)
-	unary(edriv1connect.TunnelsAttachProcedure, decoded((*service).attachTunnel), byCommit)
-	unary(edriv1connect.TunnelsCloseProcedure, decoded((*service).closeTunnel), byCommit)
-	unary(edriv1connect.TunnelsGetProcedure, decoded((*service).getTunnel), inHandler) // read on its stream
-	unary(edriv1connect.TunnelsListProcedure, decoded((*service).listTunnels), filtered)
+	unary(edriv1connect.TunnelsOpenProcedure, (*service).openTunnel, byCommit.unaudited(dailyWork))
+	unary(edriv1connect.TunnelsAttachProcedure, decoded((*service).attachTunnel), byCommit.unaudited(dailyWork))
+	unary(edriv1connect.TunnelsCloseProcedure, decoded((*service).closeTunnel), byCommit.audited("edri.control.closed"))
+	unary(edriv1connect.TunnelsGetProcedure, decoded((*service).getTunnel), inHandler.unaudited(onlyReads)) // read on its stream
+	unary(edriv1connect.TunnelsListProcedure, decoded((*service).listTunnels), filtered.unaudited(onlyReads))
 }
 
 func hashTunnelKey(key string) ([]byte, error) {

@@ -22,7 +22,7 @@ type (
 )
 
 func init() {
-	twoWayStream(edriv1connect.TunnelsConnectProcedure, (*service).connectTunnels, inHandler) // for each end that joins
+	twoWayStream(edriv1connect.TunnelsConnectProcedure, (*service).connectTunnels, inHandler.unaudited(dailyWork)) // for each end that joins
 }
 
 func (s *service) connectTunnels(ctx context.Context, stream *packetsStream) error {

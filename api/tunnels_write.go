@@ -16,7 +16,7 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.TunnelsWriteProcedure, (*service).writeTunnel, changesInHandler) // append on its stream
+	unary(edriv1connect.TunnelsWriteProcedure, (*service).writeTunnel, changesInHandler.unaudited(dailyWork)) // append on its stream
 }
 
 func (s *service) writeTunnel(ctx context.Context, f *wire.Frame[edriv1.WriteTunnelRequest]) (*edriv1.WriteTunnelResponse, error) {

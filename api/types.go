@@ -15,9 +15,9 @@ import (
 const maxPlans = 10
 
 func init() {
-	unary(edriv1connect.TypesApplyProcedure, decoded((*service).applyTypes), changesInHandler) // for each difference
-	unary(edriv1connect.TypesListProcedure, decoded((*service).listTypes), filtered)
-	unary(edriv1connect.TypesGetProcedure, decoded((*service).getType), on(core.Read, core.EventTypes, (*edriv1.GetTypeRequest).GetName))
+	unary(edriv1connect.TypesApplyProcedure, decoded((*service).applyTypes), changesInHandler.unaudited(inOwnStream)) // for each difference
+	unary(edriv1connect.TypesListProcedure, decoded((*service).listTypes), filtered.unaudited(onlyReads))
+	unary(edriv1connect.TypesGetProcedure, decoded((*service).getType), on(core.Read, core.EventTypes, (*edriv1.GetTypeRequest).GetName).unaudited(onlyReads))
 }
 
 func (s *service) applyTypes(ctx context.Context, request *edriv1.ApplyTypesRequest) (*edriv1.ApplyTypesResponse, error) {

@@ -23,7 +23,7 @@ func init() {
 				return r.Bucket + "/" + r.Key
 			}
 			return r.Bucket + "/" + r.Prefix + "*"
-		}))
+		}).unaudited(onlyReads))
 }
 
 // watchKeys follows the stream of a bucket. A view ends with a whole commit. So the

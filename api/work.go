@@ -40,7 +40,7 @@ type workStream struct {
 }
 
 func init() {
-	twoWayStreamAtLeader(edriv1connect.WorkflowsWorkProcedure, (*service).work, need{rights: rightsToWork}, anyCommitSize)
+	twoWayStreamAtLeader(edriv1connect.WorkflowsWorkProcedure, (*service).work, need{rights: rightsToWork}.unaudited(dailyWork), anyCommitSize)
 }
 
 // rightsToWork returns the right to work for each workflow that the first message names.

@@ -7,15 +7,16 @@ import (
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows/engine"
 )
 
 func init() {
-	unary(edriv1connect.WorkflowsSetVersionProcedure, (*service).setVersion, byCommit)
-	unaryAtLeader(edriv1connect.WorkflowsListVersionsProcedure, (*service).listVersions, filtered)
+	unary(edriv1connect.WorkflowsSetVersionProcedure, (*service).setVersion, byCommit.audited("edri.control.set"))
+	unaryAtLeader(edriv1connect.WorkflowsListVersionsProcedure, (*service).listVersions, filtered.unaudited(onlyReads))
 	unaryAtLeader(edriv1connect.WorkflowsMoveRunsProcedure, decoded((*service).moveRuns),
-		on(core.Control, core.Workflows, (*edriv1.MoveRunsRequest).GetWorkflow))
+		on(core.Control, core.Workflows, (*edriv1.MoveRunsRequest).GetWorkflow).audited(typeRunsMoved))
 }
 
 func (s *service) listVersions(ctx context.Context, f *wire.Frame[edriv1.ListVersionsRequest]) (*edriv1.ListVersionsResponse, error) {
@@ -94,6 +95,10 @@ func (s *service) moveRuns(ctx context.Context, m *edriv1.MoveRunsRequest) (*edr
 	ctx, cancel := s.untilStop(ctx)
 	defer cancel()
 	moved, err := s.cfg.Workflows.MoveRuns(ctx, m.Workflow, m.From, m.To)
+	if moved > 0 {
+		var details jsonwrite.Object
+		s.audit(ctx, typeRunsMoved, details.String("workflow", m.Workflow))
+	}
 	if err != nil {
 		return nil, s.stopError(err)
 	}

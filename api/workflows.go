@@ -20,17 +20,17 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.WorkflowsDefineProcedure, (*service).defineWorkflow, byCommit)
-	unary(edriv1connect.WorkflowsListDefinitionsProcedure, (*service).listDefinitions, filtered)
-	unary(edriv1connect.WorkflowsStartProcedure, (*service).startRun, byCommit)
-	unary(edriv1connect.WorkflowsSignalProcedure, changeRun[edriv1.SignalRun](ops.SignalRun), byCommit)
-	unary(edriv1connect.WorkflowsCancelProcedure, changeRun[edriv1.CancelRun](ops.CancelRun), byCommit)
-	unary(edriv1connect.WorkflowsTerminateProcedure, changeRun[edriv1.TerminateRun](ops.TerminateRun), byCommit)
-	unary(edriv1connect.WorkflowsPauseProcedure, (*service).pauseRun, byCommit)
-	unary(edriv1connect.WorkflowsDeleteProcedure, changeRun[edriv1.DeleteRun](ops.DeleteRun), byCommit)
-	unary(edriv1connect.WorkflowsUpdateProcedure, (*service).updateRun, byCommit)
-	unaryAtLeader(edriv1connect.WorkflowsGetProcedure, decoded((*service).getRun), inHandler)     // the request does not name the run's workflow
-	unaryAtLeader(edriv1connect.WorkflowsQueryProcedure, decoded((*service).queryRun), inHandler) // the request does not name the run's workflow
+	unary(edriv1connect.WorkflowsDefineProcedure, (*service).defineWorkflow, byCommit.unaudited(dailyWork))
+	unary(edriv1connect.WorkflowsListDefinitionsProcedure, (*service).listDefinitions, filtered.unaudited(onlyReads))
+	unary(edriv1connect.WorkflowsStartProcedure, (*service).startRun, byCommit.unaudited(inRunHistory))
+	unary(edriv1connect.WorkflowsSignalProcedure, changeRun[edriv1.SignalRun](ops.SignalRun), byCommit.unaudited(inRunHistory))
+	unary(edriv1connect.WorkflowsCancelProcedure, changeRun[edriv1.CancelRun](ops.CancelRun), byCommit.unaudited(inRunHistory))
+	unary(edriv1connect.WorkflowsTerminateProcedure, changeRun[edriv1.TerminateRun](ops.TerminateRun), byCommit.unaudited(inRunHistory))
+	unary(edriv1connect.WorkflowsPauseProcedure, (*service).pauseRun, byCommit.unaudited(inRunHistory))
+	unary(edriv1connect.WorkflowsDeleteProcedure, changeRun[edriv1.DeleteRun](ops.DeleteRun), byCommit.audited("edri.control.deleted"))
+	unary(edriv1connect.WorkflowsUpdateProcedure, (*service).updateRun, byCommit.unaudited(inRunHistory))
+	unaryAtLeader(edriv1connect.WorkflowsGetProcedure, decoded((*service).getRun), inHandler.unaudited(onlyReads))     // the request does not name the run's workflow
+	unaryAtLeader(edriv1connect.WorkflowsQueryProcedure, decoded((*service).queryRun), inHandler.unaudited(onlyReads)) // the request does not name the run's workflow
 }
 
 func (s *service) defineWorkflow(ctx context.Context, f *wire.Frame[edriv1.DefineWorkflow]) (*edriv1.WorkflowDefined, error) {

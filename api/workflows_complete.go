@@ -17,7 +17,7 @@ import (
 const maxLooks = 20
 
 func init() {
-	unaryAtLeader(edriv1connect.WorkflowsCompleteProcedure, decoded((*service).completeStep), byCommit)
+	unaryAtLeader(edriv1connect.WorkflowsCompleteProcedure, decoded((*service).completeStep), byCommit.unaudited(inRunHistory))
 }
 
 // completeStep gives a step of a run the result or the error that a person has for it.

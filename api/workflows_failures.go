@@ -12,7 +12,7 @@ import (
 )
 
 func init() {
-	unaryAtLeader(edriv1connect.RepairsListFailuresProcedure, decoded((*service).listFailures), filtered)
+	unaryAtLeader(edriv1connect.RepairsListFailuresProcedure, decoded((*service).listFailures), filtered.unaudited(onlyReads))
 }
 
 func (s *service) listFailures(ctx context.Context, m *edriv1.ListFailuresRequest) (*edriv1.ListFailuresResponse, error) {

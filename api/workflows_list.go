@@ -19,8 +19,8 @@ const (
 )
 
 func init() {
-	unary(edriv1connect.WorkflowsResetProcedure, decoded((*service).resetRun), byCommit)
-	unary(edriv1connect.WorkflowsListProcedure, decoded((*service).listRuns), filtered)
+	unary(edriv1connect.WorkflowsResetProcedure, decoded((*service).resetRun), byCommit.unaudited(inRunHistory))
+	unary(edriv1connect.WorkflowsListProcedure, decoded((*service).listRuns), filtered.unaudited(onlyReads))
 }
 
 func (s *service) listRuns(ctx context.Context, m *edriv1.ListRunsRequest) (*edriv1.ListRunsResponse, error) {

@@ -18,8 +18,8 @@ import (
 )
 
 func init() {
-	unaryAtLeader(edriv1connect.WorkflowsRetryProcedure, decoded((*service).retryRun), byCommit)
-	unaryAtLeader(edriv1connect.RepairsPreviewProcedure, (*service).previewRepair, inHandler) // the request does not name the run's workflow
+	unaryAtLeader(edriv1connect.WorkflowsRetryProcedure, decoded((*service).retryRun), byCommit.unaudited(inRunHistory))
+	unaryAtLeader(edriv1connect.RepairsPreviewProcedure, (*service).previewRepair, inHandler.unaudited(onlyReads)) // the request does not name the run's workflow
 }
 
 // retryRun lets a paused run go on, and starts another one in the place of a failed run.

@@ -15,7 +15,7 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.WorkflowsWaitProcedure, decoded((*service).waitRun), inHandler) // the request does not name the run's workflow
+	unary(edriv1connect.WorkflowsWaitProcedure, decoded((*service).waitRun), inHandler.unaudited(onlyReads)) // the request does not name the run's workflow
 }
 
 // stopError is the error of a wait that ends because the node stops.

@@ -38,7 +38,7 @@ type waitStream struct {
 }
 
 func init() {
-	twoWayStream(edriv1connect.WorkflowsWaitManyProcedure, (*service).waitMany, inHandler, anyCommitSize) // the request does not name the run's workflow
+	twoWayStream(edriv1connect.WorkflowsWaitManyProcedure, (*service).waitMany, inHandler.unaudited(onlyReads), anyCommitSize) // the request does not name the run's workflow
 }
 
 // waitMany answers for each run once it has ended.

@@ -59,6 +59,7 @@ type AccessList struct {
 	Bindings map[string][]string // the roles of each principal that has some
 	Tokens   []TokenInfo
 	Revoked  []RevokedKey
+	People   []Person // the users of single sign-on, in the order of their principals
 }
 
 // TokenInfo describes a token, without the token itself.
@@ -97,7 +98,7 @@ func (c *Client) DeleteRole(ctx context.Context, name string) error {
 	return changeAccess(ctx, c.once, &edriv1.DeleteRoleRequest{Name: name}, accessDeleteRole)
 }
 
-// BindRole gives a role to a principal: token/NAME, client/NAME, cert/NAME, oidc/NAME or anonymous.
+// BindRole gives a role to a principal: token/NAME, client/NAME, cert/NAME, oidc/NAME, group/NAME or anonymous.
 // Every caller has the rights of anonymous.
 func (c *Client) BindRole(ctx context.Context, principal, role string) error {
 	return changeAccess(ctx, c.repeat, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessBindRole)
@@ -183,6 +184,9 @@ func newAccessList(m *edriv1.ListAccessResponse) AccessList {
 		role := Role{Name: r.Name, ReadyMade: r.ReadyMade, Limit: RoleLimit{r.Limit.GetRequests(), r.Limit.GetBytes()}}
 		role.Grants = grantsOf(r.Grants)
 		list.Roles = append(list.Roles, role)
+	}
+	for _, p := range m.People {
+		list.People = append(list.People, personOf(p))
 	}
 	for _, b := range m.Bindings {
 		list.Bindings[b.Principal] = b.Roles

@@ -25,12 +25,17 @@ type Identity struct {
 	// Everything is true if it may do everything. Otherwise Grants say what it may do.
 	Everything bool
 	Grants     []Grant
+	// Person is zero unless the client uses single sign-on.
+	Person Person
 }
 
 // Identity returns who the client is. A client with a credential needs no role for it.
 func (c *Client) Identity(ctx context.Context) (Identity, error) {
 	m, err := invoke(ctx, c.ask, inspectWhoAmI, &edriv1.WhoAmIRequest{})
-	return Identity{Principal: m.GetPrincipal(), Roles: m.GetRoles(), Everything: m.GetEverything(), Grants: grantsOf(m.GetGrants())}, err
+	return Identity{
+		Principal: m.GetPrincipal(), Roles: m.GetRoles(), Everything: m.GetEverything(),
+		Grants: grantsOf(m.GetGrants()), Person: personOf(m.GetPerson()),
+	}, err
 }
 
 // RateSample counts the cluster's work in about 10 s.

@@ -1,6 +1,8 @@
 package core
 
 import (
+	"strings"
+
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
@@ -38,6 +40,34 @@ func (o *Operation[T]) Audits(describe func(T) Act) *Operation[T] {
 		return result, tx.Audit(actTypePrefix+act.Done, data.String(act.Kind, act.Name).Done())
 	}
 	return o
+}
+
+// AuditAct appends an act's audit event from feature.FullAudit on, if the caller has a name. Call it only if the
+// operation changes something: programs repeat their definitions at each start.
+//
+// destinations are the addresses to which the object sends events. The event has only their hosts, because the
+// other parts of a URL may be secret.
+func (t *Tx) AuditAct(act Act, destinations ...string) error {
+	if t.Feature() < feature.FullAudit || t.Principal() == "" {
+		return nil
+	}
+	var hosts []string
+	for _, address := range destinations {
+		hosts = append(hosts, hostOf(address))
+	}
+	var data jsonwrite.Object
+	return t.Audit(actTypePrefix+act.Done, data.String(act.Kind, act.Name).Texts("hosts", hosts).Done())
+}
+
+// hostOf returns the host and port of an address. It avoids net/url, whose results change between versions of Go.
+func hostOf(address string) string {
+	if _, rest, hasScheme := strings.Cut(address, "://"); hasScheme {
+		address = rest
+	}
+	if end := strings.IndexAny(address, "/?#"); end >= 0 {
+		address = address[:end]
+	}
+	return address[strings.LastIndex(address, "@")+1:]
 }
 
 // Actor is Principal for the rows that keep it since feature.NamedActs. Below that level it is empty.

@@ -87,7 +87,7 @@ func (c *State) deleteProducer(body []byte) error {
 	}
 	c.sessions.remove(s)
 	c.delete(c.tables.producers, name)
-	return nil
+	return (&Tx{core: c}).AuditAct(Act{Done: "deleted", Kind: "producer", Name: string(name)})
 }
 
 func (c *State) closeSession(s *session) (opResult, error) {

@@ -44,7 +44,7 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 	}
 	s.put(tx)
 	tx.Note(noteSchedule{string(o.name)})
-	return changed(&s), nil
+	return changed(&s), tx.AuditAct(act("created", o.name))
 }
 
 // inTime refuses a spec whose times have passed, unless it had them before.
@@ -93,6 +93,9 @@ func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 	s.definition.spec, s.spec, s.actor = o.spec, spec, []byte(tx.Principal())
 	s.putDefinition(tx)
 	s.restart(tx)
+	if err := tx.AuditAct(act("changed", o.name)); err != nil {
+		return nil, err
+	}
 	return changed(s), s.putMaker(tx, tx.Granted())
 }
 

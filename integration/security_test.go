@@ -75,6 +75,8 @@ func TestOpenIDSettingsOfTheSecurityPageAreValid(t *testing.T) {
 	s := newShell(t)
 	s.write(t, "openid.yaml", chapter.Files()["openid.yaml"])
 	s.run(t, []string{"edri-server run --config openid.yaml --node-id n1 --data-dir n1 --peers n1=127.0.0.1:7421 --print-config | grep 'oidc-claim: sub .*openid.yaml'"})
+	s.write(t, "groups.yaml", chapter.Files()["openid.yaml"]+"\n"+chapter.Files()["groups.yaml"])
+	s.run(t, []string{"edri-server run --config groups.yaml --node-id n1 --data-dir n1 --peers n1=127.0.0.1:7421 --print-config | grep 'oidc-groups-claim: groups'"})
 }
 
 // The page tells all ready-made roles, and all kinds of objects.

@@ -48,6 +48,9 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 	if err := begin(tx, o.name, &s, cursor); err != nil {
 		return nil, err
 	}
+	if err := auditConfig(tx, "created", o.name, config); err != nil {
+		return nil, err
+	}
 	return changed(id, true), keyCreated(tx, o.name, id)
 }
 
@@ -123,7 +126,22 @@ func (m *Machine) configure(tx *core.Tx, name []byte, s subscription, config []b
 	s.config, s.actor = config, []byte(tx.Principal())
 	putSubscription(tx, name, &s)
 	tx.Note(noteSubscription{string(name), tx.Stamp()})
-	return changed(s.generation, false), nil
+	return changed(s.generation, false), auditConfig(tx, "changed", name, config)
+}
+
+// auditConfig audits a subscription's new config, with the host of its push.
+func auditConfig(tx *core.Tx, done string, name, config []byte) error {
+	if tx.Feature() < feature.FullAudit {
+		return nil
+	}
+	target, err := targetOf(name, config)
+	if err != nil {
+		return err
+	}
+	if target == nil || target.Push == "" {
+		return tx.AuditAct(act(done, name))
+	}
+	return tx.AuditAct(act(done, name), target.Push)
 }
 
 // delete executes delete_subscription. Its dead letters go with it.

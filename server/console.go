@@ -38,6 +38,7 @@ func (s *Server) withConsole(api http.Handler) http.Handler {
 		}
 		return client.New(cfg)
 	}}
+	cfg.LoggedIn = s.rights.auditConsoleLogin
 	if s.rights.login != nil {
 		cfg.Issuer = s.rights.login
 	}

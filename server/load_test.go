@@ -93,6 +93,7 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 		"tls": "/certs/n1", "tls-cert": "/a.crt", "tls-key": "/a.key", "tls-client-ca": "/a.ca",
 		"peer-cert": "/p.crt", "peer-key": "/p.key", "peer-ca": "/p.ca",
 		"oidc-issuer": "https://login.example.org", "oidc-audience": "edri", "oidc-claim": "email", "oidc-secret": "console",
+		"oidc-groups-claim": "groups", "oidc-scopes": "profile,groups",
 		"max-connections": "50", "max-connections-per-address": "5", "header-timeout": "1s", "idle-timeout": "1h",
 		"gateway-max-connections": "70", "gateway-max-connections-per-address": "7", "push-memory": "8MiB",
 		"site": "/shop", "gateway-listen": "127.0.0.1:8081", "gateway-cert": "/s.crt", "gateway-key": "/s.key", "gateway-insecure": "true", "gateway-rate": "9", "gateway-trusted-proxies": "10.0.0.0/8",
@@ -112,8 +113,9 @@ func TestEverySettingIsReadFromEveryPlace(t *testing.T) {
 		"raft-listen": {"peers": "n1=127.0.0.1:2"},
 		"replace":     {"join": "http://127.0.0.1:9"},
 
-		"oidc-issuer":   {"oidc-audience": "edri"},
-		"oidc-audience": {"oidc-issuer": "https://login.example.org"},
+		"oidc-issuer":       {"oidc-audience": "edri"},
+		"oidc-groups-claim": {"oidc-issuer": "https://login.example.org", "oidc-audience": "edri"},
+		"oidc-audience":     {"oidc-issuer": "https://login.example.org"},
 
 		"archive-secret":    {"archive": "s3://backup/edri?endpoint=http://127.0.0.1:1"},
 		"push-proxy-secret": {"push-proxy": values["push-proxy"]},

@@ -16,6 +16,10 @@ type Login struct {
 	Claim    string
 	// Secret names the file in the secrets directory with the console's client secret; empty: none.
 	Secret string
+	// GroupsClaim names the claim with the caller's groups; empty: groups are ignored.
+	GroupsClaim string
+	// Scopes are additional scopes for logins to the console, separated by commas.
+	Scopes string
 }
 
 // loginKeys is the file in the data directory that keeps the issuer's keys.
@@ -26,6 +30,9 @@ func (l Login) check() *problem {
 	if l.Issuer == "" {
 		if l.Audience != "" {
 			return wrong("oidc-audience", "goes with oidc-issuer")
+		}
+		if l.GroupsClaim != "" {
+			return wrong("oidc-groups-claim", "goes with oidc-issuer")
 		}
 		return nil
 	}
@@ -56,6 +63,7 @@ func (s *Server) openLogin() *login.Issuer {
 	}
 	return login.Open(login.Config{
 		Issuer: l.Issuer, Audience: l.Audience, Claim: l.Claim, File: filepath.Join(s.cfg.DataDir, loginKeys),
+		GroupsClaim: l.GroupsClaim, Scopes: l.Scopes,
 		Now: func() time.Time { return time.Unix(0, s.node.Now()) }, Secret: secret, Logger: s.logger,
 	})
 }

@@ -35,9 +35,10 @@ var errOpen = fmt.Errorf("%w: insecure: this cluster lets callers without creden
 type rights struct {
 	*access.Access
 	node    replica
-	login   *login.Issuer // may be nil
-	exposed bool          // other machines reach the API, and the setting insecure is off
-	doubts  bool          // the state at the start does not prove that the cluster is open
+	login   *login.Issuer  // may be nil
+	auditor access.Auditor // needed if login is set
+	exposed bool           // other machines reach the API, and the setting insecure is off
+	doubts  bool           // the state at the start does not prove that the cluster is open
 
 	heard   atomic.Pointer[time.Time] // when the node last knew a leader; see watchReady
 	learned atomic.Bool               // the node has caught up once
@@ -66,7 +67,7 @@ func newRights(a *access.Access, node replica, issuer *login.Issuer, exposed boo
 func (r *rights) HolderOf(token string) (principal string, ok bool) {
 	if r.login != nil && login.IsToken(token) {
 		name, ok := r.login.Holder(token)
-		return "oidc/" + name, ok
+		return access.PersonPrefix + name, ok
 	}
 	t, ok := r.Token(token, time.Unix(0, r.node.Now()))
 	return t.Principal(), ok

@@ -151,6 +151,7 @@ func New(cfg Config, opts Options) (*Server, error) {
 	}
 	s.clients = newConnections(cfg, s.otherMembers, s.tasks.Go, s.logger)
 	s.rights = newRights(s.machines.Access, s.node, s.openLogin(), !cfg.Insecure && !IsLoopback(s.cfg.Listen))
+	s.rights.auditor = access.Auditor{Node: s.node, Logger: s.logger}
 	s.targets = newTargets(s)
 	s.openConnector()
 	if err := s.openHTTP(cfg.hosts()); err != nil {

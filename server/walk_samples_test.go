@@ -123,6 +123,7 @@ var samples = map[protoreflect.Name]string{
 	"Role":                    `{"name":"r","grants":[{"may":["read"],"names":[{"object":"streams","names":["*"]}]}]}`,
 	"DeleteRoleRequest":       `{"name":"none"}`,
 	"BindRoleRequest":         `{"principal":"token/none","role":"reader"}`,
+	"LockPersonRequest":       `{"principal":"oidc/1"}`,
 	"AccessToken":             `{"name":"t","hash":"` + sampleHash + `"}`,
 	"DeleteTokenRequest":      `{"hash":"` + sampleHash + `"}`,
 	"ApplyTypesRequest":       `{"dryRun":true,"file":"c2V0OiBzCnR5cGVzOiB7d2Fsay5hOiB7fX0="}`, // set: s, with a type

@@ -103,6 +103,7 @@ var allowed = []struct{ role, follows, may string }{
 		Op: receive withdraw_request`}, // and overLinks
 	{role: access.Admin, may: `
 		Links: Create Update Pause Resume Skip Delete
+		People: Lock
 		Access: SetRole DeleteRole BindRole UnbindRole AddToken DeleteToken RevokeKey RestoreKey List`},
 }
 

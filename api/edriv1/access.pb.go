@@ -338,7 +338,7 @@ func (x *DeleteRoleRequest) GetName() string {
 
 type BindRoleRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// token/NAME, client/NAME, cert/NAME, oidc/NAME, anonymous.
+	// token/NAME, client/NAME, cert/NAME, oidc/NAME, group/NAME, anonymous.
 	Principal     string `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
 	Role          string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -613,11 +613,13 @@ func (x *ListAccessRequest) GetConsistency() Consistency {
 }
 
 type ListAccessResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Roles         []*Role                `protobuf:"bytes,1,rep,name=roles,proto3" json:"roles,omitempty"`
-	Bindings      []*RoleBinding         `protobuf:"bytes,2,rep,name=bindings,proto3" json:"bindings,omitempty"`
-	Tokens        []*AccessToken         `protobuf:"bytes,3,rep,name=tokens,proto3" json:"tokens,omitempty"`
-	Revoked       []*RevokedKey          `protobuf:"bytes,4,rep,name=revoked,proto3" json:"revoked,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Roles    []*Role                `protobuf:"bytes,1,rep,name=roles,proto3" json:"roles,omitempty"`
+	Bindings []*RoleBinding         `protobuf:"bytes,2,rep,name=bindings,proto3" json:"bindings,omitempty"`
+	Tokens   []*AccessToken         `protobuf:"bytes,3,rep,name=tokens,proto3" json:"tokens,omitempty"`
+	Revoked  []*RevokedKey          `protobuf:"bytes,4,rep,name=revoked,proto3" json:"revoked,omitempty"`
+	// In the order of their principals.
+	People        []*Person `protobuf:"bytes,5,rep,name=people,proto3" json:"people,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -680,6 +682,13 @@ func (x *ListAccessResponse) GetRevoked() []*RevokedKey {
 	return nil
 }
 
+func (x *ListAccessResponse) GetPeople() []*Person {
+	if x != nil {
+		return x.People
+	}
+	return nil
+}
+
 type RoleBinding struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Principal     string                 `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
@@ -732,6 +741,132 @@ func (x *RoleBinding) GetRoles() []string {
 	return nil
 }
 
+type LockPersonRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// oidc/NAME.
+	Principal string `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
+	// End the lock.
+	Unlock        bool `protobuf:"varint,2,opt,name=unlock,proto3" json:"unlock,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LockPersonRequest) Reset() {
+	*x = LockPersonRequest{}
+	mi := &file_edriv1_access_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LockPersonRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LockPersonRequest) ProtoMessage() {}
+
+func (x *LockPersonRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_access_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LockPersonRequest.ProtoReflect.Descriptor instead.
+func (*LockPersonRequest) Descriptor() ([]byte, []int) {
+	return file_edriv1_access_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *LockPersonRequest) GetPrincipal() string {
+	if x != nil {
+		return x.Principal
+	}
+	return ""
+}
+
+func (x *LockPersonRequest) GetUnlock() bool {
+	if x != nil {
+		return x.Unlock
+	}
+	return false
+}
+
+// Person is a user of single sign-on, as the newest token described them.
+type Person struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// oidc/NAME.
+	Principal string `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
+	// For display only.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Without the prefix group/.
+	Groups        []string `protobuf:"bytes,3,rep,name=groups,proto3" json:"groups,omitempty"`
+	Locked        bool     `protobuf:"varint,4,opt,name=locked,proto3" json:"locked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Person) Reset() {
+	*x = Person{}
+	mi := &file_edriv1_access_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Person) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Person) ProtoMessage() {}
+
+func (x *Person) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_access_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Person.ProtoReflect.Descriptor instead.
+func (*Person) Descriptor() ([]byte, []int) {
+	return file_edriv1_access_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Person) GetPrincipal() string {
+	if x != nil {
+		return x.Principal
+	}
+	return ""
+}
+
+func (x *Person) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Person) GetGroups() []string {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *Person) GetLocked() bool {
+	if x != nil {
+		return x.Locked
+	}
+	return false
+}
+
 var File_edriv1_access_proto protoreflect.FileDescriptor
 
 const file_edriv1_access_proto_rawDesc = "" +
@@ -771,15 +906,24 @@ const file_edriv1_access_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x03R\x02at\"K\n" +
 	"\x11ListAccessRequest\x126\n" +
-	"\vconsistency\x18\x01 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\"\xc8\x01\n" +
+	"\vconsistency\x18\x01 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\"\xf1\x01\n" +
 	"\x12ListAccessResponse\x12#\n" +
 	"\x05roles\x18\x01 \x03(\v2\r.edri.v1.RoleR\x05roles\x120\n" +
 	"\bbindings\x18\x02 \x03(\v2\x14.edri.v1.RoleBindingR\bbindings\x12,\n" +
 	"\x06tokens\x18\x03 \x03(\v2\x14.edri.v1.AccessTokenR\x06tokens\x12-\n" +
-	"\arevoked\x18\x04 \x03(\v2\x13.edri.v1.RevokedKeyR\arevoked\"A\n" +
+	"\arevoked\x18\x04 \x03(\v2\x13.edri.v1.RevokedKeyR\arevoked\x12'\n" +
+	"\x06people\x18\x05 \x03(\v2\x0f.edri.v1.PersonR\x06people\"A\n" +
 	"\vRoleBinding\x12\x1c\n" +
 	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x14\n" +
-	"\x05roles\x18\x02 \x03(\tR\x05roles2\xae\x04\n" +
+	"\x05roles\x18\x02 \x03(\tR\x05roles\"I\n" +
+	"\x11LockPersonRequest\x12\x1c\n" +
+	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x16\n" +
+	"\x06unlock\x18\x02 \x01(\bR\x06unlock\"j\n" +
+	"\x06Person\x12\x1c\n" +
+	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
+	"\x06groups\x18\x03 \x03(\tR\x06groups\x12\x16\n" +
+	"\x06locked\x18\x04 \x01(\bR\x06locked2\xae\x04\n" +
 	"\x06Access\x120\n" +
 	"\aSetRole\x12\r.edri.v1.Role\x1a\x16.edri.v1.AccessChanged\x12@\n" +
 	"\n" +
@@ -792,7 +936,9 @@ const file_edriv1_access_proto_rawDesc = "" +
 	"\tRevokeKey\x12\x13.edri.v1.RevokedKey\x1a\x16.edri.v1.AccessChanged\x129\n" +
 	"\n" +
 	"RestoreKey\x12\x13.edri.v1.RevokedKey\x1a\x16.edri.v1.AccessChanged\x12?\n" +
-	"\x04List\x12\x1a.edri.v1.ListAccessRequest\x1a\x1b.edri.v1.ListAccessResponseB+Z)github.com/edri-io/edri/api/edriv1;edriv1b\x06proto3"
+	"\x04List\x12\x1a.edri.v1.ListAccessRequest\x1a\x1b.edri.v1.ListAccessResponse2D\n" +
+	"\x06People\x12:\n" +
+	"\x04Lock\x12\x1a.edri.v1.LockPersonRequest\x1a\x16.edri.v1.AccessChangedB+Z)github.com/edri-io/edri/api/edriv1;edriv1b\x06proto3"
 
 var (
 	file_edriv1_access_proto_rawDescOnce sync.Once
@@ -806,7 +952,7 @@ func file_edriv1_access_proto_rawDescGZIP() []byte {
 	return file_edriv1_access_proto_rawDescData
 }
 
-var file_edriv1_access_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_edriv1_access_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_edriv1_access_proto_goTypes = []any{
 	(*Role)(nil),               // 0: edri.v1.Role
 	(*RoleLimit)(nil),          // 1: edri.v1.RoleLimit
@@ -821,40 +967,45 @@ var file_edriv1_access_proto_goTypes = []any{
 	(*ListAccessRequest)(nil),  // 10: edri.v1.ListAccessRequest
 	(*ListAccessResponse)(nil), // 11: edri.v1.ListAccessResponse
 	(*RoleBinding)(nil),        // 12: edri.v1.RoleBinding
-	(Consistency)(0),           // 13: edri.v1.Consistency
+	(*LockPersonRequest)(nil),  // 13: edri.v1.LockPersonRequest
+	(*Person)(nil),             // 14: edri.v1.Person
+	(Consistency)(0),           // 15: edri.v1.Consistency
 }
 var file_edriv1_access_proto_depIdxs = []int32{
 	2,  // 0: edri.v1.Role.grants:type_name -> edri.v1.Grant
 	1,  // 1: edri.v1.Role.limit:type_name -> edri.v1.RoleLimit
 	3,  // 2: edri.v1.Grant.names:type_name -> edri.v1.GrantedNames
-	13, // 3: edri.v1.ListAccessRequest.consistency:type_name -> edri.v1.Consistency
+	15, // 3: edri.v1.ListAccessRequest.consistency:type_name -> edri.v1.Consistency
 	0,  // 4: edri.v1.ListAccessResponse.roles:type_name -> edri.v1.Role
 	12, // 5: edri.v1.ListAccessResponse.bindings:type_name -> edri.v1.RoleBinding
 	7,  // 6: edri.v1.ListAccessResponse.tokens:type_name -> edri.v1.AccessToken
 	9,  // 7: edri.v1.ListAccessResponse.revoked:type_name -> edri.v1.RevokedKey
-	0,  // 8: edri.v1.Access.SetRole:input_type -> edri.v1.Role
-	5,  // 9: edri.v1.Access.DeleteRole:input_type -> edri.v1.DeleteRoleRequest
-	6,  // 10: edri.v1.Access.BindRole:input_type -> edri.v1.BindRoleRequest
-	6,  // 11: edri.v1.Access.UnbindRole:input_type -> edri.v1.BindRoleRequest
-	7,  // 12: edri.v1.Access.AddToken:input_type -> edri.v1.AccessToken
-	8,  // 13: edri.v1.Access.DeleteToken:input_type -> edri.v1.DeleteTokenRequest
-	9,  // 14: edri.v1.Access.RevokeKey:input_type -> edri.v1.RevokedKey
-	9,  // 15: edri.v1.Access.RestoreKey:input_type -> edri.v1.RevokedKey
-	10, // 16: edri.v1.Access.List:input_type -> edri.v1.ListAccessRequest
-	4,  // 17: edri.v1.Access.SetRole:output_type -> edri.v1.AccessChanged
-	4,  // 18: edri.v1.Access.DeleteRole:output_type -> edri.v1.AccessChanged
-	4,  // 19: edri.v1.Access.BindRole:output_type -> edri.v1.AccessChanged
-	4,  // 20: edri.v1.Access.UnbindRole:output_type -> edri.v1.AccessChanged
-	4,  // 21: edri.v1.Access.AddToken:output_type -> edri.v1.AccessChanged
-	4,  // 22: edri.v1.Access.DeleteToken:output_type -> edri.v1.AccessChanged
-	4,  // 23: edri.v1.Access.RevokeKey:output_type -> edri.v1.AccessChanged
-	4,  // 24: edri.v1.Access.RestoreKey:output_type -> edri.v1.AccessChanged
-	11, // 25: edri.v1.Access.List:output_type -> edri.v1.ListAccessResponse
-	17, // [17:26] is the sub-list for method output_type
-	8,  // [8:17] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	14, // 8: edri.v1.ListAccessResponse.people:type_name -> edri.v1.Person
+	0,  // 9: edri.v1.Access.SetRole:input_type -> edri.v1.Role
+	5,  // 10: edri.v1.Access.DeleteRole:input_type -> edri.v1.DeleteRoleRequest
+	6,  // 11: edri.v1.Access.BindRole:input_type -> edri.v1.BindRoleRequest
+	6,  // 12: edri.v1.Access.UnbindRole:input_type -> edri.v1.BindRoleRequest
+	7,  // 13: edri.v1.Access.AddToken:input_type -> edri.v1.AccessToken
+	8,  // 14: edri.v1.Access.DeleteToken:input_type -> edri.v1.DeleteTokenRequest
+	9,  // 15: edri.v1.Access.RevokeKey:input_type -> edri.v1.RevokedKey
+	9,  // 16: edri.v1.Access.RestoreKey:input_type -> edri.v1.RevokedKey
+	10, // 17: edri.v1.Access.List:input_type -> edri.v1.ListAccessRequest
+	13, // 18: edri.v1.People.Lock:input_type -> edri.v1.LockPersonRequest
+	4,  // 19: edri.v1.Access.SetRole:output_type -> edri.v1.AccessChanged
+	4,  // 20: edri.v1.Access.DeleteRole:output_type -> edri.v1.AccessChanged
+	4,  // 21: edri.v1.Access.BindRole:output_type -> edri.v1.AccessChanged
+	4,  // 22: edri.v1.Access.UnbindRole:output_type -> edri.v1.AccessChanged
+	4,  // 23: edri.v1.Access.AddToken:output_type -> edri.v1.AccessChanged
+	4,  // 24: edri.v1.Access.DeleteToken:output_type -> edri.v1.AccessChanged
+	4,  // 25: edri.v1.Access.RevokeKey:output_type -> edri.v1.AccessChanged
+	4,  // 26: edri.v1.Access.RestoreKey:output_type -> edri.v1.AccessChanged
+	11, // 27: edri.v1.Access.List:output_type -> edri.v1.ListAccessResponse
+	4,  // 28: edri.v1.People.Lock:output_type -> edri.v1.AccessChanged
+	19, // [19:29] is the sub-list for method output_type
+	9,  // [9:19] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_access_proto_init() }
@@ -869,9 +1020,9 @@ func file_edriv1_access_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_access_proto_rawDesc), len(file_edriv1_access_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   15,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_edriv1_access_proto_goTypes,
 		DependencyIndexes: file_edriv1_access_proto_depIdxs,

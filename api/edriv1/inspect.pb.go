@@ -66,8 +66,10 @@ type Identity struct {
 	// Its roles and the roles of anonymous, in the order of their names.
 	Roles []string `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty"`
 	// The caller may do everything, and has no grants.
-	Everything    bool     `protobuf:"varint,3,opt,name=everything,proto3" json:"everything,omitempty"`
-	Grants        []*Grant `protobuf:"bytes,4,rep,name=grants,proto3" json:"grants,omitempty"`
+	Everything bool     `protobuf:"varint,3,opt,name=everything,proto3" json:"everything,omitempty"`
+	Grants     []*Grant `protobuf:"bytes,4,rep,name=grants,proto3" json:"grants,omitempty"`
+	// Set for a user of single sign-on.
+	Person        *Person `protobuf:"bytes,5,opt,name=person,proto3" json:"person,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -126,6 +128,13 @@ func (x *Identity) GetEverything() bool {
 func (x *Identity) GetGrants() []*Grant {
 	if x != nil {
 		return x.Grants
+	}
+	return nil
+}
+
+func (x *Identity) GetPerson() *Person {
+	if x != nil {
+		return x.Person
 	}
 	return nil
 }
@@ -960,14 +969,15 @@ var File_edriv1_inspect_proto protoreflect.FileDescriptor
 const file_edriv1_inspect_proto_rawDesc = "" +
 	"\n" +
 	"\x14edriv1/inspect.proto\x12\aedri.v1\x1a\x11edriv1/edri.proto\x1a\x13edriv1/access.proto\x1a\x15edriv1/workflow.proto\x1a\x16edriv1/workflows.proto\"\x0f\n" +
-	"\rWhoAmIRequest\"\x86\x01\n" +
+	"\rWhoAmIRequest\"\xaf\x01\n" +
 	"\bIdentity\x12\x1c\n" +
 	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x14\n" +
 	"\x05roles\x18\x02 \x03(\tR\x05roles\x12\x1e\n" +
 	"\n" +
 	"everything\x18\x03 \x01(\bR\n" +
 	"everything\x12&\n" +
-	"\x06grants\x18\x04 \x03(\v2\x0e.edri.v1.GrantR\x06grants\"\x0e\n" +
+	"\x06grants\x18\x04 \x03(\v2\x0e.edri.v1.GrantR\x06grants\x12'\n" +
+	"\x06person\x18\x05 \x01(\v2\x0f.edri.v1.PersonR\x06person\"\x0e\n" +
 	"\fRatesRequest\">\n" +
 	"\rRatesResponse\x12-\n" +
 	"\asamples\x18\x01 \x03(\v2\x13.edri.v1.RateSampleR\asamples\"\xcc\x02\n" +
@@ -1075,35 +1085,37 @@ var file_edriv1_inspect_proto_goTypes = []any{
 	(*StoryEvent)(nil),        // 10: edri.v1.StoryEvent
 	(*OpenDelivery)(nil),      // 11: edri.v1.OpenDelivery
 	(*Grant)(nil),             // 12: edri.v1.Grant
-	(RunStatus)(0),            // 13: edri.v1.RunStatus
-	(Consistency)(0),          // 14: edri.v1.Consistency
-	(*FailingStep)(nil),       // 15: edri.v1.FailingStep
-	(*Attempt)(nil),           // 16: edri.v1.Attempt
+	(*Person)(nil),            // 13: edri.v1.Person
+	(RunStatus)(0),            // 14: edri.v1.RunStatus
+	(Consistency)(0),          // 15: edri.v1.Consistency
+	(*FailingStep)(nil),       // 16: edri.v1.FailingStep
+	(*Attempt)(nil),           // 17: edri.v1.Attempt
 }
 var file_edriv1_inspect_proto_depIdxs = []int32{
 	12, // 0: edri.v1.Identity.grants:type_name -> edri.v1.Grant
-	4,  // 1: edri.v1.RatesResponse.samples:type_name -> edri.v1.RateSample
-	7,  // 2: edri.v1.CountRunsResponse.counts:type_name -> edri.v1.RunCount
-	13, // 3: edri.v1.RunCount.status:type_name -> edri.v1.RunStatus
-	14, // 4: edri.v1.StoryRequest.consistency:type_name -> edri.v1.Consistency
-	10, // 5: edri.v1.StoryResponse.events:type_name -> edri.v1.StoryEvent
-	13, // 6: edri.v1.StoryEvent.run_status:type_name -> edri.v1.RunStatus
-	11, // 7: edri.v1.StoryEvent.open:type_name -> edri.v1.OpenDelivery
-	15, // 8: edri.v1.StoryEvent.failing:type_name -> edri.v1.FailingStep
-	16, // 9: edri.v1.OpenDelivery.last:type_name -> edri.v1.Attempt
-	0,  // 10: edri.v1.Inspect.WhoAmI:input_type -> edri.v1.WhoAmIRequest
-	2,  // 11: edri.v1.Inspect.Rates:input_type -> edri.v1.RatesRequest
-	5,  // 12: edri.v1.Inspect.CountRuns:input_type -> edri.v1.CountRunsRequest
-	8,  // 13: edri.v1.Inspect.Story:input_type -> edri.v1.StoryRequest
-	1,  // 14: edri.v1.Inspect.WhoAmI:output_type -> edri.v1.Identity
-	3,  // 15: edri.v1.Inspect.Rates:output_type -> edri.v1.RatesResponse
-	6,  // 16: edri.v1.Inspect.CountRuns:output_type -> edri.v1.CountRunsResponse
-	9,  // 17: edri.v1.Inspect.Story:output_type -> edri.v1.StoryResponse
-	14, // [14:18] is the sub-list for method output_type
-	10, // [10:14] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	13, // 1: edri.v1.Identity.person:type_name -> edri.v1.Person
+	4,  // 2: edri.v1.RatesResponse.samples:type_name -> edri.v1.RateSample
+	7,  // 3: edri.v1.CountRunsResponse.counts:type_name -> edri.v1.RunCount
+	14, // 4: edri.v1.RunCount.status:type_name -> edri.v1.RunStatus
+	15, // 5: edri.v1.StoryRequest.consistency:type_name -> edri.v1.Consistency
+	10, // 6: edri.v1.StoryResponse.events:type_name -> edri.v1.StoryEvent
+	14, // 7: edri.v1.StoryEvent.run_status:type_name -> edri.v1.RunStatus
+	11, // 8: edri.v1.StoryEvent.open:type_name -> edri.v1.OpenDelivery
+	16, // 9: edri.v1.StoryEvent.failing:type_name -> edri.v1.FailingStep
+	17, // 10: edri.v1.OpenDelivery.last:type_name -> edri.v1.Attempt
+	0,  // 11: edri.v1.Inspect.WhoAmI:input_type -> edri.v1.WhoAmIRequest
+	2,  // 12: edri.v1.Inspect.Rates:input_type -> edri.v1.RatesRequest
+	5,  // 13: edri.v1.Inspect.CountRuns:input_type -> edri.v1.CountRunsRequest
+	8,  // 14: edri.v1.Inspect.Story:input_type -> edri.v1.StoryRequest
+	1,  // 15: edri.v1.Inspect.WhoAmI:output_type -> edri.v1.Identity
+	3,  // 16: edri.v1.Inspect.Rates:output_type -> edri.v1.RatesResponse
+	6,  // 17: edri.v1.Inspect.CountRuns:output_type -> edri.v1.CountRunsResponse
+	9,  // 18: edri.v1.Inspect.Story:output_type -> edri.v1.StoryResponse
+	15, // [15:19] is the sub-list for method output_type
+	11, // [11:15] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_inspect_proto_init() }

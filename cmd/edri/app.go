@@ -110,7 +110,7 @@ func (a *app) root() *cobra.Command {
 	flags.BoolVarP(&a.verbose, "verbose", "v", false, "log reconnections to standard error")
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(outputs, cobra.ShellCompDirectiveNoFileComp)) // the flag is there
 	_ = root.RegisterFlagCompletionFunc(contextFlag, a.completeContexts)
-	root.AddCommand(a.eventsCommand(), a.streamsCommand(), a.typesCommand(), a.producersCommand(), a.subscriptionsCommand(), a.requestCommand(), a.tunnelCommand(), a.linksCommand(), a.kvCommand(), a.scheduleCommand(), a.workflowCommand(), a.queuesCommand(), a.workerCommand(), a.gatewayCommand(), a.clusterCommand(), a.certsCommand(), a.rolesCommand(), a.tokensCommand(), a.whoAmICommand(), a.contextCommand(), a.backupCommand(), a.archiveCommand(), a.restoreCommand(), a.inspectCommand(), a.benchCommand(), a.versionCommand())
+	root.AddCommand(a.eventsCommand(), a.streamsCommand(), a.typesCommand(), a.producersCommand(), a.subscriptionsCommand(), a.requestCommand(), a.tunnelCommand(), a.linksCommand(), a.kvCommand(), a.scheduleCommand(), a.workflowCommand(), a.queuesCommand(), a.workerCommand(), a.gatewayCommand(), a.clusterCommand(), a.certsCommand(), a.rolesCommand(), a.peopleCommand(), a.tokensCommand(), a.whoAmICommand(), a.contextCommand(), a.backupCommand(), a.archiveCommand(), a.restoreCommand(), a.inspectCommand(), a.benchCommand(), a.versionCommand())
 	walk(root, addAlias)
 	walk(root, a.addCompletion)
 	cli.Finish(root, server.ReadBuild().String())

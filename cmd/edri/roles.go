@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/textfile"
+	"github.com/edri-io/edri/internal/ui/explain"
 )
 
 func (a *app) rolesCommand() *cobra.Command {
@@ -204,13 +205,15 @@ func (a *app) writeRoles(list client.AccessList) error {
 	fmt.Fprintln(table, "ROLE\tPRINCIPALS")
 	for _, r := range list.Roles {
 		s := shown{r.Name, r.ReadyMade, []string{}}
+		var named []string
 		for _, principal := range slices.Sorted(maps.Keys(list.Bindings)) {
 			if slices.Contains(list.Bindings[principal], r.Name) {
 				s.Principals = append(s.Principals, principal)
+				named = append(named, explain.NamedPrincipal(principal, findPerson(list, principal).Name))
 			}
 		}
 		all = append(all, s)
-		fmt.Fprintf(table, "%s\t%s\n", printable(r.Name), printable(strings.Join(s.Principals, ", ")))
+		fmt.Fprintf(table, "%s\t%s\n", printable(r.Name), printable(strings.Join(named, ", ")))
 	}
 	if a.output != outputText {
 		return a.writeJSON(all)
@@ -299,6 +302,7 @@ func (a *app) rolesBindCommand() *cobra.Command {
   client/NAME  a certificate from 'edri certs client'
   cert/NAME    a certificate from another authority
   oidc/NAME    an OpenID login
+  group/NAME   all members of a group of the OpenID provider; nodes need oidc-groups-claim
   anonymous    no credential; all other callers also have its roles`,
 		Example: `  edri roles bind token/billing billing
   edri roles bind client/ann operator`,
@@ -327,6 +331,7 @@ which the principal needed that role.`,
 				if err := c.UnbindRole(ctx, args[0], args[1]); err != nil {
 					return err
 				}
+				a.warnOfGroups(ctx, c, args[0])
 				return a.writeDone(map[string]string{"principal": args[0], "role": args[1]}, "%s no longer has role %s", printable(args[0]), printable(args[1]))
 			})
 		}),

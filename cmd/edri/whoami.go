@@ -39,10 +39,14 @@ type identityJSON struct {
 	Roles      []string              `json:"roles"`
 	Everything bool                  `json:"everything"`
 	Grants     []map[string][]string `json:"grants"`
+	Person     *personJSON           `json:"person,omitempty"`
 }
 
 func (a *app) writeIdentity(id client.Identity) error {
-	j := identityJSON{id.Principal, append([]string{}, id.Roles...), id.Everything, []map[string][]string{}}
+	j := identityJSON{id.Principal, append([]string{}, id.Roles...), id.Everything, []map[string][]string{}, nil}
+	if id.Person.Principal != "" {
+		j.Person = newPersonJSON(id.Person)
+	}
 	var may []string
 	for _, g := range id.Grants {
 		grant := map[string][]string{mayField: g.May}
@@ -58,11 +62,17 @@ func (a *app) writeIdentity(id client.Identity) error {
 		return a.writeJSON(j)
 	case id.Everything:
 		may = []string{"everything"}
+	case id.Person.Locked:
+		may = []string{"nothing; an administrator has locked you out"}
 	case len(may) == 0:
 		may = []string{fmt.Sprintf("nothing; an administrator gives you a role with '%s'", shell.Edri("roles bind", id.Principal, "ROLE"))}
 	}
 	table := newTable(a.stdout)
 	fmt.Fprintf(table, "principal\t%s\nroles\t%s\n", printable(id.Principal), printable(cmp.Or(strings.Join(id.Roles, ", "), "none")))
+	if j.Person != nil {
+		fmt.Fprintf(table, "name\t%s\n", printable(cmp.Or(j.Person.Name, "unknown")))
+		fmt.Fprintf(table, "groups\t%s\n", printable(cmp.Or(strings.Join(j.Person.Groups, ", "), "none")))
+	}
 	for i, line := range may {
 		fmt.Fprintf(table, "%s\t%s\n", []string{"may", ""}[min(i, 1)], printable(line))
 	}

@@ -28,6 +28,7 @@ func (o *Set) fields() []any {
 
 func set(tx *core.Tx, o *Set) ([]byte, error) {
 	l, err := getter(tx.Get).find(o.Name)
+	done := "changed"
 	switch {
 	case err != nil:
 		return nil, err
@@ -37,6 +38,7 @@ func set(tx *core.Tx, o *Set) ([]byte, error) {
 		if l, err = newLink(tx, o.Name); err != nil {
 			return nil, err
 		}
+		done = "created"
 		l.ID, l.From, l.Start, l.Held, l.Ruled = tx.Incarnation(), o.From, o.Start, o.Start, o.Ruled
 	case !o.Update:
 		return nil, event.Errorf(event.CodeExists, "link %q exists", o.Name)
@@ -46,6 +48,9 @@ func set(tx *core.Tx, o *Set) ([]byte, error) {
 		return nil, nil
 	}
 	l.Config, l.Actor = o.Config, tx.Principal()
+	if err := tx.AuditAct(core.Act{Done: done, Kind: "link", Name: o.Name}, o.Config.To...); err != nil {
+		return nil, err
+	}
 	return nil, revise(tx, l, max(l.Pin, l.Held+1))
 }
 

@@ -1,6 +1,8 @@
 package links
 
 import (
+	"bytes"
+
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
@@ -109,6 +111,7 @@ func accept(tx *core.Tx, o *Join, l *Link, own event.Epoch) (_ *Link, err error)
 			return nil, errEpoch(l)
 		}
 	}
+	changes := l == nil || l.Actor != tx.Principal() || !bytes.Equal(l.Config.Encode(), o.Config.Encode())
 	if l == nil {
 		switch taken, err := getter(tx.Get).find(o.Name); {
 		case err != nil:
@@ -124,5 +127,8 @@ func accept(tx *core.Tx, o *Join, l *Link, own event.Epoch) (_ *Link, err error)
 		l.Accepted, l.Start, l.Ruled = true, o.Held, o.Ruled
 	}
 	l.ID, l.Config, l.Actor, l.PeerPaused = o.ID, o.Config, tx.Principal(), o.PeerPaused
-	return l, nil
+	if !changes {
+		return l, nil
+	}
+	return l, tx.AuditAct(core.Act{Done: "accepted", Kind: "link", Name: l.Name})
 }

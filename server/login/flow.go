@@ -3,6 +3,7 @@ package login
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"golang.org/x/oauth2"
@@ -63,6 +64,11 @@ func (i *Issuer) flow(redirect string) (*oauth2.Config, error) {
 		scopes = append(scopes, "email")
 	default:
 		scopes = append(scopes, "profile")
+	}
+	for _, scope := range strings.Fields(strings.ReplaceAll(i.cfg.Scopes, ",", " ")) {
+		if !slices.Contains(scopes, scope) {
+			scopes = append(scopes, scope)
+		}
 	}
 	return &oauth2.Config{ClientID: i.cfg.Audience, Endpoint: *endpoint, RedirectURL: redirect, Scopes: scopes}, nil
 }

@@ -25,6 +25,10 @@ type Config struct {
 	// Claim of a token that has its holder's name. If it is "email", the issuer must not say that the
 	// address is unverified.
 	Claim string
+	// GroupsClaim is the claim that lists the holder's groups. Default: groups are ignored.
+	GroupsClaim string
+	// Scopes are additional scopes for LoginURL, separated by commas or spaces.
+	Scopes string
 	// Secret returns the client secret for Exchange. Default: none, as for a public client.
 	Secret func() (string, error)
 	// File keeps the issuer's keys.
@@ -82,19 +86,24 @@ func (i *Issuer) HasKeys() bool { return i.keys.Load().document != nil }
 // Holder returns the name of a token's holder. The reason of a refusal is for the node's log: a stranger
 // must not learn it.
 func (i *Issuer) Holder(token string) (name string, ok bool) {
+	h, ok := i.check(token)
+	return h.name, ok
+}
+
+func (i *Issuer) check(token string) (_ holder, ok bool) {
 	now := i.cfg.Now()
 	// The keys may change during the check. A token of a retired key must not be remembered beside the new ones.
 	k := i.keys.Load()
 	if h, found := k.holder(token); found {
-		return h.name, now.Before(h.ends)
+		return h, now.Before(h.ends)
 	}
 	h, err := i.verify(token)
 	if err != nil {
 		i.refused(err)
-		return "", false
+		return holder{}, false
 	}
 	k.remember(token, h)
-	return h.name, true
+	return h, true
 }
 
 func (i *Issuer) verify(token string) (holder, error) {
@@ -120,7 +129,11 @@ func (i *Issuer) verify(token string) (holder, error) {
 	if name == "" {
 		return holder{}, fmt.Errorf("the token has no claim %q", i.cfg.Claim)
 	}
-	return holder{name: name, ends: t.Expiry}, event.CheckName("principal", "oidc/"+name)
+	profile, err := i.readProfile(claims, t.IssuedAt)
+	if err != nil {
+		return holder{}, err
+	}
+	return holder{name: name, ends: t.Expiry, profile: profile}, event.CheckName("principal", "oidc/"+name)
 }
 
 // isTrue reads a claim that some issuers write as a string, such as Apple, Cognito and Entra.

@@ -27,8 +27,9 @@ type keys struct {
 }
 
 type holder struct {
-	name string
-	ends time.Time
+	name    string
+	ends    time.Time
+	profile Profile
 }
 
 // parseKeys reads a set of JSON web keys. It leaves out keys that sign nothing, and keys that it cannot

@@ -206,7 +206,11 @@ func (w *work) startBulk(b bulk) ([]byte, error) {
 	b.Started, b.StartedBy = time.Unix(0, w.tx.Stamp()), w.principal()
 	w.putBulk(&b)
 	w.tx.Note(noteBulk{})
-	return bulkStarted(&b), nil
+	done := "retried"
+	if b.Dismiss {
+		done = "dismissed"
+	}
+	return bulkStarted(&b), w.audit(done, "workflow", b.Workflow)
 }
 
 func bulkStarted(b *bulk) []byte {
@@ -219,6 +223,7 @@ func (w *work) stopBulk(o bulk) ([]byte, error) {
 	if err == nil && b.State == workflows.BulkRunning {
 		b.State, b.StoppedBy = workflows.BulkStopped, w.principal()
 		w.putBulk(b)
+		err = w.audit("stopped", "workflow", b.Workflow)
 	}
 	return nil, err
 }

@@ -224,3 +224,8 @@ func checkVersion(o versionOp) error {
 	}
 	return checkType(o.typ)
 }
+
+// audit appends an audit event about a run or a workflow.
+func (w *work) audit(done, kind, name string) error {
+	return w.tx.AuditAct(core.Act{Done: done, Kind: kind, Name: name})
+}

@@ -211,6 +211,9 @@ func (w *work) dismiss(o noteOp) ([]byte, error) {
 		r.marks |= markDismissed
 	}
 	r.dirty = true
+	if err := w.audit("dismissed", "run", r.name()); err != nil {
+		return nil, err
+	}
 	note := dismissedBy + w.principal()
 	if len(o.note) > 0 {
 		note += ": " + string(o.note)

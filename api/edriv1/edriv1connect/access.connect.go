@@ -25,6 +25,8 @@ const _ = connect.IsAtLeastVersion1_13_0
 const (
 	// AccessName is the fully-qualified name of the Access service.
 	AccessName = "edri.v1.Access"
+	// PeopleName is the fully-qualified name of the People service.
+	PeopleName = "edri.v1.People"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -53,6 +55,8 @@ const (
 	AccessRestoreKeyProcedure = "/edri.v1.Access/RestoreKey"
 	// AccessListProcedure is the fully-qualified name of the Access's List RPC.
 	AccessListProcedure = "/edri.v1.Access/List"
+	// PeopleLockProcedure is the fully-qualified name of the People's Lock RPC.
+	PeopleLockProcedure = "/edri.v1.People/Lock"
 )
 
 // AccessClient is a client for the edri.v1.Access service.
@@ -341,4 +345,76 @@ func (UnimplementedAccessHandler) RestoreKey(context.Context, *connect.Request[e
 
 func (UnimplementedAccessHandler) List(context.Context, *connect.Request[edriv1.ListAccessRequest]) (*connect.Response[edriv1.ListAccessResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("edri.v1.Access.List is not implemented"))
+}
+
+// PeopleClient is a client for the edri.v1.People service.
+type PeopleClient interface {
+	// Lock takes all permissions from a person, whatever their roles and groups are, or ends that lock.
+	Lock(context.Context, *connect.Request[edriv1.LockPersonRequest]) (*connect.Response[edriv1.AccessChanged], error)
+}
+
+// NewPeopleClient constructs a client for the edri.v1.People service. By default, it uses the
+// Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
+// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
+// connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewPeopleClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) PeopleClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	peopleMethods := edriv1.File_edriv1_access_proto.Services().ByName("People").Methods()
+	return &peopleClient{
+		lock: connect.NewClient[edriv1.LockPersonRequest, edriv1.AccessChanged](
+			httpClient,
+			baseURL+PeopleLockProcedure,
+			connect.WithSchema(peopleMethods.ByName("Lock")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// peopleClient implements PeopleClient.
+type peopleClient struct {
+	lock *connect.Client[edriv1.LockPersonRequest, edriv1.AccessChanged]
+}
+
+// Lock calls edri.v1.People.Lock.
+func (c *peopleClient) Lock(ctx context.Context, req *connect.Request[edriv1.LockPersonRequest]) (*connect.Response[edriv1.AccessChanged], error) {
+	return c.lock.CallUnary(ctx, req)
+}
+
+// PeopleHandler is an implementation of the edri.v1.People service.
+type PeopleHandler interface {
+	// Lock takes all permissions from a person, whatever their roles and groups are, or ends that lock.
+	Lock(context.Context, *connect.Request[edriv1.LockPersonRequest]) (*connect.Response[edriv1.AccessChanged], error)
+}
+
+// NewPeopleHandler builds an HTTP handler from the service implementation. It returns the path on
+// which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewPeopleHandler(svc PeopleHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	peopleMethods := edriv1.File_edriv1_access_proto.Services().ByName("People").Methods()
+	peopleLockHandler := connect.NewUnaryHandler(
+		PeopleLockProcedure,
+		svc.Lock,
+		connect.WithSchema(peopleMethods.ByName("Lock")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/edri.v1.People/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case PeopleLockProcedure:
+			peopleLockHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedPeopleHandler returns CodeUnimplemented from all methods.
+type UnimplementedPeopleHandler struct{}
+
+func (UnimplementedPeopleHandler) Lock(context.Context, *connect.Request[edriv1.LockPersonRequest]) (*connect.Response[edriv1.AccessChanged], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("edri.v1.People.Lock is not implemented"))
 }

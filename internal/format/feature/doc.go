@@ -245,6 +245,10 @@ const (
 	KeepFailures = 6
 	// AwaitedStamps gives a run the revision and the stamp of the event that it has waited for.
 	AwaitedStamps = 6
+	// FullAudit adds audit events for definitions, dismissed runs, bulk repairs, backups and logins.
+	FullAudit = 6
+	// People adds the operations that record an OpenID login with its groups, and that lock a person out.
+	People = 6
 	// LateProblems makes a request take a handler's problem after its deadline.
 	LateProblems = 6
 	// SuspectSteps notes no loss of a worker for a run that has not read the last one. Workers then try the

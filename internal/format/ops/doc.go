@@ -166,6 +166,11 @@ const (
 	SuspendTunnel = 208
 	// Any node's own.
 	RecordTunnelCallers = 209
+
+	// Package access. All are the cluster's own.
+	RecordLogin = 224
+	LockPerson  = 225
+	RecordAudit = 226
 )
 
 // OfMachine reports whether a number lies in a range of the state machines.

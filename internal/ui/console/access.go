@@ -33,6 +33,9 @@ func init() {
 		Name: "role.unbind", Label: "Take away", Destructive: true, Needs: controls, Command: binding("unbind"),
 		Ask: func(_ *visit, a url.Values) (dialog, error) {
 			d := dialog{Title: "Take the role " + a.Get("role") + " from " + a.Get("principal"), Text: "Calls that need the role fail at once.", Harmful: true}
+			if strings.HasPrefix(a.Get("principal"), "oidc/") {
+				d.Text += " The person keeps the roles of their groups."
+			}
 			if a.Get("role") == "admin" {
 				d.Text, d.Retype = d.Text+" If your own permissions come from this role, you cannot undo this here.", a.Get("principal")
 			}
@@ -71,11 +74,12 @@ type accessPage struct {
 	Now        time.Time
 }
 
-// principalRow is a caller that has roles or tokens.
+// principalRow is a caller that has roles or tokens, or uses single sign-on.
 type principalRow struct {
 	Name   string
 	Roles  []string
 	Tokens []client.TokenInfo
+	Person client.Person
 }
 
 // newestToken returns when the principal's last token was made; zero: it has none.
@@ -119,7 +123,11 @@ func loadAccess(v *visit) (any, error) {
 	}
 	for _, t := range list.Tokens {
 		name := "token/" + t.Name
-		byName[name] = principalRow{name, byName[name].Roles, append(byName[name].Tokens, t)}
+		byName[name] = principalRow{Name: name, Roles: byName[name].Roles, Tokens: append(byName[name].Tokens, t)}
+	}
+	for _, person := range list.People {
+		person.Groups = slices.DeleteFunc(person.Groups, func(group string) bool { return len(list.Bindings["group/"+group]) == 0 })
+		byName[person.Principal] = principalRow{Name: person.Principal, Roles: list.Bindings[person.Principal], Person: person}
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		if strings.HasPrefix(name, v.query.Get("prefix")) {

@@ -33,6 +33,8 @@ type Config struct {
 	Connect func(token string) (*client.Client, error)
 	// Issuer lets people log in by OpenID. It goes with Connect. Default: only tokens.
 	Issuer Issuer
+	// LoggedIn is called before a new session begins. It goes with Connect, and may be nil.
+	LoggedIn func(ctx context.Context, principal string)
 
 	// Logger gets the console's own faults. Default: none.
 	Logger *slog.Logger

@@ -102,7 +102,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 func (v *visit) layout(section string) layout {
 	l := layout{Title: cmp.Or(v.Title, sectionName(section)), Still: v.Still, Unfinished: v.Unfinished, Menu: v.menu(section)}
 	if v.user != nil {
-		l.User = v.user.Principal
+		l.User = explain.NamedPrincipal(v.user.Principal, v.user.Person.Name)
 	}
 	if v.knownHealth != nil {
 		status, answered := explain.Members(v.knownHealth.Nodes)

@@ -148,7 +148,13 @@ func (h *Handler) admit(r *http.Request) (token string, err error) {
 	}
 	v, end := h.newVisit(r, token, readTimeout)
 	defer end()
-	return token, v.identify()
+	if err := v.identify(); err != nil {
+		return "", err
+	}
+	if h.cfg.LoggedIn != nil {
+		h.cfg.LoggedIn(ctx, v.user.Principal)
+	}
+	return token, nil
 }
 
 // checkLogin refuses a login where no session can exist.

@@ -1,0 +1,57 @@
+package server
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/access"
+	"github.com/edri-io/edri/consensus"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/server/login"
+)
+
+// recordWithin is how long the first request with a new OpenID token waits for the commit of its login.
+const recordWithin = 2 * time.Second
+
+// PersonOf returns what a valid OpenID token says about its holder.
+func (r *rights) PersonOf(token string) (p access.Person, ok bool) {
+	if r.login == nil || !login.IsToken(token) {
+		return p, false
+	}
+	name, profile, ok := r.login.Profile(token)
+	return access.Person{Principal: access.PersonPrefix + name, Name: profile.DisplayName, Groups: profile.Groups, Issued: profile.Issued}, ok
+}
+
+// RecordLogin tells the cluster about an OpenID token at its first use. It fails only if the caller would
+// otherwise be served with the wrong groups.
+func (r *rights) RecordLogin(ctx context.Context, token string) *event.Error {
+	p, ok := r.PersonOf(token)
+	if !ok || !r.IsNewLogin(p) || r.isCutOff() || !r.recordsPeople() {
+		return nil // a node that is cut off serves nobody by their roles
+	}
+	ctx, cancel := context.WithTimeout(consensus.AskedBy(ctx, p.Principal), recordWithin)
+	defer cancel()
+	err := access.RecordLogin(ctx, r.auditor.Node, p)
+	if err == nil {
+		return nil
+	}
+	if known, _ := r.Person(p.Principal); !slices.Equal(known.Groups, p.Groups) {
+		return event.Errorf(event.CodeUnavailable, "this node cannot record the token's groups now: %v", err)
+	}
+	r.auditor.Logger.Warn("an action may be missing from the audit stream", "principal", p.Principal, "type", access.TypeLogin, "reason", err)
+	return nil
+}
+
+func (r *rights) recordsPeople() bool {
+	v := r.auditor.Node.View()
+	defer v.Close()
+	return access.CheckPeople(v) == nil
+}
+
+// auditConsoleLogin audits a new session of the console, unless its user has no role.
+func (r *rights) auditConsoleLogin(ctx context.Context, principal string) {
+	if granted, _ := r.Of(principal); !granted.Nothing() {
+		r.auditor.Record(consensus.AskedBy(ctx, principal), principal, access.TypeLogin, []byte(`{"via":"console"}`))
+	}
+}
