@@ -14,12 +14,13 @@ import (
 )
 
 const importCSVHelp = `With --type or --type-column, FILE is CSV, and each row becomes an event. Preview the
-result with --dry-run first. Numeric columns become JSON numbers, but a value with leading
-zeros, such as 00501, stays a string. The command detects the separator, the encoding and
-the header. If the file can be read in more than one way, nothing is stored, and the error
-says how to resolve the ambiguity. Without --id-column, each event's id is derived from
-the row number and the file's content (or the --producer name, if you give one). Because
-these ids depend on row numbers, add new rows only at the end of the file.`
+result with --dry-run first. Numeric columns become JSON numbers, but if any value has
+leading zeros, such as 00501, all values in its column stay strings. The command detects
+the separator, the encoding and the header. If the file can be read in more than one way,
+nothing is stored, and the error says how to resolve the ambiguity. Without --id-column,
+each event's id is derived from the row number and the file's content (or the --producer
+name, if you give one). Because these ids depend on row numbers, add new rows only at the
+end of the file.`
 
 // addCSVFlags returns a function that gives the options, or nil if none of the flags is set.
 func addCSVFlags(to *pflag.FlagSet) func() *table.Options {
