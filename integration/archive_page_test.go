@@ -30,7 +30,7 @@ func TestCommandsOfTheEncryptionPageRun(t *testing.T) {
 	t.Parallel()
 	chapters, err := guide.Read("../docs/encryption.md")
 	must(t, err)
-	runArchiveChapters(t, append([]guide.Chapter{chapterOf(t, archivePage, "Turn on continuous backup")}, chapters...))
+	runArchiveChapters(t, append([]guide.Chapter{*chapterOf(t, archivePage, "Turn on continuous backup")}, chapters...))
 }
 
 func runArchiveChapters(t *testing.T, chapters []guide.Chapter) {
