@@ -1,15 +1,12 @@
 package access
 
 import (
-	"context"
 	"slices"
-	"strings"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
-	"github.com/edri-io/edri/internal/format/ops"
 )
 
 // CheckPeople returns an error until the cluster's feature level has groups and locks.
@@ -18,26 +15,6 @@ func CheckPeople(v *core.View) error {
 		return event.Errorf(event.CodeUnavailable, "groups and locks need feature level %d, and the cluster has %d; upgrade all nodes first", feature.People, v.Feature)
 	}
 	return nil
-}
-
-// RecordLogin stores the name and groups of a verified token, and audits the login. It may be repeated.
-// Call CheckPeople first.
-func RecordLogin(ctx context.Context, p Proposer, token Person) error {
-	return p.Propose(ctx, ops.RecordLogin, token.encode())
-}
-
-// SetLocked locks a person out, or ends the lock. Call CheckPeople first.
-func SetLocked(ctx context.Context, p Proposer, principal string, locked bool) error {
-	if err := checkNoSecret(principal); err != nil {
-		return err
-	}
-	if err := event.CheckName("principal", principal); err != nil {
-		return err
-	}
-	if name, isPerson := strings.CutPrefix(principal, PersonPrefix); !isPerson || name == "" {
-		return event.Errorf(event.CodeInvalid, "principal %q is not of the form oidc/NAME; for other principals, use 'edri roles unbind'", principal)
-	}
-	return p.Propose(ctx, ops.LockPerson, Person{Principal: principal, Locked: locked}.encode())
 }
 
 // recordLogin executes record_login. The audit event omits the name, because nobody can erase the audit stream.

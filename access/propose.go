@@ -108,3 +108,23 @@ func proposeRevoke(ctx context.Context, p Proposer, o revokeOp) error {
 	}
 	return p.Propose(ctx, ops.RevokeKey, o.encode())
 }
+
+// RecordLogin stores the name and groups of a verified token, and audits the login. It may be repeated.
+// Call CheckPeople first.
+func RecordLogin(ctx context.Context, p Proposer, token Person) error {
+	return p.Propose(ctx, ops.RecordLogin, token.encode())
+}
+
+// SetLocked locks a person out, or ends the lock. Call CheckPeople first.
+func SetLocked(ctx context.Context, p Proposer, principal string, locked bool) error {
+	if err := checkNoSecret(principal); err != nil {
+		return err
+	}
+	if err := event.CheckName("principal", principal); err != nil {
+		return err
+	}
+	if name, isPerson := strings.CutPrefix(principal, PersonPrefix); !isPerson || name == "" {
+		return event.Errorf(event.CodeInvalid, "principal %q is not of the form oidc/NAME; for other principals, use 'edri roles unbind'", principal)
+	}
+	return p.Propose(ctx, ops.LockPerson, Person{Principal: principal, Locked: locked}.encode())
+}

@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/access"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	_ "github.com/edri-io/edri/internal/base/uncached"
 )
 
 // startProvider starts npm's oidc-provider, and returns its URL.

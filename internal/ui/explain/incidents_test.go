@@ -31,6 +31,7 @@ var alarmsByIncident = map[string][]string{
 	"stuck-subscription": {
 		`subscription "a" [has been stuck since] noon: events wait; it has no members`,
 		`subscription "a" has been stuck since noon: events wait; [its target takes no events]`,
+		`subscription "a" [is blocked by a missing permission]: events wait`,
 		`2 [more subscriptions are] stuck`,
 		`subscription "a" [has no free slot] for new tunnels`,
 		`subscription "a": [its target takes no events]`,
@@ -43,6 +44,8 @@ var alarmsByIncident = map[string][]string{
 		`workflow w: step s has failed`,
 		`workflow w, version 1: 2 [runs wait] for a worker`,
 		`2 [more workflow alarms are] about runs`,
+		`workflow w is blocked by a missing permission: runs wait`,
+		`schedule s is blocked by a missing permission: [its last action was refused]`,
 		`queue q: 2 runs and steps wait; [edri queues show names]`,
 		`schedule s [does not fire as long as] its run is paused`,
 		`1 schedule has waited 5m0s [for a canceled run to end]; the first schedule is s, its run goes on`,
