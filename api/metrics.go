@@ -32,12 +32,12 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		}, []string{"procedure", "code"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "edri_api_request_seconds",
-			Help:    "Duration of unary calls and of requests to /v1/events, by procedure.",
+			Help:    "Duration of non-streaming API calls and of requests to /v1/events, by API method (procedure).",
 			Buckets: buckets,
 		}, []string{"procedure"}),
 		streamed: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "edri_api_stream_commit_seconds",
-			Help:    "Latency of writes that arrive on a CommitStream call, as the writes of Go clients do.",
+			Help:    "Latency of writes sent through the streaming API method CommitStream, which the Go client uses.",
 			Buckets: buckets,
 		}),
 		open: prometheus.NewGaugeVec(prometheus.GaugeOpts{

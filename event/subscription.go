@@ -113,13 +113,13 @@ func (s *Subscription) Fields() []SubscriptionField {
 		numberField("max_in_flight", &s.MaxInFlight, 1, 100_000,
 			"maximum number of deliveries in flight, for all members together"),
 		numberField("max_pending", &s.MaxPending, 1, 1_000_000,
-			"maximum number of pending events; at this limit, new events wait"),
+			"maximum number of unfinished (pending) events that the subscription tracks; at this limit, newer events wait"),
 		textField("on_dead", &s.OnDead, checkOnDead,
 			"after a dead letter, deliver later events with its ordering key (continue) or hold them back (hold)"),
 		numberField("max_hold_age", &s.MaxHoldAge, time.Second, 10*365*24*time.Hour,
-			"age up to which retention keeps pending events and dead letters"),
+			"protect a pending event or dead letter from deletion until it is this old"),
 		numberField("max_hold_bytes", &s.MaxHoldBytes, 1<<20, 1<<50,
-			"protect a pending event or dead letter from deletion until newer events total this size"),
+			"protect a pending event or dead letter from deletion until all newer events in the cluster total this size"),
 		numberField("priority", &s.Priority, -100, 100,
 			"subscriptions with a higher priority are served first"),
 		textField("dead_letter_stream", &s.DeadLetterStream, checkDeadLetterStream,
@@ -127,7 +127,7 @@ func (s *Subscription) Fields() []SubscriptionField {
 		textField("description", &s.Description, checkDescription,
 			"description of the subscription, at most 8 KiB"),
 		numberField("version", &s.Version, 1, math.MaxUint32,
-			"version of this definition; the highest version wins"),
+			"version number of these settings; a program that declares a lower version is rejected"),
 	}
 }
 

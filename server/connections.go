@@ -51,7 +51,7 @@ func newConnections(cfg Config, members func() []consensus.MemberStatus, start f
 		}, []string{"limit"}),
 		refusedByGateway: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "edri_gateway_connections_refused_total",
-			Help: "Refused connections to the node's site, by the limit that they exceeded.",
+			Help: "Number of refused connections to the web application that this node serves, by the limit that they exceeded.",
 		}, []string{"limit"}),
 	}
 	c.Limiter = connlimit.New(connlimit.Config{

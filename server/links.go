@@ -47,7 +47,7 @@ var _ prometheus.Collector = (*linksCollector)(nil)
 var (
 	descLinkUp      = gaugeDesc("link_up", "1 if the link to another cluster is connected, and no rejected event blocks it.", "link")
 	descLinkPaused  = gaugeDesc("link_paused", "1 if the link is paused.", "link")
-	descLinkBehind  = gaugeDesc("link_lag_positions", "Replication lag: positions from the oldest uncopied event to the source's last event, including events that the link does not select.", "link", "direction")
+	descLinkBehind  = gaugeDesc("link_lag_positions", "Replication lag: number of events in the source cluster from the oldest uncopied event onwards, including events that the link does not select.", "link", "direction")
 	descLinkOldest  = gaugeDesc("link_oldest_event_seconds", "Age of the oldest event that the link has yet to copy, or 0.", "link", "direction")
 	descLinkEvents  = gaugeDesc("link_events_total", "Number of events that the link has copied.", "link", "direction")
 	descLinkTraffic = gaugeDesc("link_bytes_total", "Compressed size of the events that the link has copied.", "link", "direction")

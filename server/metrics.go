@@ -76,7 +76,7 @@ var (
 	descAge       = gaugeDesc("pulse_age_seconds", "Time since this node received a health report from the given cluster member.", "member")
 	descSkew      = gaugeDesc("clock_skew_seconds", "How far a node's clock is ahead of the median clock of the voting nodes.", "member")
 	descFeature   = gaugeDesc("feature_level", "The cluster's feature level, which rises after all nodes are upgraded.")
-	descDiverged  = gaugeDesc("state_diverged", "1 if a member's state differs from this node's.")
+	descDiverged  = gaugeDesc("state_diverged", "1 if this node and another node have different data after applying the same writes.")
 	descPaused    = gaugeDesc("paused", "1 if the cluster was restored with --paused and is not resumed yet.")
 	descBinary    = gaugeDesc("binary_feature_level", "Highest feature level that a node's binary supports.", "member")
 	descHashed    = gaugeDesc("state_hash_index", "Raft index at which a node last hashed its state for comparison with other nodes, or 0.", "member")

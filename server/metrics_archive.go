@@ -8,8 +8,8 @@ import (
 
 var (
 	descArchiveWriting  = gaugeDesc("archive_writing", "1 if the archive (continuous backup) has a full copy of the data, and this cluster may write to the archive.")
-	descArchiveLag      = gaugeDesc("archive_lag_seconds", "Age of the oldest write that cannot be restored from the archive yet.")
-	descArchiveIndex    = gaugeDesc("archive_index", "Raft index of the last entry in the archive, or 0.")
+	descArchiveLag      = gaugeDesc("archive_lag_seconds", "Backup lag: age of the oldest write that a restore from the archive would still miss.")
+	descArchiveIndex    = gaugeDesc("archive_index", "Index of the last Raft log entry in the archive (continuous backup), or 0 if none is known.")
 	descArchiveHeld     = gaugeDesc("archive_held_bytes", "Size of the Raft log that waits for upload to the archive. Above 1 GiB, writes are dropped from the upload, which leaves a period that you cannot restore to.")
 	descArchiveUploaded = gaugeDesc("archive_uploaded_bytes_total", "Bytes that this node has uploaded to the archive.")
 	descArchiveFailures = gaugeDesc("archive_failures_total", "Number of failed attempts by this node to upload to or verify the archive (continuous backup).")

@@ -2,7 +2,7 @@ package server
 
 import "github.com/prometheus/client_golang/prometheus"
 
-var descCertificateEnd = gaugeDesc("certificate_end_timestamp_seconds", "Unix time at which the first of the node's certificates expires.")
+var descCertificateEnd = gaugeDesc("certificate_end_timestamp_seconds", "Earliest expiry time of the node's TLS certificates, as a Unix time.")
 
 // Describe implements prometheus.Collector.
 func (c *certificates) Describe(ch chan<- *prometheus.Desc) { ch <- descCertificateEnd }

@@ -12,7 +12,7 @@ var (
 	descPushes = gaugeDesc("push_requests_total",
 		"Number of HTTP pushes from this node, by outcome: succeeded, failed, or returned (the receiver was down, so no attempt was counted).", "subscription", "outcome")
 	descPushSeconds = gaugeDesc("push_seconds_total", "Total duration of the HTTP pushes from this node.", "subscription")
-	descPushDown    = gaugeDesc("push_down", "1 if events wait because this node cannot push them.", "subscription")
+	descPushDown    = gaugeDesc("push_down", "1 if events are waiting because this node cannot deliver them to the subscription's push URL.", "subscription")
 )
 
 // Describe implements prometheus.Collector.

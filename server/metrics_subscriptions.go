@@ -18,7 +18,7 @@ type subscriptionsCollector struct {
 var _ prometheus.Collector = (*subscriptionsCollector)(nil)
 
 var (
-	descLag            = gaugeDesc("subscription_lag_positions", "Consumer lag: positions from the oldest unfinished event to the cluster's last event, including events that the filter does not select.", "subscription")
+	descLag            = gaugeDesc("subscription_lag_positions", "Consumer lag: number of events in the cluster from the subscription's oldest unfinished event onwards, including events that the filter does not select.", "subscription")
 	descOldestEvent    = gaugeDesc("subscription_oldest_event_seconds", "Consumer lag in time: the age of the subscription's oldest unfinished event, or 0.", "subscription")
 	descOldestAttempts = gaugeDesc("subscription_oldest_event_attempts", "Number of failed attempts to handle the subscription's oldest unfinished event.", "subscription")
 	descAttempts       = gaugeDesc("subscription_attempts_total", "Number of finished delivery attempts, by outcome: succeeded (ack, skip) or failed (nak, park, lost).", "subscription", "outcome")

@@ -23,10 +23,10 @@ func (a *app) archiveStatusCommand() *cobra.Command {
 		Use:   "status",
 		Short: "Show the archive's lag, and the times that a restore can reach",
 		Long: `Show how far the archive (the continuous backup) lags behind the cluster, which time
-ranges you can restore to, and the gaps between these ranges. The leader lists the
-newest files each time you run this command. An older missing file is reported within a
-day. A corrupt file is reported only after the leader has read it again, or by
-'edri archive verify'.`,
+ranges you can restore to, and the gaps between these ranges. Each time you run this
+command, the leader checks that the archive's newest files exist. If an older file goes
+missing, the leader notices within a day. A corrupt file is reported only after the leader
+has read it again, or by 'edri archive verify'.`,
 		Example: `  edri archive status
   edri archive status --output json`,
 		Args: cobra.NoArgs,
@@ -49,9 +49,10 @@ command, a restored cluster only reads the archive, because the cluster may be a
 copy. Do not run this command on such a copy: the original cluster would stop writing to
 the archive, and raise an alarm.
 
-You can still restore to times before this restore, for the period set with
-'edri archive set --keep'. If the original cluster last had a longer period than the
-restored cluster, the longer period applies. It is safe to repeat this command.`,
+The original cluster's backups stay in the archive for the period set with
+'edri archive set --keep', so you can still restore them. If the original and the restored
+cluster have different --keep periods, the longer period applies. It is safe to repeat
+this command.`,
 		Example: `  edri archive resume`,
 		Args:    cobra.NoArgs,
 		RunE: a.withArchive(func(ctx context.Context, archive client.Archive) error {

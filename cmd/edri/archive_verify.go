@@ -19,8 +19,8 @@ func (a *app) archiveVerifyCommand() *cobra.Command {
 		Use:   "verify",
 		Short: "Check all objects of an archive, and rehearse a restore",
 		Long: `Read and check every object in the archive that a restore could need. Then restore the
-latest archived state into a temporary directory, compare the state hashes, and delete the
-directory. A gap or a damaged object fails the command.
+latest archived state into a temporary directory, check the restored data against its
+recorded hash, and delete the directory. A gap or a damaged object fails the command.
 
 The command reads the archive directly, so this machine needs access to the archive's
 directory, or the bucket's access keys. With --archive, no node needs to run. Without

@@ -67,9 +67,9 @@ func (a *app) backupVerifyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify FILE...",
 		Short: "Check backups for damage",
-		Long: `Check each FILE for corruption: its digests, its pages, the checksum of each row and the
-digest of each segment. Also check that the backup's event history has no gaps. No server
-is needed. The exit code is 11 if anything is damaged.
+		Long: `Check each backup FILE for corruption, by verifying the structure of its database and the
+checksums of its rows and event files. Also check that the backup's event history has no
+gaps. No server is needed. The exit code is 11 if anything is damaged.
 
 To write a backup to a file named verify, run 'edri backup ./verify'.`,
 		Example: `  edri backup verify sunday.edri monday.edri`,

@@ -51,7 +51,7 @@ directories.`,
 	flags.IntVar(&cfg.Rounds, "rounds", 3, "number of rounds; the median is reported")
 	durationVar(flags, &cfg.Duration, "duration", 3*time.Second, "length of each measurement")
 	durationVar(flags, &cfg.Warmup, "warmup", 500*time.Millisecond, "warm-up time before each measurement")
-	flags.StringVar(&cfg.LimitDir, "limit-dir", "", "also measure the disk's limit, in this directory")
+	flags.StringVar(&cfg.LimitDir, "limit-dir", "", "also measure the disk's highest write rate, by writing to this directory")
 	flags.StringSliceVar(&cfg.LimitDirs, "limit-dirs", nil, "like --limit-dir, but three directories, if each node has its own disk")
 	cmd.MarkFlagsMutuallyExclusive("limit-dir", "limit-dirs")
 	return cmd
@@ -61,7 +61,7 @@ func (a *app) benchReadCommand() *cobra.Command {
 	var cfg bench.ReadConfig
 	cmd := &cobra.Command{
 		Use:     "read",
-		Short:   "Measure scans of the history",
+		Short:   "Measure how fast a client can read stored events",
 		Example: `  edri bench read --limit 1000000`,
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {

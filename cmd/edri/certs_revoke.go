@@ -48,7 +48,7 @@ To give the owner a new key, run 'edri certs renew --new-key'.`,
 func (a *app) certsRestoreCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "restore PATH|HASH",
-		Short:   "Accept a revoked key again",
+		Short:   "Undo the revocation of a certificate's key",
 		Example: `  edri certs restore certs/billing`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {

@@ -32,14 +32,15 @@ The command prints a single-use URL: only the first browser that opens the URL g
 to the console. To choose the browser, set BROWSER to its program, or give --no-open and
 copy the address.
 
-Each page of the console reads a limited amount of data. The limits are:
+Each page of the console reads a limited amount of data, at most:
 
   an event's data     2,000 values and 20,000 characters; Download has all of it
   search by name      the newest 10,000 runs, 200 keys in each of 20 buckets, and 5,000
                       names of each other kind
   search by id        the newest 100,000 events
   counts              100,000 runs; events for 5 s at a time, in 1,000 groups
-  a page of runs      10,000 runs; Failures counts all, and lists the 100 largest groups
+  a page of runs      10,000 runs; the Failures page counts all runs, and lists the
+                      100 largest groups
   a timeline          200 lines at a time
   dead letters        100 at a time; Redrive all and Dismiss all take all of them
   other lists         1,000 rows at a time, to count, filter and sort

@@ -25,9 +25,9 @@ call the cluster.
 
 Other commands take each setting from the first place that has it: flags, environment
 variables, the current context. EDRI_CONTEXT or 'edri context use' chooses the current
-context. The current context is ignored if a flag or an environment variable names a
-server, so that the context's credentials are never sent to other servers. A context given
-with --context always applies, and overrides EDRI_URL and the other variables.
+context. If you name a server with --server or EDRI_URL, the whole current context is
+ignored, so that its credentials are never sent to other servers. A context given with
+--context always applies, and overrides EDRI_URL and the other variables.
 
 Contexts are stored in edri/contexts.yaml in your configuration directory, or in the file
 that EDRI_CONTEXTS names. The file contains no secrets, only the paths of your certificate

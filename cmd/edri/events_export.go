@@ -91,7 +91,7 @@ func (a *app) exportCommand() *cobra.Command {
 	flags.StringVar(&f.format, "format", "parquet", "format of the files")
 	flags.BoolVar(&f.config.Follow, "follow", false, "keep exporting new events until interrupted")
 	durationVar(flags, &f.config.Every, "every", export.DefaultEvery, "with --follow, end a file after this time")
-	flags.BoolVar(&f.config.AllowGaps, "allow-gaps", false, "only warn of events that were deleted before their export")
+	flags.BoolVar(&f.config.AllowGaps, "allow-gaps", false, "print a warning instead of failing if events were deleted before their export")
 	flags.BoolVar(&f.repair, "repair", false, "export nothing; repair the files in DEST from releases before 0.6.0")
 	return cmd
 }

@@ -25,7 +25,7 @@ gzip or zstd. To import from standard input, you must give --producer. The text 
 UTF-8 or UTF-16. Concatenated compressed files are supported, as are files from pigz,
 bgzip and pzstd. A file compressed with the zstd option --long can take up to 2 GiB of
 memory to read. If lines end with only a carriage return (CR), the import stops at the
-first bad line. Convert such line endings with tr '\r' '\n'.
+first JSON syntax error. Convert such line endings with tr '\r' '\n'.
 
 If a compressed file is truncated, the events in its intact part are stored, and the exit
 code is 1. Import an intact copy to add the rest. A last line without a line feed is
@@ -46,11 +46,12 @@ derived from the file's content. If you choose a fixed name with --producer, you
 append lines to the input later, and run the command again to import only the new lines. A
 cluster keeps up to 100,000 names; 'edri producers' lists and deletes them.
 
-Events exported from another cluster keep their streams. Events that edri itself wrote
-are left out. If an exported event has no "time" attribute, the import sets the attribute
-to the original commit time. The added time changes the idempotency keys (effect ids) that
-handlers get for the event. With --keep-times, no time is added. Use this flag when you
-import events that were lost in a restore, so that their idempotency keys stay the same.
+An event exported from another cluster goes to a stream with its original name. Events
+that edri itself wrote are left out. If an exported event has no "time" attribute, the
+import sets the attribute to the original commit time. The added time changes the
+idempotency keys (effect ids) that handlers get for the event. With --keep-times, no time
+is added. Use this flag when you import events that were lost in a restore, so that their
+idempotency keys stay the same.
 
 With --strict, the import stops at the first bad line and stores nothing after it. This
 is much slower, because each line waits for the previous one. If the cluster rejected the

@@ -29,12 +29,12 @@ that event.
 A story shows at most the 1,000 events that are nearest to the chosen event. The tree
 stops at events that you may not read, and at deleted events.
 
-edri finds consequences by the correlation id, which handlers and runs pass on
-automatically. A resulting event without the correlation id is found in only two cases.
-Either it is within 1,024 positions of another event in the story, or the subscription
-that produced it has since advanced by at most 10,000 positions. A cause with a different
-or missing correlation id is found through the attribute causationid, and only within
-1,024 positions.
+edri finds related events by their correlation id, which handlers and runs copy to the
+events that they write. A story can miss an event that lacks this id. Such a later event
+is found only if it is within 1,024 positions of another event in the story, or if a
+handler wrote it and the handler's subscription has since advanced by at most 10,000
+positions. If an event names its cause only in the attribute causationid, and the cause
+lacks the same correlation id, edri searches only the preceding 1,024 positions.
 
 JSON output has every event, each with the position of its parent.`,
 		Example: `  edri events story 17

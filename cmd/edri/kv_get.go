@@ -28,10 +28,11 @@ func (a *app) kvGetCommand() *cobra.Command {
 A terminal shows control characters as escapes; a file or a pipe gets them unchanged.
 
 With --at, print an earlier value. The flag accepts a position in the event history, a
-time, or an age such as 1d. The value comes from the bucket's history, or else from the
-stream kv/BUCKET. The command fails with the error "not_found" if the key had no value at
-that time, or with "compacted" if the history for that time has been deleted. A restored
-cluster does not know the changes that were made between its backup and the restore.`,
+time, or an age such as 1d. edri looks for the value among the revisions that the bucket
+keeps, and then among the change events in the stream kv/BUCKET. The command fails with
+the error "not_found" if the key had no value at that time, or with "compacted" if the
+history for that time has been deleted. A restored cluster does not know the changes that
+were made between its backup and the restore.`,
 		Example: `  edri kv get greeting
   edri kv get greeting --at 42 --output json
   edri kv get greeting --at 2026-03-01T12:00:00Z`,

@@ -21,14 +21,15 @@ func (a *app) kvWatchCommand() *cobra.Command {
 		Short: "Follow the changes of one key or many",
 		Long: `Print each change when it is committed, until interrupted. The changes of one commit are
 printed together. If a node fails, the command continues without missing or repeating a
-change. With --from, it starts with the past changes that retention has kept.
+change. With --from, the command first prints the past changes from that position on, if
+retention has not deleted them.
 
 A cursor records how far a watch has read, so that you can later resume watching the same
 keys from that point. --cursors prints a cursor after each group of changes, and every few
 seconds while nothing changes. An interrupted watch prints its last cursor to standard
-error. A watch that stops at --limit also prints its last cursor, but only if it has
-printed every change that it received. Otherwise, resuming at the cursor would skip
-changes.`,
+error. A watch that stops at --limit normally prints its last cursor too. It prints none
+if it stops in the middle of a group of changes, because resuming there would skip the
+rest of the group.`,
 		Example: `  edri kv watch greeting
   edri kv watch --prefix config/ --from 1 --output jsonl
   edri kv watch --prefix config/ --cursors --output jsonl

@@ -19,8 +19,8 @@ func (a *app) linksCreateCommand() *cobra.Command {
 		Short: "Create a link to another cluster",
 		Long: `Create a link, which replicates events between two clusters. The cluster on which you run
 the command connects to the other cluster, and events can travel in both directions. The
-selected events are copied in order and once each, even after an outage. Two clusters can
-have only one link.
+selected events are copied in order and once each, even after an outage. There can be only
+one link between the same two clusters.
 
 Flags such as --share select events by patterns. A pattern is an event type, or a prefix
 followed by *. Separate patterns by commas, and quote them.
@@ -53,7 +53,7 @@ unreachable, the command warns and succeeds, and the link keeps trying.`,
 	}
 	linkFlags(cmd.Flags(), &config)
 	registerStart(cmd, &from, "from", "now", "the first event to copy")
-	cmd.Flags().BoolVar(&ensure, "ensure", false, "if the link exists, replace its settings and keep its positions")
+	cmd.Flags().BoolVar(&ensure, "ensure", false, "if the link exists, replace its settings and keep its replication progress")
 	return cmd
 }
 
@@ -63,9 +63,9 @@ func (a *app) linksUpdateCommand() *cobra.Command {
 		Use:   "update NAME",
 		Short: "Change a link's settings",
 		Long: `Change the given settings and keep the others. A flag that takes a list, such as --send,
-replaces the whole old list, and an empty value unsets a setting. New patterns apply only
-to events after the link's current position. Run this command on the cluster on which you
-created the link.`,
+replaces the whole old list, and an empty value unsets a setting. If you add an event
+type, the link does not go back to copy the older events that it has already passed over.
+Run this command on the cluster on which you created the link.`,
 		Example: `  edri links update hub --share 'order.*,stock.*,price.*'
   edri links update hq --rate 64KiB --receive ''`,
 		Args: cobra.ExactArgs(1),

@@ -18,7 +18,7 @@ func (a *app) linksGraphCommand() *cobra.Command {
 		Long: `Print this cluster and the clusters that it has links with, as a Mermaid flowchart. If
 this cluster is a switch (a hub between clusters), the chart shows all linked sites. A
 solid arrow carries events, a dotted arrow carries requests, and a thick arrow with two
-heads carries shared types.`,
+heads carries the types listed in --share.`,
 		Example: `  edri links graph >links.mmd`,
 		Args:    cobra.NoArgs,
 		RunE: a.does(func(ctx context.Context, _ []string) error {

@@ -16,10 +16,11 @@ func (a *app) linksRemoveCommand() *cobra.Command {
 		Use:   "rm NAME",
 		Short: "Delete a link",
 		Long: `Delete a link. Events that the link has already copied are not deleted. Events that are
-still waiting are never copied, and the command prints their number. If the link was
-created in this cluster and the remote cluster is reachable, the link is deleted in both
-clusters. Otherwise delete the link in the remote cluster yourself, so that the remote
-cluster stops keeping events for the link.`,
+still waiting are never copied. The command prints how many are waiting in this cluster,
+but does not count those in the remote cluster. If the link was created in this cluster
+and the remote cluster is reachable, the link is deleted in both clusters. Otherwise
+delete the link in the remote cluster yourself, so that the remote cluster stops keeping
+events for the link.`,
 		Example: `  edri links rm hub --dry-run
   edri links rm hub`,
 		Args: cobra.ExactArgs(1),

@@ -75,7 +75,7 @@ that queue key, such as one customer's id.`
 	flags.IntVar(&l.MaxWaiting, "max-waiting", 0, "maximum number of waiting runs and steps; default 1000000")
 	durationVar(flags, &l.AlarmAfter, "alarm-after", 0, "raise an alarm if work waits longer than this; default 1h")
 	selectVar(flags, &key, "key", "change only this key")
-	flags.IntVar(&weight, "weight", 0, "the key's share of the queue: how many runs or steps it may start in each round; default 1")
+	flags.IntVar(&weight, "weight", 0, "the key's share of the queue: keys take turns, and this key may start this many runs or steps per turn; default 1")
 	set := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		counts := map[string]*int{

@@ -23,8 +23,9 @@ func (a *app) restoreCommand() *cobra.Command {
 		Short: "Create a node's data directory from a backup or an archive, offline",
 		Long: `Create the data directory of one node from the backup FILE. If FILE is an incremental
 backup, pass the backup files that it builds on as further arguments. The data directory
-must be empty. The node forms a new cluster with the whole history and a new epoch. Start
-the restored node, then let nodes with empty data directories join it.
+must be empty. The node forms a new cluster with the whole history. The cluster gets a new
+epoch, an id by which clients notice the restore. Start the restored node, then let nodes
+with empty data directories join it.
 
 With --archive in place of FILE, the command restores all archived writes, or only the
 writes committed at or before --at. If a gap or a damaged object in the archive prevents
@@ -32,10 +33,10 @@ the restore, the error names the last position that can be restored. The restore
 reads the archive. The new cluster writes to the archive only after you run
 'edri archive resume'.
 
-The history, the deduplication window, settings and named producers are restored, so an
-import can continue. Client sessions are not restored. The new cluster rejects cursors and
-commits that were made for the old cluster, with the error "epoch_changed". The old nodes
-are not members of the new cluster.
+The history, the deduplication window, settings and the progress of imports are restored,
+so an interrupted import can continue. Client sessions are not restored. The new cluster
+rejects cursors and commits that were made for the old cluster, with the error
+"epoch_changed". The old nodes are not members of the new cluster.
 
 As soon as the node runs, schedules fire, delayed events are appended, subscriptions
 deliver and workflows run. If the old cluster still runs, both clusters do this work, so
@@ -45,9 +46,10 @@ resume each of them.
 
 Work that the backup has recorded keeps its idempotency keys (effect ids). Work done after
 the backup may be repeated with different keys, so check your external systems for
-duplicates afterwards. To clone a site, use --new-site. --new-site refuses a backup with
-open runs. The restore upgrades the data to this program's feature level, so the nodes
-must not run a release older than this program.
+duplicates afterwards. To create an independent clone that runs alongside the original
+cluster, use --new-site. With that flag, the backup must contain no unfinished workflow
+runs. The restore upgrades the data to this program's feature level, so the nodes must not
+run a release older than this program.
 
 If a restore is interrupted, no node can start on the directory. Empty it and restore
 again.`,
@@ -70,7 +72,7 @@ again.`,
 	flags.StringVar(&f.options.NodeID, "node-id", "", "the node's name (required with FILE, else n1)")
 	flags.StringVar(&f.options.RaftAdvertise, "raft-advertise", "", "HOST:PORT at which other nodes reach this one (required with FILE, else 127.0.0.1:7421)")
 	flags.BoolVar(&f.options.Paused, "paused", false, "pause schedules, delayed events, subscriptions and workflows until 'edri cluster resume'")
-	flags.BoolVar(&f.options.NewSite, "new-site", false, "give the cluster an id of its own, to run as another site beside the original")
+	flags.BoolVar(&f.options.NewSite, "new-site", false, "give the cluster an id of its own, so that it can run as an independent clone alongside the original")
 	flags.BoolVar(&f.quiet, "quiet", false, "do not show progress")
 	return cmd
 }

@@ -19,7 +19,7 @@ func archiveFlags(cmd *cobra.Command, o *server.ArchiveOptions) {
 	flags := cmd.Flags()
 	flags.StringVar(&o.Place, "archive", "", "the archive: a directory, or s3://BUCKET/PREFIX?endpoint=URL")
 	flags.StringVar(&o.SecretFile, "archive-secret", "", "a file with the bucket's keys, or 'aws' for this machine's role (default: the AWS_ variables)")
-	flags.StringVar(&o.Epoch, "epoch", "", "the cluster's epoch, if the archive has several")
+	flags.StringVar(&o.Epoch, "epoch", "", "which history to use if the archive has several; each restore starts a new history with its own id (epoch)")
 }
 
 // complete puts the arguments, the target and the defaults into the options.

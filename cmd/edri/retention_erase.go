@@ -26,9 +26,9 @@ for all nodes. If you interrupt the command, the nodes continue erasing.
 The nodes also wipe the remains of deleted keys and runs, and the error messages of failed
 deliveries whose events are gone. Keys, workflow runs and dead letters are also recorded
 as events. To erase these events, first purge the streams kv/BUCKET, run/ID, output/ID and
-dead/SUBSCRIPTION. Queue keys may contain personal data, such as a customer id. A queue
-keeps only a hash of a key once no work with that key is waiting or running. The command
-lists the places from which it cannot erase data.
+dead/SUBSCRIPTION. Queue keys may contain personal data, such as a customer id. Once no
+work with a key is waiting or running, the queue keeps only a hash of that key. The
+command lists the places from which it cannot erase data.
 
 The Raft log keeps recent commits for up to one more hour. Earlier backups still contain
 the events, and so do incremental backups that build on them. After an erasure, make your

@@ -44,8 +44,8 @@ func (a *app) retentionUnsetCommand() *cobra.Command {
 		Short: "Remove a retention rule",
 		Long: `Remove a retention rule. Events that it has deleted do not come back.
 'edri retention show' still lists the removed rule, with the age "off". This entry
-disappears once the cluster-wide limits have deleted the whole part of the history in
-which the rule left gaps.`,
+disappears once the oldest event in the cluster is newer than all the events that the rule
+deleted.`,
 		Example: `  edri retention unset --stream-prefix run/`,
 		Args:    cobra.NoArgs,
 	}

@@ -28,13 +28,14 @@ The limits --age and --events apply to each event individually, but disk space i
 only when all events of a segment file are deleted. --bytes deletes whole segments. The
 --bytes limit counts the stored events, but not their indexes.
 
-With --stream-prefix, --type-prefix or both, --age sets a rule for the matching events.
-The cluster-wide limits also apply to these events. A cluster can have up to 100 rules. An
-event can remain for a minute after it has reached a rule's age limit. A rule does not
-delete events that deliveries or stored runs still need.
+With --stream-prefix, --type-prefix or both, --age creates a retention rule: an age limit
+for only the matching events. The cluster-wide limits also apply to these events. A
+cluster can have up to 100 rules. An event can remain for a minute after it has reached a
+rule's age limit. A rule does not delete events that deliveries or stored runs still need.
 
-The command lists the consumers that delay the deletion or would lose events. Use
---dry-run to see this list without changing anything.`,
+The command lists the consumers that have not yet handled the events to be deleted. Such a
+consumer either delays the deletion or misses these events. Use --dry-run to see this list
+without changing anything.`,
 		Example: `  edri retention set --age 30d --bytes 100GiB
   edri retention set --events 1000000
   edri retention set --age off

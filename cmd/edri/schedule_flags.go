@@ -103,7 +103,7 @@ func (f *scheduleFlags) register(cmd *cobra.Command) {
 	flags.BoolVar(&f.request, "request", false, "send a request instead of appending an event")
 	durationVar(flags, &f.within, "within", client.DefaultRequestTimeout, "how long to wait for the response to a request")
 	flags.StringVar(&f.overlap, "overlap", explain.OverlapText(client.OverlapDefault), "policy if the previous request or run has not ended: skip, buffer-one, buffer-all, cancel-other or allow")
-	flags.StringVar(&f.catchUp, "catch-up", client.CatchUpLast.String(), "which missed times (over 10s late) still fire: none, last or all")
+	flags.StringVar(&f.catchUp, "catch-up", client.CatchUpLast.String(), "which missed actions (over 10s late, such as after an outage) still run: none, last or all")
 	flags.IntVar(&s.CatchUpCap, "catch-up-cap", 0, "with --catch-up all, fire only this many of the latest missed times; default 100")
 	durationVar(flags, &s.CatchUpWindow, "catch-up-window", 0, "skip missed times older than this; 0 for no limit")
 	flags.StringVar(&s.Description, "description", "", "description of the schedule")

@@ -22,9 +22,10 @@ func (a *app) scheduleUpdateCommand() *cobra.Command {
 The exit code is 4 if someone else changes the schedule at the same time, or if you give
 --revision and the schedule has a different revision.
 
-The schedule keeps its identity, its counters, its paused state and its open requests.
-Actions that were already due before the update use the old settings. A new --limit counts
-only the times that the schedule fires after the update.`,
+An update does not reset the schedule's counters, resume a paused schedule, or cancel
+requests that are waiting for a response. Actions that were already due before the update
+use the old settings. A new --limit counts only the times that the schedule fires after
+the update.`,
 		Example: `  edri schedule update report --cron '0 8 * * 1-5' --jitter 1m
   edri schedule update report --revision 3 --data-file report.json`,
 		Args: cobra.ExactArgs(1),

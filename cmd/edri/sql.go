@@ -34,9 +34,10 @@ the rows. The first kind compares a name column, such as "stream" or "type", usi
 selects a range of "position" or "stamp" (the commit time). To let the node evaluate other
 conditions, select from events('FILTER'), where FILTER has the syntax of
 'edri events query --where'. Likewise, runs('FILTER') takes the syntax of
-'edri workflow ls --filter'. All reads of events stop at the same position, which is
-available as the SQL parameter ":last". The tables "keys" and "runs" always show the
-current state, not the state at that position.
+'edri workflow ls --filter'. The statements of one command see a fixed snapshot of the
+events. The SQL parameter ":last" holds the position of the newest event in that snapshot.
+The tables "keys" and "runs" always show the current state, not the state at that
+position.
 
 Times are UTC, such as 2026-03-01 10:00:00.5. Compare a time column with a date, RFC 3339
 or datetime('now', '-1 day'). A date means the start of that day. The column "time" is

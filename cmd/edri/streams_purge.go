@@ -29,12 +29,14 @@ A purge does not wait for consumers. The command lists the consumers that lose e
 the places that may still have the data, such as linked clusters. Use --dry-run to see
 this list without deleting anything.
 
-The command also lists delayed events that wait to be appended to the purged streams, and
-old requests whose responses it cannot find. Finally, it searches the oldest 100,000
-events for responses whose requests have been deleted.
+The command also lists delayed events that wait to be appended to the purged streams. A
+response can contain data from a purged request, and may be in another stream that you
+must purge too. The command therefore reports old requests whose responses it cannot find,
+and responses to deleted requests among the oldest 100,000 events.
 
-Purged events can be appended again. An import skips lines that it has already
-processed, so use a new --producer to import a file again.
+If you append a purged event again, edri stores it instead of treating it as a duplicate.
+An import skips lines that it has already processed, so use a new --producer to import a
+file again.
 
 To purge a run's history (the stream run/ID), first delete the run with
 'edri workflow rm'.

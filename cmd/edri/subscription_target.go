@@ -10,7 +10,7 @@ import (
 func registerTarget(flags *pflag.FlagSet, t *event.Target) {
 	flags.StringVar(&t.Push, "push", "", "let the nodes post each event to this URL")
 	flags.StringVar(&t.Secret, "secret", "", "sign pushes with the key in this file of each node's secrets directory")
-	flags.StringVar(&t.Headers, "headers", "", "push with the headers in this file of each node's secrets directory, such as Authorization")
+	flags.StringVar(&t.Headers, "headers", "", "file in each node's secrets directory with HTTP headers to add to each push, such as Authorization")
 	flags.BoolVar(&t.Binary, "binary", false, "push the data as the body and the attributes as headers; not with --secret")
 	flags.StringVar(&t.StartWorkflow, "start-workflow", "", "start a run of this workflow with each event's data")
 	flags.StringVar(&t.Signal, "signal", "", "send each event's data to a run as this signal; with --start-workflow, start the run if needed")

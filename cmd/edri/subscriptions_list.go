@@ -21,15 +21,16 @@ func (a *app) subscriptionsListCommand() *cobra.Command {
 		Long: `List subscriptions. Only the leader has the values for the columns IN FLIGHT and MEMBERS,
 so these columns show 0 if the answer comes from a follower.
 
-  STATE      active, paused, blocked by too many pending events, or down if the target takes none
+  STATE      active, paused, blocked by too many pending events, or down if the nodes
+             cannot deliver to the target, such as a push URL
   CURSOR     every matching event up to here is done, pending or dead
   POSITIONS BEHIND
-             from the cursor to the journal's end, matching or not;
+             number of events after CURSOR, whether or not they match the filter;
              edri subscriptions show counts the events that wait
   PENDING    unfinished events up to the cursor
-  IN FLIGHT  deliveries that members hold
+  IN FLIGHT  events that consumers are handling now
   DEAD       dead letters
-  MEMBERS    connections that take deliveries
+  MEMBERS    connected consumers
   NAME       with the target in parentheses, if the nodes handle the events themselves
 
 A subscription's last error is shown in brackets after its name. If the subscription's

@@ -15,10 +15,10 @@ func (a *app) subscriptionsSeekCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "seek NAME --to WHERE",
 		Short: "Move a subscription to another position in the history",
-		Long: `Move a subscription to another position in the history. Pending deliveries are dropped,
-and the subscription's generation number increases, so deliveries in flight can no longer
-be acknowledged. All matching events from that position on are delivered, even if they
-were handled before.`,
+		Long: `Move a subscription to another position in the history. The subscription forgets its
+unfinished deliveries, and consumers can no longer acknowledge the events that they are
+handling. All matching events from that position on are delivered, even if they were
+handled before.`,
 		Example: `  edri subscriptions seek orders --to first
   edri subscriptions seek orders --to "2026-12-18 10:00"`,
 		Args: cobra.ExactArgs(1),

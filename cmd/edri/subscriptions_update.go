@@ -22,12 +22,13 @@ ordering key only while no event is pending. To lower the version number of the
 subscription's definition, give --force. Workers that declare the older version can then
 connect again.
 
-If the new filter drops waiting events, an alarm in 'edri cluster status' shows their
-number. To clear the alarm, run this command again, with or without flags.
+Waiting events that the new filter excludes are not delivered, and an alarm in
+'edri cluster status' shows their number. To clear the alarm, run this command again, with
+or without flags.
 
 If you change the target with a flag such as --push, the nodes use your permissions to
 handle the subscription's events from then on. An empty --push, --start-workflow or
---signal removes that part of the target.`,
+--signal removes that setting, as in --push ''.`,
 		Example: `  edri subscriptions update orders --ack-wait 2m --max-deliver 20`,
 		Args:    cobra.ExactArgs(1),
 	}

@@ -49,7 +49,7 @@ in --after.`,
 	f.eventFlags.register(cmd)
 	flags := cmd.Flags()
 	flags.BoolVar(&f.options.Kept, "kept", false, "store the messages, so that the tunnel outlives its handler and its caller; for a registered type, the type's definition decides instead")
-	flags.StringVar(&f.options.Key, "key", "", "a secret of 16 to 256 bytes by which you can attach again; default a random one")
+	flags.StringVar(&f.options.Key, "key", "", "a secret of 16 to 256 bytes with which you can reconnect to the tunnel; default a random one")
 	flags.Uint64Var(&f.options.After, "after", 0, "with --key: print only the messages after this number")
 	flags.BoolVar(&f.lines, "lines", false, linesUsage)
 	durationVar(flags, &f.options.Timeout, "within", client.DefaultRequestTimeout, "how long to wait for the first handler")

@@ -54,9 +54,9 @@ caller has already received. The command must therefore produce the same output 
 The variable TUNNEL_DATA holds at most 64 KiB. TUNNEL_ATTEMPT is 1 on the first attempt.
 
 If the tunnel breaks, the command and its children get SIGTERM, and SIGKILL after 5 s.
-Their standard input stays open, so they cannot mistake a partial file for a complete
-file. If edri itself is killed, Linux kills the command, but not the command's child
-processes.`,
+Their standard input is not closed, so they see no end of file, and cannot mistake partial
+input for complete input. If edri itself is killed, Linux kills the command, but not the
+command's child processes.`,
 		Example: `  edri subscriptions create digests --type file.digest
   edri tunnel serve --subscription digests -- sha256sum`,
 		Args: cobra.ArbitraryArgs,

@@ -19,8 +19,9 @@ func (a *app) typesExportCommand() *cobra.Command {
 		Use:   "export",
 		Short: "Export a set of event types as AsyncAPI 3.0",
 		Long: `Print a set of event types as an AsyncAPI 3.0 document, for generators of documentation
-and code. The format is YAML, or JSON with --output json. The document's version is the
-number of the latest change that added or updated one of its types.`,
+and code. The format is YAML, or JSON with --output json. edri numbers the changes to
+event types. The document's version is the number of the latest change that added or
+updated a type of this set.`,
 		Example: `  edri types export >asyncapi.yaml
   edri types export --set shop -o json`,
 		Args: cobra.NoArgs,

@@ -34,8 +34,8 @@ const batchHelp = `
 
 With --filter, the command applies to all matching runs and prints a result for each.
 It skips runs that no longer need the change. After an interruption, run the command again
-with --cursor to continue where it stopped, or without --cursor to start from the
-beginning.
+with --cursor to continue where it stopped. Without --cursor, the command starts from the
+beginning, and may signal or reset a run twice.
 
 `
 
@@ -134,9 +134,10 @@ updates and timers wait until the run is resumed.`,
 func (a *app) workflowResumeCommand() *cobra.Command {
 	return a.changeCommand(change{
 		use: "resume RUN", short: "Resume a paused run", reason: "note", done: "goes on",
-		about: `If the run was paused because a step had used all its attempts, that step is retried. An
-at-most-once step that may already have taken effect is not retried. For such a step, use
-'edri workflow retry --repeat' or 'edri workflow complete' instead.`,
+		about: `If the run was paused because a step had used all its attempts, that step is retried. A
+step that is limited to one attempt (an at-most-once step) is not retried if it may
+already have taken effect. For such a step, use 'edri workflow retry --repeat' or
+'edri workflow complete' instead.`,
 		example: `  edri workflow resume --filter 'paused = true and type = "fulfil"'`,
 		do:      simple((*client.Client).ResumeRun),
 	})
@@ -179,10 +180,10 @@ func (a *app) workflowResetCommand() *cobra.Command {
 		use: "reset RUN", reason: "reason", done: "is reset",
 		about: `If the run is still open, it is terminated. A new run with the same id keeps the history
 up to the chosen point. Steps that had not finished at that point run again with new
-idempotency keys (effect ids). Even at-most-once steps run again. The command lists the
-steps that will run again. The run's attributes return to the values that they had at the
-chosen point. Signals that arrived after the chosen point are delivered again, but updates
-are not.
+idempotency keys (effect ids). Even steps that are limited to one attempt (at-most-once
+steps) run again. The command lists the steps that will run again. The run's attributes
+return to the values that they had at the chosen point. Signals that arrived after the
+chosen point are delivered again, but updates are not.
 
 A reset is meant to repeat work, so you do not have to pass the risk "repeat" (see below)
 to --accept. If the run has already executed a compensation, such as a refund, its

@@ -36,8 +36,8 @@ func (a *app) workflowFailuresCommand() *cobra.Command {
 		Short: "Count unresolved failures by their causes",
 		Long: `Count unresolved failures by their causes, the largest group first. A failed run counts
 until it is retried, reset or dismissed. A run that ended with unfinished work, such as a
-refund, is also counted. The progress of bulk repairs, and the count of unresolved runs
-that retention has deleted, are printed to standard error.`,
+refund that never ran, is also counted. The progress of bulk repairs, and the count of
+unresolved runs that retention has deleted, are printed to standard error.`,
 		Example: `  edri workflow failures
   edri workflow ls --filter 'failure_group = "5e0c9a41d27b83f6"'`,
 		Args: cobra.MaximumNArgs(1),

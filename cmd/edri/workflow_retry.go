@@ -25,8 +25,9 @@ func (a *app) workflowRetryCommand() *cobra.Command {
 	return a.changeCommand(change{
 		use: "retry RUN", short: "Retry the failed steps of a run", reason: "note", done: "tries again",
 		about: `The run continues as if the step, request or child workflow had never failed and were
-still in progress. A run that has already failed continues as a new run. Child workflows,
-timers and waits continue, and idempotency keys (effect ids) stay the same.
+still in progress. If the run has already ended as failed, it keeps that status, and a new
+run with the same id continues its work. Child workflows, timers and waits continue, and
+idempotency keys (effect ids) stay the same.
 
 If an at-most-once step may already have taken effect, give --repeat to run it again, or
 --result to supply its result yourself. You must also give --repeat for steps that cleaned
@@ -44,9 +45,9 @@ With --now, steps that wait for their next attempt are retried immediately.` + s
 			flags := cmd.Flags()
 			flags.StringVar(&with.Step, "step", "", "for a failed run: retry only the steps with this name")
 			flags.StringArrayVar(&with.Repeat, "repeat", nil, "run this step or child again, although it may have taken effect")
-			flags.StringArrayVar(&results, "result", nil, "NAME=JSON: this step or child has taken effect, with this result")
+			flags.StringArrayVar(&results, "result", nil, "NAME=JSON: use this result for the named step or child workflow, instead of running it again")
 			repeats.register(cmd)
-			flags.BoolVar(&now, "now", false, "end the backoff of the steps that are being retried")
+			flags.BoolVar(&now, "now", false, "retry failing steps immediately, without waiting for their backoff delay")
 			flags.Uint64Var(&seq, "seq", 0, "with --now: only the step with this number from 'edri workflow show'")
 			for _, other := range []string{"step", "note", "repeat", "result", "dry-run", "accept", "strict"} {
 				cmd.MarkFlagsMutuallyExclusive("now", other)

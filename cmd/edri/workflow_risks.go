@@ -20,9 +20,9 @@ const riskHelp = `
 Before edri retries or resets (repairs) a run, it checks for these risks:
   repeat    work gets a new idempotency key, or an at-most-once step runs again
   undone    finished work is kept, although a refund or a cleanup may have undone it
-  decided   a dismissal, a cancel or the answer to an update is overruled
-  replaced  a parent or a later run may have done the work
-  unknown   edri cannot judge a part of the history
+  decided   the repair overrides a dismissal, a cancellation or the answer to an update
+  replaced  the parent run, or a later run with the same id, may have done the work
+  unknown   edri cannot check part of the history, such as a deleted child run
 When you repair many runs at once, a run is skipped if it has a risk that you have not
 listed in --accept.`
 
@@ -59,7 +59,7 @@ type riskFlags struct {
 func (f *riskFlags) register(cmd *cobra.Command) {
 	f.cmd = cmd
 	acceptVar(cmd, &f.accept)
-	cmd.Flags().BoolVar(&f.strict, "strict", false, "refuse a risk that --accept does not name")
+	cmd.Flags().BoolVar(&f.strict, "strict", false, "fail if the repair has a risk that is not listed in --accept")
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "only list the risks and the work that would be repeated")
 }
 

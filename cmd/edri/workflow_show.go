@@ -35,8 +35,8 @@ output uses these labels:
   waits for                 open timers, requests, events, children and signals
   a signal or an update     the code waits for a condition, as in Await
   taken, has not taken      whether signals and other inputs have reached the code
-  unread                    the code has not asked for this signal: compare the names
-  unfinished, asked again   it was open at the run's end, or at a reset
+  unread                    the code has not asked for this signal; check its name
+  unfinished, asked again   the item was in progress when the run ended or was reset
 
 The JSON output describes the run and, if the run is paused, the reason. For the history,
 use 'edri workflow history'.`,

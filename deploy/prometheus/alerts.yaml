@@ -12,7 +12,7 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/no-leader.html"
-          summary: "No reachable node of {{ $labels.job }} leads."
+          summary: "No reachable node of {{ $labels.job }} is the leader."
 
       - alert: EdriNodeDown
         expr: up{job=~"edri.*"} == 0
@@ -78,7 +78,7 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/archive.html"
-          summary: "The latest writes of {{ $labels.job }} cannot be restored from its archive."
+          summary: "The latest writes of {{ $labels.job }} have not reached its archive (continuous backup), so a restore would lose them."
 
       - alert: EdriArchiveNotWriting
         expr: max by (job) (edri_archive_writing) == 0
@@ -93,7 +93,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/archive.html"
-          summary: "The archive of {{ $labels.job }} has a new gap."
+          summary: "The archive of {{ $labels.job }} has a new gap: a period to which you cannot restore, because its writes were never uploaded."
 
       - alert: EdriDiskLow
         expr: min by (job, member) (edri_disk_free_bytes / edri_disk_reserve_bytes) < 4
@@ -101,7 +101,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/full-disk.html"
-          summary: "{{ $labels.member }} has less than four times its disk reserve free."
+          summary: "{{ $labels.member }} is running out of disk space: its free space is less than four times the setting disk-reserve."
 
       - alert: EdriDiskFull
         expr: min by (job, member) (edri_disk_free_bytes / edri_disk_reserve_bytes) < 1
@@ -109,7 +109,7 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/full-disk.html"
-          summary: "{{ $labels.member }} is below its disk reserve."
+          summary: "{{ $labels.member }} has less free disk space than the setting disk-reserve requires."
 
       - alert: EdriDiskStalled
         expr: max by (job, member) (edri_stalled) == 1
@@ -124,14 +124,14 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/damage.html"
-          summary: "{{ $labels.instance }} has damaged data in its quarantine."
+          summary: "{{ $labels.instance }} found corrupt files on its disk, and moved them to its quarantine directory."
 
       - alert: EdriStateDiverged
         expr: max by (job) (edri_state_diverged) == 1
         labels: {severity: critical}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/damage.html"
-          summary: "The nodes of {{ $labels.job }} have different states."
+          summary: "The nodes of {{ $labels.job }} have different data after applying the same writes."
 
   - name: edri-api
     rules:
@@ -179,7 +179,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/stopped-link.html"
-          summary: "Link {{ $labels.link }} is down or stopped."
+          summary: "Link {{ $labels.link }} is not replicating events: it is disconnected, or an error has stopped it."
 
       - alert: EdriLinkLagging
         expr: max by (job, link) (edri_link_oldest_event_seconds) > 900 and max by (job, link) (edri_link_up) == 1
@@ -187,7 +187,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/stopped-link.html"
-          summary: "An event has waited for link {{ $labels.link }} for over 15 minutes."
+          summary: "An event has been waiting to be replicated over link {{ $labels.link }} for over 15 minutes."
 
   # The part after "or" fires without a name if the scrape does not include the subscription.
   - name: edri-subscriptions
@@ -199,7 +199,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/stuck-subscription.html"
-          summary: "{{ with $labels.subscription }}Subscription {{ . }}{{ else }}A subscription{{ end }} has finished no event for 5 minutes."
+          summary: "{{ with $labels.subscription }}Subscription {{ . }}{{ else }}A subscription{{ end }} has waiting events, but its consumers have not finished handling any for 5 minutes."
 
       - alert: EdriSubscriptionBlocked
         expr: |
@@ -209,7 +209,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/stuck-subscription.html"
-          summary: "{{ with $labels.subscription }}Subscription {{ . }}{{ else }}A subscription{{ end }} has reached max_pending."
+          summary: "{{ with $labels.subscription }}Subscription {{ . }}{{ else }}A subscription{{ end }} has reached its limit of unfinished events (max_pending), so newer events must wait."
 
       - alert: EdriSubscriptionLagging
         expr: max by (job, subscription) (edri_subscription_oldest_event_seconds unless edri_subscription_paused == 1) > 900
@@ -225,7 +225,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/stuck-subscription.html"
-          summary: "Subscription {{ $labels.subscription }} has failed {{ $value }} times at its oldest event."
+          summary: "Subscription {{ $labels.subscription }} has failed {{ $value }} times to handle its oldest unfinished event."
 
       - alert: EdriDeadLetters
         expr: |
@@ -234,7 +234,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/dead-letters.html"
-          summary: "{{ with $labels.subscription }}Subscription {{ . }}{{ else }}A subscription{{ end }} has new dead letters."
+          summary: "{{ with $labels.subscription }}Subscription {{ . }}{{ else }}A subscription{{ end }} has moved more events to its dead-letter queue."
 
   - name: edri-workflows
     rules:
@@ -244,7 +244,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/failing-runs.html"
-          summary: "Workflow runs wait for a worker."
+          summary: "Workflow runs cannot continue, because no worker is available to execute them."
 
       - alert: EdriStepsFailing
         expr: max by (job) (edri_workflow_failing_steps) > 0
@@ -268,7 +268,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: "{{ $externalURL }}/user/docs/incidents/failing-runs.html"
-          summary: "A failure has paused workflow runs."
+          summary: "Some workflow runs were paused because of an error, and need an operator."
 
       - alert: EdriSchedulesNotFiring
         expr: sum by (job) (increase(edri_schedule_failed_total[15m]) + increase(edri_schedule_missed_total[15m])) > 0

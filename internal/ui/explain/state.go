@@ -20,7 +20,7 @@ const FilterHelp = `A filter compares fields with values, as in: type = "fulfil"
   paused     true or false
   failing    true if a step is being retried, or a failure has paused the run
   waits_in   a queue in which the run or one of its steps waits
-  last_error the text of that error, or of the error with which the run ended
+  last_error the error message of a failing run, or of a run that ended with an error
   unresolved true if 'edri workflow failures' counts the run, in its failure_group`
 
 // RunError returns the error with which a run ended, the last error of its failing step, or the

@@ -24,8 +24,8 @@ type Field struct {
 // Of returns the settings of c, in the order in which people read them.
 func Of(c *client.LinkConfig) []Field {
 	return []Field{
-		list("to", "ADDRESSES", &c.To, "nodes of the other side: URL, HOST or HOST:PORT; the link dials no other address"),
-		text("token", "SECRET", &c.Token, "file in the secrets directory with a token of the other side"),
+		list("to", "ADDRESSES", &c.To, "nodes of the other cluster: URL, HOST or HOST:PORT; the link connects only to these addresses"),
+		text("token", "SECRET", &c.Token, "file in the secrets directory with an access token that the other cluster has issued"),
 		text("ca", "SECRET", &c.CA, "file in the secrets directory with the other cluster's CA certificate; default: the system's authorities"),
 		text("cert", "SECRET", &c.Cert, "file in the secrets directory with a client certificate, instead of a token"),
 		text("key", "SECRET", &c.Key, "file in the secrets directory with the private key of the client certificate"),
@@ -34,12 +34,12 @@ func Of(c *client.LinkConfig) []Field {
 		list("receive", "PATTERNS", &c.Receive, "copy these types from the other side"),
 		list("ask", "PATTERNS", &c.Ask, "forward requests of these types to the other cluster"),
 		list("answer", "PATTERNS", &c.Answer, "handle requests of these types for the other cluster"),
-		list("share", "PATTERNS", &c.Share, "send all events of these types, and receive the types that local subscriptions select; also routes requests"),
+		list("share", "PATTERNS", &c.Share, "send all events of these types, and receive those that this cluster subscribes to; requests of these types go to a cluster that handles them"),
 		text("stream-prefix", "PREFIX", &c.StreamPrefix, "take only events and requests of streams with this prefix"),
 		text("prefix", "PREFIX", &c.Prefix, "add this prefix to the stream name of each copied event and forwarded request"),
 		size("rate", &c.Rate, "maximum compressed bytes a second in each direction; default: no limit"),
 		age("max-hold-age", &c.MaxHoldAge, "protect an unreplicated event from deletion until it is this old; default 7d"),
-		size("max-hold-bytes", &c.MaxHoldBytes, "protect an unreplicated event from deletion until newer events total this size; default 10GiB"),
+		size("max-hold-bytes", &c.MaxHoldBytes, "protect an unreplicated event from deletion until all newer events in the cluster total this size; default 10GiB"),
 	}
 }
 
