@@ -6,6 +6,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/runoutput"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/log"
 )
@@ -22,7 +23,13 @@ func (v *View) OldRunStreams(after string, limit int) (old []string, next string
 	}
 	streams, more, err := v.Streams(event.RunStreamPrefix, after, limit)
 	for _, s := range streams {
-		if s.Position < v.journal.Begin(eventsOf(s.Name)) {
+		if s.Position >= v.journal.Begin(eventsOf(s.Name)) {
+			continue
+		}
+		switch kept, err := v.hasOutput(strings.TrimPrefix(s.Name, event.RunStreamPrefix)); {
+		case err != nil:
+			return nil, "", err
+		case !kept:
 			old = append(old, s.Name)
 		}
 	}
@@ -30,6 +37,16 @@ func (v *View) OldRunStreams(after string, limit int) (old []string, next string
 		next = streams[len(streams)-1].Name
 	}
 	return old, next, err
+}
+
+// hasOutput reports whether output of a run id is still stored. Output refers to revisions of the run's stream.
+// If these revisions began again, a later run with the id would show the old output as its own.
+func (v *View) hasOutput(id string) (bool, error) {
+	s, err := v.Stream(runoutput.StreamPrefix + id)
+	if event.CodeOf(err) == event.CodeNotFound {
+		return false, nil
+	}
+	return err == nil && s.Position >= v.journal.Begin(log.Query{Stream: s.Name}), err
 }
 
 // eventsOf selects the events of a stream as a category, of which purges end nothing: a stream

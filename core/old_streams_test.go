@@ -80,3 +80,18 @@ func TestStreamsOfRunsWhoseEventsAreGoneAreDropped(t *testing.T) {
 		t.Errorf("a run's id that is used again: got %q", got)
 	}
 }
+
+func TestARunsStreamStaysAsLongAsItsOutput(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t, registers{}, echo{})
+	for id, stream := range []string{"run/a", "run/b", "output/b", "output/a"} {
+		if got := h.one(alone(register(30, fmt.Sprintf("%s:%d:x", stream, id)))); got.Error != nil {
+			t.Fatalf("append to %s: %v", stream, got.Error)
+		}
+	}
+	h.raw(core.RetainCommit(4, 0))
+	h.rise()
+	if old := h.oldRunStreams(10); !slices.Equal(old, []string{"run/b"}) {
+		t.Errorf("got %q, want only the run without output", old)
+	}
+}

@@ -50,6 +50,9 @@ func OutputOwner(v *core.View, r *log.Record) (string, error) {
 		return "", nil
 	}
 	run, err := engine.RunOf(v, id, origin.Run)
+	if err == nil && (len(run.History) == 0 || run.History[0].From != origin.History[0][0]) {
+		return "", nil // readers would add the event to the run whose history it names
+	}
 	if event.CodeOf(err) == event.CodeNotFound {
 		run, err = engine.RunOf(v, id, 0)
 		if err == nil && !continues(&run, origin, r.Position) {
@@ -80,7 +83,7 @@ func continues(run *engine.Run, origin runoutput.Origin, written event.Position)
 	if origin.Run > run.Number || len(run.History) == 0 {
 		return false
 	}
-	continuedAsNew := origin.Run >= run.First
+	continuedAsNew := origin.Run >= run.First && origin.History[0][0] <= run.History[0].From
 	// A retry or a reset keeps the beginning of the history.
 	sharesHistory := origin.History[0][0] == run.History[0].From && written > run.History[0].Since
 	return continuedAsNew || sharesHistory

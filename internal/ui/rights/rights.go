@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/runoutput"
 )
 
 const allSelected = "all selected streams"
@@ -21,6 +22,7 @@ func Readable(identity client.Identity, q client.Query) string {
 	own := !q.HideOwn && slices.ContainsFunc([]string{event.KeyStreamPrefix, event.RunStreamPrefix, "edri/"}, func(prefix string) bool {
 		return overlap(prefix+"*", selected)
 	})
+	ofOutput := strings.HasPrefix(q.Stream, runoutput.StreamPrefix)
 	var rights []string
 	for _, grant := range identity.Grants {
 		if !slices.Contains(grant.May, "read") {
@@ -31,7 +33,7 @@ func Readable(identity client.Identity, q client.Query) string {
 				if object == "streams" && !own && includes(name, selected) {
 					return allSelected
 				}
-				if object == "streams" && overlap(name, selected) || own && (object == "keys" || object == "workflows") {
+				if object == "streams" && overlap(name, selected) || object == "keys" && own || object == "workflows" && (own || ofOutput) {
 					rights = append(rights, object+" "+name)
 				}
 			}
