@@ -92,7 +92,7 @@ func (c caller) submits() consensus.Caller {
 	if principal == Anonymous {
 		principal = ""
 	}
-	return consensus.Caller{Principal: principal, InsteadOfAppend: rightToOutput, Lacked: c.lacked, Grants: func() (consensus.Grants, uint64) {
+	return consensus.Caller{Principal: principal, InsteadOfAppend: rightToOutput, Lacked: c.lackedIn, Grants: func() (consensus.Grants, uint64) {
 		// The edition first: should a credential be lost in between, the commit is checked again.
 		grants, edition := c.rights.GrantsOf(c.principal)
 		if c.lost() {

@@ -59,7 +59,9 @@ func (s *service) deliver(ctx context.Context, stream *connect.BidiStream[delive
 		return err
 	}
 	d := &deliverStream{service: s, caller: callerOf(ctx).submits(), refused: callerOf(ctx).refused, subscription: first.Subscription, inFlight: newInFlight(maxSettlements)}
-	d.caller.Lacked = func(right core.Right) { callerOf(ctx).lackedIn(d.subscription, right) }
+	d.caller.Lacked = func(right, _ core.Right) { // without a position, because the subscription records why this attempt failed
+		callerOf(ctx).lackedIn(right, core.Right{Verb: core.Consume, Object: core.Subscriptions, Name: d.subscription})
+	}
 	d.member, err = ofSubscription(ctx, s, func() (*router.Member, error) { return s.cfg.Router.Join(joinOf(first, stream.RequestHeader())) })
 	if err != nil {
 		return err

@@ -25,8 +25,8 @@ const (
 type Refusals struct {
 	// Lacked, if set before the first request, is called with each right for which a commit, a stream or a call that
 	// names its object is refused. granted reports whether the principal has got the right since. If the commit had a
-	// handler's effects, subscription names the handler's subscription.
-	Lacked func(principal, subscription string, right core.Right, granted func() bool)
+	// handler's effects, settles is the right to consume the handler's subscription.
+	Lacked func(principal string, right, settles core.Right, granted func() bool)
 
 	total  *prometheus.CounterVec
 	logger *slog.Logger
@@ -84,12 +84,12 @@ func (r *Refusals) mayLog(principal string, now time.Time) bool {
 }
 
 // lacked reports a right of a refused call, unless the caller has that right.
-func (c caller) lacked(right core.Right) { c.lackedIn("", right) }
+func (c caller) lacked(right core.Right) { c.lackedIn(right, core.Right{}) }
 
 // lackedIn is lacked for the handler of a subscription.
-func (c caller) lackedIn(subscription string, right core.Right) {
+func (c caller) lackedIn(right, settles core.Right) {
 	granted := func() bool { return c.needs(right) == nil }
 	if c.refusals != nil && c.refusals.Lacked != nil && !granted() {
-		c.refusals.Lacked(c.principal, subscription, right, granted)
+		c.refusals.Lacked(c.principal, right, settles, granted)
 	}
 }

@@ -19,8 +19,9 @@ type Caller struct {
 	// InsteadOfAppend returns a right that serves in the place of the rights to an event's stream and
 	// source, or false if there is none. It may be nil.
 	InsteadOfAppend func(v *core.View, stream string, encoded []byte) (core.Right, bool)
-	// Lacked is called with the right for which a commit is refused. It may be nil.
-	Lacked func(core.Right)
+	// Lacked is called with the right for which a commit is refused. If the commit settles a delivery,
+	// settles is the caller's right to do so. Lacked may be nil.
+	Lacked func(right, settles core.Right)
 }
 
 // Grants are the rights of a caller.
@@ -79,27 +80,33 @@ func (p *permit) check(commit []byte) error {
 		return err
 	}
 	var refused *event.Error
-	var appended core.Right // to the stream of the last event; the right to its source follows
+	var previous, lacked, settles core.Right
 	p.seal.Granted = p.seal.Granted.Reset()
 	unseen, err := p.machines.Rights(p.view, commit, func(r core.Right) {
+		if r.Verb == core.Consume && settles.Delivered == 0 && r.Delivered != 0 && p.grants.Allows(r) {
+			settles = r
+		}
 		if refused != nil {
 			return
 		}
-		if r.Object != core.Sources {
-			appended = r
+		appended := r
+		if r.Object == core.Sources { // the right to an event's source directly follows the right to its stream
+			appended = previous
 		}
+		previous = r
 		var has bool
 		if r.Deferred {
 			p.seal.Granted, has = p.seal.Granted.With(r, p.grants.Allows)
 		} else if has = p.grants.Allows(r) || p.allowsInstead(appended); !has {
-			if p.caller.Lacked != nil {
-				p.caller.Lacked(r)
-			}
+			lacked = r
 			refused = r.LackedBy(cmp.Or(p.seal.Principal, "anonymous"), p.grants.Allows)
 		}
 		p.behind = p.behind || r.Unseen && !has
 	})
 	if refused != nil {
+		if p.caller.Lacked != nil {
+			p.caller.Lacked(lacked, settles)
+		}
 		return refused
 	}
 	p.seal.Unseen = unseen

@@ -102,3 +102,20 @@ func TestWorkThatAMissingPermissionBlocksSaysSo(t *testing.T) {
 	g.workAs("team", revoked) // another principal takes the place of the refused worker
 	g.shows("", func() (string, error) { return g.alarmsFor(g.admin), nil })
 }
+
+func TestRefusedEffectsOfAFetchedEventAreAnAlarmUntilItIsSettled(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	g := newGate(t)
+	g.role("team", "consume subscriptions mail")
+	g.subscribe(access.Admin, event.Subscription{Name: "mail", Stream: "letters"})
+	g.put("letters", "mail.wanted", "1")
+	fetched := g.must("team", "Subscriptions/Fetch", `{"subscription":"mail","wait":20e9}`)
+	delivery := regexp.MustCompile(`"(position|token)": ?"[^"]+"`).FindAllString(fetched, -1)
+	settle := `{"settle":{"subscription":"mail",` + strings.Join(delivery, ",") + `}}`
+	effect := `{"append":{"stream":"sent","event":{"id":"1","source":"/mail","type":"sent","specVersion":"1.0"}}}`
+	g.wantAnswer("with the effect", g.do("team", settle, effect), "lacks the right")
+	g.awaitAlarm(`effects were refused; token/team lacks the right {may: [append], streams: ["sent"]}`)
+	g.wantAnswer("without the effect", g.do("team", settle), "settled")
+	g.awaitAlarm("")
+}

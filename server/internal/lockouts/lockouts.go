@@ -21,7 +21,7 @@ const (
 	answerWithin = 10 * time.Second
 	// forgetAfter is how long a refusal is kept while no work waits.
 	forgetAfter = time.Hour
-	// maxRefusals bounds the workflows and subscriptions that are watched. Further refusals are only logged.
+	// maxRefusals bounds the workflows and subscriptions that are watched. See makeRoomLocked.
 	maxRefusals = 100
 	alarmKind   = "permission for "
 )
@@ -42,6 +42,7 @@ type Leader interface {
 type Watcher struct {
 	mu       sync.Mutex
 	refusals map[string]refusal // by the subject of the alarm
+	checked  map[string]backlog // the result of the last check
 }
 
 type refusal struct {
@@ -49,6 +50,8 @@ type refusal struct {
 	name   string
 	// ofEffects is true if a handler's effects were refused, and not the worker or the consumer itself.
 	ofEffects bool
+	// fetched is the event whose effects were refused, if the consumer has fetched it. Such an attempt just times out.
+	fetched event.Position
 
 	principal string
 	right     core.Right
@@ -63,11 +66,11 @@ type backlog struct {
 }
 
 // Refused notes that a principal lacks a right. granted reports whether it has got the right since.
-// subscription is empty unless a handler's effects need the right. Any goroutine may call Refused.
-func (w *Watcher) Refused(principal, subscription string, right core.Right, granted func() bool) {
+// If a handler's effects need the right, settles is the right to consume its subscription. Any goroutine may call Refused.
+func (w *Watcher) Refused(principal string, right, settles core.Right, granted func() bool) {
 	r := refusal{object: right.Object, name: right.Name, principal: principal, right: right, granted: granted, at: time.Now()}
-	if subscription != "" && right.Verb != core.Consume {
-		r.object, r.name, r.ofEffects = core.Subscriptions, subscription, true
+	if settles.Name != "" && right.Verb != core.Consume {
+		r.object, r.name, r.ofEffects, r.fetched = core.Subscriptions, settles.Name, true, settles.Delivered
 	} else if !neededToConnect(right) {
 		return
 	}
@@ -80,9 +83,21 @@ func (w *Watcher) Refused(principal, subscription string, right core.Right, gran
 	if w.refusals == nil {
 		w.refusals = map[string]refusal{}
 	}
-	if _, known := w.refusals[subject]; known || len(w.refusals) < maxRefusals {
+	if _, known := w.refusals[subject]; known || len(w.refusals) < maxRefusals || w.makeRoomLocked() {
 		w.refusals[subject] = r
 	}
+}
+
+// makeRoomLocked forgets the oldest refusal for which no work is known to wait, and reports whether it found one.
+func (w *Watcher) makeRoomLocked() bool {
+	oldest := ""
+	for subject, r := range w.refusals {
+		if !w.checked[subject].waits && (oldest == "" || r.at.Before(w.refusals[oldest].at)) {
+			oldest = subject
+		}
+	}
+	delete(w.refusals, oldest)
+	return oldest != ""
 }
 
 // neededToConnect reports whether workers or consumers need such a right before they get any work.
@@ -93,19 +108,18 @@ func neededToConnect(right core.Right) bool {
 
 // Run keeps the alarms up to date until ctx ends.
 func (w *Watcher) Run(ctx context.Context, node Node, leader Leader) {
-	var backlogs map[string]backlog
 	for pause := checkEvery; timing.Sleep(ctx, pause) == nil; {
 		began := time.Now()
-		backlogs = w.check(ctx, node, leader, backlogs)
+		w.check(ctx, node, leader)
 		// The leader counts runs and events for each answer, so slow checks are repeated less often.
 		pause = min(checkEvery+10*time.Since(began), longestPause)
 	}
 }
 
-// check raises an alarm for each backlog that is the same as before, and returns the backlogs.
-func (w *Watcher) check(ctx context.Context, node Node, leader Leader, before map[string]backlog) map[string]backlog {
+// check raises an alarm for each backlog that is the same as at the last check.
+func (w *Watcher) check(ctx context.Context, node Node, leader Leader) {
 	w.mu.Lock()
-	refusals := maps.Clone(w.refusals)
+	refusals, before := maps.Clone(w.refusals), w.checked
 	w.mu.Unlock()
 	backlogs := map[string]backlog{}
 	for subject, r := range refusals {
@@ -123,7 +137,9 @@ func (w *Watcher) check(ctx context.Context, node Node, leader Leader, before ma
 		}
 		backlogs[subject] = b
 	}
-	return backlogs
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.checked = backlogs
 }
 
 // forget deletes a refusal, unless a newer refusal has replaced it.
@@ -141,7 +157,8 @@ func (r refusal) backlog(ctx context.Context, leader Leader) (backlog, error) {
 	if r.object == core.Subscriptions {
 		s, err := leader.SubscriptionBacklog(ctx, r.name, 0, client.Stale)
 		if r.ofEffects {
-			return backlog{waits: strings.Contains(s.LastFailure.Reason, " lacks the right ")}, err
+			unsettled := s.OldestPosition != 0 && s.OldestPosition <= r.fetched
+			return backlog{waits: unsettled || strings.Contains(s.LastFailure.Reason, " lacks the right ")}, err
 		}
 		unserved := !s.Paused && s.Members == 0 && s.InFlight == 0
 		return backlog{unserved && (s.Pending > 0 || s.Backlog != nil && s.Backlog.Matching > 0), s.Cursor, s.OldestPosition}, err
@@ -158,8 +175,10 @@ func (r refusal) alarm() core.PrivateAlarm {
 	} else if r.object == core.Subscriptions {
 		what = fmt.Sprintf("subscription %q is blocked by a missing permission: events wait, and a consumer was refused", r.name)
 	}
+	// The alarm's readers may read the cluster's status, but perhaps not the object of the right.
+	lack := r.right.LackedBy(r.principal, func(other core.Right) bool { return other.Object == core.Cluster })
 	return core.PrivateAlarm{
-		Text: fmt.Sprintf("%s; %s lacks the right %s", what, r.principal, r.right), Public: what,
+		Text: what + "; " + lack.Message, Public: what,
 		Object: r.object, Name: r.name,
 	}
 }
