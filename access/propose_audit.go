@@ -36,7 +36,7 @@ func (a Auditor) Record(ctx context.Context, principal, typ string, data []byte)
 	v.Close()
 	reason := "some nodes run an older version"
 	if level >= feature.FullAudit {
-		ctx, cancel := context.WithTimeout(ctx, auditWithin)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), auditWithin) // a caller cannot avoid the event by hanging up
 		defer cancel()
 		err := a.Node.Propose(ctx, ops.RecordAudit, wire.AppendBytes(wire.AppendBytes(nil, 1, typ), 2, data))
 		if err == nil {

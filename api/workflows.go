@@ -20,7 +20,7 @@ import (
 )
 
 func init() {
-	unary(edriv1connect.WorkflowsDefineProcedure, (*service).defineWorkflow, byCommit.unaudited(dailyWork))
+	unary(edriv1connect.WorkflowsDefineProcedure, (*service).defineWorkflow, byCommit.audited("edri.control.created"))
 	unary(edriv1connect.WorkflowsListDefinitionsProcedure, (*service).listDefinitions, filtered.unaudited(onlyReads))
 	unary(edriv1connect.WorkflowsStartProcedure, (*service).startRun, byCommit.unaudited(inRunHistory))
 	unary(edriv1connect.WorkflowsSignalProcedure, changeRun[edriv1.SignalRun](ops.SignalRun), byCommit.unaudited(inRunHistory))

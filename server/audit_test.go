@@ -128,3 +128,28 @@ func TestAnAuditEventThatCannotBeCommittedIsLogged(t *testing.T) {
 		t.Errorf("the log has %q", logged.String())
 	}
 }
+
+// A caller who hangs up during a move of runs has still moved some of them.
+func TestAnActionIsAuditedAfterItsCallerHasHungUp(t *testing.T) {
+	t.Parallel()
+	g := newGate(t)
+	ctx, cancel := context.WithCancel(consensus.AskedBy(g.ctx, "token/ann"))
+	cancel()
+	var logged strings.Builder
+	auditor := access.Auditor{Node: g.node, Logger: slog.New(slog.NewTextHandler(&logged, nil))}
+	auditor.Record(ctx, "token/ann", "edri.control.moved", []byte("{}"))
+	g.wantAudit("token/ann", "edri.control.moved {}")
+	if logged.Len() > 0 {
+		t.Errorf("the log has %q", logged.String())
+	}
+}
+
+func TestOnlyNewAndChangedWorkflowDefinitionsAreAudited(t *testing.T) {
+	t.Parallel()
+	g := newGate(t)
+	g.bind("ann", access.Worker)
+	for _, version := range []uint32{1, 1, 2, 2} {
+		g.fine(g.as("ann").Define(g.ctx, workflows.Definition{Name: "fulfil", Version: version}))
+	}
+	g.wantAudit("token/ann", `edri.control.created {"workflow":"fulfil"}`, `edri.control.changed {"workflow":"fulfil"}`)
+}

@@ -139,7 +139,13 @@ func (w *work) define(d definition) ([]byte, error) {
 		w.putNewRuns(&d, n)
 	}
 	w.tx.Note(noteVersions{typ: string(d.name), highest: d.version, newRuns: n})
-	return defined(d.version, kept), nil
+	switch {
+	case !found:
+		err = w.audit("created", "workflow", string(d.name))
+	case string(have.wire) != string(d.wire):
+		err = w.audit("changed", "workflow", string(d.name))
+	}
+	return defined(d.version, kept), err
 }
 
 // keepQueue adds the queue of the definition before to d's message. It also adds the key's attribute, because
