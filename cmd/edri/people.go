@@ -1,13 +1,17 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/event"
 )
 
 func (a *app) peopleCommand() *cobra.Command {
@@ -77,18 +81,22 @@ func (a *app) peopleLockCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "lock PRINCIPAL",
 		Short: "Lock a person out immediately",
-		Long: `Take all permissions from a person, whatever their roles, groups and tokens are. The push
-subscriptions and links that act with this person's permissions stop too.`,
+		Long: `Take all permissions from a person, whatever their roles, groups and OpenID tokens are. The push
+subscriptions and links that act with this person's permissions stop too. API tokens that the person
+has created stay valid; delete them with 'edri tokens rm'.`,
 		Example: `  edri people lock oidc/248289761001`,
 		Args:    cobra.ExactArgs(1),
 		RunE: a.does(func(ctx context.Context, args []string) error {
 			return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
-				list, listErr := c.Access(ctx) // only for the warning; the caller may lack the permission
+				list, listErr := c.Access(ctx) // only for the warnings; the caller may lack the permission
 				if err := c.LockPerson(ctx, args[0]); err != nil {
 					return err
 				}
 				if listErr == nil && findPerson(list, args[0]).Principal == "" {
 					fmt.Fprintf(a.stderr, "warning: no login of %s is recorded; check the principal with 'edri people ls'\n", printable(args[0]))
+				}
+				if err := cmp.Or(listErr, a.warnOfTokens(ctx, c, args[0], list.Tokens)); err != nil {
+					fmt.Fprintf(a.stderr, "warning: cannot look for API tokens that %s has created: %v\n", printable(args[0]), err)
 				}
 				return a.writeDone(map[string]string{"principal": args[0]}, "%s is locked out", printable(args[0]))
 			})
@@ -124,4 +132,22 @@ func (a *app) warnOfGroups(ctx context.Context, c *client.Client, principal stri
 			fmt.Fprintf(a.stderr, "warning: %s keeps the roles of group/%s; see 'edri people lock'\n", printable(principal), printable(group))
 		}
 	}
+}
+
+// warnOfTokens names the existing tokens that a person has created, as far as the caller sees them in the audit stream.
+func (a *app) warnOfTokens(ctx context.Context, c *client.Client, principal string, existing []client.TokenInfo) error {
+	for e, err := range c.Read(ctx, client.Query{Stream: event.AuditStream, Type: "edri.token.created", Actor: principal}) {
+		var created struct{ Name, ID string }
+		if err == nil {
+			err = json.Unmarshal(e.Data, &created)
+		}
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(existing, func(t client.TokenInfo) bool { return t.ID == created.ID }) {
+			fmt.Fprintf(a.stderr, "warning: the lock does not cover the API token %q, which %s has created; 'edri tokens rm %s' deletes it\n",
+				created.Name, printable(principal), printable(created.ID))
+		}
+	}
+	return nil
 }

@@ -1,0 +1,34 @@
+package main
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edri-io/edri/client"
+)
+
+func TestTheWarningOfALockNamesOnlyThePersonsRemainingTokens(t *testing.T) {
+	t.Parallel()
+	url, stop, err := startNode(t.TempDir(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stop()
+	ctx := t.Context()
+	admin := sure(client.New(client.Config{Servers: []string{url}}))
+	defer admin.Close()
+	token := sure(admin.CreateToken(ctx, "ann", time.Time{}))
+	ann := sure(client.New(client.Config{Servers: []string{url}, Token: func(context.Context) (string, error) { return token, nil }}))
+	defer ann.Close()
+	sure(ann.CreateToken(ctx, "kept", time.Time{}))
+	existing := sure(admin.Access(ctx)).Tokens
+	sure(ann.CreateToken(ctx, "unlisted", time.Time{}))
+
+	var warnings strings.Builder
+	err = (&app{stderr: &warnings}).warnOfTokens(ctx, admin, "token/ann", existing)
+	if got := warnings.String(); err != nil || strings.Count(got, "\n") != 1 || !strings.Contains(got, `"kept"`) {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
