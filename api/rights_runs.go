@@ -94,7 +94,7 @@ func (s *service) restrictRead(reader caller, request *edriv1.ReadRequest) (_ *e
 func runOutline(r *engine.Run) *edriv1.WorkflowRun {
 	return &edriv1.WorkflowRun{
 		Id: r.ID, Number: r.Number, Type: r.Type, Version: r.Version, Status: runwire.StatusMessage(r.Status), Paused: r.Paused,
-		Started: r.Started, Ended: r.Ended, Next: r.Next, HashedIds: r.HashedIDs, History: rangeMessages(r),
+		Started: r.Started, Ended: r.Ended, Next: r.Next, HashedIds: r.HashedIDs, History: rangeMessages(r.History),
 		Note: "the run's data is hidden, because you lack the right " + core.Right{Verb: core.Read, Object: core.Workflows, Name: r.Type}.String(),
 	}
 }

@@ -205,15 +205,16 @@ func runMessage(r *engine.Run, d *engine.Details) *edriv1.WorkflowRun {
 	if r.First != r.Number {
 		m.First = r.First
 	}
-	m.History = rangeMessages(r)
+	m.History = rangeMessages(r.History)
+	m.Original, m.Undone = d.Lineage.Original, rangeMessages(d.Lineage.Undone)
 	for _, o := range d.Open {
 		m.Open = append(m.Open, &edriv1.OpenItem{Kind: edriv1.OpenItem_Kind(o.Kind), Seq: o.Seq, Due: o.Due, What: o.What})
 	}
 	return m
 }
 
-func rangeMessages(r *engine.Run) (list []*edriv1.RevisionRange) {
-	for _, h := range r.History {
+func rangeMessages(ranges []workflows.Range) (list []*edriv1.RevisionRange) {
+	for _, h := range ranges {
 		list = append(list, &edriv1.RevisionRange{From: uint64(h.From), To: uint64(h.To), Since: uint64(h.Since)})
 	}
 	return list

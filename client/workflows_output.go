@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -69,9 +70,12 @@ func (o *outputRead) open(ctx context.Context, number uint64, after string) erro
 	o.rest = Query{Stream: workflows.OutputStream(o.id), Epoch: epoch, Consistency: Linearizable}
 	o.reader, err = runoutput.NewReader(number, after, func(number uint64) (runoutput.Run, error) {
 		r, err := o.client.Run(ctx, RunID{ID: o.id, Number: number}, Linearizable)
-		run := runoutput.Run{Number: r.Number, First: r.First, Next: r.Next, Ended: r.Status != workflows.Running, Completed: r.Status == workflows.Completed}
+		run := runoutput.Run{Number: r.Number, First: cmp.Or(r.Original, r.First), Next: r.Next, Ended: r.Status != workflows.Running, Completed: r.Status == workflows.Completed}
 		for _, part := range r.History {
 			run.History = append(run.History, runoutput.Range{part.From, part.To})
+		}
+		for _, part := range r.Undone {
+			run.Undone = append(run.Undone, runoutput.Range{part.From, part.To})
 		}
 		return run, err
 	})

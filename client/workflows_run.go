@@ -40,8 +40,13 @@ type Run struct {
 	First, Next  uint64 // numbers of the first and the next run in its chain
 	Unread       uint64 // entries that it has not consumed
 	Open         []OpenItem
-	Busy         bool   // steps are under way, or its code is to be called
-	Worker       string // the worker that holds the run
+	// Original is the run that began the work, before any continue-as-new, retry or reset.
+	// It is 0 if there was no retry or reset.
+	Original uint64
+	// Undone has the revisions since Original that a reset or retry has discarded, or that belong to another use of the id.
+	Undone []workflows.Range
+	Busy   bool   // steps are under way, or its code is to be called
+	Worker string // the worker that holds the run
 	// HashedIDs says that the effect ids of its steps are hashes. Otherwise they are counted.
 	HashedIDs bool
 	// Queued says that it waits for a permit of its workflow's queue. Permits are those that it and its steps have
@@ -97,7 +102,7 @@ func newRun(m *edriv1.WorkflowRun) (Run, error) {
 		Note: m.Note, Started: timeOf(m.Started), Ended: timeOf(m.Ended), Advance: m.Advance, Events: m.Events,
 		Memo: []byte(m.Memo), Correlation: m.Correlation, Result: []byte(m.Result), Parent: m.Parent,
 		First: m.First, Next: m.Next, Unread: m.Unread, Busy: m.Busy, Worker: m.Worker, Unfinished: unfinishedOf(m.Unfinished),
-		History: rangesOf(m.History), ScheduledFor: timeOf(m.ScheduledFor),
+		History: rangesOf(m.History), ScheduledFor: timeOf(m.ScheduledFor), Original: m.Original, Undone: rangesOf(m.Undone),
 	}
 	r.Signals, r.Queued = m.AwaitedSignals, m.Queued
 	r.PausedBy, r.CanceledBy = m.PausedBy, m.CanceledBy

@@ -74,6 +74,7 @@ func (r *live) advance() *Advance {
 		a.Signals = m.awaitedSignals()
 	}
 	r.reportUnfinished(a)
+	r.locateOutputResult(a)
 	return a
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -88,6 +89,38 @@ func (r *live) outputOrigin(seq uint64) runoutput.Origin {
 		o.Call = strconv.FormatUint(uint64(o.History[0][0]), 10) + "/" + strconv.FormatUint(seq, 10)
 	}
 	return o
+}
+
+// locateOutputResult puts the revision of a step's result into the step's output.done event.
+// Readers need the revision to see whether a reset has discarded the result.
+func (r *live) locateOutputResult(a *Advance) {
+	at := slices.IndexFunc(a.Effects.Appends, func(e managers.Append) bool {
+		return e.Event.Type == runoutput.TypeDone && e.Event.Source == runoutput.Source && e.Stream == OutputStream(r.run.ID)
+	})
+	if at < 0 || len(r.run.History) == 0 {
+		return
+	}
+	done, ok := runoutput.Parse(&a.Effects.Appends[at].Event)
+	if !ok {
+		return
+	}
+	var recorded event.Revision
+	for _, record := range a.Records {
+		if record.Reject == nil {
+			recorded++
+		}
+		var step struct{ Seq uint64 }
+		if record.Kind != KindStepCompleted || json.Unmarshal(record.Data, &step) != nil {
+			continue
+		}
+		if origin := r.outputOrigin(step.Seq); origin.Call == done.Origin.Call {
+			origin.History[len(origin.History)-1][1] += recorded
+			done.Origin.History = origin.History
+			a.Effects.Appends = slices.Clone(a.Effects.Appends) // an earlier advance may share the list
+			a.Effects.Appends[at].Event.Data = done.Done().Data
+			return
+		}
+	}
 }
 
 // outputWriter appends the items of one try, in order. Its goroutine ends with the task at the latest.

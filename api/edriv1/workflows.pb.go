@@ -986,7 +986,11 @@ type WorkflowRun struct {
 	// The signals in its history that its code has not read; only of Get, until it ends.
 	UnreadSignals []*UnreadSignals `protobuf:"bytes,70,rep,name=unread_signals,json=unreadSignals,proto3" json:"unread_signals,omitempty"`
 	// The work that it has left undone, or would if it ended now.
-	Unfinished    []*UnfinishedWork `protobuf:"bytes,80,rep,name=unfinished,proto3" json:"unfinished,omitempty"`
+	Unfinished []*UnfinishedWork `protobuf:"bytes,80,rep,name=unfinished,proto3" json:"unfinished,omitempty"`
+	// The run that began the work, before any continue-as-new, retry or reset; 0: there was no retry or reset.
+	Original uint64 `protobuf:"varint,90,opt,name=original,proto3" json:"original,omitempty"`
+	// The revisions since the original run that a reset or retry has discarded, or that belong to another use of the id.
+	Undone        []*RevisionRange `protobuf:"bytes,91,rep,name=undone,proto3" json:"undone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1269,6 +1273,20 @@ func (x *WorkflowRun) GetUnreadSignals() []*UnreadSignals {
 func (x *WorkflowRun) GetUnfinished() []*UnfinishedWork {
 	if x != nil {
 		return x.Unfinished
+	}
+	return nil
+}
+
+func (x *WorkflowRun) GetOriginal() uint64 {
+	if x != nil {
+		return x.Original
+	}
+	return 0
+}
+
+func (x *WorkflowRun) GetUndone() []*RevisionRange {
+	if x != nil {
+		return x.Undone
 	}
 	return nil
 }
@@ -3129,7 +3147,7 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x126\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x14.edri.v1.ConsistencyR\vconsistency\x12!\n" +
-	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xda\b\n" +
+	"\fmin_position\x18\x04 \x01(\x04R\vminPosition\"\xa6\t\n" +
 	"\vWorkflowRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -3173,7 +3191,9 @@ const file_edriv1_workflows_proto_rawDesc = "" +
 	"\x0eunread_signals\x18F \x03(\v2\x16.edri.v1.UnreadSignalsR\runreadSignals\x127\n" +
 	"\n" +
 	"unfinished\x18P \x03(\v2\x17.edri.v1.UnfinishedWorkR\n" +
-	"unfinishedB\n" +
+	"unfinished\x12\x1a\n" +
+	"\boriginal\x18Z \x01(\x04R\boriginal\x12.\n" +
+	"\x06undone\x18[ \x03(\v2\x16.edri.v1.RevisionRangeR\x06undoneB\n" +
 	"\n" +
 	"\b_workers\"e\n" +
 	"\vFailingStep\x12\x10\n" +
@@ -3430,82 +3450,83 @@ var file_edriv1_workflows_proto_depIdxs = []int32{
 	16, // 10: edri.v1.WorkflowRun.failing:type_name -> edri.v1.FailingStep
 	45, // 11: edri.v1.WorkflowRun.unread_signals:type_name -> edri.v1.UnreadSignals
 	46, // 12: edri.v1.WorkflowRun.unfinished:type_name -> edri.v1.UnfinishedWork
-	0,  // 13: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
-	42, // 14: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
-	15, // 15: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
-	43, // 16: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
-	21, // 17: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
-	22, // 18: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
-	27, // 19: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
-	28, // 20: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
-	29, // 21: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
-	30, // 22: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
-	26, // 23: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
-	47, // 24: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
-	48, // 25: edri.v1.Advancing.effects:type_name -> edri.v1.Op
-	32, // 26: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
-	36, // 27: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
-	37, // 28: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
-	38, // 29: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
-	39, // 30: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
-	40, // 31: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
-	33, // 32: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
-	27, // 33: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
-	17, // 34: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
-	34, // 35: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
-	35, // 36: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
-	49, // 37: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
-	35, // 38: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
-	50, // 39: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
-	34, // 40: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
-	35, // 41: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
-	41, // 42: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
-	1,  // 43: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
-	3,  // 44: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
-	51, // 45: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
-	8,  // 46: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
-	52, // 47: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
-	53, // 48: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
-	54, // 49: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
-	12, // 50: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
-	55, // 51: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
-	56, // 52: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
-	57, // 53: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
-	58, // 54: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
-	59, // 55: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
-	60, // 56: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
-	61, // 57: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
-	14, // 58: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
-	19, // 59: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
-	21, // 60: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
-	23, // 61: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
-	25, // 62: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
-	62, // 63: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
-	2,  // 64: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
-	4,  // 65: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
-	62, // 66: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
-	9,  // 67: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
-	63, // 68: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
-	64, // 69: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
-	11, // 70: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
-	13, // 71: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
-	64, // 72: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
-	64, // 73: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
-	64, // 74: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
-	64, // 75: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
-	10, // 76: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
-	63, // 77: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
-	64, // 78: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
-	15, // 79: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
-	20, // 80: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
-	22, // 81: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
-	24, // 82: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
-	31, // 83: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
-	63, // [63:84] is the sub-list for method output_type
-	42, // [42:63] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	17, // 13: edri.v1.WorkflowRun.undone:type_name -> edri.v1.RevisionRange
+	0,  // 14: edri.v1.OpenItem.kind:type_name -> edri.v1.OpenItem.Kind
+	42, // 15: edri.v1.ListRunsRequest.consistency:type_name -> edri.v1.Consistency
+	15, // 16: edri.v1.ListRunsResponse.runs:type_name -> edri.v1.WorkflowRun
+	43, // 17: edri.v1.RunOutcome.status:type_name -> edri.v1.RunStatus
+	21, // 18: edri.v1.WaitRunsRequest.runs:type_name -> edri.v1.WaitRunRequest
+	22, // 19: edri.v1.RunOutcomes.outcomes:type_name -> edri.v1.RunOutcome
+	27, // 20: edri.v1.WorkRequest.workflows:type_name -> edri.v1.WorkflowVersion
+	28, // 21: edri.v1.WorkRequest.held:type_name -> edri.v1.HeldRun
+	29, // 22: edri.v1.WorkRequest.advances:type_name -> edri.v1.Advancing
+	30, // 23: edri.v1.WorkRequest.answers:type_name -> edri.v1.QueryAnswer
+	26, // 24: edri.v1.WorkRequest.load:type_name -> edri.v1.WorkLoad
+	47, // 25: edri.v1.Advancing.advance:type_name -> edri.v1.AdvanceRun
+	48, // 26: edri.v1.Advancing.effects:type_name -> edri.v1.Op
+	32, // 27: edri.v1.WorkResponse.items:type_name -> edri.v1.WorkItem
+	36, // 28: edri.v1.WorkItem.assigned:type_name -> edri.v1.AssignedRun
+	37, // 29: edri.v1.WorkItem.entries:type_name -> edri.v1.RunEntries
+	38, // 30: edri.v1.WorkItem.advanced:type_name -> edri.v1.AdvanceResult
+	39, // 31: edri.v1.WorkItem.query:type_name -> edri.v1.RunQuery
+	40, // 32: edri.v1.WorkItem.revoked:type_name -> edri.v1.RevokedRun
+	33, // 33: edri.v1.WorkItem.give_back:type_name -> edri.v1.GiveBackRuns
+	27, // 34: edri.v1.GiveBackRuns.workflows:type_name -> edri.v1.WorkflowVersion
+	17, // 35: edri.v1.RunState.history:type_name -> edri.v1.RevisionRange
+	34, // 36: edri.v1.AssignedRun.run:type_name -> edri.v1.RunState
+	35, // 37: edri.v1.AssignedRun.entries:type_name -> edri.v1.RunEntry
+	49, // 38: edri.v1.AssignedRun.events:type_name -> edri.v1.RecordedEvent
+	35, // 39: edri.v1.RunEntries.entries:type_name -> edri.v1.RunEntry
+	50, // 40: edri.v1.AdvanceResult.error:type_name -> edri.v1.Error
+	34, // 41: edri.v1.RunQuery.run:type_name -> edri.v1.RunState
+	35, // 42: edri.v1.RunQuery.entries:type_name -> edri.v1.RunEntry
+	41, // 43: edri.v1.Workflows.Define:input_type -> edri.v1.DefineWorkflow
+	1,  // 44: edri.v1.Workflows.ListDefinitions:input_type -> edri.v1.ListWorkflowsRequest
+	3,  // 45: edri.v1.Workflows.ListVersions:input_type -> edri.v1.ListVersionsRequest
+	51, // 46: edri.v1.Workflows.SetVersion:input_type -> edri.v1.SetWorkflowVersion
+	8,  // 47: edri.v1.Workflows.MoveRuns:input_type -> edri.v1.MoveRunsRequest
+	52, // 48: edri.v1.Workflows.Start:input_type -> edri.v1.StartRun
+	53, // 49: edri.v1.Workflows.Signal:input_type -> edri.v1.SignalRun
+	54, // 50: edri.v1.Workflows.Update:input_type -> edri.v1.UpdateRun
+	12, // 51: edri.v1.Workflows.Query:input_type -> edri.v1.QueryRunRequest
+	55, // 52: edri.v1.Workflows.Cancel:input_type -> edri.v1.CancelRun
+	56, // 53: edri.v1.Workflows.Terminate:input_type -> edri.v1.TerminateRun
+	57, // 54: edri.v1.Workflows.Pause:input_type -> edri.v1.PauseRun
+	58, // 55: edri.v1.Workflows.Retry:input_type -> edri.v1.RetryRun
+	59, // 56: edri.v1.Workflows.Complete:input_type -> edri.v1.CompleteStep
+	60, // 57: edri.v1.Workflows.Reset:input_type -> edri.v1.ResetRun
+	61, // 58: edri.v1.Workflows.Delete:input_type -> edri.v1.DeleteRun
+	14, // 59: edri.v1.Workflows.Get:input_type -> edri.v1.GetRunRequest
+	19, // 60: edri.v1.Workflows.List:input_type -> edri.v1.ListRunsRequest
+	21, // 61: edri.v1.Workflows.Wait:input_type -> edri.v1.WaitRunRequest
+	23, // 62: edri.v1.Workflows.WaitMany:input_type -> edri.v1.WaitRunsRequest
+	25, // 63: edri.v1.Workflows.Work:input_type -> edri.v1.WorkRequest
+	62, // 64: edri.v1.Workflows.Define:output_type -> edri.v1.WorkflowDefined
+	2,  // 65: edri.v1.Workflows.ListDefinitions:output_type -> edri.v1.ListWorkflowsResponse
+	4,  // 66: edri.v1.Workflows.ListVersions:output_type -> edri.v1.ListVersionsResponse
+	62, // 67: edri.v1.Workflows.SetVersion:output_type -> edri.v1.WorkflowDefined
+	9,  // 68: edri.v1.Workflows.MoveRuns:output_type -> edri.v1.MoveRunsResponse
+	63, // 69: edri.v1.Workflows.Start:output_type -> edri.v1.RunStarted
+	64, // 70: edri.v1.Workflows.Signal:output_type -> edri.v1.RunChanged
+	11, // 71: edri.v1.Workflows.Update:output_type -> edri.v1.UpdateOutcome
+	13, // 72: edri.v1.Workflows.Query:output_type -> edri.v1.QueryRunResponse
+	64, // 73: edri.v1.Workflows.Cancel:output_type -> edri.v1.RunChanged
+	64, // 74: edri.v1.Workflows.Terminate:output_type -> edri.v1.RunChanged
+	64, // 75: edri.v1.Workflows.Pause:output_type -> edri.v1.RunChanged
+	64, // 76: edri.v1.Workflows.Retry:output_type -> edri.v1.RunChanged
+	10, // 77: edri.v1.Workflows.Complete:output_type -> edri.v1.StepCompleted
+	63, // 78: edri.v1.Workflows.Reset:output_type -> edri.v1.RunStarted
+	64, // 79: edri.v1.Workflows.Delete:output_type -> edri.v1.RunChanged
+	15, // 80: edri.v1.Workflows.Get:output_type -> edri.v1.WorkflowRun
+	20, // 81: edri.v1.Workflows.List:output_type -> edri.v1.ListRunsResponse
+	22, // 82: edri.v1.Workflows.Wait:output_type -> edri.v1.RunOutcome
+	24, // 83: edri.v1.Workflows.WaitMany:output_type -> edri.v1.RunOutcomes
+	31, // 84: edri.v1.Workflows.Work:output_type -> edri.v1.WorkResponse
+	64, // [64:85] is the sub-list for method output_type
+	43, // [43:64] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_workflows_proto_init() }

@@ -176,7 +176,6 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 			return err
 		}
 	}
-	w.tx.Put(numberKey(kindDetails, next.number), d.append(nil))
 	w.index(next, d.attributes)
 	var data jsonwrite.Object
 	data.Text("from", strconv.AppendUint(nil, r.number, 10)).Number("revision", o.revision).Text("reason", o.reason)
@@ -193,7 +192,14 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 	if len(ended) > 0 {
 		data.JSON("children", numberList(ended))
 	}
-	if err := first(w.record(next, workflows.KindReset, w.now(), data.Done()), w.recordMoved(next)); err != nil {
+	if err := w.record(next, workflows.KindReset, w.now(), data.Done()); err != nil {
+		return err
+	}
+	if w.tx.Feature() >= feature.RunLineage {
+		d.lineage = d.lineage.afterRepair(r, next, o)
+	}
+	w.tx.Put(numberKey(kindDetails, next.number), d.append(nil))
+	if err := w.recordMoved(next); err != nil {
 		return err
 	}
 	for i := range o.signals {

@@ -18,7 +18,7 @@ import (
 // signals, from feature level 2 on, and markedVersion that of a run with marks, from there on
 // too. keyedVersion is that of a run with a key. A run's details have rootedVersion if the run is a child,
 // scheduledVersion if a schedule started it (from feature level 2 on), and rankedVersion
-// if it has a priority.
+// if it has a priority. From feature level 6 on, they have lineageVersion after a retry or reset.
 const (
 	rowVersion       = 1
 	runVersion       = 3
@@ -29,6 +29,7 @@ const (
 	scheduledVersion = 3
 	rankedVersion    = 4
 	actorsVersion    = 5
+	lineageVersion   = 6
 )
 
 var errRow = fmt.Errorf("%w: row of a workflow", store.ErrCorrupt)

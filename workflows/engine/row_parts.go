@@ -11,7 +11,7 @@ import (
 //
 //	version | uvarint timeout | texts: memo, note, parent | from version 2 on uvarint root |
 //	from version 3 on uvarint scheduled | from version 4 on uvarint priority |
-//	in version 5 texts: pausedBy, canceledBy | attributes
+//	from version 5 on texts: pausedBy, canceledBy | in version 6 lineage | attributes
 type details struct {
 	timeout    int64
 	memo       []byte         // JSON
@@ -23,11 +23,14 @@ type details struct {
 	attributes map[string]value
 	// pausedBy and canceledBy are principals; empty: nobody with a name.
 	pausedBy, canceledBy string
+	lineage              Lineage
 }
 
 func (d *details) append(dst []byte) []byte {
 	layout := byte(rowVersion)
 	switch {
+	case d.lineage.Original != 0:
+		layout = lineageVersion
 	case d.pausedBy != "" || d.canceledBy != "":
 		layout = actorsVersion
 	case d.priority != 0:
@@ -50,8 +53,11 @@ func (d *details) append(dst []byte) []byte {
 	if layout >= rankedVersion {
 		dst = binary.AppendUvarint(dst, d.priority)
 	}
-	if layout == actorsVersion {
+	if layout >= actorsVersion {
 		dst = wire.AppendText(wire.AppendText(dst, d.pausedBy), d.canceledBy)
+	}
+	if layout == lineageVersion {
+		dst = d.lineage.append(dst)
 	}
 	return appendValues(dst, d.attributes)
 }
@@ -69,13 +75,16 @@ func parseDetails(row []byte) (details, error) {
 		d.root = event.Position(b.Uvarint())
 	case scheduledVersion:
 		d.root, d.scheduled = event.Position(b.Uvarint()), int64(b.Uvarint())
-	case rankedVersion, actorsVersion:
+	case rankedVersion, actorsVersion, lineageVersion:
 		d.root, d.scheduled, d.priority = event.Position(b.Uvarint()), int64(b.Uvarint()), b.Uvarint()
 	default:
 		b.Fail()
 	}
-	if layout == actorsVersion {
+	if layout >= actorsVersion {
 		d.pausedBy, d.canceledBy = string(b.Text()), string(b.Text())
+	}
+	if layout == lineageVersion {
+		d.lineage = readLineage(&b)
 	}
 	d.attributes = readValues(&b)
 	return d, b.Done(errRow, "details of a run")

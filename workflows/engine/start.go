@@ -237,6 +237,7 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 			return nil, err
 		}
 		d.parent, d.root, d.scheduled = before.parent, before.root, before.scheduled
+		d.lineage = before.lineage
 		data.Text("continues", strconv.AppendUint(nil, b.number, 10))
 		if len(from.signals) > 0 {
 			data.JSON("signals", signalList(from.signals))
@@ -252,7 +253,7 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 	if err := w.recordWith(r, workflows.KindStarted, w.now(), data.Done(), w.traceOf(o, from)); err != nil {
 		return nil, err
 	}
-	if d.timeout != 0 || len(d.attributes) > 0 || d.memo != nil || d.parent != nil || d.scheduled != 0 || d.priority != 0 {
+	if d.timeout != 0 || len(d.attributes) > 0 || d.memo != nil || d.parent != nil || d.scheduled != 0 || d.priority != 0 || d.lineage.Original != 0 {
 		w.tx.Put(numberKey(kindDetails, r.number), d.append(nil))
 	}
 	if o.delay > 0 {

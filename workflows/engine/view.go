@@ -42,6 +42,7 @@ type Details struct {
 	UnreadSignals map[string]uint64
 	// Unfinished is the work that it has left undone, or would if it ended now.
 	Unfinished []workflows.Unfinished
+	Lineage    Lineage
 }
 
 // ErrorText returns the beginning of the error with which the run ended, or else its fault.
@@ -174,6 +175,7 @@ func DetailsOf(v *core.View, number uint64, open bool) (Details, error) {
 	}
 	out := Details{Attributes: valuesJSON(d.attributes), Memo: bytes.Clone(d.memo), Note: string(d.note), Parent: string(d.parent), Scheduled: d.scheduled}
 	out.PausedBy, out.CanceledBy = d.pausedBy, d.canceledBy
+	out.Lineage = d.lineage
 	o, err := outcomeOf(v, number)
 	if err != nil {
 		return Details{}, err

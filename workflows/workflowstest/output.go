@@ -1,6 +1,7 @@
 package workflowstest
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/edri-io/edri/event"
@@ -23,9 +24,16 @@ func (c *Cluster) Output(id string) (all []workflows.OutputPart, err error) {
 		v := c.state.View()
 		defer v.Close()
 		r, err := engine.RunOf(v, id, number)
-		run := runoutput.Run{Number: r.Number, First: r.First, Next: r.Next, Ended: r.Status != workflows.Running, Completed: r.Status == workflows.Completed}
+		if err != nil {
+			return runoutput.Run{}, err
+		}
+		lineage, err := engine.LineageOf(v, r.Number)
+		run := runoutput.Run{Number: r.Number, First: cmp.Or(lineage.Original, r.First), Next: r.Next, Ended: r.Status != workflows.Running, Completed: r.Status == workflows.Completed}
 		for _, part := range r.History {
 			run.History = append(run.History, runoutput.Range{part.From, part.To})
+		}
+		for _, part := range lineage.Undone {
+			run.Undone = append(run.Undone, runoutput.Range{part.From, part.To})
 		}
 		return run, err
 	})

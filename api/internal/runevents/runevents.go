@@ -3,6 +3,7 @@ package runevents
 import (
 	"bytes"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/edri-io/edri/core"
@@ -55,7 +56,11 @@ func OutputOwner(v *core.View, r *log.Record) (string, error) {
 	}
 	if event.CodeOf(err) == event.CodeNotFound {
 		run, err = engine.RunOf(v, id, 0)
-		if err == nil && !continues(&run, origin, r.Position) {
+		var lineage engine.Lineage
+		if err == nil {
+			lineage, err = engine.LineageOf(v, run.Number)
+		}
+		if err == nil && !continues(&run, lineage, origin, r.Position) {
 			return "", nil
 		}
 	}
@@ -79,12 +84,15 @@ func outputOrigin(r *log.Record) (id string, origin runoutput.Origin, ok bool) {
 }
 
 // continues reports whether a run has taken the place of the deleted run that wrote the event at a position.
-func continues(run *engine.Run, origin runoutput.Origin, written event.Position) bool {
+func continues(run *engine.Run, lineage engine.Lineage, origin runoutput.Origin, written event.Position) bool {
 	if origin.Run > run.Number || len(run.History) == 0 {
 		return false
 	}
 	continuedAsNew := origin.Run >= run.First && origin.History[0][0] <= run.History[0].From
 	// A retry or a reset keeps the beginning of the history.
 	sharesHistory := origin.History[0][0] == run.History[0].From && written > run.History[0].Since
-	return continuedAsNew || sharesHistory
+	start := origin.History[0][0]
+	otherUse := slices.ContainsFunc(lineage.Undone, func(r workflows.Range) bool { return r.From <= start && start <= r.To })
+	beforeRepair := lineage.Original != 0 && origin.Run >= lineage.Original && !otherUse
+	return continuedAsNew || sharesHistory || beforeRepair
 }

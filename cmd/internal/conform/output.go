@@ -92,6 +92,7 @@ func (p *play) tangleOutput(ctx context.Context) error {
 	}
 	start, reset := runoutput.Range{1, 1}, runoutput.Range{run.History[1].From, run.History[1].From}
 	first, cut := origin(p.first.Number, "1/1", start), origin(p.first.Number, "1/2", runoutput.Range{1, 2})
+	cutResult := origin(p.first.Number, "1/1", runoutput.Range{1, 2})
 	again, unfinished := origin(next.Number, "1/1", start, reset), origin(next.Number, "1/3", start, reset)
 	earlierUse, laterUse := origin(p.first.Number-1, "90/1", runoutput.Range{90, 90}), origin(next.Number+1, "99/1", runoutput.Range{99, 99})
 	part := func(o runoutput.Origin, try string, index int) event.Event {
@@ -104,7 +105,7 @@ func (p *play) tangleOutput(ctx context.Context) error {
 	var ops []client.Op
 	for _, e := range []event.Event{
 		eventOf("conform.other", []byte("1")), part(earlierUse, "e", 0),
-		part(first, "a", 0), part(first, "b", 0), part(first, "a", 1), part(first, "b", 1), done(first, "a", 2), part(first, "b", 2),
+		part(first, "a", 0), part(first, "b", 0), part(first, "a", 1), part(first, "b", 1), done(cutResult, "a", 2), part(first, "b", 2),
 		part(cut, "c", 0), part(again, "d", 0), part(cut, "c", 1), part(laterUse, "l", 0), done(again, "d", 1), part(unfinished, "u", 0),
 	} {
 		ops = append(ops, client.AppendOp(workflows.OutputStream(p.id), event.ExpectAny, e))

@@ -259,6 +259,8 @@ const (
 	// SpawnsPassSignals lets a spawn with pass_signal pass on the unread signals of a failed run, as a client's start does.
 	// The next run also inherits the spawn's priority and correlation.
 	SpawnsPassSignals = 6
+	// RunLineage makes a run remember its original run and the revisions that resets have undone.
+	RunLineage = 6
 	// WhereConverts makes a new where of a subscription or an export convert strings to numbers and times, and
 	// use the stamp of an event without a time.
 	WhereConverts = 6

@@ -23,9 +23,11 @@ type Origin struct {
 	Run uint64 `json:"run,string"`
 	// Call is FIRSTREVISION/SEQ. Unlike the effect id, it stays the same if a reset repeats the call.
 	Call string `json:"call"`
-	// History is the run's history when the attempt began.
+	// History is the run's history when the attempt began. In output.done, it ends with the step's result.
 	History []Range `json:"history"`
 }
+
+func (o Origin) lastRevision() event.Revision { return o.History[len(o.History)-1][1] }
 
 // Data is the data of both types of events.
 type Data struct {

@@ -3,6 +3,7 @@ package runoutput
 import (
 	"cmp"
 	"encoding/json"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,6 +26,7 @@ type Run struct {
 	Number, First, Next uint64
 	Ended, Completed    bool
 	History             []Range // never empty
+	Undone              []Range // the revisions whose output no longer counts
 }
 
 // Reader turns the events of an output stream into parts. It must get the stream from its beginning.
@@ -45,7 +47,7 @@ type Reader struct {
 type call struct {
 	name, step string
 	run        uint64
-	began      event.Revision // the end of the history at its first try
+	revision   event.Revision // of its result, or else the end of the history at its first try
 	tries      map[string][]json.RawMessage
 	shown      string // a try
 	done       bool
@@ -103,7 +105,7 @@ func (r *Reader) Take(e *event.Event) (parts []Part, err error) {
 	}
 	if d.Origin.Run > r.newest {
 		r.newest = d.Origin.Run
-		parts = r.withdraw(func(c *call) bool { return c.isCutFrom(d.Origin.History) })
+		parts = r.withdraw(func(c *call) bool { return r.isUndone(c.revision, d.Origin.lastRevision()) })
 	}
 	part, err := r.callOf(&d).add(&d, e.Type == TypeDone)
 	if err != nil {
@@ -125,7 +127,7 @@ func (r *Reader) Take(e *event.Event) (parts []Part, err error) {
 
 // End returns the last parts. Call it when Run has ended and the whole stream is read.
 func (r *Reader) End() []Part {
-	return r.withdraw(func(c *call) bool { return c.isCutFrom(r.run.History) || r.run.Completed && !c.done })
+	return r.withdraw(func(c *call) bool { return r.isUndone(c.revision, math.MaxInt64) || r.run.Completed && !c.done })
 }
 
 // accepts refuses the output of other uses of the id, and late output of a run that was replaced.
@@ -138,7 +140,7 @@ func (r *Reader) accepts(o Origin) (bool, error) {
 			return false, err
 		}
 	}
-	return r.newest <= o.Run && o.Run <= r.run.Number, nil
+	return r.newest <= o.Run && o.Run <= r.run.Number && !r.isUndone(o.History[0][0], math.MaxInt64), nil
 }
 
 func (r *Reader) callOf(d *Data) *call {
@@ -150,7 +152,7 @@ func (r *Reader) callOf(d *Data) *call {
 		r.order = append(r.order, c)
 	}
 	if c.name == "" || c.run != o.Run {
-		*c = call{name: o.Call, step: d.Step, run: o.Run, began: o.History[len(o.History)-1][1], tries: map[string][]json.RawMessage{}}
+		*c = call{name: o.Call, step: d.Step, run: o.Run, revision: o.lastRevision(), tries: map[string][]json.RawMessage{}}
 	}
 	return c
 }
@@ -168,10 +170,10 @@ func (r *Reader) withdraw(selects func(*call) bool) (parts []Part) {
 	return parts
 }
 
-// isCutFrom reports whether a reset has removed the call from a history. A call from before the history
-// belongs to a run that has continued as new.
-func (c *call) isCutFrom(history []Range) bool {
-	return c.began >= history[0][0] && !slices.ContainsFunc(history, func(r Range) bool { return r[0] <= c.began && c.began <= r[1] })
+// isUndone reports whether a revision had been undone when the history reached the revision now.
+// Later resets do not count, so that a reader that resumes gets the same parts as a live reader.
+func (r *Reader) isUndone(revision, now event.Revision) bool {
+	return slices.ContainsFunc(r.run.Undone, func(u Range) bool { return u[0] <= revision && revision <= u[1] && u[1] < now })
 }
 
 // add collects an event's items. It returns nil if the event does not change what is shown.
@@ -197,7 +199,7 @@ func (c *call) add(d *Data, wins bool) (*Part, error) {
 	}
 	part.Items = append([]json.RawMessage{}, items...)
 	if wins {
-		c.done, c.tries = true, nil
+		c.done, c.tries, c.revision = true, nil, d.Origin.lastRevision()
 	}
 	return part, nil
 }

@@ -65,7 +65,9 @@ func TestAReaderShowsTheWinnerAndResumesAnywhere(t *testing.T) {
 	failed := Run{Number: 5, History: []Range{{10, 19}}}
 	completed := []Run{{Number: 5, Completed: true, History: failed.History}}
 	replaced := Run{Number: 5, Next: 6, History: failed.History}
-	reset := []Run{replaced, {Number: 6, Completed: true, History: []Range{{10, 11}, {20, 29}}}}
+	reset := []Run{replaced, {Number: 6, Completed: true, History: []Range{{10, 11}, {20, 29}}, Undone: []Range{{12, 19}}}}
+	retried := []Run{replaced, {Number: 6, Completed: true, History: reset[1].History}}
+	retriedLater := []Run{{Number: 5, Next: 7, History: failed.History}, {Number: 7, History: []Range{{10, 18}, {30, 39}}, Undone: []Range{{20, 29}}}}
 	chain := []Run{replaced, {Number: 6, First: 5, Completed: true, History: []Range{{20, 29}}}}
 	type events = []event.Event
 	for name, c := range map[string]struct {
@@ -81,6 +83,9 @@ func TestAReaderShowsTheWinnerAndResumesAnywhere(t *testing.T) {
 		"the id is reused":           {completed, events{part(earlier, "e", 0), part(x, "a", 0), part(continued, "n", 0), done(x, "a", 1)}, "X=a0 X+!"},
 		"continue as new":            {chain, events{part(x, "a", 0), done(x, "a", 1), part(continued, "n", 0), done(continued, "n", 1)}, "X=a0 X+! N=n0 N+!"},
 		"a reset without output":     {reset, events{part(z, "c", 0), done(z, "c", 1)}, "Z=c0 Z+! Z="},
+		"a reset cuts only a result": {reset, events{part(y, "b", 0), done(Origin{5, "Y", z.History}, "b", 1)}, "Y=b0 Y+! Y="},
+		"a retry keeps late results": {retried, events{part(z, "c", 0), done(z, "c", 1)}, "Z=c0 Z+!"},
+		"a retry after another use":  {retriedLater, events{part(x, "a", 0), part(continued, "n", 0)}, "X=a0"},
 		"a reset": {reset, events{
 			part(x, "a", 0), done(x, "a", 1), part(y, "b", 0), done(y, "b", 1), part(z, "c", 0), part(yAgain, "d", 0), part(z, "c", 1), done(yAgain, "d", 1),
 		}, "X=a0 X+! Y=b0 Y+! Z=c0 Z= Y=d0 Y+!"},

@@ -73,7 +73,7 @@ class _Reader:
                 await parts.aclose()
             if missing := self._collector.skips_to:
                 raise Error("compacted", f"the output of run {first['id']} has no part {missing}: read it again without after")
-        for part in self._collector.withdraw_undone(_history(self._run)):
+        for part in self._collector.withdraw_undone(_ranges(self._run, "undone")):
             yield part
         if self._run["status"] == "COMPLETED":
             for part in self._collector.withdraw_unfinished():
@@ -86,7 +86,7 @@ class _Reader:
             async for batch in batches:
                 for event in filter(is_output, batch.events):
                     if await self._belongs(event.data["origin"], first):
-                        for part in self._collector.take(event):
+                        for part in self._collector.take(event, _ranges(self._run, "undone")):
                             self._silence = _SILENCE_AFTER_RESULT_SECONDS if part.done else _SILENCE_SECONDS
                             yield part
                 self._cursor = batch.cursor
@@ -107,8 +107,8 @@ class _Reader:
     async def _belongs(self, origin: Message, first: Message) -> bool:
         """Runs that reuse an id share a stream. Only the first run and the runs that continue or repair it count."""
         number = int(origin["run"])
-        if number < int(first.get("first") or first["number"]):
-            return any(origin["history"][0][0] == low for low, _ in _history(first)[:1])
+        if number < int(first.get("original") or first.get("first") or first["number"]):
+            return any(origin["history"][0][0] == low for low, _ in _ranges(first, "history")[:1])
         if number > int(self._run["number"]) and number > self._checked_run:
             self._checked_run = number
             await self._has_ended()
@@ -127,5 +127,5 @@ class _Reader:
         self._asked_at = time.monotonic()
 
 
-def _history(run: Message) -> list[tuple[int, int]]:
-    return [(int(part["from"]), int(part["to"])) for part in run.get("history", [])]
+def _ranges(run: Message, name: str) -> list[tuple[int, int]]:
+    return [(int(part["from"]), int(part["to"])) for part in run.get(name, [])]

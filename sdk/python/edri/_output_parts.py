@@ -32,7 +32,7 @@ class OutputPart:
 class _Call:
     run: int
     revision: int
-    """The end of the run's history when the attempt began."""
+    """The revision of the step's result, or else the end of the run's history when the attempt began."""
     step: str
     tries: dict[str, list[Any]] = field(default_factory=dict)
     shown: str | None = None
@@ -69,14 +69,16 @@ class Collector:
         self._newest_run = 0
         self._calls: dict[str, _Call] = {}
 
-    def take(self, event: Recorded) -> Iterator[OutputPart]:
+    def take(self, event: Recorded, undone: Sequence[tuple[int, int]]) -> Iterator[OutputPart]:
         origin = event.data["origin"]
         run, name = int(origin["run"]), origin["call"]
         if run < self._newest_run:  # from a worker of a run that was replaced
             return
+        if _contains(undone, origin["history"][0][0]):  # from another use of the id
+            return
         if run > self._newest_run:
             self._newest_run = run
-            yield from self.withdraw_undone(origin["history"])
+            yield from self.withdraw_undone([(low, high) for low, high in undone if high < origin["history"][-1][1]])
         call = self._calls.get(name)
         if not call or call.run != run:
             call = self._calls[name] = _Call(run, origin["history"][-1][1], event.data.get("step", ""))
@@ -87,14 +89,9 @@ class Collector:
             elif self.skips_to == part.position:
                 self.skips_to = ""
 
-    def withdraw_undone(self, history: Sequence[Sequence[int]]) -> Iterator[OutputPart]:
-        """Withdraws the calls that a reset has cut from a history, which is given as ranges of revisions."""
-
-        def is_undone(call: _Call) -> bool:
-            is_kept = any(low <= call.revision <= high for low, high in history)
-            return bool(history) and call.revision >= history[0][0] and not is_kept
-
-        return self._withdraw(is_undone)
+    def withdraw_undone(self, undone: Sequence[tuple[int, int]]) -> Iterator[OutputPart]:
+        """Withdraws the calls in the ranges of revisions that resets have discarded."""
+        return self._withdraw(lambda call: _contains(undone, call.revision))
 
     def withdraw_unfinished(self) -> Iterator[OutputPart]:
         return self._withdraw(lambda call: not call.done)
@@ -105,6 +102,10 @@ class Collector:
                 del self._calls[name]
                 if not self.skips_to:
                     yield OutputPart(name, call.step, [], replaces=True, done=False, position=self._position)
+
+
+def _contains(ranges: Sequence[tuple[int, int]], revision: int) -> bool:
+    return any(low <= revision <= high for low, high in ranges)
 
 
 def _add(call: _Call, name: str, event: Recorded) -> OutputPart | None:
@@ -121,6 +122,7 @@ def _add(call: _Call, name: str, event: Recorded) -> OutputPart | None:
     collected += items
     if event.type == "output.done":
         call.done = True
+        call.revision = event.data["origin"]["history"][-1][1]
         call.tries = {}
     replaces = attempt != call.shown
     if replaces and not is_new and not call.done:

@@ -36,7 +36,7 @@ type Ranges = number[][];
 
 interface Call<T> {
   run: number;
-  /** The history's last revision when the call's attempt began. */
+  /** The revision of the step's result, or else the history's last revision when the call's attempt began. */
   revision: number;
   step: string;
   tries: Map<string, T[]>;
@@ -67,8 +67,8 @@ export class OutputReader<T> {
     const { after } = this.options;
     if (after && !/^[1-9]\d*\/./.test(after)) throw new EdriError("invalid", `${after} is not the position of an output part`);
     await this.#get({ ...encodeRun(run), ...(after && { number: after.split("/")[0] }) });
-    this.#firstRun = Number(this.#run.first ?? this.#run.number);
-    this.#firstRevision = this.#history()[0]?.[0];
+    this.#firstRun = Number(this.#run.original ?? this.#run.first ?? this.#run.number);
+    this.#firstRevision = this.#ranges("history")[0]?.[0];
     yield* this.#readStream(false, this.options.signal);
     if (this.#catchingUp) throw new EdriError("compacted", `the output no longer has ${after}: read it again without after`);
     while (this.#run.status === "RUNNING" || this.#run.next) {
@@ -76,7 +76,7 @@ export class OutputReader<T> {
       await this.#findLatestRun();
     }
     yield* this.#readStream(false, this.options.signal);
-    yield* this.#withdrawUndone(this.#history());
+    yield* this.#withdraw((call) => this.#isUndone(call.revision));
     if (this.#run.status === "COMPLETED") yield* this.#withdraw((call) => !call.done);
   }
 
@@ -115,19 +115,20 @@ export class OutputReader<T> {
     const run = Number(data.origin.run);
     if (run < this.#firstRun && data.origin.history[0][0] !== this.#firstRevision) return false;
     if (run > Number(this.#run.number)) await this.#findLatestRun();
-    return run <= Number(this.#run.number) && run >= this.#newestWriter;
+    return run <= Number(this.#run.number) && run >= this.#newestWriter && !this.#isUndone(data.origin.history[0][0]);
   }
 
   *#take({ type, id, data }: Recorded<Message>): Generator<OutputPart<T>> {
     const { origin, step, index = 0, items = [] } = data;
     const run = Number(origin.run);
+    const revision = origin.history.at(-1)[1];
     if (run > this.#newestWriter) {
       this.#newestWriter = run;
-      yield* this.#withdrawUndone(origin.history);
+      yield* this.#withdraw((call) => this.#isUndone(call.revision, revision));
     }
     let call = this.#calls.get(origin.call);
     if (call?.run !== run) {
-      call = { run, revision: origin.history.at(-1)[1], step, tries: new Map(), done: false };
+      call = { run, revision, step, tries: new Map(), done: false };
       this.#calls.set(origin.call, call);
     }
     const isNew = !call.tries.has(data.try);
@@ -140,17 +141,19 @@ export class OutputReader<T> {
     const replaces = data.try !== call.shown;
     if (replaces && !isNew && !call.done) return;
     call.shown = data.try;
-    if (call.done) call.tries.clear();
+    if (call.done) {
+      call.tries.clear();
+      call.revision = revision;
+    }
     const position = `${origin.run}/${id}`;
     this.#position = position;
     if (this.#catchingUp) this.#catchingUp = position !== this.options.after;
     else yield { call: origin.call, step, items: replaces ? [...collected] : items, replaces, done: call.done, position };
   }
 
-  /** Withdraws the calls that a reset has removed from the history. */
-  #withdrawUndone(history: Ranges): Generator<OutputPart<T>> {
-    const isKept = (revision: number) => history.some(([from, to]) => from <= revision && revision <= to);
-    return this.#withdraw(({ revision }) => revision >= history[0]?.[0] && !isKept(revision));
+  /** Reports whether a revision had been undone when the history reached the revision `now`. */
+  #isUndone(revision: number, now = Infinity): boolean {
+    return this.#ranges("undone").some(([from, to]) => from <= revision && revision <= to && to < now);
   }
 
   *#withdraw(selects: (call: Call<T>) => boolean): Generator<OutputPart<T>> {
@@ -161,8 +164,8 @@ export class OutputReader<T> {
     }
   }
 
-  #history(): Ranges {
-    return (this.#run.history ?? []).map(({ from, to }: Message) => [Number(from), Number(to)]);
+  #ranges(name: "history" | "undone"): Ranges {
+    return (this.#run[name] ?? []).map(({ from, to }: Message) => [Number(from), Number(to)]);
   }
 
   async #findLatestRun(): Promise<void> {

@@ -16,6 +16,7 @@ from edri._output_writer import OutputSender
 app = edri.App()
 was_read = defaultdict(threading.Event)
 attempts = {}
+actions = {}
 logging.getLogger("edri").addHandler(logging.NullHandler())
 
 
@@ -52,6 +53,32 @@ async def chat(items):
     await say(items[0] or await flow.receive("item"))
     if items[1:]:
         raise flow.ContinueAsNew(items[1:])
+
+
+@app.step()
+def recite(word):
+    action = actions.get((edri.attempt().run, word))
+    if action == "fail":
+        raise edri.Failure("refused", word, final=True)
+    if action != "be silent":
+        edri.attempt().output(word)
+
+
+@app.workflow()
+async def poem(verses):
+    for word in verses[0]:
+        await recite(word)
+    if verses[1:]:
+        raise flow.ContinueAsNew(verses[1:])
+
+
+@app.workflow()
+async def polite_poem():
+    try:
+        await recite("a")
+    except edri.Failure:
+        await recite("sorry")
+        raise
 
 
 def shown(parts):
@@ -99,6 +126,27 @@ class Output(unittest.TestCase):
         self.assertEqual(shown(reply(run, part) for part in self.client.output(run)), [1, 2, 3])
         self.assertEqual(shown(asyncio.run(read_async(self.client.start(chat, [1, None, None])))), [1, 2, 3])
 
+    def test_a_reset_removes_the_output_of_a_step_that_is_now_silent(self):
+        run = self.client.start(poem, ["a", "bcd"])
+        self.cluster.result(run)
+        actions[run.id, "c"] = "be silent"
+        self.cluster.result(self.client.reset(run.id, seq=2))
+        self.assertEqual(shown(self.client.output(run.id)), list("abd"))
+
+    def test_a_retried_chain_keeps_the_output_of_its_earlier_runs(self):
+        actions["chain", "c"] = "fail"
+        self.assertRaises(edri.RunFailed, self.cluster.result, self.client.start(poem, ["a", "bc", "d"], id="chain"))
+        del actions["chain", "c"]
+        self.cluster.result(self.client.retry("chain"))
+        self.assertEqual(shown(self.client.output("chain")), list("abcd"))
+
+    def test_a_retry_removes_the_output_of_a_cleanup(self):
+        actions["polite", "a"] = "fail"
+        self.assertRaises(edri.RunFailed, self.cluster.result, self.client.start(polite_poem, id="polite"))
+        del actions["polite", "a"]
+        self.cluster.result(self.client.retry("polite", repeat=["recite"]))
+        self.assertEqual(shown(self.client.output("polite")), ["a"])
+
     def test_runs_that_reuse_an_id_have_their_own_output(self):
         first = self.client.start(chat, ["first"])
         self.cluster.result(first)
@@ -130,9 +178,9 @@ def written(attempt, index, items=None, run="1", call="1/1", history=((1, 5),)):
     return event
 
 
-def collected(*events):
+def collected(*events, discarded=()):
     collector = Collector("")
-    return shown(part for event in events for part in collector.take(event))
+    return shown(part for event in events for part in collector.take(event, discarded))
 
 
 class Collecting(unittest.TestCase):
@@ -144,7 +192,7 @@ class Collecting(unittest.TestCase):
     def test_a_reset_withdraws_the_calls_that_it_undoes(self):
         kept, undone = written("a", 0, ["kept"]), written("b", 0, ["undone"], call="1/2", history=[(1, 8)])
         new = written("c", 0, ["new"], run="2", call="1/3", history=[(1, 6), (10, 11)])
-        self.assertEqual(collected(kept, undone, new, undone), ["kept", "new"])
+        self.assertEqual(collected(kept, undone, new, undone, discarded=[(7, 9)]), ["kept", "new"])
 
     def test_missing_items_are_an_error(self):
         self.assertRaisesRegex(edri.Error, "lost items", collected, written("a", 1, ["a2"]))
