@@ -11,7 +11,7 @@ import (
 // such work is an unresolved failure, whatever its status.
 type Unfinished struct {
 	// Kind is compensation_owed, compensating, compensation_failed, child_failure_unread, step_not_begun, step_failing,
-	// step_failure_unread, child_not_awaited, call_dropped or cause_compensated. A later release may add kinds.
+	// step_failure_unread, child_not_awaited, call_dropped, signal_dropped or cause_compensated. A later release may add kinds.
 	Kind  string `json:"kind"`
 	Name  string `json:"name,omitempty"` // of the step, or of the child's workflow; empty: not known
 	Count uint64 `json:"count"`
@@ -27,6 +27,7 @@ var unfinishedTexts = map[string]struct{ subject, predicate string }{
 	unfinished.StepNotBegun:       {"step", "was called, but the run ended before it began"},
 	unfinished.StepFailing:        {"step", "has failed, and the run ended before its next attempt"},
 	unfinished.CallDropped:        {"call", "of earlier code may have taken effect, and the new code has not repeated it"},
+	unfinished.SignalDropped:      {"signal", "with pass_signal was neither read nor passed to another run"},
 	unfinished.CauseCompensated:   {"run", "with the same cause has compensated, so a service may have dropped this run's steps as repeats"},
 }
 

@@ -47,7 +47,7 @@ func (w *work) end(r *run, c endRun) error {
 		}
 	}
 	if c.status != statusContinued && !c.reset {
-		if err := w.nameUnread(r); err != nil {
+		if err := first(w.nameUnread(r), w.reportDroppedSignals(r, c.status)); err != nil {
 			return err
 		}
 	}

@@ -115,6 +115,7 @@ func (c *census) run(r *run) {
 	}
 	c.inbox(r)
 	c.unfinished(r)
+	c.unreadSignals(r)
 	ended := r.status != statusRunning
 	failing := c.of(kindFailing, r.number)
 	if r.marked(markFailing) != (len(failing) > 0) || ended && len(failing) > 0 {

@@ -110,6 +110,7 @@ func (w *work) start(o startOp, from origin) (r *run, byThis bool, err error) {
 			sender = ""
 		}
 		err = w.deliverMail(sender, r, workflows.KindSignal, signalData(o.signal))
+		w.watchFirstSignal(r, &o)
 	}
 	return r, true, err
 }

@@ -17,7 +17,7 @@ import (
 // the event's start until the code has read the signal, and the end of the run executes it again.
 //
 // The start that makes a run is not kept, because its data is the run's input too. So each run uses
-// at least one event, even if its code reads no signal.
+// at least one event, even if its code reads no signal. unread_dropped.go reports the signals that no run gets.
 
 // keptStart is a row: version | edri.v1.StartRun. A plain signal behind a kept start of the same name
 // has a row without a start, so that the rows stand for the last signals of the name.
@@ -65,16 +65,19 @@ func (w *work) keepInherited(sender *run, o *startOp) error {
 // keepStart notes a signal that has entered the inbox. start is nil for a plain signal.
 func (w *work) keepStart(r *run, name, start []byte) error {
 	u, err := w.unreadOf(r)
-	n := u.of(name)
-	if err != nil || start == nil && n.kept == 0 {
+	if err != nil || start == nil && u.of(name).kept == 0 {
 		return err
 	}
+	w.putKeptStart(r, u, name, start)
+	return nil
+}
+
+func (w *work) putKeptStart(r *run, u unreadCounts, name, start []byte) {
 	order := w.tx.Incarnation()
 	u.list = cmp.Or(u.list, order)
-	n.kept++
+	u.of(name).kept++
 	w.tx.Put(textKey(kindKeptStart, keptPrefix(u.list, name), order), append([]byte{rowVersion}, start...))
 	w.putUnread(r, u)
-	return nil
 }
 
 // dropReadStarts deletes the starts whose signals the code has read. The inbox begins at entry from.

@@ -261,6 +261,8 @@ const (
 	SpawnsPassSignals = 6
 	// RunLineage makes a run remember its original run and the revisions that resets have undone.
 	RunLineage = 6
+	// DroppedSignals reports a signal with pass_signal as unfinished work if no run will read it.
+	DroppedSignals = 6
 	// WhereConverts makes a new where of a subscription or an export convert strings to numbers and times, and
 	// use the stamp of an event without a time.
 	WhereConverts = 6

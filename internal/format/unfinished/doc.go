@@ -24,6 +24,8 @@ const (
 	CallDropped = "call_dropped"
 	// CauseCompensated says that the run has the effect ids of a run that has compensated. Only apply reports it.
 	CauseCompensated = "cause_compensated"
+	// SignalDropped is a signal with pass_signal that the run has neither read nor passed on. Only apply reports it.
+	SignalDropped = "signal_dropped"
 )
 
 // MaxItems is how many items an advance may report.

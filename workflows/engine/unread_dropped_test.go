@@ -1,0 +1,82 @@
+package engine
+
+import (
+	"testing"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/unfinished"
+)
+
+func TestASignalThatNoRunWillReadIsReported(t *testing.T) {
+	t.Parallel()
+	terminate := func(o *office) {
+		o.must(&edriv1.Op{Op: &edriv1.Op_TerminateRun{TerminateRun: &edriv1.TerminateRun{Id: "o-1"}}})
+	}
+	reset := func(o *office) {
+		if r := o.resetTo(&edriv1.ResetRun{Id: "o-1", Revision: 1}); r.Error != nil {
+			o.Fatalf("reset: %v", r.Error)
+		}
+	}
+	completeLeaving := func(unread uint64) func(*office) {
+		return func(o *office) {
+			o.must(advanceRunOp(&edriv1.AdvanceRun{
+				Id: "o-1", Advance: 1, Nonce: 1, Unreceived: unread, Unread: []*edriv1.UnreadSignals{{Name: "edit", Count: unread}},
+				Records: []*edriv1.RunRecord{entryRecord(1), entryRecord(2), entryRecord(3), completeRecord("1")},
+			}))
+		}
+	}
+	const level = feature.DroppedSignals
+	for name, c := range map[string]struct {
+		level   uint32
+		input   string
+		end     func(*office)
+		dropped uint64
+	}{
+		"terminated":                {level, "0", terminate, 2},
+		"terminated at a low level": {level - 1, "0", terminate, 0},
+		"reset":                     {level, "0", reset, 0},
+		"reads nothing":             {level, "0", completeLeaving(3), 1},
+		"reads the first signal":    {level, "0", completeLeaving(2), 0},
+		"has the signal as input":   {level, "1", completeLeaving(3), 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := setupOffice(t)
+			o.raw(core.FeatureCommit(c.level, 0))
+			start := &edriv1.StartRun{
+				Id: "o-1", Type: "order", Input: c.input, Conflict: edriv1.StartRun_USE,
+				Signal: &edriv1.RunSignal{Name: "edit", Input: "1"}, PassSignal: true,
+			}
+			number := o.begin(start)
+			o.begin(start)
+			o.must(signalRunOp("o-1", "edit", "2")) // a plain signal is never reported
+			c.end(o)
+			var dropped uint64
+			for _, u := range unfinishedWork(o.detailsOf(number).Unfinished).only(unfinished.SignalDropped) {
+				dropped += u.Count
+			}
+			equal(t, "dropped signals", dropped, c.dropped)
+			equal(t, "the run is unresolved", len(o.unresolved().Counts) > 0, c.dropped > 0)
+		})
+	}
+}
+
+func (c *census) unreadSignals(r *run) {
+	key := numberKey(kindUnread, r.number)
+	u, err := parseUnread(c.rows[string(key)], nil)
+	if err != nil || len(u.names) == 0 {
+		return
+	}
+	c.need(key)
+	for _, n := range u.names {
+		prefix, found := keptPrefix(u.list, n.name), uint64(0)
+		for key := range c.rows {
+			if string(textKey(kindKeptStart, prefix, 0)) <= key && key < string(textEnd(kindKeptStart, prefix)) {
+				c.need([]byte(key))
+				found++
+			}
+		}
+		equal(c, "kept starts of "+r.name(), found, n.kept)
+	}
+}
