@@ -147,6 +147,13 @@ test("a reader follows output through a retry and continue-as-new, and resumes a
   await rejects(take(client.output(run, { after: `${run.number}/gone/0` })), { code: "compacted" });
 });
 
+test("a reset of an ended run keeps the output from before continue-as-new", async () => {
+  const run = await client.start(speaks, 0);
+  await cluster.result(run);
+  await cluster.result(await client.reset(run.id, { step: "speak" }));
+  deepEqual(shown(await take(client.output(run.id))), [...Array(200).keys()]);
+});
+
 test("a signal aborts a read of output", async () => {
   const stop = new AbortController();
   const run = await client.start(checked);
