@@ -21,7 +21,7 @@ from typing import Any
 
 from ._interrupt import raise_if_stuck, stuck
 from ._loop import Loop
-from ._places import is_in_debugger, is_in_observer, place_of_frame, with_place
+from ._places import is_in_debugger, is_in_library, is_in_observer, place_of_frame, with_place
 from ._turns import Dropped
 
 _CLOCK = "reads the clock, which differs in a replay: use flow.now()"
@@ -79,6 +79,8 @@ def _check(frame: FrameType, function: Any) -> None:
     violation = _violation(frame, function)
     if violation and not is_in_observer(frame) and not is_in_debugger(frame):
         message = with_place(place_of_frame(frame), f"the workflow calls {function.__name__}(). That {violation}")
+        if is_in_library(frame):
+            message += ". A library makes this call, so call the library in a step"
         loop.crash(message, "".join(traceback.format_stack(frame)))
         raise Dropped
 

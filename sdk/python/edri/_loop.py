@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+import logging
 import math
 import sys
 from asyncio.events import _get_running_loop
@@ -15,9 +16,11 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any, NoReturn, cast
 
 from ._cleanup import calling_lines
+from ._corrections import outside_workflow
 from ._failure import decode_failure
 from ._futures import Future, Task, TaskLoop
 from ._generators import Generators
+from ._places import place_of_frame, with_place
 from ._turns import Dropped
 from ._values import Message
 from ._wait_for import Waiter, is_timeout
@@ -230,7 +233,10 @@ class Loop(TaskLoop):
         """Is called by the collector, at no fixed point. Copy looks at failed tasks after each turn instead."""
 
     def _refuse(self, *_: Any, **__: Any) -> NoReturn:
-        raise RuntimeError("a workflow cannot use threads, processes or sockets: do that in a step")
+        message = "a workflow cannot use threads, processes or sockets: do that in a step"
+        # A library may catch the error. For example, an agent only tells its model that the tool has failed.
+        outside_workflow(logging.getLogger("edri").error, "%s", with_place(place_of_frame(sys._getframe()), message))
+        raise RuntimeError(message)
 
     if not TYPE_CHECKING:
         run_in_executor = call_soon_threadsafe = getaddrinfo = create_connection = sock_connect = _refuse

@@ -79,6 +79,11 @@ def is_in_runtime(frame: FrameType) -> bool:
     return not place([(frame, 0)])
 
 
+def is_in_library(frame: FrameType) -> bool:
+    """Reports whether a frame belongs to an installed package that the application has called."""
+    return _is_installed(frame.f_code.co_filename) and not _is_installed(place_of_frame(frame))
+
+
 def is_in_observer(frame: FrameType) -> bool:
     return bool(modules_of(frame) & _OBSERVERS)
 

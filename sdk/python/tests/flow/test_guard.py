@@ -41,6 +41,22 @@ class Guard(unittest.TestCase):
 
         self.is_refused(self.play(code).start({}))
 
+    def test_a_library_that_reads_the_clock_belongs_in_a_step(self):
+        request = compile("time.time()", "site-packages/http_client.py", "eval")
+
+        async def code():
+            eval(request)
+
+        self.assertIn("call the library in a step", self.play(code).start()[-1]["message"])
+
+    def test_a_refused_thread_is_logged_even_if_a_library_catches_the_error(self):
+        async def code():
+            await asyncio.gather(asyncio.to_thread(print), return_exceptions=True)
+
+        with self.assertLogs("edri", "ERROR") as logs:
+            self.play(code).start()
+        self.assertIn("cannot use threads", logs.output[0])
+
     def test_each_way_into_a_later_turn(self):
         async def after_a_step():
             for call in dict, time.time:  # one call site, which is harmless at first
