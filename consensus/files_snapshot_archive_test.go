@@ -46,13 +46,17 @@ func TestANodeFillsFromTheArchiveAndFallsBackToTheMembers(t *testing.T) {
 		faults []fault
 		reads  int32
 	}{
-		"sound":   {[]fault{fails(nil)}, segments},
-		"damaged": {[]fault{fails(fs.ErrNotExist), changes, fails(syscall.EIO)}, 3},
-		"hanging": {[]fault{hangs}, 1},
+		"sound":     {[]fault{fails(nil)}, segments},
+		"encrypted": {[]fault{fails(nil)}, segments},
+		"damaged":   {[]fault{fails(fs.ErrNotExist), changes, fails(syscall.EIO)}, 3},
+		"hanging":   {[]fault{hangs}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withArchive(t, 3, func(c *archivedCluster) {
 				c.segmentBytes = 20 << 10
+				if name == "encrypted" {
+					c.useKeys(c.newKey())
+				}
 				c.begin()
 				c.end("n3", true)
 				c.write(90)
@@ -65,7 +69,7 @@ func TestANodeFillsFromTheArchiveAndFallsBackToTheMembers(t *testing.T) {
 				c.adjust = func(_ string, cfg *consensus.Config) { cfg.Archive.Store = store }
 				c.start("n3")
 				c.eventually("n3 has the history", func() bool { return slices.Equal(c.history("n3"), c.history("n1")) })
-				if reads, bytes := store.reads.Load(), c.fetched(); reads != test.reads || (bytes == 0) != (name == "sound") {
+				if reads, bytes := store.reads.Load(), c.fetched(); reads != test.reads || (bytes == 0) != (test.reads == segments) {
 					c.Errorf("n3 has read the archive %d times, want %d; the members sent %d bytes of segments", reads, test.reads, bytes)
 				}
 			})

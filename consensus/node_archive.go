@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/consensus/internal/keeper"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
@@ -116,7 +117,7 @@ func (n *Node) ResumeArchive(ctx context.Context) error {
 		}
 		return n.writes.execute(ctx, func(waiter uint64) []byte { return core.OwnArchiveCommit(earlier, waiter) })
 	})
-	if _, ok := errors.AsType[*keeper.RivalError](err); ok {
+	if _, ok := errors.AsType[*keeper.RivalError](err); ok || errors.Is(err, encryption.ErrKey) {
 		return event.Errorf(event.CodeCheckFailed, "take the archive over: %v", err)
 	}
 	if _, typed := errors.AsType[*event.Error](err); err != nil && !typed {

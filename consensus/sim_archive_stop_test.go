@@ -98,3 +98,25 @@ func TestANodeAloneWritesNothingToAnArchiveThatWasTakenOver(t *testing.T) {
 		}
 	})
 }
+
+func TestANodeThatStopsSaysThatNoBaseFollowsAGapInTheArchive(t *testing.T) {
+	slow.Test(t)
+	withArchive(t, 1, func(c *archivedCluster) {
+		var log bytes.Buffer
+		c.adjust = func(name string, cfg *consensus.Config) {
+			shortLog(name, cfg)
+			cfg.Archive.HoldBytes, cfg.Logger = 64<<10, slog.New(slog.NewTextHandler(&log, nil))
+		}
+		c.begin()
+		archived := c.cutOff()
+		c.write(100)
+		c.eventually("the entries are lost", func() bool { return !c.keeps("n1", archived) })
+		c.bucket.hangsPut.Store(archive.Base)
+		c.bucket.Set(objectstest.Healthy)
+		c.eventually("there is a gap", func() bool { return c.leading().ArchiveProgress().Gaps > 0 })
+		c.endAll()
+		if !strings.Contains(log.String(), "the archive may lack") {
+			c.Errorf("the node did not tell of the missing writes:\n%s", &log)
+		}
+	})
+}

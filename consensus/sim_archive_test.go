@@ -19,6 +19,7 @@ import (
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
 	"github.com/edri-io/edri/internal/base/slow"
@@ -37,6 +38,9 @@ type archivedCluster struct {
 	bucket  *simBucket    // the nodes' way to the folder
 	adjust  func(name string, cfg *consensus.Config)
 	written int
+
+	keys    *encryption.Keys // of the nodes that start next
+	keyFile string           // for restores
 }
 
 // simBucket adds faults of one kind of files.
@@ -99,7 +103,7 @@ func withArchive(t *testing.T, nodes int, test func(c *archivedCluster)) {
 		c.bucket = &simBucket{Faulty: objectstest.Wrap(c.folder)}
 		c.tune = func(name string, cfg *consensus.Config) {
 			c.addMachines(name, cfg)
-			cfg.Archive = consensus.ArchiveConfig{Store: c.bucket, Lag: simLag}
+			cfg.Archive = consensus.ArchiveConfig{Store: c.bucket, Lag: simLag, Keys: c.keys}
 			c.adjust(name, cfg)
 		}
 		test(c)
@@ -189,7 +193,7 @@ func (c *archivedCluster) restoreTo(position int) *simCluster {
 	r := newSimCluster(c.T)
 	r.names, r.tune = []string{"n1"}, c.addMachines
 	info, err := server.Restore(c.Context(), server.RestoreOptions{
-		Archive: server.ArchiveOptions{Place: c.place}, AtPosition: event.Position(position),
+		Archive: server.ArchiveOptions{Place: c.place}, AtPosition: event.Position(position), KeyFile: c.keyFile,
 		DataDir: filepath.Join(r.dir, "n1"), NodeID: "n1", RaftAdvertise: "127.0.0.1:1",
 	})
 	c.check(err)
@@ -227,6 +231,12 @@ func TestTheArchiveRestoresToAnyPositionAfterCrashes(t *testing.T) {
 		seed := *simFirst + uint64(i)
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			withArchive(t, 3, func(c *archivedCluster) { c.simulate(seed) })
+		})
+		t.Run(fmt.Sprint(seed, " encrypted"), func(t *testing.T) {
+			withArchive(t, 3, func(c *archivedCluster) {
+				c.useKeys(c.newKey())
+				c.simulate(seed)
+			})
 		})
 	}
 }

@@ -122,8 +122,7 @@ func TestAnArchiveIsEncryptedAndItsKeyRotated(t *testing.T) {
 	m.restore(from + m.flag("new"))
 	m.expectWork()
 	m.says(exitOK, "kv get late", "yes")
-	m.says(exitOK, "archive resume")
-	m.awaits(exitOK, "archive status", "missing encryption key", "backup-key")
+	m.says(exitConflict, "archive resume", "missing encryption key", "backup-key")
 }
 
 func TestBackupsAreEncryptedByTheNode(t *testing.T) {

@@ -1,6 +1,7 @@
 package archiver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,7 +31,13 @@ func (a *Archiver) UploadAlone(ctx context.Context) error {
 	if known.Base == "" {
 		known.Index = 0 // entries without a base cannot be restored
 	}
-	if !a.mayWrite() || known.Stopped || max(known.Index, a.uploadedAlone.Load()) >= meta.Index {
+	if !a.mayWrite() || known.Stopped {
+		return nil
+	}
+	if known.Gap {
+		return errors.New("the archive has a gap, and only a leader can upload the base that must follow it")
+	}
+	if max(known.Index, a.uploadedAlone.Load()) >= meta.Index {
 		return nil
 	}
 	t, ctx := newTerm(ctx, a, meta.Term)
@@ -43,7 +50,7 @@ func (a *Archiver) UploadAlone(ctx context.Context) error {
 		if err := t.checkOwnership(ctx, newest); err != nil {
 			return err
 		}
-		if err := errors.Join(t.checkKeys(ctx), t.checkKey(newest)); err != nil {
+		if err := cmp.Or(t.checkKey(known.Key), t.checkKey(newest.Key), t.checkKeys(ctx)); err != nil {
 			return err
 		}
 		var w archive.EntriesWriter

@@ -58,7 +58,7 @@ type Archiver struct {
 func New(cfg Config) *Archiver {
 	stored := cfg.Store
 	cfg.Store = archive.Encrypted(stored, cfg.Keys)
-	kept := &keeper.Archive{Store: cfg.Store, State: cfg.keeperState, Now: cfg.Now, Budget: cfg.CheckBudget}
+	kept := &keeper.Archive{Store: cfg.Store, Keys: cfg.Keys, State: cfg.keeperState, Now: cfg.Now, Budget: cfg.CheckBudget}
 	return &Archiver{cfg: cfg, stored: stored, kept: kept, began: time.Now()}
 }
 

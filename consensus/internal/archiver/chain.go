@@ -87,13 +87,14 @@ func (c *chain) describe(p *Progress) {
 	defer c.mu.Unlock()
 	p.Index = c.end.Index
 	p.Current = false
+	p.Gap = c.base.Size > 0 && c.base.Index < c.start
 	if c.base.Size == 0 {
 		p.Base, p.Until = "", 0
 		return
 	}
 	pieces := c.base.Objects()
 	p.Base = pieces[len(pieces)-1]
-	if c.base.Index >= c.start {
+	if !p.Gap {
 		p.Until, p.Current = c.end.Stamp, c.current
 	}
 }

@@ -39,7 +39,7 @@ func (a *Archiver) Resume(ctx context.Context, own func(earlier []event.Epoch) e
 	if err == nil && t != nil {
 		t.end()
 	}
-	return err
+	return a.cfg.explainKey(err)
 }
 
 // InheritedKeep is keeper.Archive.InheritedKeep.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/edri-io/edri/event"
-	"github.com/edri-io/edri/internal/format/archive"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
@@ -24,24 +24,16 @@ func (t *Term) checkKeys(ctx context.Context) error {
 	if t.Keys != nil && level < feature.EncryptedArchive {
 		return errors.New("some nodes run a version that cannot read an encrypted archive; upgrade all nodes, or remove the setting backup-key")
 	}
-	for _, epoch := range slices.Concat(settings.Earlier, []event.Epoch{t.Epoch}) {
-		catalog, err := t.listKind(ctx, epoch, archive.Base)
-		if err != nil {
-			return err
-		}
-		for _, base := range catalog.Bases {
-			if err := t.checkKey(base.Name); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return t.explainKey(t.archiver.kept.CheckKeys(ctx, slices.Concat(settings.Earlier, []event.Epoch{t.Epoch})))
 }
 
-// checkKey fails if this node cannot decrypt a file.
-func (c *Config) checkKey(name archive.Name) error {
-	if err := c.Keys.Check(name.Key); err != nil {
+// checkKey fails if this node lacks a key.
+func (c *Config) checkKey(id encryption.KeyID) error { return c.explainKey(c.Keys.Check(id)) }
+
+// explainKey adds the remedy to an error about a missing key.
+func (c *Config) explainKey(err error) error {
+	if errors.Is(err, encryption.ErrKey) {
 		return fmt.Errorf("%w; restart %s with that key in the file that the setting backup-key names", err, c.ID)
 	}
-	return nil
+	return err
 }

@@ -38,7 +38,7 @@ func (t *Term) findChain(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := t.checkKey(newest); err != nil {
+	if err := t.checkKey(newest.Key); err != nil {
 		return err
 	}
 	foreign, err := t.isForeign(ctx, newest)

@@ -1,6 +1,7 @@
 package archiver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,8 @@ const (
 	probeInterval = 30 * time.Second
 	probeAlarm    = "archive: access"
 )
+
+var errOtherKey = errors.New("the leader uses another key, or no key")
 
 // probeLoop reads a byte of the leader's newest base now and then. Equal settings prove nothing: a
 // folder may not be shared, and a secret may be wrong. An idle leader would not notice a fault either.
@@ -32,6 +35,8 @@ func (a *Archiver) probeLoop(ctx context.Context) {
 		case time.Since(lastGood) < patience || ctx.Err() != nil: // a shared folder may show a file late
 		case missing:
 			a.cfg.Alarm(probeAlarm, fmt.Sprintf("the archive of %s lacks the leader's objects; give all nodes the same bucket, or a folder that they share", a.cfg.ID))
+		case errors.Is(err, errOtherKey):
+			a.cfg.Alarm(probeAlarm, fmt.Sprintf("the archive is not encrypted with the first key of %s: %v; restart all nodes with the same backup-key", a.cfg.ID, err))
 		default:
 			a.cfg.Alarm(probeAlarm, fmt.Sprintf("the archive cannot be read by %s: %v", a.cfg.ID, err))
 		}
@@ -44,11 +49,14 @@ func (a *Archiver) probe(ctx context.Context) error {
 		return nil
 	}
 	base, _ := archive.ParseObject(p.Base)
-	if err := a.cfg.checkKey(base); err != nil {
+	if err := cmp.Or(a.cfg.checkKey(base.Key), a.cfg.checkKey(p.Key)); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeInterval)
 	defer cancel()
 	_, err := a.stored.Get(ctx, p.Base, 0, 1)
+	if err == nil && p.Key != a.cfg.Keys.Current() {
+		return errOtherKey
+	}
 	return err
 }

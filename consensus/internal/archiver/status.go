@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
@@ -29,6 +30,9 @@ type Progress struct {
 	Current bool   // nothing was written since Until
 	Base    string // the last object of the newest base
 	Stopped bool   // see Term.Stop
+
+	Key encryption.KeyID // of the new objects; zero: they are not encrypted
+	Gap bool             // entries after Base are lost, so later writes need another base
 }
 
 // Append appends the message.
@@ -37,7 +41,11 @@ func (p Progress) Append(dst []byte) []byte {
 	dst = wire.AppendUint(dst, 2, uint64(p.Until))
 	dst = wire.AppendBool(dst, 3, p.Current)
 	dst = wire.AppendBytes(dst, 4, p.Base)
-	return wire.AppendBool(dst, 5, p.Stopped)
+	dst = wire.AppendBool(dst, 5, p.Stopped)
+	if !p.Key.IsZero() {
+		dst = wire.AppendBytes(dst, 6, p.Key[:])
+	}
+	return wire.AppendBool(dst, 7, p.Gap)
 }
 
 // DecodeProgress reads the result of Append.
@@ -56,6 +64,10 @@ func DecodeProgress(b []byte) (Progress, error) {
 			p.Base = string(f.Bytes)
 		case f.Number == 5 && f.Varint:
 			p.Stopped = f.Value != 0
+		case f.Number == 6 && !f.Varint:
+			copy(p.Key[:], f.Bytes)
+		case f.Number == 7 && f.Varint:
+			p.Gap = f.Value != 0
 		}
 	}
 	return p, f.Err()

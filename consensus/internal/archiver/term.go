@@ -164,7 +164,12 @@ func (t *Term) problem() string {
 }
 
 // publish shows the chain in the status and in the node's pulse.
-func (t *Term) publish() { t.archiver.update(t.chain.describe) }
+func (t *Term) publish() {
+	t.archiver.update(func(p *Progress) {
+		t.chain.describe(p)
+		p.Key = t.Keys.Current()
+	})
+}
 
 // nameTerm returns the term for the name of a base or of entries. A deposed leader may have applied
 // entries of a later term, and isForeign needs a name that is not older than its entries.

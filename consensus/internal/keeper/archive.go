@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/objects"
 	"github.com/edri-io/edri/internal/format/archive"
 )
@@ -22,6 +23,7 @@ const (
 // Archive is a node's access to the archive. Any goroutine may call its methods.
 type Archive struct {
 	Store objects.Store
+	Keys  *encryption.Keys // with which Store decrypts; may be nil
 	State func() (State, error)
 	Now   func() int64 // the cluster's time
 	// Budget is how many bytes of checked objects are read again in a day. Default: defaultBudget.

@@ -1,6 +1,7 @@
 package keeper
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -105,30 +106,33 @@ func (a *Archive) recordedKeep(ctx context.Context, epoch event.Epoch) (last tim
 }
 
 // InheritedKeep returns the time to keep of the cluster that last wrote to one of the epochs, if this cluster
-// was restored and has a shorter time. Otherwise it returns 0.
+// was restored and has a shorter time. Otherwise it returns 0. If the last cluster to take the archive over has
+// recorded no time, the longest recorded time counts.
 func (a *Archive) InheritedKeep(ctx context.Context, earlier []event.Epoch) (time.Duration, error) {
 	state, err := a.State()
 	if err != nil || state.Owner == state.Epoch {
 		return 0, err
 	}
-	var longest time.Duration
+	var last, longest time.Duration
 	for _, epoch := range earlier {
 		marks, err := a.marks(ctx, epoch)
 		if err != nil {
 			return 0, err
 		}
-		if slices.ContainsFunc(marks, func(mark archive.File) bool { return mark.Next != state.Epoch }) {
-			continue // another cluster wrote later
-		}
 		keep, _, err := a.recordedKeep(ctx, epoch)
 		if err != nil {
 			return 0, err
 		}
-		if keep > state.Keep {
-			longest = max(longest, keep)
+		longest = max(longest, keep)
+		takenOver := slices.ContainsFunc(marks, func(mark archive.File) bool { return mark.Next != state.Epoch })
+		if !takenOver {
+			last = max(last, keep)
 		}
 	}
-	return longest, nil
+	if keep := cmp.Or(last, longest); keep > state.Keep {
+		return keep, nil
+	}
+	return 0, nil
 }
 
 func keepFolder(epoch event.Epoch) string { return epoch.String() + "/" + archive.KeepFolder }

@@ -63,6 +63,8 @@ func TestARestoredClusterInheritsOnlyTheLastWritersLongerKeep(t *testing.T) {
 	original.setKeep(90 * day)
 	original.setKeep(time.Minute) // not in force yet
 	want(first, 90*day)
+	first.must(archive.PutMark(t.Context(), first.archive().Store, original.state.Epoch, first.state.Epoch, 1, 1))
+	want(second, 90*day) // the first copy has failed during its takeover
 	first.resume()
 	first.setKeep(5 * day)
 	want(first, 0)

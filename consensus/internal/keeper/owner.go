@@ -111,6 +111,22 @@ func (a *Archive) marks(ctx context.Context, epoch event.Epoch) ([]archive.File,
 	return archive.CatalogOf(epoch, list).Marks, err
 }
 
+// CheckKeys returns encryption.ErrKey if the node cannot decrypt a base in one of the epochs.
+func (a *Archive) CheckKeys(ctx context.Context, epochs []event.Epoch) error {
+	for _, epoch := range epochs {
+		list, err := a.listFew(ctx, folder(epoch, archive.Base))
+		if err != nil {
+			return err
+		}
+		for _, base := range archive.CatalogOf(epoch, list).Bases {
+			if err := a.Keys.Check(base.Key); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // TakeOver makes the cluster the only writer among all clusters that share its history. It marks their
 // epochs, calls own to commit them as core.Archive.Earlier, and deletes the marks in its own epoch.
 // After an error, it may be repeated.
@@ -126,7 +142,7 @@ func (a *Archive) TakeOver(ctx context.Context, own func(earlier []event.Epoch) 
 	if err := a.checkForeign(ctx, state.Epoch, n.Foreign); err != nil {
 		return err
 	}
-	var earlier []event.Epoch
+	var earlier, unmarked []event.Epoch
 	var against []archive.File
 	epochs := state.epochs()
 	for i := 0; i < len(epochs); i++ { // marks add epochs
@@ -144,10 +160,15 @@ func (a *Archive) TakeOver(ctx context.Context, own func(earlier []event.Epoch) 
 			continue
 		}
 		earlier = append(earlier, epochs[i])
-		if slices.ContainsFunc(marks, func(mark archive.File) bool { return mark.Next == state.Epoch }) {
-			continue
+		if !slices.ContainsFunc(marks, func(mark archive.File) bool { return mark.Next == state.Epoch }) {
+			unmarked = append(unmarked, epochs[i])
 		}
-		if err := archive.PutMark(ctx, a.Store, epochs[i], state.Epoch, state.Index, state.Term); err != nil {
+	}
+	if err := a.CheckKeys(ctx, epochs); err != nil { // a cluster that cannot write must not stop the writer
+		return err
+	}
+	for _, epoch := range unmarked {
+		if err := archive.PutMark(ctx, a.Store, epoch, state.Epoch, state.Index, state.Term); err != nil {
 			return err
 		}
 	}

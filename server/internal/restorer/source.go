@@ -129,9 +129,22 @@ func (s *Source) bases() []archive.File {
 	return bases
 }
 
-// twins returns the whole files with the events of a segment.
+// twins returns the whole files with the events of a segment. Files with the segment's own key come first, and
+// files whose key is missing come last. So a restore from a new base needs no old key.
 func (s *Source) twins(segment archive.Name) []archive.File {
-	return slices.DeleteFunc(slices.Clone(s.segments[segment.Digest]), func(f archive.File) bool { return !segment.IsTwin(f.Name) })
+	var sameKey, otherKey, missingKey []archive.File
+	for _, f := range s.segments[segment.Digest] {
+		switch {
+		case !segment.IsTwin(f.Name):
+		case f.Key == segment.Key:
+			sameKey = append(sameKey, f)
+		case s.cfg.Keys.Check(f.Key) == nil:
+			otherKey = append(otherKey, f)
+		default:
+			missingKey = append(missingKey, f)
+		}
+	}
+	return slices.Concat(sameKey, otherKey, missingKey)
 }
 
 // Check refuses a target that the list alone shows to be out of reach. So nobody waits for a replay
