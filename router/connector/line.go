@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/consensus"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/encryption"
 	"github.com/edri-io/edri/internal/base/secrets"
 	"github.com/edri-io/edri/internal/base/silence"
 	"github.com/edri-io/edri/router/links"
@@ -181,6 +182,9 @@ func (n *line) prepare(r *http.Request, at uint32) (*http.Request, error) {
 		token, err := n.token()
 		if err != nil {
 			return nil, errSecret(err)
+		}
+		if encryption.IsKey(token) {
+			return nil, event.Errorf(event.CodeInvalid, "secret %s is an encryption key, which a node never sends; name a secret with a token", n.link.Config.Token)
 		}
 		if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
 			return nil, event.Errorf(event.CodeInvalid, "secret %s has more than a token; write only the token into it", n.link.Config.Token)
