@@ -46,6 +46,10 @@ func (n *Node) ArchiveStatus(ctx context.Context, brief bool) (ArchiveStatus, er
 		s.Problems = append(s.Problems, err.Error())
 	}
 	s.Problems = append(s.Problems, s.Faults...)
+	if !brief && s.PreviousKeep > 0 && n.core.Load().FeatureLevel() < feature.ArchiveKeepUndo {
+		s.Warnings = append(s.Warnings, "a node with an older version applies the shorter --keep as soon as it becomes the leader; "+
+			"set the previous value again until all nodes are upgraded")
+	}
 	return s, nil
 }
 

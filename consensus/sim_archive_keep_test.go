@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/base/objects/objectstest"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/archive"
+	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/server"
 )
 
@@ -250,10 +251,21 @@ func TestAShorterKeepDeletesNothingFromTheArchiveYetUnderAnyLeader(t *testing.T)
 		}
 		c.end(c.leader(), true)
 		time.Sleep(15 * time.Second) // of the simulated clock
-		if s := c.archiveStatus(); c.catalog().Bases[0] != first || s.PreviousKeep != 7*24*time.Hour {
+		if s := c.archiveStatus(); c.catalog().Bases[0] != first || s.PreviousKeep != 7*24*time.Hour || len(s.Warnings) > 0 {
 			c.Fatalf("the bases are %v, and the status is %+v", c.catalog().Bases, s)
 		}
 		c.check(c.leading().SetArchiveKeepNow(c.Context(), 2*time.Second))
 		c.eventually("the first base goes", func() bool { return c.catalog().Bases[0] != first })
+	})
+}
+
+func TestAShorterArchiveKeepIsAWarningDuringAnUpgrade(t *testing.T) {
+	withArchive(t, 1, func(c *archivedCluster) {
+		c.adjust = func(_ string, cfg *consensus.Config) { cfg.FeatureLevel = feature.ArchiveKeepUndo - 1 }
+		c.begin()
+		c.check(c.leading().SetArchiveKeep(c.Context(), time.Hour))
+		if warnings := c.archiveStatus().Warnings; len(warnings) != 1 || !strings.Contains(warnings[0], "older version") {
+			c.Errorf("the warnings are %q", warnings)
+		}
 	})
 }

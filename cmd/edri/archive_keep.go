@@ -82,10 +82,17 @@ func (a *app) setKeep(ctx context.Context, archive client.Archive, f keepFlags) 
 		return err
 	}
 	lines = append([]string{"The archive keeps " + change.Keep + "."}, lines...)
-	if status, err := archive.Status(ctx, true); err == nil && status.PreviousKeep > 0 {
+	switch status, err := archive.Status(ctx, true); {
+	case err != nil: // the change is made, and 'edri archive status' shows the rest
+	case status.PreviousKeep > 0:
 		change.UndoUntil = status.UndoUntil
 		lines = append(lines, fmt.Sprintf("This takes effect at %s. To undo it before then, run 'edri archive set --keep %s'.",
 			formatTime(status.UndoUntil), shortDuration(status.PreviousKeep)))
+		if full, err := archive.Status(ctx, false); err == nil {
+			a.warn(full.Warnings)
+		}
+	case change.Deletes != nil && !f.now:
+		a.warn([]string{"the cluster runs an older version, so the shorter --keep takes effect immediately"})
 	}
 	return a.writeDone(change, "%s", strings.Join(lines, "\n"))
 }

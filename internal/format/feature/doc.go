@@ -271,4 +271,6 @@ const (
 	WhereFindings = 6
 	// EncryptedArchive lets a leader write encrypted objects, which an older leader would report as lost.
 	EncryptedArchive = 6
+	// ArchiveKeepUndo says that every leader waits a day before it applies a shorter time to keep.
+	ArchiveKeepUndo = 6
 )
