@@ -143,7 +143,23 @@ func (a *archiving) uploadRest(ctx context.Context) {
 	if err := a.uploads.UploadAlone(ctx); err != nil {
 		a.logger.Error("the archive may lack this node's last writes; keep the data directory, and start the node again to upload them",
 			"last_position", a.core.Load().Meta().Mark.Last, "error", err)
+	} else if r.State() != raft.Leader && a.hasWritesAfter(a.uploads.Uploaded(), r.LastIndex()) {
+		a.logger.Warn("the archive may lack this node's last writes, since the node cannot tell whether they were committed; " +
+			"keep the data directory, and start a majority of the nodes to upload them")
 	}
+}
+
+// hasWritesAfter reports whether Raft's log may have an acknowledged write after an index. The node has
+// applied each write that it acknowledged as the leader, so its own later proposals do not count.
+func (a *archiving) hasWritesAfter(after, last uint64) bool {
+	for index := last; index > after; index-- {
+		var entry raft.Log
+		err := a.files.log.GetLog(index, &entry)
+		if err != nil || entry.Type == raft.LogCommand && entry.Term != a.uploads.LedIn() {
+			return true
+		}
+	}
+	return false
 }
 
 func (a *archiving) knowsLeader() bool {

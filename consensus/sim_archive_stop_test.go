@@ -56,6 +56,9 @@ func TestAStopWithTheFollowersFirstArchivesTheLastWrites(t *testing.T) {
 			c.Fatalf("position %d was uploaded before the stop", got)
 		}
 		c.endAll()
+		if strings.Contains(c.log.String(), "the archive may lack") {
+			c.Errorf("a node warned without a reason:\n%s", &c.log)
+		}
 		c.expectRestore(0, c.want)
 		c.begin()
 		c.write(1)
@@ -118,5 +121,38 @@ func TestANodeThatStopsSaysThatNoBaseFollowsAGapInTheArchive(t *testing.T) {
 		if !strings.Contains(log.String(), "the archive may lack") {
 			c.Errorf("the node did not tell of the missing writes:\n%s", &log)
 		}
+	})
+}
+
+func TestANodeThatRestartsAloneFindsAGapInTheArchive(t *testing.T) {
+	withUnarchivedWrites(t, func(c *stoppingCluster) {
+		c.awaitArchived()
+		entries := c.catalog().Entries
+		c.write(1)
+		c.stopFollowers()
+		c.endAll()
+		c.check(c.folder.Delete(c.Context(), entries[len(entries)-1].String()))
+		c.start(c.first)
+		time.Sleep(3 * time.Second) // of the simulated clock; Raft starts
+		c.endAll()
+		if !strings.Contains(c.log.String(), "the archive has a gap") {
+			c.Errorf("the node did not tell of the gap:\n%s", &c.log)
+		}
+	})
+}
+
+func TestANodeThatCrashedSaysThatItCannotArchiveItsLogAlone(t *testing.T) {
+	withUnarchivedWrites(t, func(c *stoppingCluster) {
+		for _, name := range append([]string{c.first}, c.others(c.first)...) {
+			c.end(name, true)
+		}
+		c.start(c.first)
+		time.Sleep(3 * time.Second) // of the simulated clock; Raft starts
+		c.endAll()
+		if !strings.Contains(c.log.String(), "start a majority") {
+			c.Errorf("the archive ends at %d, and the node did not say so:\n%s", c.archivedPosition(), &c.log)
+		}
+		c.begin()
+		c.expectRestore(0, c.want)
 	})
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
+var errGap = errors.New("the archive has a gap, which only a leader can repair")
+
 // aloneLoop uploads the applied entries while the node knows no leader. The majority may never come back.
 func (a *Archiver) aloneLoop(ctx context.Context) {
 	var wasAlone, warned bool
@@ -35,7 +37,7 @@ func (a *Archiver) UploadAlone(ctx context.Context) error {
 		return nil
 	}
 	if known.Gap {
-		return errors.New("the archive has a gap, and only a leader can upload the base that must follow it")
+		return errGap
 	}
 	if max(known.Index, a.uploadedAlone.Load()) >= meta.Index {
 		return nil
@@ -63,15 +65,25 @@ func (a *Archiver) UploadAlone(ctx context.Context) error {
 		}
 		a.cfg.Logger.Info("uploaded the last writes to the archive", "index", meta.Index, "position", meta.Mark.Last)
 	}
-	a.uploadedAlone.Store(meta.Index)
+	if t.chain.last().Index < meta.Index {
+		return errGap
+	}
+	a.uploadedAlone.Store(t.chain.last().Index)
 	return nil
 }
+
+// Uploaded is Released, but also counts the entries that UploadAlone has uploaded or found in the archive.
+func (a *Archiver) Uploaded() uint64 { return max(a.Released(), a.uploadedAlone.Load()) }
 
 // listChainAfter is listChain, but skips the objects up to an index that a leader has reported, unless it is 0.
 func (t *Term) listChainAfter(ctx context.Context, uploaded uint64) (archive.Name, error) {
 	if uploaded > 0 {
 		t.chain.restart(uploaded)
-		return t.extendChain(ctx, archive.Name{})
+		newest, err := t.extendChain(ctx, archive.Name{})
+		if err != nil || newest.Index <= t.chain.last().Index {
+			return newest, err
+		}
+		// Entries are missing, but a later base may have replaced them.
 	}
 	newest, err := t.listChain(ctx)
 	if err == nil && newest.Index == 0 {

@@ -47,6 +47,7 @@ type Archiver struct {
 
 	uploadedBytes, failures, gaps atomic.Uint64
 	uploadedAlone                 atomic.Uint64 // the index that UploadAlone has reached
+	ledIn                         atomic.Uint64 // see LedIn
 
 	mu       sync.Mutex
 	progress Progress
@@ -77,6 +78,7 @@ func (a *Archiver) Run(ctx context.Context) {
 		case t == nil && number != 0:
 			t, termCtx := newTerm(ctx, a, number)
 			a.term.Store(t)
+			a.ledIn.Store(number)
 			running.Go(func() {
 				t.run(termCtx)
 				a.term.Store(nil)
@@ -90,6 +92,9 @@ func (a *Archiver) Run(ctx context.Context) {
 		}
 	}
 }
+
+// LedIn returns the last Raft term in which the node has led the uploads since it started, or 0.
+func (a *Archiver) LedIn() uint64 { return a.ledIn.Load() }
 
 // Drain uploads the applied entries at once, if the node leads. It gives up if the archive fails or ctx ends.
 func (a *Archiver) Drain(ctx context.Context) {
