@@ -354,6 +354,12 @@ paused
         or run it again from an earlier point: edri workflow reset o-1 --revision N
         to find N: edri workflow history o-1
 `},
+		"by a missing permission": {
+			`{"reason":"denied","details":{"reason":"token/shop lacks a right"}}`, `
+paused
+  why   denied: token/shop lacks a right
+  next  add the permission to the worker's role, then: edri workflow resume o-1
+`},
 		"by a signal": {
 			`{"reason":"invalid signal","details":{"reason":"input of signal approved: is a number, and not a text","signal":"approved"}}`, `
 paused

@@ -50,6 +50,8 @@ type Diagnosis struct {
 	Steps []BlockedStep
 	// ByCode is true if the workflow's code must change before the run can go on.
 	ByCode bool
+	// Denied is true if the worker lacks a permission.
+	Denied bool
 }
 
 // Diagnose explains the pause of r.
@@ -116,6 +118,9 @@ func (p *Pause) Diagnose(r client.Run) Diagnosis {
 			next = append(next, fmt.Sprintf("or run it again from before that, without the signals since: %s",
 				on("reset").Flag("revision", revisionBefore(r.History, last)).Switch("drop-signals", true)))
 		}
+	case d.Reason != "" && p.Reason == string(event.CodeDenied):
+		why(d.Reason)
+		return Diagnosis{Facts: facts, Next: []string{"add the permission to the worker's role, then: " + next[0]}, Denied: true}
 	case d.Reason != "":
 		why(d.Reason)
 		mend("an earlier point", "N")
