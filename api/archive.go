@@ -37,7 +37,7 @@ func (s *service) archiveStatus(ctx context.Context, r *edriv1.ArchiveStatusRequ
 	response := &edriv1.ArchiveStatus{
 		State: status.Phase, Place: status.Place, Keep: int64(status.Keep), Lag: int64(status.Lag), ArchivedUntil: status.Until,
 		Objects: status.Objects, Bytes: status.Bytes, Checked: status.Checked, ErasedUntil: status.ErasedUntil, Problems: status.Problems,
-		Warnings: status.Warnings, PreviousKeep: int64(status.PreviousKeep), UndoUntil: status.UndoUntil,
+		Warnings: status.Warnings, PreviousKeep: int64(status.PreviousKeep), UndoUntil: status.UndoUntil, KeyId: status.KeyID,
 	}
 	for _, r := range status.Ranges {
 		response.Ranges = append(response.Ranges, &edriv1.RestorableRange{

@@ -53,6 +53,8 @@ type ArchiveStatus struct {
 	PreviousKeep time.Duration `json:"previousKeep,omitempty"`
 	// UndoUntil is when a shorter Keep takes effect.
 	UndoUntil time.Time `json:"undoUntil,omitzero"`
+	// KeyID identifies the key with which the leader encrypts new objects. It is empty if the leader has no key.
+	KeyID string `json:"keyId,omitempty"`
 }
 
 // RestorableRange is a part of the history that the archive has without a gap. Both ends are included.
@@ -78,7 +80,7 @@ func (a Archive) Status(ctx context.Context, brief bool) (ArchiveStatus, error) 
 		State: m.State, Place: m.Place, Keep: time.Duration(m.Keep), Lag: time.Duration(m.Lag),
 		ArchivedUntil: timeOf(m.ArchivedUntil), Objects: m.Objects, Bytes: m.Bytes,
 		Checked: timeOf(m.Checked), ErasedUntil: timeOf(m.ErasedUntil), Problems: m.Problems,
-		Warnings: m.Warnings, PreviousKeep: time.Duration(m.PreviousKeep), UndoUntil: timeOf(m.UndoUntil),
+		Warnings: m.Warnings, PreviousKeep: time.Duration(m.PreviousKeep), UndoUntil: timeOf(m.UndoUntil), KeyID: m.KeyId,
 	}
 	for _, r := range m.Ranges {
 		status.Ranges = append(status.Ranges, RestorableRange{

@@ -21,6 +21,7 @@ type ArchiveStatus struct {
 	keeper.Report
 	Keep     time.Duration // how far back a restore can go
 	Problems []string      // alarms, failures and faults of objects
+	KeyID    string        // of the key that encrypts new objects; empty: there is no key
 }
 
 // ArchiveStatus lists the archive, unless brief is true. If the list fails, that is one of the problems.
@@ -31,6 +32,9 @@ func (n *Node) ArchiveStatus(ctx context.Context, brief bool) (ArchiveStatus, er
 	s := ArchiveStatus{ArchiveProgress: n.ArchiveProgress(), Keep: settings.Keep}
 	if err != nil || n.uploads == nil {
 		return s, err
+	}
+	if id := n.uploads.KeyID(); !id.IsZero() {
+		s.KeyID = id.String()
 	}
 	alarms, _ := n.archiving.alarms.list()
 	for _, alarm := range alarms {

@@ -95,8 +95,10 @@ type ArchiveStatus struct {
 	// Risks that do not stop a restore, such as a bucket that keeps deleted objects. A brief answer has none.
 	Warnings []string `protobuf:"bytes,12,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// After keep was shortened, the leader still keeps objects for previous_keep, until the time undo_until.
-	PreviousKeep  int64 `protobuf:"varint,13,opt,name=previous_keep,json=previousKeep,proto3" json:"previous_keep,omitempty"`
-	UndoUntil     int64 `protobuf:"varint,14,opt,name=undo_until,json=undoUntil,proto3" json:"undo_until,omitempty"`
+	PreviousKeep int64 `protobuf:"varint,13,opt,name=previous_keep,json=previousKeep,proto3" json:"previous_keep,omitempty"`
+	UndoUntil    int64 `protobuf:"varint,14,opt,name=undo_until,json=undoUntil,proto3" json:"undo_until,omitempty"`
+	// The id of the key with which the leader encrypts new objects. Empty if the leader has no key.
+	KeyId         string `protobuf:"bytes,15,opt,name=key_id,json=keyId,proto3" json:"key_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -227,6 +229,13 @@ func (x *ArchiveStatus) GetUndoUntil() int64 {
 		return x.UndoUntil
 	}
 	return 0
+}
+
+func (x *ArchiveStatus) GetKeyId() string {
+	if x != nil {
+		return x.KeyId
+	}
+	return ""
 }
 
 // RestorableRange is a base, and the entries that follow it without a gap. Both ends are included.
@@ -474,7 +483,7 @@ const file_edriv1_archive_proto_rawDesc = "" +
 	"\n" +
 	"\x14edriv1/archive.proto\x12\aedri.v1\",\n" +
 	"\x14ArchiveStatusRequest\x12\x14\n" +
-	"\x05brief\x18\x01 \x01(\bR\x05brief\"\xa3\x03\n" +
+	"\x05brief\x18\x01 \x01(\bR\x05brief\"\xba\x03\n" +
 	"\rArchiveStatus\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\tR\x05state\x12\x14\n" +
 	"\x05place\x18\x02 \x01(\tR\x05place\x12\x12\n" +
@@ -491,7 +500,8 @@ const file_edriv1_archive_proto_rawDesc = "" +
 	"\bwarnings\x18\f \x03(\tR\bwarnings\x12#\n" +
 	"\rprevious_keep\x18\r \x01(\x03R\fpreviousKeep\x12\x1d\n" +
 	"\n" +
-	"undo_until\x18\x0e \x01(\x03R\tundoUntil\"\xa3\x01\n" +
+	"undo_until\x18\x0e \x01(\x03R\tundoUntil\x12\x15\n" +
+	"\x06key_id\x18\x0f \x01(\tR\x05keyId\"\xa3\x01\n" +
 	"\x0fRestorableRange\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\tR\x05epoch\x12\x1b\n" +
 	"\tfrom_time\x18\x02 \x01(\x03R\bfromTime\x12\x17\n" +

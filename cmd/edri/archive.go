@@ -98,6 +98,11 @@ func (a *app) writeArchiveStatus(s *client.ArchiveStatus) error {
 	row("state", s.State)
 	row("place", s.Place)
 	row("endpoint", endpoint)
+	if s.KeyID != "" {
+		row("encryption", "key "+s.KeyID)
+	} else if s.State == "writing" {
+		row("encryption", "off")
+	}
 	row("keep", keep)
 	if previous != "" {
 		row("previous keep", previous+", applies until "+formatTime(s.UndoUntil))

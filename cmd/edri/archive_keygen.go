@@ -44,5 +44,20 @@ func (a *app) createKeyFile(path string) error {
 }
 
 func keyFileFlag(cmd *cobra.Command, path *string) {
-	cmd.Flags().StringVar(path, "key-file", "", "file with the encryption keys, if the nodes have the setting backup-key")
+	cmd.Flags().Var(keyFileValue{path}, "key-file", "file with the encryption keys, if the nodes have the setting backup-key")
+}
+
+// keyFileValue refuses a second --key-file, which would otherwise replace the first.
+type keyFileValue struct{ path *string }
+
+func (v keyFileValue) String() string { return *v.path }
+
+func (keyFileValue) Type() string { return "string" }
+
+func (v keyFileValue) Set(path string) error {
+	if *v.path != "" {
+		return errors.New("give this flag once, and put all keys into one file")
+	}
+	*v.path = path
+	return nil
 }

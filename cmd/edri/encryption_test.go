@@ -67,6 +67,7 @@ func TestAnArchiveIsEncryptedAndItsKeyRotated(t *testing.T) {
 	awaitBase := func(key string) {
 		id := sure(encryption.ReadKeys(m.secrets + key)).Current()
 		m.awaitCatalog(place, func(c *archive.Catalog) bool { return c.Bases[len(c.Bases)-1].Key == id })
+		m.says(exitOK, "archive status", "key "+id.String())
 	}
 	list := func() []string { return sure(filepath.Glob(place + "/*/[^k]*/[0-9]*")) } // without the folder keep
 	m.restartWith("")
@@ -75,6 +76,7 @@ func TestAnArchiveIsEncryptedAndItsKeyRotated(t *testing.T) {
 	beforeKeys := m.appendArchived(place, "first")
 	m.appendArchived(place, "second")
 	m.awaitCatalog(place, func(c *archive.Catalog) bool { return len(c.Segments) > 0 })
+	m.awaits(exitOK, "archive status", "encryption  off")
 	m.stop()
 	unencrypted := list()
 
@@ -147,6 +149,7 @@ func TestBackupsAreEncryptedByTheNode(t *testing.T) {
 	chain := third + " " + second + " " + first
 	m.refuses("backup verify " + second)
 	m.refuses(m.restoreInto("DIR", chain+m.flag("new")))
+	m.says(exitUsage, m.restoreInto(t.TempDir(), chain+m.flag("new")+m.flag("old")), "put all keys into one file")
 	m.restore(chain + m.flag("both"))
 	m.expectWork()
 

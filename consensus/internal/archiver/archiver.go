@@ -63,6 +63,9 @@ func New(cfg Config) *Archiver {
 	return &Archiver{cfg: cfg, stored: stored, kept: kept, began: time.Now()}
 }
 
+// KeyID returns the id of the key with which this node encrypts, or zero.
+func (a *Archiver) KeyID() encryption.KeyID { return a.cfg.Keys.Current() }
+
 // Run works until ctx ends.
 func (a *Archiver) Run(ctx context.Context) {
 	var running sync.WaitGroup
