@@ -57,7 +57,7 @@ var settings = []Setting{
 	text("raft-advertise", "HOST:PORT", "", "address at which other nodes reach this one, if it differs from raft-listen",
 		func(c *Config) *string { return &c.RaftAdvertise }),
 	{Name: "allow-hosts", Value: "NAME,...",
-		Doc: "host names accepted in browser requests from the node's own machine, such as through a local proxy, or * for any; localhost and the hosts in listen and advertise are always accepted",
+		Doc: "extra host names under which a browser or proxy on the node's own machine may reach the node (* allows all names); localhost and the hosts in the settings 'listen' and 'advertise' are always allowed",
 		set: func(c *Config, s string) (err error) { c.AllowHosts, err = parseHosts(s); return err },
 		get: func(c *Config) string { return strings.Join(c.AllowHosts, ",") }},
 	{Name: "peers", Value: "ID=HOST:PORT,...",

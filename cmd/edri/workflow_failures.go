@@ -212,7 +212,7 @@ func (a *app) workflowStopRepairCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "stop-repair WORKFLOW NUMBER",
 		Short:   "Stop a retry-all or dismiss-all",
-		Long:    "Stop a retry-all or dismiss-all, after at most 128 more runs.",
+		Long:    "Stop a bulk repair that 'edri workflow retry-all' or 'edri workflow dismiss-all' has started.\nThe repair may still change up to 128 workflow runs before it stops.",
 		Example: `  edri workflow stop-repair fulfil 1207`,
 		Args:    cobra.ExactArgs(2),
 		RunE: a.does(func(ctx context.Context, args []string) error {
