@@ -240,10 +240,10 @@ func TestAFolderMayHaveTheAuthorityAlone(t *testing.T) {
 	source := tlsFolder(t, dir)
 	c := cluster.client(t, Config{Servers: []string{strings.TrimPrefix(cluster.nodes[0].url, "http://")}, TLS: source})
 	mustAppend(t, c, "s", "1")
+	before := authorities(t, source)
 	if err := os.WriteFile(ca, pki.EncodeCertificates(first.Certificate, second.Certificate), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	before := authorities(t, source)
 	for deadline := time.Now().Add(3 * time.Minute); authorities(t, source).Equal(before); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the second authority is not read")
