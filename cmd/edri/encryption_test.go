@@ -69,7 +69,7 @@ func TestAnArchiveIsEncryptedAndItsKeyRotated(t *testing.T) {
 		m.awaitCatalog(place, func(c *archive.Catalog) bool { return c.Bases[len(c.Bases)-1].Key == id })
 		m.says(exitOK, "archive status", "key "+id.String())
 	}
-	list := func() []string { return sure(filepath.Glob(place + "/*/[^k]*/[0-9]*")) } // without the folder keep
+	list := func() []string { return sure(filepath.Glob(place + "/*/[^k]*/00*")) } // without the folder keep and the barrier
 	m.restartWith("")
 	m.awaitCatalog(place, func(c *archive.Catalog) bool { return len(c.Bases) > 0 })
 	m.seal()

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/encryption"
+	"github.com/edri-io/edri/internal/format/archive"
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
@@ -25,6 +27,26 @@ func (t *Term) checkKeys(ctx context.Context) error {
 		return errors.New("some nodes run a version that cannot read an encrypted archive; upgrade all nodes, or remove the setting backup-key")
 	}
 	return t.explainKey(t.archiver.kept.CheckKeys(ctx, slices.Concat(settings.Earlier, []event.Epoch{t.Epoch})))
+}
+
+// putBarrier must precede encrypted uploads, if the archive also has an unencrypted base. See archive.Barrier.
+func (t *Term) putBarrier(ctx context.Context) error {
+	v := t.View()
+	settings, err := v.Archive()
+	v.Close()
+	if err != nil || t.Keys == nil {
+		return err
+	}
+	for _, epoch := range slices.Concat(settings.Earlier, []event.Epoch{t.Epoch}) {
+		catalog, err := t.listKind(ctx, epoch, archive.Base)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(catalog.Bases, func(base archive.File) bool { return base.Key.IsZero() }) {
+			return t.Store.Put(ctx, archive.Barrier(t.Epoch), strings.NewReader(""), 0)
+		}
+	}
+	return nil
 }
 
 // checkKey fails if this node lacks a key.

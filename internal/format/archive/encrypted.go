@@ -29,7 +29,7 @@ func (e encrypted) Unwrap() objects.Store { return e.Store }
 // Put implements objects.Store. It holds the encrypted object in memory.
 func (e encrypted) Put(ctx context.Context, object string, content io.ReaderAt, size int64) error {
 	f, _ := parseObject(object)
-	hasData := f.Kind != Mark && path.Base(path.Dir(object)) != KeepFolder
+	hasData := size > 0 && f.Kind != Mark && path.Base(path.Dir(object)) != KeepFolder
 	if hasData && f.Key != e.keys.Current() {
 		return fmt.Errorf("put %s: the name lacks the current key id %s", object, e.keys.Current())
 	}

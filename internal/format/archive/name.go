@@ -66,6 +66,16 @@ func NewName(kind Kind, epoch event.Epoch, index, term uint64) Name {
 	return n
 }
 
+// barrierIndex is an index that no cluster reaches.
+const barrierIndex = 1 << 62
+
+// Barrier returns the name of an empty object that stops restores by releases of feature level 5. These releases ignore
+// encrypted objects, so they would restore an outdated state. They take the barrier for entries after a gap,
+// and refuse. ParseName does not accept the name.
+func Barrier(epoch event.Epoch) string {
+	return Name{Kind: Entries, Epoch: epoch, Index: barrierIndex, First: barrierIndex}.String()
+}
+
 // fields returns pointers to the fields that follow the index in the name's text.
 func (n *Name) fields() []any {
 	position := (*uint64)(&n.Position)
@@ -136,7 +146,7 @@ func ParseName(text string) (Name, bool) {
 			copy(field, decoded)
 		}
 	}
-	if n.String() != text || n.First > n.Index {
+	if n.String() != text || n.First > n.Index || n.First == barrierIndex {
 		return Name{}, false
 	}
 	return n, true
