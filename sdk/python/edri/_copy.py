@@ -61,6 +61,7 @@ class Copy(Loop):
         self.number, self.workflow, self.start = number, workflow, start
         self.rules = start.get("rules", 0)
         self.features, self.inputs = wire.features, wire.inputs
+        self.records_inputs = bool(workflow._hello.get("recordInputs"))
         self.kept_inputs: dict[int, KeptInput] = {}
         """The large inputs of the open steps, by the numbers of the operations."""
         self.unwanted = False

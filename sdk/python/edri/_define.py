@@ -14,9 +14,9 @@ from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, cast, overloa
 from ._corrections import with_rules
 from ._function import Function, decode
 from ._futures import Future, Operation
-from ._inputs import SMALL_INPUT_CHARACTERS, input_field
+from ._inputs import SMALL_INPUT_CHARACTERS, InputOwner, input_field
 from ._json import encode_as, encode_public, from_json, to_json
-from ._loop import running_loop
+from ._loop import Loop, running_loop
 from ._methods import Receiver, is_unbound_method, needing_instance
 from ._mismatch import Unsendable
 from ._options import checked
@@ -26,8 +26,6 @@ from ._values import Message, nanoseconds
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec
-
-    from ._copy import Copy
 
     P = ParamSpec("P")
     Rest = ParamSpec("Rest")
@@ -218,7 +216,7 @@ class Step(_Generic[P, Out]):
             arguments = self._code.signature.bind(*args, **kwargs).arguments
         text = self._encode(arguments)
         if len(text) > SMALL_INPUT_CHARACTERS:
-            return self._start_large(cast("Copy", loop), text)
+            return self._start_large(loop, text)
         return Operation(loop, f'{self._command},"value":{text}}}', self._result, True, self._origin)
 
     @checked
@@ -243,12 +241,13 @@ class Step(_Generic[P, Out]):
         step._set_options({**self._options, **options, **present(queue=encode_queue(queue), key=key, priority=priority)})
         return step
 
-    def _start_large(self, loop: Copy, text: str) -> Future[Out]:
-        is_recorded = bool(self._options.get("recordInput") or loop.workflow._hello.get("recordInputs"))
-        field, kept = input_field(loop, self.name, text, is_recorded)
+    def _start_large(self, loop: Loop, text: str) -> Future[Out]:
+        owner = cast(InputOwner, loop)
+        is_recorded = bool(self._options.get("recordInput") or owner.records_inputs)
+        field, kept = input_field(owner, self.name, text, is_recorded)
         operation = Operation(loop, f"{self._command},{field}}}", self._result, True, self._origin)
         if kept:
-            loop.kept_inputs[operation._number] = kept
+            owner.kept_inputs[operation._number] = kept
         return operation
 
     def _set_options(self, options: Message) -> None:

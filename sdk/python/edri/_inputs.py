@@ -4,15 +4,13 @@ from __future__ import annotations
 
 import itertools
 import sys
-from typing import TYPE_CHECKING
+from collections.abc import Container
+from typing import Protocol
 from weakref import WeakValueDictionary
 
 from ._guard import unguard_thread
 from ._input_digest import input_digest, size_at_host
 from ._json import to_json
-
-if TYPE_CHECKING:
-    from ._copy import Copy
 
 LARGE_INPUTS = "edri.inputs"
 """The version mark of a run whose steps may have inputs above 1 MiB. An earlier run may have caught edri.too_large."""
@@ -56,7 +54,20 @@ class Inputs:
             self._held[ref] = others
 
 
-def input_field(copy: Copy, step: str, text: str, is_recorded: bool) -> tuple[str, KeptInput | None]:
+class InputOwner(Protocol):
+    """The part of a running workflow that large inputs need. Copy implements it."""
+
+    inputs: Inputs
+    kept_inputs: dict[int, KeptInput]
+    records_inputs: bool
+
+    @property
+    def features(self) -> Container[str]: ...
+
+    def adopts(self, change: str, /) -> bool: ...
+
+
+def input_field(copy: InputOwner, step: str, text: str, is_recorded: bool) -> tuple[str, KeptInput | None]:
     """Returns the field of a step's command for a large input, and the input that the copy must keep."""
     size = size_at_host(text)
     stays = "digests" in copy.features and (copy.adopts(LARGE_INPUTS) if size > _MAX_SENT_BYTES else not is_recorded)
