@@ -19,6 +19,7 @@ var runBy = map[blocks]string{
 	{"README.md", "python"}:              "TestWorkflowOfTheReadmeRuns",
 	{"archive.md", "sh"}:                 "TestRehearsalsOfTheArchivePageRun",
 	{"encryption.md", "sh"}:              "TestCommandsOfTheEncryptionPageRun",
+	{"archive.md", "json"}:               "TestTheManualsLifecycleRuleEndsTheWarningAboutVersions",
 	{"archive.md", "yaml"}:               "TestABucketWhoseKeyChangesUnderLoadIsRestoredWhole",
 	{"delivery.md", "sh"}:                "TestCommandsOfTheUsersPagesRun",
 	{"deploy.md", "sh"}:                  "TestKubernetesChaptersRun",

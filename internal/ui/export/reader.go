@@ -55,7 +55,7 @@ func openFile(content io.ReaderAt, size int64) (*parquet.File, error) {
 
 // Reader reads the events of an exported file. It keeps one page of each column in memory.
 type Reader struct {
-	rows *parquet.Reader
+	rows parquet.RowReader
 	row  [1]parquet.Row
 	left int64
 }
