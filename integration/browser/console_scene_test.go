@@ -163,7 +163,7 @@ func (u sceneUser) useRun() {
 	u.act("header", "run.complete", "--step charge", "result", `"by hand"`)
 	first := u.ends("blocked-1", workflows.Completed, `"by hand"`)
 	u.tab.awaitText("header .pill", "completed")
-	u.act("#chosen", "run.reset", "continues as a new run")
+	u.act("#chosen", "run.reset", "continues as a new run", "accept:decided", "on")
 	if again := u.ends("blocked-1", workflows.Completed, receipt); again.Number == first.Number {
 		u.t.Error("the reset has made no new run")
 	} else {
