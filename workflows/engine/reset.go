@@ -176,6 +176,7 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 			return err
 		}
 	}
+	w.tx.Put(numberKey(kindDetails, next.number), d.append(nil))
 	w.index(next, d.attributes)
 	var data jsonwrite.Object
 	data.Text("from", strconv.AppendUint(nil, r.number, 10)).Number("revision", o.revision).Text("reason", o.reason)
@@ -197,8 +198,9 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 	}
 	if w.tx.Feature() >= feature.RunLineage {
 		d.lineage = d.lineage.afterRepair(r, next, o)
+		// This is a second write, because the state hash of released levels fixes the place of the first.
+		w.tx.Put(numberKey(kindDetails, next.number), d.append(nil))
 	}
-	w.tx.Put(numberKey(kindDetails, next.number), d.append(nil))
 	if err := w.recordMoved(next); err != nil {
 		return err
 	}
