@@ -59,7 +59,7 @@ func run(ctx context.Context, args []string, lookupEnv func(string) (string, boo
 	defer flushOut()
 	stderr, flushErr := forPeople(stderr)
 	defer flushErr()
-	stderr = discreet{stderr}
+	stderr = hideSecrets(stderr)
 	a := &app{ctx: ctx, lookupEnv: lookupEnv, stdin: stdin, stdout: stdout, stderr: stderr}
 	root := a.root()
 	root.SetArgs(args)
@@ -101,7 +101,47 @@ func (a *app) root() *cobra.Command {
 	root.SetIn(a.stdin)
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
-	root.AddCommand(a.sqlCommand(), a.retentionCommand(), a.consoleCommand())
+	a.addGlobalFlags(root)
+	root.AddCommand(
+		a.archiveCommand(),
+		a.backupCommand(),
+		a.benchCommand(),
+		a.certsCommand(),
+		a.clusterCommand(),
+		a.consoleCommand(),
+		a.contextCommand(),
+		a.eventsCommand(),
+		a.gatewayCommand(),
+		a.inspectCommand(),
+		a.kvCommand(),
+		a.linksCommand(),
+		a.peopleCommand(),
+		a.producersCommand(),
+		a.queuesCommand(),
+		a.requestCommand(),
+		a.restoreCommand(),
+		a.retentionCommand(),
+		a.rolesCommand(),
+		a.scheduleCommand(),
+		a.sqlCommand(),
+		a.streamsCommand(),
+		a.subscriptionsCommand(),
+		a.tokensCommand(),
+		a.tunnelCommand(),
+		a.typesCommand(),
+		a.versionCommand(),
+		a.whoAmICommand(),
+		a.workerCommand(),
+		a.workflowCommand(),
+	)
+	walk(root, addAlias)
+	walk(root, func(cmd *cobra.Command) { a.addCompletion(cmd) })
+	cli.Finish(root, server.ReadBuild().String())
+	return root
+}
+
+// addGlobalFlags adds the flags that every command has.
+func (a *app) addGlobalFlags(root *cobra.Command) {
 	root.SetFlagErrorFunc(flagRefused)
 	flags := root.PersistentFlags()
 	a.accessFlags(flags)
@@ -110,11 +150,6 @@ func (a *app) root() *cobra.Command {
 	flags.BoolVarP(&a.verbose, "verbose", "v", false, "log reconnections to standard error")
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(outputs, cobra.ShellCompDirectiveNoFileComp)) // the flag is there
 	_ = root.RegisterFlagCompletionFunc(contextFlag, a.completeContexts)
-	root.AddCommand(a.eventsCommand(), a.streamsCommand(), a.typesCommand(), a.producersCommand(), a.subscriptionsCommand(), a.requestCommand(), a.tunnelCommand(), a.linksCommand(), a.kvCommand(), a.scheduleCommand(), a.workflowCommand(), a.queuesCommand(), a.workerCommand(), a.gatewayCommand(), a.clusterCommand(), a.certsCommand(), a.rolesCommand(), a.peopleCommand(), a.tokensCommand(), a.whoAmICommand(), a.contextCommand(), a.backupCommand(), a.archiveCommand(), a.restoreCommand(), a.inspectCommand(), a.benchCommand(), a.versionCommand())
-	walk(root, addAlias)
-	walk(root, a.addCompletion)
-	cli.Finish(root, server.ReadBuild().String())
-	return root
 }
 
 // group makes cmd one that only has other commands: alone it shows its help, and

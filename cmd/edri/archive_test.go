@@ -77,7 +77,10 @@ func TestAPrintedTimeIsATargetWithinReach(t *testing.T) {
 	from := time.Unix(100, 5)
 	for _, to := range []time.Time{from, from.Add(time.Second)} {
 		for text := range strings.SplitSeq(restorableTimes(client.RestorableRange{From: from, To: to}), " to ") {
-			got := sure(parseZonedTime("at", text, to))
+			got, err := parseZonedTime("at", text, to)
+			if err != nil {
+				t.Fatal(err)
+			}
 			if got.Before(from) || got.After(to) {
 				t.Errorf("%s is outside %v to %v", text, from, to)
 			}

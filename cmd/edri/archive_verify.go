@@ -57,7 +57,7 @@ func (a *app) verifyArchive(ctx context.Context, options server.VerifyArchiveOpt
 		return usagef("%w", err)
 	}
 	if err != nil && len(verified.Problems) == 0 {
-		return listError{err}
+		return keepLines(err)
 	}
 	if err == nil && live != nil {
 		err = compareWithCluster(&verified, live)

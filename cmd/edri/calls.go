@@ -45,7 +45,7 @@ func writeList[T any](ctx context.Context, a *app, limit uint64, list func(conte
 		}
 		answered()
 		if out.count == 0 && a.output == outputText && heading != "" {
-			_, _ = fmt.Fprintln(out.out, heading) // close tells of errors
+			out.heading("%s", heading)
 		}
 		err := out.item(
 			func(b []byte) ([]byte, error) { return text(b, item), nil },

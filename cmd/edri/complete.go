@@ -69,6 +69,9 @@ func (a *app) addCompletion(cmd *cobra.Command) {
 	}
 }
 
+// completeRuns completes the ids of workflow runs.
+func (a *app) completeRuns() cobra.CompletionFunc { return a.completeNames(runNames) }
+
 func firstArgument(complete cobra.CompletionFunc) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		filterReplacesIt := strings.Contains(cmd.Use, "| --filter") && cmd.Flags().Changed("filter")

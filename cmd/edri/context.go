@@ -55,7 +55,7 @@ func (a *app) addContext(name string) error {
 	if err := event.CheckName("context", name); err != nil {
 		return &cli.UsageError{Err: err}
 	}
-	if !a.flags.Changed(serverSetting) {
+	if !a.flags.Changed("server") {
 		return usagef("--server is required")
 	}
 	all, err := a.readContexts()

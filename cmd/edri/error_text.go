@@ -10,6 +10,9 @@ type listError struct{ error }
 
 func (e listError) Unwrap() error { return e.error }
 
+// keepLines marks an error whose line breaks ErrorText must keep.
+func keepLines(err error) error { return listError{err} }
+
 // errorText makes an error safe for a terminal. Only a listError keeps its line breaks.
 func errorText(err error) string {
 	if _, ok := errors.AsType[listError](err); !ok {

@@ -1,11 +1,8 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"text/tabwriter"
 	"time"
 
@@ -40,8 +37,6 @@ func texts[T fmt.Stringer](list []T) []string {
 }
 
 func mebibytes(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }
-
-func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
 
 // newTable returns a writer that aligns cells which are separated by tabs. The caller flushes it.
 func newTable(out io.Writer) *tabwriter.Writer {

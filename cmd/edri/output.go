@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -25,6 +27,11 @@ type listWriter struct {
 
 func newListWriter(w io.Writer, form string) *listWriter {
 	return &listWriter{form: form, out: bufio.NewWriterSize(w, 64<<10)}
+}
+
+// heading writes a line that is not an item. Close reports a failed write.
+func (l *listWriter) heading(format string, args ...any) {
+	_, _ = fmt.Fprintf(l.out, format+"\n", args...)
 }
 
 // item writes one thing; text and encoded append its two forms.
@@ -117,7 +124,7 @@ func writeEvent(w io.Writer, e *event.Recorded) error {
 	}
 	row("datacontenttype", e.DataContentType)
 	row("dataschema", e.DataSchema)
-	for _, name := range sortedKeys(e.Extensions) {
+	for _, name := range slices.Sorted(maps.Keys(e.Extensions)) {
 		row(name, e.Extensions[name].String())
 	}
 	if err := table.Flush(); err != nil {

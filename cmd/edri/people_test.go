@@ -7,15 +7,12 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/server/servertest"
 )
 
 func TestTheWarningOfALockNamesOnlyThePersonsRemainingTokens(t *testing.T) {
 	t.Parallel()
-	url, stop, err := startNode(t.TempDir(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer stop()
+	url := servertest.Node(t, nil)
 	ctx := t.Context()
 	admin := sure(client.New(client.Config{Servers: []string{url}}))
 	defer admin.Close()
@@ -27,7 +24,7 @@ func TestTheWarningOfALockNamesOnlyThePersonsRemainingTokens(t *testing.T) {
 	sure(ann.CreateToken(ctx, "unlisted", time.Time{}))
 
 	var warnings strings.Builder
-	err = (&app{stderr: &warnings}).warnOfTokens(ctx, admin, "token/ann", existing)
+	err := (&app{stderr: &warnings}).warnOfTokens(ctx, admin, "token/ann", existing)
 	if got := warnings.String(); err != nil || strings.Count(got, "\n") != 1 || !strings.Contains(got, `"kept"`) {
 		t.Errorf("got %q, %v", got, err)
 	}

@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -101,7 +103,7 @@ that queue key, such as one customer's id.`
 
 // zeroRemoves turns the flags that were given as 0 into workflows.NoLimit.
 func zeroRemoves[T int | time.Duration](cmd *cobra.Command, values map[string]*T) error {
-	for _, name := range sortedKeys(values) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if v := values[name]; *v < 0 {
 			return usagef("--%s %v: must not be negative", name, *v)
 		} else if *v == 0 && cmd.Flags().Changed(name) {

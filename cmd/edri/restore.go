@@ -89,7 +89,7 @@ func (a *app) restore(ctx context.Context, f restoreFlags) error {
 		return usagef("%w", err)
 	}
 	if err != nil {
-		return listError{err}
+		return keepLines(err)
 	}
 	defer fmt.Fprint(a.stderr, warning) // last, where a person sees it
 	if a.output != outputText {

@@ -60,7 +60,7 @@ func (a *app) listStreams(ctx context.Context, prefix string, limit uint64) erro
 			return err
 		}
 		if out.count == 0 && a.output == outputText {
-			_, _ = fmt.Fprintf(out.out, "%10s  %10s  %s\n", "REVISION", "POSITION", "STREAM") // close tells of errors
+			out.heading("%10s  %10s  %s", "REVISION", "POSITION", "STREAM")
 		}
 		err := out.item(
 			func(b []byte) ([]byte, error) {

@@ -72,6 +72,9 @@ func (t *terminal) write(b []byte, last bool) error {
 // discreet writes messages without the secrets that they repeat. Each write must be whole lines.
 type discreet struct{ out io.Writer }
 
+// hideSecrets returns a writer that removes passwords and tokens from messages. Each write must be whole lines.
+func hideSecrets(w io.Writer) io.Writer { return discreet{w} }
+
 // Write implements io.Writer.
 func (d discreet) Write(b []byte) (int, error) {
 	if _, err := io.WriteString(d.out, redact.Hide(string(b))); err != nil {

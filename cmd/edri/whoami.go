@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -51,7 +53,7 @@ func (a *app) writeIdentity(id client.Identity) error {
 	for _, g := range id.Grants {
 		grant := map[string][]string{mayField: g.May}
 		var names []string
-		for _, object := range sortedKeys(g.Names) {
+		for _, object := range slices.Sorted(maps.Keys(g.Names)) {
 			grant[object] = g.Names[object]
 			names = append(names, object+" "+strings.Join(g.Names[object], " "))
 		}

@@ -5,6 +5,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -246,12 +248,12 @@ func (a *app) workflowDefinitionsCommand() *cobra.Command {
 func (a *app) writeDefinitions(list []workflows.Definition) error {
 	out := newListWriter(a.stdout, a.output)
 	if a.output == outputText && len(list) > 0 {
-		_, _ = fmt.Fprintf(out.out, "%-24s  %7s  %18s  %s\n", "NAME", "VERSION", "KEEPS", "ATTRIBUTES") // close tells of errors
+		out.heading("%-24s  %7s  %18s  %s", "NAME", "VERSION", "KEEPS", "ATTRIBUTES")
 	}
 	for _, d := range list {
 		keeps := cmp.Or(d.RetentionAge, 7*24*time.Hour)
 		var attributes []string
-		for _, name := range sortedKeys(d.Attributes) {
+		for _, name := range slices.Sorted(maps.Keys(d.Attributes)) {
 			attributes = append(attributes, fmt.Sprintf("%s (%s)", name, d.Attributes[name]))
 		}
 		err := out.item(

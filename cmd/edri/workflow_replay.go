@@ -7,9 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -189,7 +191,7 @@ func (a *app) tellKept(runs map[string]client.RunID) error {
 		return wrapWrite(err)
 	}
 	out := newListWriter(a.stdout, a.output)
-	for _, file := range sortedKeys(runs) {
+	for _, file := range slices.Sorted(maps.Keys(runs)) {
 		err := out.item(nil, func(b []byte) ([]byte, error) { return appendJSONLine(b, newCheckedJSON(file, "", runs)) })
 		if err != nil {
 			return err

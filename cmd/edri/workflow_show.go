@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -179,7 +180,7 @@ func writeRunHead(out *bytes.Buffer, r client.Run, t *explain.Timeline, movesTo 
 		took += fmt.Sprintf(", and %s before it was reset, from which the timeline counts", shortDuration(r.Started.Sub(t.Begin)))
 	}
 	row("took", took)
-	for _, name := range sortedKeys(r.Attributes) {
+	for _, name := range slices.Sorted(maps.Keys(r.Attributes)) {
 		row(name, fmt.Sprint(r.Attributes[name]))
 	}
 	if len(r.Memo) > 0 {

@@ -52,7 +52,7 @@ complete successfully.`,
 	flags.BoolVar(&f.start.PassSignal, "pass-signal", false, "if the existing run ends without reading the signal, start the next run with it; needs --signal and --conflict use")
 	flags.IntVar(&f.start.Priority, "priority", 0, "priority in queues, from 1, the highest, to 5; default 3")
 	flags.BoolVar(&f.wait, "wait", false, "wait for the run to end and print its result")
-	_ = cmd.RegisterFlagCompletionFunc("id", a.completeNames(runNames)) // the flag is there
+	_ = cmd.RegisterFlagCompletionFunc("id", a.completeRuns()) // the flag is there
 	cmd.RunE = a.does(func(ctx context.Context, args []string) error {
 		f.start.Type = args[0]
 		s, err := f.parse(a)

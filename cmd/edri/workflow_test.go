@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/server/servertest"
 	"github.com/edri-io/edri/workflows"
 )
 
@@ -182,11 +183,7 @@ func checkHistories(ts *testscript.TestScript, neg bool, args []string) {
 func TestBatchTellsWhatWasNotTried(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	url, stop, err := startNode(t.TempDir(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(stop)
+	url := servertest.Node(t, nil)
 	c, err := client.New(client.Config{Servers: []string{url}})
 	if err != nil {
 		t.Fatal(err)

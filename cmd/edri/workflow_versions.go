@@ -142,7 +142,7 @@ func (a *app) listVersions(ctx context.Context, c *client.Client, args []string)
 	}
 	out := newListWriter(a.stdout, a.output)
 	if a.output == outputText && len(list) > 0 {
-		_, _ = fmt.Fprintf(out.out, "%-24s  %7s  %7s  %7s  %7s  %9s  %s\n", "NAME", "VERSION", "WORKERS", "RUNNING", "WAITING", "NOT BEGUN", "NEW RUNS") // close tells of errors
+		out.heading("%-24s  %7s  %7s  %7s  %7s  %9s  %s", "NAME", "VERSION", "WORKERS", "RUNNING", "WAITING", "NOT BEGUN", "NEW RUNS")
 	}
 	for _, w := range list {
 		err := out.item(
