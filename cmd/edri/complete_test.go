@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/complete"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 	"github.com/edri-io/edri/workflows"
@@ -97,19 +99,7 @@ func TestCompletionGivesUpOnASilentNode(t *testing.T) {
 	defer silent.Close()
 	began := time.Now()
 	code, got, _ := typeLine(t, silent.Addr().String(), "edri __complete streams show ")
-	if took := time.Since(began); code != exitOK || got != noFiles || took >= defaultTimeout {
-		t.Errorf("got exit code %d and %q after %v, want no names after about %v", code, got, took, completionTimeout)
-	}
-}
-
-func TestCompletionStopsReadingALongList(t *testing.T) {
-	t.Parallel()
-	read := 0
-	firstNames(func(yield func(string, error) bool) {
-		for read = 1; read < 2*maxCompletions && yield("name", nil); read++ {
-		}
-	}, strings.Clone)
-	if read != maxCompletions {
-		t.Errorf("read %d names, want %d", read, maxCompletions)
+	if took := time.Since(began); code != exitOK || got != noFiles || took >= app.DefaultTimeout {
+		t.Errorf("got exit code %d and %q after %v, want no names after about %v", code, got, took, complete.CompletionTimeout)
 	}
 }

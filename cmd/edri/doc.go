@@ -1,9 +1,10 @@
 // Command edri is the command line of an edri cluster: it appends, imports, reads
 // and follows events, and tells how the cluster is.
 //
-// A command's file is named after it, as events_tail.go is. What commands share stands in app.go,
-// connect.go, calls.go, output.go, format.go, progress.go and text.go. The work of imports and of
-// certificates is done by packages under cmd/internal.
+// This package only assembles the commands (root.go) and turns their errors into exit codes (exit.go). Each
+// group of commands is a package under internal/commands, in which a file is named after its command: `edri
+// events tail` is in internal/commands/events/tail.go. No group imports another. They share internal/app and
+// the packages beside it.
 //
-// Data goes to standard output, everything else to standard error. Exit codes are in exit.go.
+// The tests that run whole commands are here, so that they share one test binary.
 package main

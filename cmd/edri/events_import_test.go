@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 )
@@ -87,7 +88,7 @@ func TestEveryVersionOfAFileAddsWhatIsMissing(t *testing.T) {
 		text := strings.NewReader(d.text())
 		stdin := readerFunc(func(b []byte) (int, error) {
 			if reads--; reads == 0 {
-				cancel(errInterrupted)
+				cancel(app.ErrInterrupted)
 			}
 			return text.Read(b[:min(len(b), 10_000)])
 		})

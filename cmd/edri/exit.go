@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/commands/workflow"
 	"github.com/edri-io/edri/cmd/internal/cli"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/pki"
@@ -24,29 +26,6 @@ const (
 	exitInterrupted = 130
 )
 
-// damagedParts are the parts that an error names as damaged.
-func damagedParts(err error) []server.Damage {
-	if damage, ok := errors.AsType[*server.DamageError](err); ok {
-		return damage.Parts
-	}
-	return nil
-}
-
-// errInterrupted is the cause of the context's end after a signal.
-var errInterrupted = errors.New("interrupted")
-
-// usagef returns an error that ends the command with exitUsage.
-func usagef(format string, args ...any) error { return cli.Usagef(format, args...) }
-
-// flagError is the usage error of a flag whose value was refused by a message that begins
-// with the value.
-func flagError(flag string, err error) error {
-	if refused, ok := errors.AsType[*event.Error](err); ok {
-		return usagef("--%s %s", flag, refused.Message)
-	}
-	return usagef("--%s %w", flag, err)
-}
-
 // exitCode is the exit code of the process after err.
 //
 // An outcome that is not known is an error like others: a script that takes 5 for
@@ -55,17 +34,17 @@ func exitCode(ctx context.Context, err error) int {
 	if err == nil {
 		return exitOK
 	}
-	if errors.Is(context.Cause(ctx), errInterrupted) {
+	if errors.Is(context.Cause(ctx), app.ErrInterrupted) {
 		return exitInterrupted
 	}
 	if _, ok := errors.AsType[*cli.UsageError](err); ok {
 		return exitUsage
 	}
-	if _, ok := errors.AsType[*runFailed](err); ok {
+	if _, ok := errors.AsType[*workflow.RunFailedError](err); ok {
 		return exitRunFailed
 	}
 	switch {
-	case errors.Is(err, errUnhealthy):
+	case errors.Is(err, app.ErrUnhealthy):
 		return exitAlarm
 	case errors.Is(err, server.ErrDamaged):
 		return exitDamage

@@ -7,6 +7,7 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/managers"
 	"github.com/edri-io/edri/traces"
 )
@@ -17,7 +18,7 @@ func main() {
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	go func() { // ends with the process
 		<-signals
-		cancel(errInterrupted)
+		cancel(app.ErrInterrupted)
 		<-signals // asked twice: at once
 		exit(exitInterrupted)
 	}()

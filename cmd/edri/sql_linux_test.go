@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/server/servertest"
 )
@@ -74,7 +75,7 @@ func TestThePromptHasHistoryProgressAndCancellation(t *testing.T) {
 		outer, inner := openTerminal(t)
 		defer outer.Close()
 		cmd := exec.CommandContext(t.Context(), "edri", "sql", "--server", url)
-		cmd.Env = append(os.Environ(), contextsEnv+"="+filepath.Join(dir, "contexts.yaml"))
+		cmd.Env = append(os.Environ(), app.ContextsEnv+"="+filepath.Join(dir, "contexts.yaml"))
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = inner, inner, inner
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 		if err := cmd.Start(); err != nil {

@@ -15,6 +15,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
+	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/ui/explain"
@@ -47,7 +49,7 @@ func sampleFields(t *testing.T, s *event.Subscription) map[string]string {
 		case *[]time.Duration:
 			text = fmt.Sprintf("%ds,%dm", i+1, i+2)
 		}
-		fieldVar(flags, f)
+		flagvalue.FieldVar(flags, f)
 		if err := flags.Set(f.Flag(), text); err != nil {
 			t.Fatal(err)
 		}
@@ -102,7 +104,7 @@ func TestEveryFieldOfASubscriptionIsSetByItsFlagAndShown(t *testing.T) {
 		if value := explain.FieldText(f); !regexp.MustCompile(`(?m)^[a-z ]+  (.+, )?` + regexp.QuoteMeta(value) + `(, .+)?$`).MatchString(text) {
 			t.Errorf("%s %s is not shown in\n%s", f.Name, value, text)
 		}
-		if want, err := json.Marshal(fieldJSON(f)); err != nil || !bytes.Equal(members[f.Name], want) {
+		if want, err := json.Marshal(output.FieldJSON(f)); err != nil || !bytes.Equal(members[f.Name], want) {
 			t.Errorf("%s is %s in JSON, want %s, %v", f.Name, members[f.Name], want, err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/edri-io/edri/cmd/edri/internal/output"
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
@@ -62,8 +63,8 @@ func TestStoredTextCannotControlATerminal(t *testing.T) {
 	const value = "a\x1b]52;c;eA==\a\u009b2J\rb\tä\n"
 	edri(io.Discard, "kv", "put", "k", value)
 	for form, want := range map[string]string{
-		outputText:  `a\x1b]52;c;eA==\x07\u009b2J\x0db` + "\tä\n",
-		outputJSONL: `"a\u001b]52;c;eA==\u0007\u009b2J\rb\tä\n"`,
+		output.Text:  `a\x1b]52;c;eA==\x07\u009b2J\x0db` + "\tä\n",
+		output.JSONL: `"a\u001b]52;c;eA==\u0007\u009b2J\rb\tä\n"`,
 	} {
 		if got := onScreen(t, func(screen io.Writer) { edri(screen, "kv", "get", "k", "-o", form) }); !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", form, got, want)
@@ -79,7 +80,7 @@ func TestCharactersMayComeInPieces(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	got := onScreen(t, func(screen io.Writer) {
-		w, flush := forPeople(screen)
+		w, flush := output.EscapeOnTerminal(screen)
 		for _, b := range []byte("€\u009b\u202e\r\n\xff\xe2\x82") {
 			_, _ = w.Write([]byte{b}) // the screen tells
 		}

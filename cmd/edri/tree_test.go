@@ -8,12 +8,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/edri-io/edri/cmd/edri/internal/app"
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
 func commandTree() *cobra.Command {
-	a := &app{lookupEnv: func(string) (string, bool) { return "", false }, stdout: io.Discard, stderr: io.Discard}
-	return a.root()
+	a := &app.App{LookupEnv: func(string) (string, bool) { return "", false }, Stdout: io.Discard, Stderr: io.Discard}
+	return rootCommand(a)
 }
 
 // typeLine runs a command line that begins with "edri". Each space ends a word, so a space at

@@ -1,11 +1,9 @@
 package main
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/edri-io/edri/internal/base/slow"
-	"github.com/edri-io/edri/workflows"
 )
 
 func TestRepairsOfManyRunsSkipRisks(t *testing.T) {
@@ -39,17 +37,6 @@ func TestARetryGivesAFailedStepItsResult(t *testing.T) {
 	r.says(4, "workflow retry p --strict --result pya=1", "the result for pya belongs to no")
 	r.says(exitOK, "workflow retry p --strict --result pay=1")
 	r.says(exitOK, "workflow wait p") // the step would fail again
-}
-
-func TestOnlyAYesTakesARisk(t *testing.T) {
-	for answer, takes := range map[string]bool{"y\n": true, "Yes\r\n": true, "\n": false, "no\n": false, "": false} {
-		var asked strings.Builder
-		a := app{stdin: strings.NewReader(answer), stderr: &asked}
-		err := a.askToTake(t.Context(), []workflows.Risk{{Kind: workflows.RiskUndone, Why: "it was refunded"}})
-		if (err == nil) != takes || !strings.Contains(asked.String(), "risk undone: it was refunded") {
-			t.Errorf("the answer %q to %q gives %v", answer, &asked, err)
-		}
-	}
 }
 
 func TestRetryAllSaysWhyItLeavesARunThatTimedOut(t *testing.T) {

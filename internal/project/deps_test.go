@@ -24,6 +24,7 @@ var groups = map[string]string{
 	"STATE":    "FORMATS store log core",
 	"MACHINES": "STATE access registry timers router router/links router/tunnels managers/kv cron workflows/engine",
 	"SDK":      "event schema managers workflows client",
+	"COMMAND":  "FORMATS SDK internal/ui/... cmd/internal/cli cmd/edri/internal/app cmd/edri/internal/flagvalue cmd/edri/internal/output cmd/edri/internal/payload cmd/edri/internal/complete",
 	"PROTO":    "api/edriv1/...",
 }
 
@@ -108,6 +109,11 @@ var layers = map[string]string{
 	"examples/...":          "SDK server",
 	"bench":                 "BASE SDK gateway",
 
+	// The command line. No group of commands imports another, and the shared packages do not link the server.
+	"cmd/edri":                       "COMMAND server traces cmd/edri/internal/commands/...",
+	"cmd/edri/internal/...":          "COMMAND",
+	"cmd/edri/internal/commands/...": "COMMAND internal/worker/host schema/check gateway server bench traces cmd/internal/...",
+
 	// For tests.
 	"cmd/internal/clitest":    "integration/reference",
 	"core/coretest":           "event core",
@@ -127,6 +133,7 @@ var testLayers = map[string]string{
 	"consensus":            "MACHINES internal/node/... server", // to restore from an archive
 	"router/connector":     "timers",
 	"api":                  "client",
+	"cmd/edri":             "gateway cmd/internal/...",
 	"client":               "api core server",
 	"internal/ui/sqldb":    "server", // to restore a backup
 	"server":               "integration/line",
@@ -195,6 +202,8 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{dir: "consensus/raftlog", imports: []string{module + "/log"}},
 		{dir: "api", imports: []string{"go.etcd.io/bbolt"}},
 		{dir: "client", imports: []string{module + "/consensus"}},
+		{dir: "cmd/edri/internal/commands/schedule", imports: []string{module + "/cmd/edri/internal/commands/kv"}},
+		{dir: "cmd/edri/internal/app", imports: []string{module + "/server"}},
 		{dir: "cmd/edri", imports: []string{module + "/store"}},
 		{dir: "server", imports: []string{"log"}},
 		{dir: "server", test: true, imports: []string{"log"}},

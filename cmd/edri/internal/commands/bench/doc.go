@@ -1,0 +1,2 @@
+// Package bench implements `edri bench`, which measures a running cluster.
+package bench

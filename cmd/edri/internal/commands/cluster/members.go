@@ -1,0 +1,64 @@
+package cluster
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/output"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/explain"
+)
+
+// writeMembers writes the cluster's members and the changes of them that are under way.
+func writeMembers(a *app.App, answers []explain.Node) error {
+	s, found := explain.Members(answers)
+	if !found {
+		return nil
+	}
+	table := output.NewTable(a.Stdout)
+	fmt.Fprintln(table, "\nMEMBER\tVOTES\tLAG\tANSWERED\tRAFT")
+	for _, m := range s.Members {
+		votes := "yes"
+		if !m.Voter {
+			votes = "not yet"
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", explain.Printable(m.ServerID), votes, explain.Lag(s, m), answeredText(s, m), explain.Printable(m.RaftAddress))
+	}
+	if err := output.WrapWrite(table.Flush()); err != nil {
+		return err
+	}
+	if s.Change != nil {
+		if _, err := fmt.Fprintf(a.Stdout, "\nIn progress: %s\n", explain.Printable(s.Change.Text)); err != nil {
+			return output.WrapWrite(err)
+		}
+	}
+	if s.Paused {
+		if _, err := fmt.Fprintln(a.Stdout, "\nPaused: schedules, delayed events, subscriptions and workflows wait for 'edri cluster resume'."); err != nil {
+			return output.WrapWrite(err)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Replacements)) {
+		if _, err := fmt.Fprintf(a.Stdout, "\nTo come: %s, in the place of %s\n", explain.Printable(name), explain.Printable(s.Replacements[name])); err != nil {
+			return output.WrapWrite(err)
+		}
+	}
+	return nil
+}
+
+func answeredText(s client.Status, m client.Member) string {
+	switch {
+	case m.Leader && s.Role == "leader":
+		return "leads"
+	case s.Role != "leader":
+		return "-"
+	case m.Silent < 0:
+		return "never"
+	case m.Silent < time.Second:
+		return "now"
+	}
+	return event.FormatDays(m.Silent.Round(time.Second)) + " ago"
+}

@@ -1,0 +1,31 @@
+package cluster
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/output"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/explain"
+)
+
+func TestTheStatusHasNoZerosInPlaceOfHiddenFigures(t *testing.T) {
+	t.Parallel()
+	var out bytes.Buffer
+	a := &app.App{Stdout: &out, Output: output.Text}
+	hidden := client.Status{NodeID: "n1.x", Role: "leader", Ready: true, FeatureLevel: 3, Members: []client.Member{{ServerID: "n1.x", Voter: true}}}
+	if err := writeStatus(a, []explain.Node{{URL: "http://127.0.0.1:1", Status: hidden}, {URL: "http://127.0.0.1:2", Err: event.Errorf(event.CodeUnavailable, "no route")}}, nil); err != nil {
+		t.Fatal(err)
+	}
+	want := `NODE  URL                 ROLE    READY
+n1.x  http://127.0.0.1:1  leader  yes
+      http://127.0.0.1:2          no answer: unavailable: no route
+
+To see more, you need a role that may read the cluster's status.
+`
+	if out.String() != want {
+		t.Errorf("got\n%s, want\n%s", out.String(), want)
+	}
+}

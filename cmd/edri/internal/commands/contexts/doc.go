@@ -1,0 +1,2 @@
+// Package contexts implements `edri context`, which saves servers and credentials under a name.
+package contexts

@@ -1,0 +1,2 @@
+// Package events implements `edri events`, which appends, imports, exports, reads and follows events.
+package events

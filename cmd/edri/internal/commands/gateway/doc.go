@@ -1,0 +1,2 @@
+// Package gateway implements `edri gateway`, which creates and serves web applications.
+package gateway

@@ -1,0 +1,2 @@
+// Package kv implements `edri kv`, which reads, writes and watches keys and manages buckets.
+package kv

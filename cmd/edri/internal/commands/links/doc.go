@@ -1,0 +1,2 @@
+// Package links implements `edri links`, which sets up and inspects cross-cluster replication.
+package links

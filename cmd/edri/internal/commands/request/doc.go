@@ -1,0 +1,2 @@
+// Package request implements `edri request`, which sends requests and waits for responses.
+package request

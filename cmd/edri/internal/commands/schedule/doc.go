@@ -1,0 +1,2 @@
+// Package schedule implements `edri schedule`, which creates, changes and shows schedules.
+package schedule

@@ -1,0 +1,212 @@
+package sql
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/output"
+	"github.com/edri-io/edri/cmd/edri/internal/payload"
+	"github.com/edri-io/edri/cmd/internal/cli"
+	"github.com/edri-io/edri/internal/base/textfile"
+	"github.com/edri-io/edri/internal/ui/explain"
+	"github.com/edri-io/edri/internal/ui/sqldb"
+)
+
+const sqlHelp = `Run SQL over the cluster's events, keys and runs. The command has SQLite built in, and
+fetches the data from the cluster with your permissions. If you give no statements, the
+command reads them from standard input, or shows an interactive prompt in a terminal.
+
+  events  position, stream, revision, type, id, source, subject, correlation, actor,
+          cause, time, stamp, extensions, data (if it is JSON), bytes (other data)
+  keys    bucket, key, value, revision, stamp, expires
+  runs    id, type, status, started, ended and the other fields of 'workflow ls -o jsonl'
+
+Speed: three kinds of conditions are fast, because the node evaluates them before it sends
+the rows. The first kind compares a name column, such as "stream" or "type", using "=" or
+"IN". The second matches a prefix of "stream", "type" or "key" using "GLOB". The third
+selects a range of "position" or "stamp" (the commit time). To let the node evaluate other
+conditions, select from events('FILTER'), where FILTER has the syntax of
+'edri events query --where'. Likewise, runs('FILTER') takes the syntax of
+'edri workflow ls --filter'. The statements of one command see a fixed snapshot of the
+events. The SQL parameter ":last" holds the position of the newest event in that snapshot.
+The tables "keys" and "runs" always show the current state, not the state at that
+position.
+
+Times are UTC, such as 2026-03-01 10:00:00.5. Compare a time column with a date, RFC 3339
+or datetime('now', '-1 day'). A date means the start of that day. The column "time" is
+null if the event's producer set no time. The hidden column "_time" has the event's time
+if it is set, and the commit time otherwise.
+
+Numbers: data->>'total' and data->>'$.items[0].price' extract values from JSON data. These
+expressions fail if they would have to round a number. If a JSON object has a duplicate
+field name, they return the first value. The functions sum() and avg() add decimals
+exactly. Other arithmetic on fractions uses floats, as does json_each. For arbitrary
+precision, pass the JSON text data->'total' to decimal_sum, decimal_mul or decimal_cmp.
+Integer division drops the remainder: 7 / 2 is 3, but 7 / 2.0 is 3.5. SQLite treats a
+string such as "19.99" as greater than every number, so convert the string with cast(...
+as numeric).
+
+More functions: median, percentile(x, 95), stddev_samp, stddev_pop, corr, mode, and
+casefold, which removes differences of case, even in non-ASCII letters.
+
+Deleted events: a statement that selects a specific stream, start position or start time
+("stamp") fails if some of the selected events may have been deleted. Any other statement
+reads the events that still exist.
+
+With --db, the tables that you create are saved in a SQLite file. All statements run in
+one transaction. The command fails if the file was built from events that the cluster has
+since lost in a restore. It also fails if events may have been deleted before a statement
+saw them. 'edri retention erase' does not change the file, so after an erasure, delete the
+file and build it again.
+
+This command also supports --output csv. In CSV output, a string that a spreadsheet would
+run as a formula is prefixed with a single quote. Bytes are written as base64.`
+
+// Command returns the command `edri sql`.
+func Command(a *app.App) *cobra.Command {
+	var cfg sqldb.Config
+	cmd := &cobra.Command{
+		Use:   "sql [STATEMENTS | @FILE]",
+		Short: "Query events, keys and runs with SQL",
+		Long:  sqlHelp,
+		Example: `  edri sql "select date(_time), count(*) from events where type = 'order.placed' group by 1"
+  edri sql "select stream, data->>'total' from events('data.total > 100')" -o csv
+  edri sql --db shop.db "create table if not exists orders(position integer primary key, total);
+    insert into orders select position, data->>'total' from events where type = 'order.placed'
+    and position > (select coalesce(max(position), 0) from orders)"`,
+		Annotations: map[string]string{app.ExtraOutput: outputCSV},
+		RunE: a.Action(func(ctx context.Context, args []string) error {
+			if len(args) > 1 {
+				return cli.Usagef("got %d arguments; put the statements into one pair of double quotes", len(args))
+			}
+			if a.Flags.Changed("db") && cfg.Path == "" {
+				return cli.Usagef("--db is empty; give the path of a file")
+			}
+			return sql(ctx, a, cfg, args)
+		}),
+	}
+	cmd.Flags().StringVar(&cfg.Path, "db", "", "SQLite file that keeps your own tables; created if missing")
+	cmd.Flags().BoolVar(&cfg.AllowGaps, "allow-gaps", false, "only warn if retention or a purge may have deleted events that a statement asks for")
+	return cmd
+}
+
+// sqlRunner runs scripts and shows their progress and results.
+type sqlRunner struct {
+	*app.App
+	db       *sqldb.DB
+	progress *output.Progress // of the script that runs
+}
+
+func sql(ctx context.Context, a *app.App, cfg sqldb.Config, args []string) error {
+	c, err := a.Connect(a.Timeout)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	r := &sqlRunner{App: a}
+	cfg.Timeout = a.Timeout
+	cfg.Warn = func(warning string) { r.progress.Line("edri: warning: %s", explain.Printable(warning)) }
+	r.db, err = sqldb.Open(ctx, c, cfg)
+	if err != nil {
+		return err
+	}
+	defer r.db.Close()
+	if keyboard, ok := a.Stdin.(*os.File); ok && len(args) == 0 && output.OnTerminal(keyboard) {
+		return r.prompt(ctx, keyboard)
+	}
+	script, err := sqlScript(a, args)
+	if err != nil {
+		return err
+	}
+	return r.runScript(ctx, script)
+}
+
+func sqlScript(a *app.App, args []string) (string, error) {
+	path := "-"
+	if len(args) > 0 && args[0] != "-" {
+		name, isFile := strings.CutPrefix(args[0], "@")
+		if !isFile {
+			return decodeScript([]byte(args[0]))
+		}
+		path = name
+	}
+	script, err := payload.ReadInput(a, "statements", path)
+	if err != nil {
+		return "", err
+	}
+	return decodeScript(script)
+}
+
+func decodeScript(script []byte) (string, error) {
+	text, err := textfile.Decode(script)
+	if err != nil {
+		return "", cli.Usagef("statements: %w", err)
+	}
+	return string(text), nil
+}
+
+func (r *sqlRunner) runScript(ctx context.Context, script string) error {
+	r.progress = output.NewProgress(r.Stderr, !output.OnTerminal(output.Unfiltered(r.Stderr)))
+	r.progress.Start(func(took time.Duration) string {
+		return fmt.Sprintf("read %d rows in %s", r.db.Rows(), took.Round(time.Second))
+	})
+	stopProgress := sync.OnceFunc(r.progress.Stop)
+	stdout := r.Stdout
+	if !isRegularFile(stdout) { // a pipe often ends on the same screen
+		stdout = announcedWriter{stdout, stopProgress}
+	}
+	out := newSQLOutput(stdout, r.Output)
+	err := r.db.Run(ctx, script, out)
+	stopProgress()
+	err = cmp.Or(err, out.Flush())
+	if mistake, ok := errors.AsType[*sqldb.Mistake](err); ok {
+		r.Note(pointAt(mistake.Text, mistake.Column))
+		return &cli.UsageError{Err: err}
+	}
+	return err
+}
+
+func isRegularFile(w io.Writer) bool {
+	file, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode().IsRegular()
+}
+
+// announcedWriter calls a function before each write.
+type announcedWriter struct {
+	out    io.Writer
+	before func()
+}
+
+// Write implements io.Writer.
+func (w announcedWriter) Write(b []byte) (int, error) {
+	w.before()
+	return w.out.Write(b)
+}
+
+// pointAt returns the part of a line around a column, and a second line with a mark at that column.
+func pointAt(line string, column int) string {
+	const before, width = 50, 76
+	text := []rune(line)
+	for i, r := range text {
+		if unicode.IsControl(r) {
+			text[i] = ' '
+		}
+	}
+	start := max(column-1-before, 0)
+	return fmt.Sprintf("  %s\n  %*s", string(text[start:min(start+width, len(text))]), column-start, "^")
+}

@@ -1,0 +1,64 @@
+package subscriptions
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
+	"github.com/edri-io/edri/internal/ui/explain"
+)
+
+func createCommand(a *app.App) *cobra.Command {
+	var f subscriptionFlags
+	var from string
+	var ensure bool
+	cmd := &cobra.Command{
+		Use:   "create NAME",
+		Short: "Create a subscription",
+		Long: `Create a subscription (a consumer group). It delivers each matching event to one of its
+consumers, which edri calls members. An event may be redelivered, but the handler's writes
+to edri (its effects) are committed only once. Without a filter, all events match except
+edri's own events and dead letters.
+
+With --push, --start-workflow or --signal, the nodes handle the events themselves, with
+your permissions. You do not need to run a consumer for such a subscription.
+
+A node's configuration file can also define a worker's subscription. The keys in that file
+are named after this command's flags, such as "ack-wait".`,
+		Example: `  edri subscriptions create orders --type-prefix order. --ordering-key subject
+  edri subscriptions create audit --from first --filter '{"not":{"exact":{"source":"/test"}}}'
+  edri subscriptions create bills --type order.placed --push https://billing.example.org/events --secret billing.key
+  edri subscriptions create paid --type payment.received --signal paid --run-id /order/id`,
+		Args: cobra.ExactArgs(1),
+		RunE: a.Action(func(ctx context.Context, args []string) error {
+			s, err := f.parse(args[0])
+			if err != nil {
+				return err
+			}
+			start, err := flagvalue.ParseStart("from", from)
+			if err != nil {
+				return err
+			}
+			return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
+				create := c.CreateSubscription
+				if ensure {
+					create = c.EnsureSubscription
+				}
+				made, err := create(ctx, s, start)
+				if err != nil {
+					return err
+				}
+				a.Warn(made.Warnings)
+				return writeChanged(a, made, fmt.Sprintf("subscription %s begins %s", explain.Printable(made.Name), explain.PlaceText(made.Cursor)))
+			})
+		}),
+	}
+	f.register(cmd)
+	flagvalue.RegisterStart(cmd, &from, "from", "now", "the first event to deliver")
+	cmd.Flags().BoolVar(&ensure, "ensure", false, "if the subscription exists, update its settings and keep its position")
+	return cmd
+}

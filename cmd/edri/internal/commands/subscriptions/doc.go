@@ -1,0 +1,2 @@
+// Package subscriptions implements `edri subscriptions`, which manages and consumes subscriptions.
+package subscriptions

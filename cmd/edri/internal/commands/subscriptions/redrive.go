@@ -1,0 +1,57 @@
+package subscriptions
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
+	"github.com/edri-io/edri/cmd/internal/cli"
+	"github.com/edri-io/edri/internal/ui/explain"
+)
+
+func redriveCommand(a *app.App) *cobra.Command {
+	var all bool
+	cmd := &cobra.Command{
+		Use:   "redrive NAME [POSITION...]",
+		Short: "Deliver dead letters again",
+		Long: `Deliver the dead letters at the given positions again, or all with --all. The attempt
+count of each event restarts at zero. Redriven events are delivered without regard to
+their ordering keys. But if the subscription has --on-dead hold, each redriven event is
+delivered before the other events with its ordering key.
+
+The exit code is 3 if a position is not a dead letter, or if a seek has moved the
+subscription back to before that position. The dead letters at the other positions are
+still redriven.`,
+		Example: `  edri subscriptions redrive orders 17 23
+  edri subscriptions redrive orders --all`,
+		Args: cobra.MinimumNArgs(1),
+		RunE: a.Action(func(ctx context.Context, args []string) error {
+			positions, err := flagvalue.ParsePositions(args[1:])
+			if err != nil {
+				return err
+			}
+			if all == (len(positions) > 0) {
+				return cli.Usagef("name positions, or give --all")
+			}
+			return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
+				count, err := explain.EachThousand(positions, func() (int, error) { return c.Redrive(ctx, args[0], positions...) })
+				if err != nil {
+					return err
+				}
+				return errors.Join(writeRedriven(a, count), notDead(args[0], positions, count))
+			})
+		}),
+	}
+	cmd.Flags().BoolVar(&all, "all", false, "all dead letters")
+	return cmd
+}
+
+func writeRedriven(a *app.App, count int) error {
+	return a.WriteDone(struct {
+		Redriven int `json:"redriven"`
+	}{count}, "redriven %d", count)
+}

@@ -1,0 +1,60 @@
+package subscriptions
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/explain"
+)
+
+func updateCommand(a *app.App) *cobra.Command {
+	var f subscriptionFlags
+	var force bool
+	cmd := &cobra.Command{
+		Use:   "update NAME",
+		Short: "Change a subscription's filter or settings",
+		Long: `Change the given settings and keep the others. A new filter replaces the whole old one
+and applies to the events that the subscription has not reached yet. You can change the
+ordering key only while no event is pending. To lower the version number of the
+subscription's definition, give --force. Workers that declare the older version can then
+connect again.
+
+Waiting events that the new filter excludes are not delivered, and an alarm in
+'edri cluster status' shows their number. To clear the alarm, run this command again, with
+or without flags.
+
+If you change the target with a flag such as --push, the nodes use your permissions to
+handle the subscription's events from then on. An empty --push, --start-workflow or
+--signal removes that setting, as in --push ''.`,
+		Example: `  edri subscriptions update orders --ack-wait 2m --max-deliver 20`,
+		Args:    cobra.ExactArgs(1),
+	}
+	f.register(cmd)
+	cmd.Flags().BoolVar(&force, "force", false, "allow a lower --version")
+	cmd.RunE = a.Action(func(ctx context.Context, args []string) error {
+		if err := f.merge(cmd.Flags(), &event.Subscription{}); err != nil {
+			return err // before anyone is asked
+		}
+		return a.WithClient(ctx, func(ctx context.Context, c *client.Client) error {
+			there, err := c.Subscription(ctx, args[0], client.Linearizable)
+			if err != nil {
+				return err
+			}
+			if err := f.merge(cmd.Flags(), &there.Subscription); err != nil {
+				return err
+			}
+			s, err := c.UpdateSubscription(ctx, there.Subscription, force)
+			if err != nil {
+				return err
+			}
+			a.Warn(s.Warnings)
+			return writeChanged(a, s, fmt.Sprintf("subscription %s is changed", explain.Printable(s.Name)))
+		})
+	})
+	return cmd
+}

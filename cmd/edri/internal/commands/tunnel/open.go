@@ -1,0 +1,242 @@
+package tunnel
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/flagvalue"
+	"github.com/edri-io/edri/cmd/edri/internal/output"
+	"github.com/edri-io/edri/cmd/edri/internal/payload"
+	"github.com/edri-io/edri/cmd/internal/cli"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/schema"
+)
+
+type callerTunnel = client.Tunnel[schema.Message, schema.Message]
+
+// tunnelOpenFlags are the flags of tunnel open.
+type tunnelOpenFlags struct {
+	payload.EventFlags
+	options client.TunnelOptions
+	lines   bool
+}
+
+func openCommand(a *app.App) *cobra.Command {
+	var f tunnelOpenFlags
+	cmd := &cobra.Command{
+		Use:   "open --type TYPE",
+		Short: "Open a tunnel and join standard input and output to it",
+		Long: `Open a tunnel, send standard input to its handler, and print the handler's messages. The
+command exits when the handler finishes. If the tunnel breaks, the command fails, so treat
+the output as complete only if the exit code is 0. JSON output has an object for each
+message, with its number.
+
+Interrupting the command closes the tunnel, unless you opened the tunnel with --key. To
+reconnect to a tunnel with a key, run the same command again. If the tunnel stores its
+messages (--kept), the command prints them from the beginning, or after the message number
+in --after.`,
+		Example: `  edri tunnel open --type file.store --subject report.pdf <report.pdf
+  edri tunnel open --type chat.session --kept --lines --key "$(cat chat.key)"`,
+		Args: cobra.NoArgs,
+	}
+	f.EventFlags.Register(cmd)
+	flags := cmd.Flags()
+	flags.BoolVar(&f.options.Kept, "kept", false, "store the messages, so that the tunnel outlives its handler and its caller; for a registered type, the type's definition decides instead")
+	flags.StringVar(&f.options.Key, "key", "", "a secret of 16 to 256 bytes with which you can reconnect to the tunnel; default a random one")
+	flags.Uint64Var(&f.options.After, "after", 0, "with --key: print only the messages after this number")
+	flags.BoolVar(&f.lines, "lines", false, linesUsage)
+	flagvalue.DurationVar(flags, &f.options.Timeout, "within", client.DefaultRequestTimeout, "how long to wait for the first handler")
+	cmd.RunE = a.Action(func(ctx context.Context, _ []string) error {
+		switch {
+		case f.DataFile == "-":
+			return cli.Usagef("--data-file -: standard input goes into the tunnel; give the data with --data or in a file")
+		case f.options.After > 0 && f.options.Key == "":
+			return cli.Usagef("--after needs the --key of a tunnel")
+		case f.options.Timeout < time.Millisecond:
+			return cli.Usagef("--within %s: must be at least 1ms", event.FormatDays(f.options.Timeout))
+		}
+		f.HasData = cmd.Flags().Changed("data")
+		e, err := payload.EventFrom(a, f.EventFlags)
+		if err != nil {
+			return err
+		}
+		return openTunnel(ctx, a, e, f)
+	})
+	return cmd
+}
+
+func openTunnel(ctx context.Context, a *app.App, e event.Event, f tunnelOpenFlags) error {
+	c, err := a.ConnectToStay()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	// A closed output must end the tunnel, and not only this process.
+	pipe := make(chan os.Signal, 1)
+	signal.Notify(pipe, syscall.SIGPIPE)
+	defer signal.Stop(pipe)
+
+	// The tunnel outlives an interrupt, so that it can be closed.
+	life, end := context.WithCancelCause(context.WithoutCancel(ctx))
+	defer end(nil)
+	f.options.Stream = f.Stream
+	if !f.lines {
+		f.options.Input = restOfFile(a.Stdin)
+	}
+	opening := context.AfterFunc(ctx, func() { end(context.Cause(ctx)) })
+	late := time.AfterFunc(a.Timeout, func() { end(app.ErrTookTooLong) })
+	t, err := client.OpenTunnelEvent(life, c, e, f.options)
+	opening()
+	late.Stop()
+	if err != nil {
+		return app.TooLong(life, err)
+	}
+	a.Logger().Debug("tunnel is open", "id", t.ID(), "kept", t.Kept())
+
+	// A read or write of a terminal or pipe cannot be ended. So these goroutines end with the process.
+	failed, printed := make(chan error, 1), make(chan error, 1)
+	if f.options.Input == nil {
+		go func() {
+			if err := sendInput(t, a.Stdin, f.lines); err != nil {
+				failed <- err
+			}
+		}()
+	}
+	go func() { printed <- printTunnel(a, t, f.lines) }()
+	select {
+	case err = <-printed:
+	case err = <-failed:
+	case <-ctx.Done():
+		err = context.Cause(ctx)
+	}
+	if err != nil && f.options.Key == "" {
+		late.Reset(a.Timeout)
+		defer late.Stop()
+		_ = t.Close() // if this fails, the cluster ends the tunnel later
+	}
+	return err
+}
+
+// restOfFile returns the unread part of a regular file, which a tunnel can send again to another
+// handler. It returns nil for any other input. Files of /proc have content, but the size 0.
+func restOfFile(in io.Reader) io.ReaderAt {
+	file, ok := in.(*os.File)
+	if !ok {
+		return nil
+	}
+	info, err := file.Stat()
+	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
+		return nil
+	}
+	at, err := file.Seek(0, io.SeekCurrent)
+	if err != nil {
+		return nil
+	}
+	return io.NewSectionReader(file, at, max(0, info.Size()-at))
+}
+
+// sendInput sends the input and ends its direction. It returns only errors of the input: the
+// output tells how the tunnel ended.
+func sendInput(t *callerTunnel, in io.Reader, lines bool) error {
+	var refused error
+	send := func(m schema.Message) error {
+		refused = t.Send(m)
+		return refused
+	}
+	var rest []byte
+	var err error
+	if lines {
+		rest, err = sendLines(in, send)
+	} else {
+		err = sendBytes(in, send)
+	}
+	if len(rest) > 0 {
+		err = send(lineMessage(rest))
+	}
+	switch {
+	case err == nil:
+		_ = t.CloseSend() // fails only if the tunnel has ended
+	case refused == nil || event.CodeOf(err) == event.CodeTooLarge:
+		return err
+	}
+	return nil
+}
+
+func sendBytes(in io.Reader, send func(schema.Message) error) error {
+	buffer := make([]byte, 64<<10)
+	for {
+		n, err := in.Read(buffer)
+		if n > 0 {
+			if err := send(schema.Message{Data: buffer[:n]}); err != nil {
+				return err
+			}
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("read input: %w", err)
+		}
+	}
+}
+
+// printTunnel prints the handler's messages, and returns the tunnel's outcome.
+func printTunnel(a *app.App, t *callerTunnel, lines bool) (err error) {
+	write := func(m schema.Message) error {
+		_, err := a.Stdout.Write(plain(m, lines))
+		return output.WrapWrite(err)
+	}
+	if a.Output != output.Text {
+		out := output.NewListWriter(a.Stdout, a.Output)
+		defer func() { err = errors.Join(err, out.Close()) }()
+		write = func(m schema.Message) error {
+			err := out.Item(nil, func(b []byte) ([]byte, error) { return output.AppendJSONLine(b, newMessageJSON(m)) })
+			return errors.Join(err, out.Flush())
+		}
+	}
+	for m, err := range t.Receive() {
+		if err == nil {
+			err = write(m)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return t.Wait()
+}
+
+// messageJSON is a message of a tunnel as JSON. One of its last four fields is set.
+type messageJSON struct {
+	Number     uint64          `json:"number"`
+	Data       json.RawMessage `json:"data,omitempty"`
+	Text       *string         `json:"text,omitempty"`
+	DataBase64 []byte          `json:"data_base64,omitzero"`
+	File       json.RawMessage `json:"file,omitempty"`
+}
+
+func newMessageJSON(m schema.Message) messageJSON {
+	j := messageJSON{Number: m.Number}
+	switch text := utf8.Valid(m.Data); {
+	case text && m.Kind == schema.MessageJSON && json.Valid(m.Data):
+		j.Data = m.Data
+	case text && m.Kind == schema.MessageFile && json.Valid(m.Data):
+		j.File = m.Data
+	case text && m.Kind == schema.MessageText:
+		j.Text = new(string(m.Data))
+	default:
+		j.DataBase64 = append([]byte{}, m.Data...)
+	}
+	return j
+}

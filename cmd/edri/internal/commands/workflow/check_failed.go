@@ -1,0 +1,37 @@
+package workflow
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+
+	"github.com/edri-io/edri/client"
+	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/checking"
+)
+
+// A check also replays the failed runs that a person may still retry. New code often differs from their
+// histories on purpose, since it fixes the failure. So only an effect id that goes astray fails the check.
+
+// exportFailedRuns adds the unresolved failed runs to those of exportRuns.
+func exportFailedRuns(ctx context.Context, a *app.App, dir string, limit uint64, runs map[string]client.RunID) error {
+	failed, err := exportRuns(ctx, a, filepath.Join(dir, checking.FailedFolder), `status = "failed" and unresolved = true`, limit)
+	if event.CodeOf(err) == event.CodeInvalid {
+		a.Warn([]string{"failed runs are not checked: the node is too old to list the unresolved ones"})
+		return nil
+	}
+	for file, run := range failed {
+		runs[filepath.Join(checking.FailedFolder, file)] = run
+	}
+	return err
+}
+
+// warnOfFailedRuns shows the first differences between failed runs and the new code.
+func warnOfFailedRuns(a *app.App, differences []string) {
+	const most = 10
+	if more := len(differences) - most; more > 0 {
+		differences = append(differences[:most], fmt.Sprint(event.FormatCount(more, "more failed run differs", "more failed runs differ"), " from this code"))
+	}
+	a.Warn(differences)
+}

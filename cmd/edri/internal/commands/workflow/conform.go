@@ -1,0 +1,103 @@
+package workflow
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/edri-io/edri/cmd/edri/internal/app"
+	"github.com/edri-io/edri/cmd/edri/internal/output"
+	"github.com/edri-io/edri/cmd/internal/cli"
+	"github.com/edri-io/edri/cmd/internal/conform"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/ui/explain"
+)
+
+func conformCommand(a *app.App) *cobra.Command {
+	cfg := conform.Config{Patience: time.Minute, Output: io.Discard}
+	var only string
+	cmd := &cobra.Command{
+		Use:   "conform -- PROGRAM [ARGUMENT...]",
+		Short: "Test an SDK with the conformance suite",
+		Long: `Test a workflow SDK by running the scenarios of edri's conformance suite. This command is
+for authors of SDKs. PROGRAM is a worker with the workflows that sdk/conformance/README.md
+specifies. The command starts it beside a temporary node, and does not use your cluster.
+
+Modes:
+  plain    each scenario once
+  replay   with a replay at every turn
+  cut      once for each message, at which the connection is cut
+  kill     once for each message, at which the program gets SIGKILL
+
+The program has one minute to start, and one minute for each execution of a scenario.
+--timeout changes this limit. --verbose shows the program's output. The exit code is 1 if
+a scenario fails.`,
+		Example: `  edri workflow conform -- python3 conformance.py
+  edri workflow conform --mode cut,kill --only '^saga' -- node conformance.js
+  edri workflow conform --mode plain --record histories -- python3 conformance.py`,
+		Args: cobra.ArbitraryArgs,
+	}
+	cmd.Flags().StringSliceVar(&cfg.Modes, "mode", conform.Modes, "modes to play")
+	cmd.Flags().StringVar(&only, "only", "", "only scenarios whose names match this regular expression")
+	cmd.Flags().IntVar(&cfg.Faults, "faults", 0, "maximum number of cuts or kills for each scenario; 0 for all")
+	cmd.Flags().StringVar(&cfg.Record, "record", "", "directory in which to save the histories of the mode plain")
+	cmd.RunE = a.Action(func(ctx context.Context, program []string) (err error) {
+		if len(program) == 0 {
+			return cli.Usagef("give a program after --")
+		}
+		if cfg.Only, err = regexp.Compile(only); err != nil {
+			return cli.Usagef("--only: %w", err)
+		}
+		if len(cfg.Modes) == 0 || slices.ContainsFunc(cfg.Modes, func(m string) bool { return !slices.Contains(conform.Modes, m) }) {
+			return cli.Usagef("--mode %q: must be some of %s", strings.Join(cfg.Modes, ","), strings.Join(conform.Modes, ", "))
+		}
+		if cfg.Faults < 0 {
+			return cli.Usagef("--faults %d: must not be negative", cfg.Faults)
+		}
+		if a.TimeoutGiven {
+			cfg.Patience = a.Timeout
+		}
+		if a.Verbose {
+			cfg.Output = a.Stderr
+		}
+		cfg.Command, cfg.Logger = program, a.Logger()
+		return playScenarios(ctx, a, cfg)
+	})
+	return cmd
+}
+
+// playScenarios writes a line for each scenario and mode.
+func playScenarios(ctx context.Context, a *app.App, cfg conform.Config) error {
+	results, failed := 0, 0
+	out := output.NewListWriter(a.Stdout, a.Output)
+	err := conform.Run(ctx, cfg, func(r conform.Result) error {
+		verdict := "ok  "
+		results++
+		if r.Error != "" {
+			verdict = "FAIL"
+			failed++
+		}
+		text := func(b []byte) ([]byte, error) {
+			b = fmt.Appendf(b, "%s  %-6s  %s, %s", verdict, r.Mode, r.Scenario, event.FormatCount(r.Plays, "play"))
+			for line := range strings.Lines(r.Error) {
+				b = fmt.Appendf(b, "\n      %s", explain.Printable(strings.TrimSuffix(line, "\n")))
+			}
+			return b, nil
+		}
+		return errors.Join(out.Item(text, func(b []byte) ([]byte, error) { return output.AppendJSONLine(b, r) }), out.Flush())
+	})
+	if start, ok := errors.AsType[*conform.StartError](err); ok && start.Output != "" {
+		fmt.Fprintln(a.Stderr, start.Output)
+	}
+	if err := errors.Join(err, out.Close()); err != nil || failed == 0 {
+		return err
+	}
+	return fmt.Errorf("%d of %d checks failed", failed, results)
+}

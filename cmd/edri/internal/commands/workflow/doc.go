@@ -1,0 +1,2 @@
+// Package workflow implements `edri workflow`, which starts, inspects and repairs workflow runs.
+package workflow

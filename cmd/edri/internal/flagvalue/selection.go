@@ -1,0 +1,111 @@
+package flagvalue
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/edri-io/edri/cmd/internal/cli"
+	"github.com/edri-io/edri/event"
+)
+
+// selectFlag is a text that restricts a command's selection. It keeps all texts that were
+// given, for doubts.
+type selectFlag struct {
+	last  *string
+	given []string
+}
+
+var _ pflag.Value = (*selectFlag)(nil)
+
+// SelectVar adds a string flag that filters a command's results. Warnings reports it if it is empty or repeated.
+func SelectVar(flags *pflag.FlagSet, s *string, name, usage string) {
+	flags.Var(&selectFlag{last: s}, name, usage)
+}
+
+// String implements pflag.Value.
+func (f *selectFlag) String() string {
+	if f.last == nil {
+		return ""
+	}
+	return *f.last
+}
+
+// Set implements pflag.Value.
+func (f *selectFlag) Set(s string) error {
+	*f.last, f.given = s, append(f.given, s)
+	return nil
+}
+
+// Type implements pflag.Value.
+func (*selectFlag) Type() string { return "string" }
+
+// typeListFlags take lists of types or patterns.
+var typeListFlags = []string{"type", "send", "receive", "ask", "answer", "share"}
+
+// spacedTypes finds two dotted names with a space between them. That is one valid name, but seldom meant so.
+var spacedTypes = regexp.MustCompile(`\.[^\s,]+ +[^\s,]+\.`)
+
+// Warnings returns why flags may select something else than their author means: an empty one,
+// such as of a variable that is not set, restricts nothing, of several the last counts, and a
+// * stands for itself.
+func Warnings(flags *pflag.FlagSet) (found []string) {
+	subscribes := flags.Lookup("filter") != nil // then the cluster tells of the *
+	flags.Visit(func(f *pflag.Flag) {
+		if slices.Contains(typeListFlags, f.Name) && spacedTypes.MatchString(f.Value.String()) {
+			found = append(found, fmt.Sprintf("a space in --%s is part of one type's name; separate several types by commas", f.Name))
+		}
+		var values []string
+		switch v := f.Value.(type) {
+		case *selectFlag:
+			if values = v.given; len(values) > 1 {
+				found = append(found, fmt.Sprintf("--%s is given %d times; only the last value is used: %q", f.Name, len(values), *v.last))
+			}
+		case pflag.SliceValue:
+			if f.Name != "type" {
+				return
+			}
+			values = v.GetSlice()
+		default:
+			return
+		}
+		if strings.Join(values, "") == "" {
+			found = append(found, fmt.Sprintf("--%s is empty and restricts nothing", f.Name))
+		}
+		for _, value := range values {
+			begin, ok := strings.CutSuffix(value, "*")
+			if !ok || subscribes && !strings.HasPrefix(f.Name, "stream") {
+				continue
+			}
+			advice := ""
+			if strings.HasSuffix(f.Name, "prefix") {
+				advice = fmt.Sprintf("; write --%s %q", f.Name, begin)
+			} else if flags.Lookup(f.Name+"-prefix") != nil {
+				advice = fmt.Sprintf("; write --%s-prefix %q", f.Name, begin)
+			}
+			found = append(found, fmt.Sprintf("the * in --%s %q is not a wildcard%s", f.Name, value, advice))
+		}
+	})
+	return found
+}
+
+// Refused is the usage error of a flag that pflag refused, in words for people.
+func Refused(cmd *cobra.Command, err error) error {
+	var value *pflag.InvalidValueError
+	var number *strconv.NumError
+	if errors.As(err, &value) && errors.As(err, &number) {
+		advice := ""
+		name, text := value.GetFlag().Name, value.GetValue()
+		if _, err := event.ParseTime(text); err == nil && (name == "from" || name == "to") {
+			advice = "; for times, use --since and --until"
+		}
+		return cli.Usagef("--%s %q: is not a whole number, or is out of range%s", name, text, advice)
+	}
+	return &cli.UsageError{Err: cli.FlagError(cmd, err)}
+}
