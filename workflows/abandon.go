@@ -10,18 +10,20 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// Nothing can stop a function that ignores its context. If nobody waits for its result any more, it is abandoned,
-// and gives its slot to other steps. A runner bears as many such functions as it has slots. Further ones keep their
-// slots, so that retries cannot pile up threads, and the leader moves the waiting runs to other workers.
+// Nothing can stop a step function that ignores its context. If the run no longer waits for its result, the
+// function is abandoned, and its slot goes to another step. A runner does this for at most as many functions as
+// it has slots. Further abandoned functions keep their slots, so that retries cannot pile up threads. The leader
+// then moves the waiting runs to other workers.
 
 // stopTime is how long a function may take to return after a timeout.
 const stopTime = time.Second
 
-// abandoned are a runner's abandoned functions.
+// abandoned counts the step functions that still run, although no run waits for their results.
 type abandoned struct {
-	withoutSlot chan struct{} // one for each
+	withoutSlot chan struct{} // holds a token for each function that has given up its slot
 	withSlot    atomic.Int64
-	// slots gives the slot of one to a step that runs at most once, which no other worker may begin.
+	// slots passes the slot of an abandoned function to a waiting at-most-once step, because no other worker may
+	// run that step.
 	slots chan struct{}
 }
 
@@ -44,7 +46,8 @@ func WithHardTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 	return limited, cancel
 }
 
-// timeOutSteps limits the wait for the steps of a canceled scope, also for those that were canceled earlier.
+// timeOutSteps marks all open steps in a canceled scope as timed out, so that the run waits only briefly for
+// them. This includes steps that were canceled earlier.
 func (s *scope) timeOutSteps() {
 	for _, o := range s.m.openSteps() {
 		for outer := o.scope; outer != nil && !o.timedOut; outer = outer.parent {
@@ -62,7 +65,8 @@ func (t *task) drop() {
 	t.abandon(stopTime)
 }
 
-// abandon takes the slot from the function, unless it returns within a time. Its goroutine ends with the function.
+// abandon gives the task's slot away if the step function still runs after the given time. It starts a goroutine,
+// which exits when the function returns.
 func (t *task) abandon(after time.Duration) {
 	if t.abandoned.Swap(true) {
 		return
@@ -118,7 +122,7 @@ func (t *task) interrupt(o *op) {
 	}()
 }
 
-// succeededLate tells people of work that the run does not know of.
+// succeededLate warns that a step has succeeded after the run stopped waiting for its result.
 func (t *task) succeededLate() {
 	t.r.h.cfg.Logger.Warn("a step has succeeded after its timeout; its result and effects are discarded", "run", t.r.run.ID, "step", t.step.name, "attempt", t.attempt)
 	// A step's own timeout is retried under the same effect id, but a canceled step is not.

@@ -9,9 +9,10 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// A commit may have 4 MiB and 1,000 operations. Inputs are fed as long as their records, and the
-// effects of a step, are below the first two limits. Records of a single input beyond the last
-// two go into the next advances. So all inputs that were fed are in the first advance.
+// A commit may have 4 MiB and 1,000 operations. The worker feeds inputs to the code while the records and the
+// step's effects stay below maxFedRecords and maxFedBytes. If the code then makes more records than
+// maxAdvanceRecords and maxAdvanceBytes allow, the rest goes into later advances. The inputs themselves are
+// always in the first advance.
 const (
 	maxFedRecords     = 400
 	maxFedBytes       = 1 << 20
@@ -19,13 +20,13 @@ const (
 	maxAdvanceBytes   = 3 << 19
 )
 
-// advance feeds the waiting inputs, and returns the advance to commit; nil: none.
+// advance feeds the waiting inputs to the code. It returns the advance to commit, or nil if there is nothing to commit.
 func (r *live) advance() *Advance {
 	m := r.m
 	a := r.newAdvance()
 	m.checkForeign()
 	switch {
-	case len(m.out) > 0: // records of earlier inputs
+	case len(m.out) > 0: // first commit the records that earlier inputs have caused
 	case r.run.Rules >= replayrules.AllInputs:
 		r.callOnce(a)
 	default:
@@ -94,8 +95,8 @@ func (r *live) recordable() int {
 
 func isStart(r Record) bool { return r.Kind == KindStepStarted }
 
-// beginsByWaiting reports whether a run's first advance is needed although it has no records. Until
-// then the cluster takes the run to be busy, and does not know which signals it waits for.
+// beginsByWaiting reports whether a run's first advance is needed although it has no records. Until then the
+// cluster assumes that the run is busy, and does not know which signals it waits for.
 func (r *live) beginsByWaiting(a *Advance) bool {
 	if r.run.Advance > 0 || r.m.halted() {
 		return false
@@ -103,7 +104,7 @@ func (r *live) beginsByWaiting(a *Advance) bool {
 	return !a.Busy || r.run.Feature >= feature.AwaitedSignals && len(r.m.awaitedSignals()) > 0
 }
 
-// callEach calls the code with each input that waits, as rules 1 want.
+// callEach calls the code separately for each waiting input, as replayrules.EachInput requires.
 func (r *live) callEach(a *Advance) {
 	for bytes := 0; !r.m.halted() && r.hasRoom(bytes); {
 		n, ok := r.giveNext(a)
@@ -115,20 +116,21 @@ func (r *live) callEach(a *Advance) {
 	}
 }
 
-// callOnce calls the code with all inputs that wait. Where an advance has no room for all
-// entries, the call is made once the last of them is recorded.
+// callOnce calls the code once with all waiting inputs. If the entries do not fit into one advance, the call is
+// delayed until the advance that records the last entry.
 func (r *live) callOnce(a *Advance) {
 	m := r.m
 	if m.halted() || !m.call.open && len(m.left)+len(r.front)+len(r.entries)+len(r.results) == 0 {
 		return
 	}
 	isAgain := len(m.left) > 0
-	// First steps have begun without a commit. A cancel in the same call would keep the code from asking for them again.
+	// The run's first steps began without a commit, so the code must ask for them again. A cancel in the same
+	// call would prevent that. So the inputs that the replay left get a call of their own.
 	alone := isAgain && r.run.Advance == 0 && r.recording.begun > 0 && r.cancelWaits()
 	m.callAt(r.h.clock.now())
 	for bytes := 0; m.halt == nil; {
 		if alone || isAgain && !r.nextIsEntry() {
-			break // the code has not asked for the step yet
+			break // a step's result must wait until the code has asked for the step
 		}
 		if !r.hasRoom(bytes) && len(m.call.late) == 0 {
 			if r.nextIsEntry() {
@@ -154,7 +156,7 @@ func (r *live) nextIsEntry() bool {
 	if len(r.front) > 0 {
 		return r.front[0].entry != nil
 	}
-	// A worker that begins no more steps leaves a permit to the next one.
+	// A draining worker starts no more steps, so it leaves a granted permit to the next worker.
 	return len(r.entries) > 0 && !r.refusedOnce && !(r.draining && r.entries[0].Kind == KindPermitGranted)
 }
 
@@ -196,7 +198,7 @@ func (r *live) newAdvance() *Advance {
 	return a
 }
 
-// endOf returns the end that an advance brings; nil: none.
+// endOf returns the End command of an advance, or nil if the advance does not end the run.
 func endOf(a *Advance) *End {
 	for i := range a.Records {
 		if end, ok := a.Records[i].Do.(End); ok {
@@ -206,8 +208,8 @@ func endOf(a *Advance) *End {
 	return nil
 }
 
-// nextInput takes the next input: entries before results, so that the code has them
-// before it ends by a result. Effects are of one step an advance.
+// nextInput removes the next input from the run's queues. Entries come before step results, so that the code sees
+// them before a result ends the run. An advance may contain the effects of only one step.
 func (r *live) nextInput(a *Advance) (p pending, ok bool) {
 	fits := func(res *result) bool {
 		return len(r.batch) == 0 || !res.hasEffects() || !hasEffects(&a.Effects) && effectsSize(&res.effects) < maxFedBytes
@@ -216,7 +218,7 @@ func (r *live) nextInput(a *Advance) (p pending, ok bool) {
 	case len(r.front) > 0:
 		p = r.front[0]
 		r.front = r.front[1:]
-	case r.nextIsEntry(): // these follow the entries of the refused advance
+	case r.nextIsEntry(): // new entries come after the inputs of a refused advance
 		p = pending{entry: &r.entries[0]}
 		r.entries = r.entries[1:]
 	case len(r.results) > 0 && fits(r.results[0]):
@@ -251,7 +253,7 @@ func (r *live) giveResult(res *result, a *Advance) {
 	}
 	record := Record{Kind: KindStepCompleted, Time: res.ended}
 	if at := r.m.call.at; !at.IsZero() {
-		record.Time = at // the run's time, then, needs no record
+		record.Time = at // then the time of the call needs no separate record
 	}
 	switch {
 	case res.goesOn && res.suspect == "" && r.m.events >= maxHeartbeatEvents:
@@ -265,7 +267,8 @@ func (r *live) giveResult(res *result, a *Advance) {
 			rec.Asked = r.m.seq
 		}
 		if timer, ok := record.Do.(SetTimer); ok && o.step.options.Retry.Attempts == 0 && r.m.events >= maxAskedEvents {
-			r.begin(o, &again{timer.After, res.heartbeat}) // for ever, but not by more events
+			// The history is nearly full. Keep retrying the step, but do not record its failures.
+			r.begin(o, &again{timer.After, res.heartbeat})
 			return
 		}
 	default:
@@ -278,8 +281,8 @@ func (r *live) giveResult(res *result, a *Advance) {
 	}
 }
 
-// failStep completes the record of a failed attempt: retry, block or neither. It returns the
-// timer of the retry.
+// failStep decides whether a failed attempt is retried, blocks the run or fails the step, and writes the decision
+// into rec. It returns the timer for the retry, or nil.
 func failStep(rec *StepRecord, o *op, res *result) Command {
 	options := &o.step.options
 	wait, again := options.Retry.again(o.countedAttempts(res), rec.Error, rand.Float64)
@@ -307,7 +310,7 @@ func failStep(rec *StepRecord, o *op, res *result) Command {
 	return nil
 }
 
-// mergeEffects returns those of the two that are any.
+// mergeEffects returns a if it has any effects, and b otherwise.
 func mergeEffects(a, b managers.Effects) managers.Effects {
 	if hasEffects(&a) {
 		return a
@@ -315,8 +318,8 @@ func mergeEffects(a, b managers.Effects) managers.Effects {
 	return b
 }
 
-// halted blocks the run, or fails it where the workflow says so. A run that is blocked is
-// busy: its code is to be called when it is resumed, though nothing has come for it.
+// halted makes the advance block the run, or fail it after a panic if Options.PanicFails is set. A blocked run is
+// marked as busy, so that its code is called after a resume even without a new entry.
 func (r *live) halted(a *Advance) {
 	f := r.m.halt
 	if f.reason == reasonDivergence && !f.keepsInputs {
@@ -333,8 +336,9 @@ func (r *live) halted(a *Advance) {
 	a.Busy, a.Block = true, &Block{Reason: f.reason, Details: mustMarshal(f.details)}
 }
 
-// ended insists on the end where the code cannot look at later entries. By rules 2 it has seen
-// all that matters, or the advance is refused.
+// ended sets End.Insist, which ends the run despite unconsumed entries, if the code can no longer see these
+// entries. Under replayrules.AllInputs it always does so, because the cluster refuses the advance if the code has
+// missed an important entry.
 func (r *live) ended(a *Advance) {
 	if !r.insist && len(r.entries) == 0 && r.run.Rules < replayrules.AllInputs {
 		return
@@ -347,7 +351,7 @@ func (r *live) ended(a *Advance) {
 	}
 }
 
-// act begins and cancels steps. It reports whether that made results.
+// act starts and cancels the steps in machine.todo. It reports whether it has added results that the code must get.
 func (r *live) act() (again bool) {
 	r.tellCommitted()
 	todo := r.m.todo
@@ -361,7 +365,7 @@ func (r *live) act() (again bool) {
 		}
 		t := r.tasks[o.seq]
 		if t != nil && t.attempt != o.attempt {
-			t.drop() // of an attempt that is over
+			t.drop() // the task belongs to an earlier attempt
 			t = nil
 		}
 		switch {
@@ -374,9 +378,11 @@ func (r *live) act() (again bool) {
 		case o.canceled:
 			r.results = append(r.results, r.resultOf(o, canceled("the step was not under way")))
 			again = true
-		case o.step.once() && len(r.m.out) > 0: // its start is not recorded, see recordable
+		case o.step.once() && len(r.m.out) > 0:
+			// The step must wait until its start is recorded; see recordable.
 			r.m.todo = append(r.m.todo, o)
-		case r.draining && !o.step.once(): // no other worker may run a step whose start is recorded
+		case r.draining && !o.step.once():
+			// Leave the step to the next worker. An at-most-once step must run here, because its start is recorded.
 		default:
 			r.begin(o, nil)
 		}

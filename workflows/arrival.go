@@ -5,23 +5,26 @@ import "github.com/edri-io/edri/internal/format/replayrules"
 // arrivals keeps the order between the timers of a call and its other inputs. Without it, a signal that came
 // after its timeout would win if no worker ran in between.
 //
-// Timers divide a call's inputs into phases. All inputs are applied at once, so code that only looks for signals
-// finds them all. But waits end phase by phase.
+// Timers divide a call's inputs into phases. All inputs are applied at once, so code that checks for signals
+// without waiting finds them all. But waiting code is woken one phase at a time.
 //
 //	input   signal  event │ timer │ signal  result │ timer
 //	phase         0       │   1   │       2        │   3
 //
-// Foreign code gets its news in order already. It only learns after which timer each signal came.
+// Code in another language already gets its results in order. It only needs to learn which timer fired before
+// each signal.
 type arrivals struct {
 	ordered bool // the call has phases, see CallRecord.Ordered
 	giving  bool // an input is being applied
-	// last is the phase of the last input, and reached the phase that waits see. Both grow from call to call.
+	// last is the phase of the latest input. reached is the latest phase whose inputs may wake waiting code.
+	// Neither is reset between calls.
 	last, reached int
 	first         int    // the call's first phase
 	resolved      int    // the last phase in which an op has ended
-	timer         uint64 // the call's last timer; 0: it has none
-	afterTimer    bool   // that is the last input
-	// late describes the last of the unread signals: those of phases that are not reached.
+	timer         uint64 // number of the last timer that fired in this call, or 0
+	afterTimer    bool   // the latest input was a timer
+	// late has an element for each unread signal whose phase is not reached yet. These signals are at the end of
+	// machine.unread.
 	late []lateSignal
 }
 
@@ -67,7 +70,7 @@ func (a *arrivals) phase() int {
 
 func (a *arrivals) allReached() bool { return a.reached == a.last }
 
-// next reaches the next phase, if there is one.
+// next moves on to the next phase, and reports whether there was one.
 func (a *arrivals) next() bool {
 	if a.allReached() {
 		return false
@@ -81,22 +84,23 @@ func (a *arrivals) next() bool {
 
 func (a *arrivals) endCall() { *a = arrivals{first: a.last, last: a.last, reached: a.last} }
 
-// timely returns how many of the unread signals can end a wait.
+// timely returns the number of unread signals whose phase is reached, so that they can wake waiting code.
 func (m *machine) timely() int { return len(m.unread) - len(m.arrivals.late) }
 
-// isReady reports whether an op can end a wait.
+// isReady reports whether the op is done and its phase is reached, so that it can wake waiting code.
 func (o *op) isReady() bool { return o.done && o.phase <= o.m.arrivals.reached }
 
-// isOver reports whether a scope's cancel can end a wait.
+// isOver reports whether the scope is canceled and the cancel's phase is reached, so that it can wake waiting code.
 func (s *scope) isOver() bool { return s.err != nil && s.phase <= s.m.arrivals.reached }
 
-// foreignSignal is a signal in a turn.
+// foreignSignal is a signal in a turn message to an SDK.
 type foreignSignal struct {
 	SignalReceived
-	After uint64 `json:"after,omitempty"` // the last timer of the turn that fired before it came
+	// After is the number of the last timer in this turn that fired before the signal arrived.
+	After uint64 `json:"after,omitempty"`
 }
 
-// takeSignals returns the unread signals that the copy does not have.
+// takeSignals returns the unread signals that have not been sent to the SDK yet.
 func (c *foreignCode) takeSignals() (signals []foreignSignal) {
 	m := c.m
 	for i := c.shown; i < len(m.unread); i++ {

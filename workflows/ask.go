@@ -6,18 +6,17 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// By rules 2 the code sees with the result of a step every signal that was acknowledged before
-// the step returned. Such a signal may still be on its way from the leader to the worker. Most
-// runs get none, so the worker takes that for granted, and the cluster refuses the advance if it
-// was wrong (Advance.Strict). Once a run has had a signal or an update, the worker asks the
-// leader first: that costs a message, but never a replay.
+// Under replayrules.AllInputs, when the code gets a step's result, it also sees every signal that was
+// acknowledged before the step returned. Such a signal may still be on its way from the leader to the worker.
+// Most runs get no signals, so the worker assumes that there is none. If that is wrong, the cluster refuses the
+// advance (Advance.Strict). Once a run has had a signal or an update, the worker asks the leader first. That
+// costs a message, but avoids a replay.
 //
-// An advance that ends the run is always strict. While the code looks at the signals that were
-// in the way, the leader holds others back, so a steady flow of them does not keep a run from
-// its end.
+// An advance that ends the run is always strict. If it is refused, the leader holds back new signals while the
+// code handles the missed signals. So a steady flow of signals cannot prevent a run from ending.
 
-// asksFirst reports whether the worker has to hear from the leader before the code may have the
-// results that wait.
+// asksFirst asks the leader for new entries if that is necessary before the code gets the waiting step results.
+// It reports whether it has asked.
 func (r *live) asksFirst() bool {
 	if r.run.Rules < replayrules.AllInputs || len(r.results) == 0 || r.sure > 0 || !r.mailed && !r.m.mailed {
 		return false
@@ -26,13 +25,13 @@ func (r *live) asksFirst() bool {
 	return true
 }
 
-// ask asks the leader for all entries that have come. Until the answer nothing is fed.
+// ask asks the leader for all entries that have arrived. The code gets no input until the leader answers.
 func (r *live) ask() {
 	r.asking, r.asked = true, len(r.results)
 	r.h.send(Reply{Ask: &Ask{r.run.Number}})
 }
 
-// areMany reports whether the entries of an assignment may be only the first.
+// areMany reports whether an assignment has so many entries that the leader may have sent only a part of them.
 func areMany(entries []Entry) bool {
 	bytes := 0
 	for i := range entries {
@@ -41,14 +40,15 @@ func areMany(entries []Entry) bool {
 	return len(entries) >= 1000 || bytes >= 512<<10
 }
 
-// answered is called when all entries are there that had come when the worker asked.
+// answered handles the leader's answer to ask. The worker now has all entries that had arrived when it asked.
 func (r *live) answered() {
 	if r.asking {
 		r.asking, r.sure = false, r.asked
 	}
 }
 
-// lookFirst has the code called again: with signals that it did not see in an advance.
+// lookFirst discards the current advance and asks the leader for new entries. A rebuilt machine then gets the
+// same inputs again, with the new entries before the step results.
 func (r *live) lookFirst() {
 	var entries []pending
 	var results []*result
@@ -71,14 +71,15 @@ func (r *live) cancelWaits() bool {
 		slices.ContainsFunc(r.front, func(p pending) bool { return p.entry != nil && p.entry.Kind == KindCancelRequested })
 }
 
-// begins repeats to a new leader everything that the old one may not have passed on.
+// begins is called when a new session starts. It resends the question and the advance that the previous leader
+// has not answered.
 func (r *live) begins() {
 	if r.asking {
 		r.ask()
 	}
 	if r.sent != nil && r.sent.sure {
 		again := *r.sent
-		again.Strict = true // it was the leader before that was asked
+		again.Strict = true // the worker asked the previous leader, whose answer no longer counts
 		r.sent = &again
 	}
 	r.resend()

@@ -12,22 +12,24 @@ import (
 // up and register compensations. docs/host-protocol.md has the same rules for SDKs.
 
 const (
-	// cleanupGrace is how long an ending run waits for branches that only wait. One may renew a lease for ever.
+	// cleanupGrace is how long an ending run waits for branches that are only waiting themselves. The limit is
+	// needed because a branch may loop for ever, for example to renew a lease.
 	cleanupGrace = time.Minute
 	// maxCanceledCalls is how many calls a canceled branch may make without waiting. A loop that ignores
 	// errors is then abandoned.
 	maxCanceledCalls = 10_000
-	// changeLateResults is the change by which an ending run waits for the last phase of a call.
+	// changeLateResults names a change of behaviour (see Version): an ending run waits until its branches have
+	// seen all inputs of the current call.
 	changeLateResults = "edri.late-results"
 )
 
 // branches is the state of a run that stops its branches.
 type branches struct {
 	stopping bool
-	before   uint64      // the number of the last op before the first stop
-	grace    *op         // nil: the timer of cleanupGrace is not set
-	released bool        // the waits for spared children end
-	until    func() bool // what the function's coroutine waits for; nil: it goes on
+	before   uint64      // number of the last op that was opened before the stop began
+	grace    *op         // the timer for cleanupGrace, or nil if it is not set
+	released bool        // branches no longer wait for children that machine.spares left running
+	until    func() bool // the condition that the main coroutine waits for, or nil
 }
 
 // activity says what the branches of an ending run do.
@@ -62,8 +64,9 @@ func (m *machine) stopBranches() {
 	}
 }
 
-// awaitBranches waits until cond holds, and the branches have seen all inputs. An op that ended behind a timer of
-// this call is no longer open, although its branch has not heard of that yet (arrival.go).
+// awaitBranches waits until cond holds and the branches have seen all inputs. The second condition matters if an
+// op ended after a timer in this call. That op is no longer open, but its branch has not been woken yet (see
+// arrival.go).
 func (m *machine) awaitBranches(cond func() bool) {
 	m.whenAllWait(cond)
 	unheard := max(m.arrivals.resolved, m.root.phase) > m.arrivals.reached
@@ -73,7 +76,7 @@ func (m *machine) awaitBranches(cond func() bool) {
 }
 
 func (m *machine) hasBranches() bool {
-	// The first coroutine is the function's.
+	// Skip the first coroutine, which runs the workflow's function.
 	return slices.ContainsFunc(m.co.list[1:], func(co *coroutine) bool { return !co.done })
 }
 
@@ -98,7 +101,8 @@ func (m *machine) activity() activity {
 	return found
 }
 
-// spares reports whether a failure leaves a child to its close policy.
+// spares reports whether o is a child that a failing run does not cancel. The child's close policy then decides
+// what happens to it.
 func (m *machine) spares(o *op) bool {
 	if o.kind == opChild && m.branches.stopping && o.seq <= m.branches.before && o.onClose() != CloseCancel {
 		o.spared = true
@@ -107,7 +111,8 @@ func (m *machine) spares(o *op) bool {
 	return o.spared
 }
 
-// outlastsWait reports whether a canceled wait for the op ends without the op's result.
+// outlastsWait reports whether code whose context is canceled stops waiting for the op, although the op has no
+// result yet.
 func (o *op) outlastsWait() bool {
 	if o.spared && !o.canceled {
 		return o.m.branches.released
@@ -115,13 +120,13 @@ func (o *op) outlastsWait() bool {
 	return o.scope.err == nil
 }
 
-// onClose is empty if the op is no child.
+// onClose returns the close policy of a child, or "" for any other op.
 func (o *op) onClose() ClosePolicy {
 	start, _ := o.opened.do.(StartChild)
 	return start.OnClose
 }
 
-// whenAllWait parks the function's coroutine until no other can go on, and cond holds.
+// whenAllWait suspends the main coroutine until all other coroutines are waiting and cond holds.
 func (m *machine) whenAllWait(cond func() bool) {
 	m.branches.until = cond
 	m.co.current.park(func() bool { return m.branches.until == nil })
@@ -136,7 +141,8 @@ func (m *machine) runCoroutines() {
 	}
 }
 
-// abandonIfLooping counts a call of a canceled branch.
+// abandonIfLooping counts an API call of a canceled branch. It suspends the branch for ever after too many calls
+// without a wait.
 func (co *coroutine) abandonIfLooping() {
 	co.calls++
 	if co.calls > maxCanceledCalls {

@@ -8,33 +8,34 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// call is a call of the code: inputs that it is given together.
+// call is the state of one call of the workflow's code. In a call, the code gets a group of inputs and runs until
+// it waits again.
 type call struct {
-	// at is the cluster's time; zero: the time is that of the last input.
+	// at is the cluster's time of the call. If it is zero, the call uses the time of its last input.
 	at     time.Time
-	live   bool // the code was never called with these inputs, or came to nothing then
-	open   bool // it has inputs
-	given  bool // some of them are not late
-	begins bool // with them the run begins, or a reset of it
-	read   bool // the code asked for the time, and it is later than that of the inputs
-	looked bool // the code asked for the time, or for signals,
-	saw    bool // and for a step then
+	live   bool // the call is new, or an earlier call with these inputs produced nothing
+	open   bool // the call has at least one input
+	given  bool // at least one input was applied, and not put into late
+	begins bool // the inputs include the run's start or a reset
+	read   bool // the code read the time, and got a later time than the inputs have
+	looked bool // the code read the time or checked for signals
+	saw    bool // the code asked for a step after looked was set
 	late   []late
 	// The inputs that are not recorded are machine.out[from:to].
 	from, to int
-	// recorded is how many of the inputs are in the history already, and notes how many events
-	// of this call are.
+	// recorded counts the call's inputs that are in the history already. notes counts the call's KindCalled events.
 	recorded, notes int
-	// replays is the revision of its last input if it repeats a call of the history; else 0.
+	// replays is the revision of the call's last input if the call is replayed from the history. It is 0 for a
+	// new call.
 	replays event.Revision
 	// undecoded counts the values that the code cannot decode, and wasUndecoded is the recorded count.
 	undecoded, wasUndecoded int
 }
 
-// late is an input of which the code hears once it was called with the others.
+// late is an input that the code gets only after it has run with the other inputs of the call.
 type late struct {
 	input
-	record int // its place in machine.out; -1: it is recorded already
+	record int // index of the input's record in machine.out, or -1 if it is in the history
 }
 
 // feed calls the code with one input.
@@ -62,22 +63,23 @@ func (m *machine) give(in input) {
 	}
 	switch in.kind {
 	case KindUpdate:
-		// The code that the other inputs let run may set its handler.
+		// Apply the update last, because the other inputs may make the code register its handler.
 		c.late = append(c.late, late{in, place})
 		return
 	case KindStepResolved:
-		// The code may ask for the step only now: nothing is recorded of a call that asks for steps
-		// alone.
+		// Apply the result last, because the code may first have to ask for the step again. An earlier call that
+		// only asked for steps has left no record.
 		c.late = append(c.late, late{in, place})
 		return
 	case KindPermitGranted:
-		// No worker has used it, so a loss among these inputs costs the step no attempt.
+		// Apply the permit last. No worker has used it yet, so a lost worker among these inputs must not cost the
+		// step an attempt.
 		c.late = append(c.late, late{in, place})
 		return
 	case KindWorkerLost:
 		if c.begins {
-			// The worker may have been lost in steps for which the code asks only now: nothing is
-			// recorded of a call that asks for steps alone.
+			// Apply the loss last, because the code must first ask again for the steps that the lost worker ran.
+			// An earlier call that only asked for steps has left no record.
 			c.late = append(c.late, late{in, place})
 			return
 		}
@@ -104,7 +106,7 @@ func (m *machine) callCode() {
 	}
 	for _, l := range m.call.late {
 		if !m.giveLate(l) && l.record >= 0 {
-			kept = l.record // as if it had not come yet, nor any input behind it
+			kept = l.record // leave this input and all later inputs unconsumed
 			break
 		}
 	}
@@ -134,7 +136,7 @@ func (m *machine) giveLate(l late) bool {
 		m.out[l.record].Reject = &Error{Type: ErrorTimeout, Message: "the permit is too old"}
 		return true
 	case isNew && (m.end != nil || m.drainsUpdates):
-		// By these very words the cluster defers the update: if the run continues as new, the next
+		// The cluster recognizes this exact message, and defers the update. If the run continues as new, the next
 		// run gets it.
 		m.out[l.record].Reject = &Error{Type: ErrorUnhandled, Message: "the run ended before it had an answer"}
 		return true
@@ -156,7 +158,7 @@ func (m *machine) giveLate(l late) bool {
 	return true
 }
 
-// validate returns why an update is refused, nil if it is not.
+// validate returns the reason why an update is refused, or nil if it is accepted.
 func (m *machine) validate(data []byte) *Error {
 	var u UpdateReceived
 	if err := json.Unmarshal(data, &u); err != nil {
@@ -180,8 +182,8 @@ func (m *machine) turn() {
 	}
 }
 
-// noteCall records the facts of a call that do not follow from its inputs, behind these.
-// Where the call is held, the code is called again with these inputs and those that come next.
+// noteCall inserts a KindCalled record after the call's inputs, if a replay needs more than these inputs to
+// repeat the call. held means that the code will be called with these inputs and the next inputs together.
 func (m *machine) noteCall(inputs int, held bool) {
 	c := &m.call
 	if c.live {
@@ -203,8 +205,8 @@ func (m *machine) noteCall(inputs int, held bool) {
 			note.Undecoded = c.undecoded
 			note.Ordered = m.arrivals.last > m.arrivals.first
 		}
-		// Steps begin at once if nothing is recorded. The next worker must come to the same steps, so
-		// the call is recorded first if they may depend on the time or on signals.
+		// If there is nothing to commit, steps start at once. But the next worker must ask for the same steps. So
+		// record the call first if the steps may depend on the time or on signals.
 		if note != (CallRecord{}) || c.saw && len(m.out) == 0 {
 			record := Record{Kind: KindCalled, Time: m.stamp(), Data: mustMarshal(note)}
 			m.out = slices.Insert(m.out, inputs, record)
@@ -227,14 +229,14 @@ func (m *machine) holdCall() {
 	m.call.from, m.call.to = 0, 0 // all these records are in the next advance
 }
 
-// signals returns those that the code has not received, for the code.
+// signals returns the unreceived signals, and notes that the code has checked for them.
 func (m *machine) signals() []SignalReceived {
 	m.call.looked = true
 	return m.unread
 }
 
-// time returns the run's time. Of a call by rules 2 it is the cluster's, which is recorded
-// because the code depends on it.
+// time returns the run's time. Under replayrules.AllInputs this is the cluster's time of the call. It must then
+// be recorded, because the code depends on it.
 func (m *machine) time() time.Time {
 	c := &m.call
 	c.looked = true

@@ -17,15 +17,17 @@ import (
 //  2. Any other call gets ids.Call with the lowest count whose hash no call of the run has.
 //  3. After a reset, all unfinished calls get hashes from the reset's key.
 //
-// A run with counted ids has hashes too, as the causes of the runs that its steps start.
+// Under older replay rules, effect ids are made from counters. Such a run still needs hashes: they are the causes
+// of the runs that its steps start.
 type callIDs struct {
 	key ids.Hash
-	// number is the run's number before its retries, for counted ids; 0: it was not retried.
+	// number is the run's number before its first retry, or 0 if it was never retried. Effect ids that are made
+	// from counters contain it.
 	number uint64
 	bySeq  map[uint64]callID
 	taken  map[ids.Hash]bool
-	counts map[ids.Hash]uint64 // by digest; all lower counts are taken
-	// replaced has the calls from before a retry whose numbers a later event gives to other calls.
+	counts map[ids.Hash]uint64 // for each digest, the count at which the search for a free hash starts
+	// replaced holds calls from before a retry, if a later event has given their sequence numbers to other calls.
 	replaced []callID
 	// unrecorded has the numbers of the calls that the next advance records.
 	unrecorded []uint64
@@ -38,10 +40,10 @@ type callID struct {
 	name  uint32         // ids.NameSum
 	value uint32         // ids.RecordedCall.Value
 	input uint64         // ids.InputSum
-	at    event.Revision // where the replayed history records it; 0: nowhere
+	at    event.Revision // revision of the replayed event that records the call, or 0
 }
 
-// callData tells a call from the run's other calls of the same kind and name.
+// callData distinguishes a call from the run's other calls of the same kind and name.
 type callData struct {
 	name   uint32 // ids.NameSum
 	value  uint32
@@ -52,7 +54,7 @@ func (d *callData) id() callID {
 	return callID{name: d.name, value: d.value, input: ids.InputSum(d.digest)}
 }
 
-// callKinds are parts of hashes, and never change.
+// callKinds names the kinds of calls. The names go into hashes, so they must never change.
 var callKinds = [...]string{opStep: "step", opRequest: "request", opChild: "child", opSend: "send"}
 
 // identify gives a call its hash. chosen has any id, stream or subject that the code chose.
@@ -61,7 +63,7 @@ func (m *machine) identify(o *op, input []byte, chosen ...string) {
 	m.identifyByDigest(o, digest, value)
 }
 
-// identifyByDigest takes the results of ids.CallDigest.
+// identifyByDigest is like identify, for a caller that already has the results of ids.CallDigest.
 func (m *machine) identifyByDigest(o *op, digest ids.Hash, value uint32) {
 	m.unfinished.made = append(m.unfinished.made, o.seq)
 	o.data = &callData{ids.NameSum(o.name), value, digest}
@@ -70,13 +72,13 @@ func (m *machine) identifyByDigest(o *op, digest ids.Hash, value uint32) {
 	m.ids.give(o)
 }
 
-// hashOf returns the hash of an identified call. All its attempts have the same.
+// hashOf returns the hash that identify gave to a call. All attempts of the call have the same hash.
 func (m *machine) hashOf(o *op) ids.Hash { return m.ids.bySeq[o.seq].hash }
 
-// hashed reports whether the run's ids are hashed. Otherwise they are counted.
+// hashed reports whether the run's effect ids are made from hashes. Otherwise they are made from counters.
 func (m *machine) hashed() bool { return m.run.Rules >= replayrules.HashedIDs }
 
-// hasPassed reports whether the history records a call that the code has not come to yet.
+// hasPassed reports whether the history records a call that the code has not reached yet.
 func (m *machine) hasPassed() bool { return m.seq < m.ids.highest }
 
 func (c *callIDs) give(o *op) {
@@ -85,7 +87,8 @@ func (c *callIDs) give(o *op) {
 		if known.name == name {
 			return
 		}
-		// New code has put this call before the recorded ones. They find their hashes again by their inputs.
+		// New code has inserted this call before the recorded calls. Free their hashes, so that they get the same
+		// hashes again from their inputs.
 		for seq, id := range c.bySeq {
 			if seq >= o.seq && id.at <= known.at {
 				c.forget(seq)
@@ -121,7 +124,8 @@ func (c *callIDs) forget(seq uint64) {
 	clear(c.counts)
 }
 
-// release frees the hash of a call whose number new code has given to other work, so that the call finds it again.
+// release frees a hash, unless a call still has it. If new code has given a call's number to other work, the call
+// can then get its hash again under a new number.
 func (c *callIDs) release(hash ids.Hash) {
 	for _, id := range c.bySeq {
 		if id.hash == hash {
@@ -139,17 +143,18 @@ func (c *callIDs) begin(s *Started) {
 	}
 }
 
-// keyOr parses a key. An event from before runs had keys has none, and one of its numbers stands in.
+// keyOr parses a run key. Events from below feature level 5 have no key, so keyOr derives one from number and at.
 func keyOr(key, number string, at int64) ids.Hash {
 	if parsed, ok := ids.Parse(key); ok {
 		return parsed
 	}
-	n, _ := strconv.ParseUint(number, 10, 64) // the cluster wrote it
+	n, _ := strconv.ParseUint(number, 10, 64) // the cluster writes only valid numbers
 	return ids.KeylessRun(n, at)
 }
 
-// readIDs takes an event when a replay reads it, which is before it is played. So a reset's key also
-// reaches the calls that the reset has cut off from their input.
+// readIDs collects the hashes and keys in an event. A replay calls it when it reads the event, before the code
+// gets it. So if a reset lies between an input and the calls that the input causes, these calls already use the
+// reset's key.
 func (m *machine) readIDs(kind string, e *event.Recorded) {
 	c := &m.ids
 	for call := range ids.CallsOf(&e.Event) {
@@ -197,7 +202,7 @@ func (m *machine) readIDs(kind string, e *event.Recorded) {
 	}
 }
 
-// cutIDs is called when a reset is played. It forgets the hashes that belong to no work of the new run.
+// cutIDs is called when the machine applies a reset. It forgets the hashes that the new run does not use.
 func (m *machine) cutIDs(cut event.Revision, reset *ResetRecord) {
 	c := &m.ids
 	firstFailure := slices.Min(append([]event.Revision{cut}, reset.Failures...))
@@ -206,9 +211,11 @@ func (m *machine) cutIDs(cut event.Revision, reset *ResetRecord) {
 	c.highest = 0
 	for seq, id := range c.bySeq {
 		switch {
-		case !reset.Retry && id.at == 0 && m.ops[seq] == nil: // it was finished under the earlier key
+		case !reset.Retry && id.at == 0 && m.ops[seq] == nil:
+			// The call finished under the key from before the reset.
 			c.forget(seq)
-		case seq > m.seq && firstFailure <= id.at && id.at < cut: // it followed a failure that counts no more
+		case seq > m.seq && firstFailure <= id.at && id.at < cut:
+			// The call came after a failure that the retry discards.
 			c.forget(seq)
 		case id.at != 0:
 			c.highest = max(c.highest, seq)

@@ -14,13 +14,14 @@ const recordIDsAfter = time.Second
 
 // idRecording is a live run's state of recording the hashes of calls.
 type idRecording struct {
-	begun uint64      // no step with a higher number has begun on this worker
-	timer *time.Timer // nil: no step has an unrecorded hash
+	begun uint64      // steps up to this number may have started on this worker
+	timer *time.Timer // fires after recordIDsAfter; nil if no step has an unrecorded hash
 	due   bool        // the hashes need an advance of their own
 }
 
-// recordIDs adds the unrecorded hashes to an advance. They go with its last input, which a retry keeps.
-// A forgetful worker records them at once, so that a replay compares the inputs of first steps too.
+// recordIDs adds the unrecorded hashes to an advance. It attaches them to the last input, because a retry keeps
+// that event. A worker that replays before each input records them at once, so that its replays also compare the
+// inputs of the first steps.
 func (r *live) recordIDs(a *Advance) {
 	m := r.m
 	if r.run.Feature < feature.RunKeys {
@@ -48,7 +49,8 @@ func (r *live) recordIDs(a *Advance) {
 	}
 }
 
-// carrierOf returns the index of the last input, or else of the first record that becomes an event; -1: none does.
+// carrierOf returns the index of the record that should carry the hashes. That is the last input, or else the
+// first record that becomes an event. It returns -1 if no record becomes an event.
 func carrierOf(records []Record) int {
 	place := -1
 	for i := range records {
@@ -59,7 +61,8 @@ func carrierOf(records []Record) int {
 	return place
 }
 
-// takeUnrecorded returns the calls to record. Those after begun will never begin if the machine has halted.
+// takeUnrecorded returns the calls to record, and clears the list. If the machine has halted, it leaves out the
+// calls with numbers above begun, because they will never start.
 func (m *machine) takeUnrecorded(begun uint64) (calls []ids.RecordedCall) {
 	c := &m.ids
 	for _, seq := range c.unrecorded {
@@ -67,11 +70,14 @@ func (m *machine) takeUnrecorded(begun uint64) (calls []ids.RecordedCall) {
 		switch {
 		case !ok || id.at != 0:
 		case m.halted() && seq > begun:
-		case !m.hashed() && m.ops[seq] == nil: // an older worker may have finished thousands
+		case !m.hashed() && m.ops[seq] == nil:
+			// Skip finished calls: an older worker may have finished thousands without recording their hashes.
 		default:
 			call := ids.RecordedCall{Seq: seq, Hash: id.hash, Name: id.name, Input: id.input}
 			if o := m.ops[seq]; o != nil && o.kind == opStep && o.data != nil && m.run.Feature >= feature.ProtectedCalls {
-				call.Value = o.data.value // the history has the names of all other calls
+				// Value lets a replay detect a renamed step. Other calls do not need it, because the history has
+				// their names.
+				call.Value = o.data.value
 			}
 			calls = append(calls, call)
 		}
@@ -80,7 +86,8 @@ func (m *machine) takeUnrecorded(begun uint64) (calls []ids.RecordedCall) {
 	return calls
 }
 
-// recordIDsSoon is called when steps have begun.
+// recordIDsSoon is called after steps have started. It sets a timer to record their hashes, in case no advance
+// does so earlier.
 func (r *live) recordIDsSoon() {
 	r.recording.begun = r.m.seq
 	if len(r.m.ids.unrecorded) > 0 && len(r.tasks) > 0 && r.recording.timer == nil {
@@ -88,7 +95,8 @@ func (r *live) recordIDsSoon() {
 	}
 }
 
-// recordIDsIfBegun spares a run the commit while its steps only wait for slots.
+// recordIDsIfBegun requests an advance for the hashes only if a step is running. Steps that still wait for slots
+// do not need that commit.
 func (r *live) recordIDsIfBegun() {
 	r.recording.stop()
 	for _, t := range r.tasks {

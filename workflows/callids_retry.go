@@ -7,8 +7,9 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 )
 
-// findShifted gives a call the hash that the history records for it under a higher number. The code's reaction to a
-// failure took numbers. A retry leaves that reaction out, so the later calls of other branches have lower ones.
+// findShifted gives a call its recorded hash, even if the history has the call under a higher number. This
+// happens after a retry. The code's reaction to the failure used up some numbers, and the retry leaves that
+// reaction out. So later calls of other branches get lower numbers.
 func (m *machine) findShifted(o *op) {
 	if len(m.replay.undone) == 0 {
 		return
@@ -21,7 +22,7 @@ func (m *machine) findShifted(o *op) {
 	for count := uint64(0); ; count++ {
 		hash := ids.Call(c.key, o.data.digest, count)
 		if !c.taken[hash] {
-			return // new code has changed its input
+			return // no hash matches, so new code has changed the call's input
 		}
 		for seq := o.seq; seq <= c.highest; seq++ {
 			if id := c.bySeq[seq]; id.hash == hash {
@@ -43,7 +44,7 @@ func (m *machine) findShifted(o *op) {
 	}
 }
 
-// forgetReplaced frees the hashes that no call has found before a retry's cut.
+// forgetReplaced frees the hashes in replaced that were recorded before the revision cut. No call has claimed them.
 func (c *callIDs) forgetReplaced(cut event.Revision) {
 	isCut := func(id callID) bool { return id.at < cut }
 	for _, id := range c.replaced {
@@ -53,12 +54,12 @@ func (c *callIDs) forgetReplaced(cut event.Revision) {
 		}
 	}
 	c.replaced = slices.DeleteFunc(c.replaced, isCut)
-	for _, id := range c.bySeq { // a later call may have got one of them
+	for _, id := range c.bySeq { // a later call may be using a hash that was just freed
 		c.taken[id.hash] = true
 	}
 }
 
-// followsRetriedFailure reports whether an event lies between a failure and the retry that forgets it.
+// followsRetriedFailure reports whether an event lies between a failure and the retry that discards that failure.
 func (m *machine) followsRetriedFailure(at event.Revision) bool {
 	for failure, retry := range m.replay.undone {
 		if failure <= at && at < retry {

@@ -17,8 +17,8 @@ const (
 	InputChanged = "changed"
 	// InputMoved says that the code passes the recorded input of such a call to another call. The run is paused.
 	InputMoved = "moved"
-	// InputAstray says that a call without a result may lose its effect id, or leave it to other work. The run
-	// is paused until the code fits again, or a retry accepts RiskRepeat.
+	// InputAstray says that an unfinished call may get a new effect id, or that other work may get the call's id.
+	// The run is paused until the code matches the history again, or a retry accepts RiskRepeat.
 	InputAstray = "astray"
 )
 
@@ -28,12 +28,12 @@ const maxInputNotes = 20
 // callInputs compares the inputs of a run's calls with the digests in its history. It stays empty
 // unless the run was replayed.
 //
-// A digest may be recorded after its call, and a later reset may void it. So the comparison
-// waits for the end of the replay.
+// A digest may be recorded after its call, and a later reset may invalidate it. So the comparison waits for the
+// end of the replay.
 type callInputs struct {
 	strict   bool              // a changed input halts the machine too
-	recorded map[uint64]callID // by seq; not compared yet
-	asked    []askedCall       // not compared yet
+	recorded map[uint64]callID // calls in the history that are not compared yet, by number
+	asked    []askedCall       // calls of the code that are not compared yet
 	changed  []askedCall
 	// displaced has the changed calls by their recorded digests.
 	displaced map[uint64]askedCall
@@ -45,7 +45,7 @@ type callInputs struct {
 type askedCall struct {
 	seq        uint64
 	kind, name string
-	id         callID // at is set once it is known to have changed
+	id         callID // id.at is set only if the call's input has changed
 }
 
 func (c askedCall) String() string {
@@ -62,7 +62,7 @@ func (c *callInputs) read(seq uint64, id callID) {
 	}
 }
 
-// askInput takes a call that the code makes.
+// askInput remembers a call that the code makes, so that compareInputs can check it.
 func (m *machine) askInput(o *op) {
 	c := &m.inputs
 	if len(c.recorded)+len(c.changed) > 0 || !m.replay.live.Load() {
@@ -70,17 +70,20 @@ func (m *machine) askInput(o *op) {
 	}
 }
 
-// cutInputs forgets the digests of the calls that are other work after a reset, as cutIDs does.
+// cutInputs forgets the recorded digests of calls that count as new work after a reset. cutIDs does the same for
+// hashes.
 func (m *machine) cutInputs(cut, firstFailure event.Revision, isRetry bool) {
 	maps.DeleteFunc(m.inputs.recorded, func(seq uint64, id callID) bool {
 		if isRetry {
 			return seq > m.seq && firstFailure <= id.at && id.at < cut
 		}
-		return id.at < cut && (seq > m.seq || m.ops[seq] != nil || m.followsRetriedFailure(id.at)) // findShifted needs the old key
+		// Also forget calls that followed a retried failure, because findShifted cannot match them without the old key.
+		return id.at < cut && (seq > m.seq || m.ops[seq] != nil || m.followsRetriedFailure(id.at))
 	})
 }
 
-// compareInputs judges the calls that the code has made since the last comparison. None of them has begun.
+// compareInputs compares the code's new calls with the history, and halts the machine at a divergence. None of
+// these calls has started yet.
 func (m *machine) compareInputs() {
 	c := &m.inputs
 	if len(c.asked)+len(c.recorded) == 0 || m.halt != nil {
@@ -97,8 +100,8 @@ func (m *machine) compareInputs() {
 	}
 }
 
-// findMissing returns the first recorded call that the code has not made. Only a strict replay minds that:
-// new code may put other work before a step that is under way.
+// findMissing returns the first recorded call that the code has not made. Only a strict replay reports this,
+// because new code may put other work before a step that is under way.
 func (m *machine) findMissing() *Divergence {
 	c := &m.inputs
 	if !c.strict {
@@ -122,7 +125,8 @@ func (m *machine) findMissing() *Divergence {
 	return nil
 }
 
-// takeAsked finds the changed calls. It returns the calls that may have another call's input.
+// takeAsked empties c.asked, and adds the calls whose inputs differ from the history to c.changed. It returns the
+// calls that may have received another call's input.
 func (c *callInputs) takeAsked() (suspects []askedCall) {
 	known := len(c.changed)
 	for _, call := range c.asked {
@@ -131,7 +135,8 @@ func (c *callInputs) takeAsked() (suspects []askedCall) {
 		switch {
 		case !ok:
 			suspects = append(suspects, call)
-		case was.name != call.id.name: // new code has put this call before the recorded ones, which get other numbers
+		case was.name != call.id.name:
+			// New code has inserted this call before the recorded calls, so their numbers have changed.
 			maps.DeleteFunc(c.recorded, func(seq uint64, id callID) bool { return seq > call.seq && id.at <= was.at })
 			suspects = append(suspects, call)
 		case was.input != call.id.input:
@@ -159,7 +164,7 @@ func (c *callInputs) findMoved(suspects []askedCall) *Divergence {
 	return nil
 }
 
-// firstChange returns nil if all inputs are as recorded.
+// firstChange describes the first call whose input differs from the history. It returns nil if there is none.
 func (c *callInputs) firstChange() *Divergence {
 	if len(c.changed) == 0 {
 		return nil
@@ -168,7 +173,8 @@ func (c *callInputs) firstChange() *Divergence {
 	return &Divergence{Seq: call.seq, Revision: call.id.at, Input: InputChanged, Recorded: call.String(), Asked: call.String() + " with another input"}
 }
 
-// noteChangedInputs adds an event to an advance for each name whose calls have changed, unless the history has one.
+// noteChangedInputs adds KindInputChanged records to an advance. A history gets at most one such event for each
+// name of a call.
 func (r *live) noteChangedInputs(a *Advance) {
 	c := &r.m.inputs
 	if r.m.halt != nil || r.run.Feature < feature.RunKeys || len(a.Records) == 0 && r.m.underway == 0 {

@@ -8,30 +8,33 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// A recorded call without a result may have taken effect under its id. New code may change its input, or put
-// other work before it. The run is paused only on one of two signs that the id goes astray:
+// A recorded call without a result may already have taken effect under its effect id. New code may change the
+// call's input, or insert other work before it. The id may then "go astray": it no longer belongs to the same
+// work. The run is paused only in these two cases:
 //
 //  1. A call with another name and the same input is in a step's place. If the step was only renamed, the
 //     same work gets a second id.
 //  2. The call has another input, although finished calls of its name exist and are all unchanged. If the
 //     code skips an item of a list, the next item gets its id.
 
-// protection is the state with which a replay notices that an effect id goes astray.
+// protection is the state that a replay needs to detect that an effect id no longer belongs to the same work.
 type protection struct {
-	// on is false for queries and trials, which begin no work.
+	// on enables the check. It is false in replays for queries and trial retries, which start no work.
 	on bool
 	// failed has the calls that have ended with an error, which a retry may open again. It is nil unless
 	// the history of a failed run is checked.
 	failed map[uint64]bool
-	// paused says that the last pause was for such a sign.
+	// paused is true if the run's last pause was caused by InputAstray.
 	paused bool
-	// accepted is where a person has last accepted such a pause. That covers the calls recorded before it.
+	// accepted is the revision at which an operator last accepted the risk of such a pause. The acceptance covers
+	// all calls that were recorded earlier.
 	accepted event.Revision
-	// renewed says where a call has got another id, by its number.
+	// renewed maps a call's number to the revision at which the call got a new effect id.
 	renewed map[uint64]event.Revision
 }
 
-// read takes an event of the history. A pause halts the replay before any new input, so the acceptance is no input.
+// read tracks the pauses and resumes in the history. The operator's acceptance cannot be an ordinary input,
+// because the replay would halt before it got to that input.
 func (p *protection) read(kind string, e *event.Recorded) {
 	if kind != KindPaused && kind != KindResumed {
 		return
@@ -49,7 +52,8 @@ func (p *protection) read(kind string, e *event.Recorded) {
 	p.paused = note.Details.Input == InputAstray
 }
 
-// findAstray returns the first sign that nobody has accepted. It gives the accepted steps their new ids.
+// findAstray returns a divergence for the first call whose effect id may no longer belong to the same work. If an
+// operator has accepted that risk for a step, the step gets a new id instead.
 func (m *machine) findAstray() *Divergence {
 	c := &m.inputs
 	if !c.protection.on || m.end != nil && c.protection.failed == nil {
@@ -71,7 +75,8 @@ func (m *machine) findAstray() *Divergence {
 		if unchanged == nil {
 			unchanged = m.unchangedNames()
 		}
-		getsID := call.kind == callKinds[opStep] && m.showsHashes() // the cluster has a request or a child already
+		// Only a step can get a new id. The cluster has already sent a request, or started a child.
+		getsID := call.kind == callKinds[opStep] && m.showsHashes()
 		switch o := m.ops[call.seq]; {
 		case !unchanged[[2]string{call.kind, call.name}]:
 		case !accepted:
@@ -86,7 +91,8 @@ func (m *machine) findAstray() *Divergence {
 	return nil
 }
 
-// forgetHeartbeats is called when a replay reads a call's new id. Earlier heartbeats tell of other work.
+// forgetHeartbeats is called when a replay reads a new id for a call. It discards the earlier heartbeats, because
+// they describe other work.
 func (m *machine) forgetHeartbeats(seq uint64, before event.Revision) {
 	p := &m.inputs.protection
 	if p.renewed == nil {
@@ -98,15 +104,17 @@ func (m *machine) forgetHeartbeats(seq uint64, before event.Revision) {
 	}
 }
 
-// showsHashes is hashed, also for a check, which knows the run's rules only from its history.
+// showsHashes reports whether the run's effect ids are made from hashes. Unlike hashed, it also works in Check,
+// which knows the run's rules only from the history.
 func (m *machine) showsHashes() bool { return m.hashed() || m.replay.rules >= replayrules.HashedIDs }
 
 func (m *machine) hasResult(call askedCall) bool {
 	return m.ops[call.seq] == nil && !m.inputs.protection.failed[call.seq]
 }
 
-// unchangedNames says for each kind and name of finished calls whether all have their recorded inputs. A name
-// does not count if the run has gone on with a changed input before. Sends have no names.
+// unchangedNames groups the finished calls by kind and name. For each group, it reports whether all inputs match
+// the history. It skips sends, which have no names, and names for which the run has already continued with a
+// changed input.
 func (m *machine) unchangedNames() map[[2]string]bool {
 	c := &m.inputs
 	unchanged := map[[2]string]bool{}
@@ -123,19 +131,19 @@ func (m *machine) unchangedNames() map[[2]string]bool {
 	return unchanged
 }
 
-// looksRenamed reports whether a call may be the recorded step of its number, under another name.
+// looksRenamed reports whether a call may be the step that the history records under its number, only renamed.
 func (m *machine) looksRenamed(call askedCall, was callID) bool {
 	if was.value != call.id.value || !m.showsHashes() || m.followsRetriedFailure(was.at) {
 		return false
 	}
 	for _, o := range m.ops {
 		if m.hashOf(o) == was.hash {
-			return false // the recorded step has only got another number
+			return false // the recorded step still exists under another number
 		}
 	}
 	for _, other := range m.inputs.recorded {
 		if other.hash == m.ids.bySeq[call.seq].hash {
-			return false // so has this call
+			return false // this call is recorded under another number
 		}
 	}
 	return true

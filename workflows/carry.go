@@ -1,9 +1,9 @@
 package workflows
 
-// The signals that a run has not received go on to the run that continues it: a few with
-// its end, into the first event of that run, whose code so has some from the begin. The
-// others go ahead of the end, as many in an advance as a commit takes well. They stand in
-// the history, so that whoever has the run next can begin anew.
+// When a run continues as new, its unreceived signals go to the next run. A few are sent with the End command.
+// They become part of the next run's first event, so its code has them from the start. The rest are sent in
+// advances before the end, in batches that fit a commit. All these signals are in the history, so another worker
+// can restart the transfer.
 const (
 	maxEndSignals     = 400
 	maxEndSignalBytes = 256 << 10
@@ -11,10 +11,10 @@ const (
 	maxCarryBytes     = 512 << 10
 )
 
-// size is about the length of a signal in JSON.
+// size estimates the length of a signal in JSON.
 func (s *Signal) size() int { return 2*len(s.Name) + len(s.Input) + 24 }
 
-// within returns how many of the first signals are within limits.
+// within returns the length of the longest prefix of signals that fits both limits.
 func within(signals []Signal, most, mostBytes int) int {
 	n := 0
 	for bytes := 0; n < len(signals) && n < most; n++ {
@@ -26,18 +26,18 @@ func within(signals []Signal, most, mostBytes int) int {
 	return n
 }
 
-// withEnd returns how many of its signals go with an end, after which the others went
-// ahead: so many as the next run's first event has room for beside its memo.
+// withEnd returns how many signals are sent with the End command. If other signals must be sent ahead, the number
+// is also limited by the space in the next run's first event. memo is the size of the memo in that event.
 func (e *End) withEnd(memo int) int {
 	n := within(e.Signals, maxEndSignals, maxEndSignalBytes)
 	if n == len(e.Signals) {
-		return n // the signals that the event has no room for follow it
+		return n // signals that do not fit into the first event are added after it
 	}
 	return within(e.Signals[:n], n, min(maxEndSignalBytes, maxPayload-len(e.Next.Input)-memo-maxAttributes))
 }
 
-// sendAhead takes the end out of an advance for as long as signals are to go ahead of it,
-// with the next of them where nothing else is in the advance. It reports whether it has.
+// sendAhead removes the End command from an advance if signals must still be sent before it, and reports whether
+// it did. If the advance is then empty, it gets the next batch of signals.
 func (r *live) sendAhead(a *Advance) bool {
 	last := len(a.Records) - 1
 	if last < 0 {
@@ -53,7 +53,7 @@ func (r *live) sendAhead(a *Advance) bool {
 	case len(ahead) == 0:
 		return false
 	case len(ahead) == r.ahead:
-		// Later signals go on too: the code could not look at them, after the recorded ones.
+		// Insist, so that newer signals go to the next run too. The code cannot see them any more.
 		end.Carried, end.Signals, end.Insist = r.ahead, end.Signals[:n], true
 		a.Records[last].Do = end
 		return false
@@ -67,7 +67,7 @@ func (r *live) sendAhead(a *Advance) bool {
 	return true
 }
 
-// unreceived returns how many signals the code has not received, and about their bytes.
+// unreceived returns the number and the approximate size of the signals that the code has not received.
 func (m *machine) unreceived() (signals, bytes int) {
 	for i := range m.unread {
 		s := Signal{Name: m.unread[i].Name, Input: m.unread[i].Input}

@@ -38,7 +38,8 @@ func (m *machine) checkVersion(change string, version, lowest, highest int) {
 	}
 }
 
-// version is Version for changes of this package too, whose names begin with "edri.".
+// version implements Version. This package also uses it for changes of its own behaviour, whose names begin with
+// "edri.".
 func (m *machine) version(change string, lowest, highest int) int {
 	version, known := m.versions[change]
 	if !known {
@@ -51,9 +52,11 @@ func (m *machine) version(change string, lowest, highest int) int {
 	return version
 }
 
-// adopts reports whether the run follows a change of this package. Call it only if the behaviour differs here.
+// adopts reports whether the run uses the new behaviour for a change in this package. It may record a version, so
+// call it only at a point where the old and the new behaviour differ.
 func (m *machine) adopts(change string) bool {
-	if m.run.Rules < replayrules.Adopts && !m.replay.expects() { // an older worker may replay the run
+	// Record no version, because an older worker may have to replay the run.
+	if m.run.Rules < replayrules.Adopts && !m.replay.expects() {
 		return m.versions[change] == 1
 	}
 	return m.version(change, 0, 1) == 1
@@ -84,11 +87,11 @@ func Upsert(ctx Context, attributes map[string]any) {
 	m.enterChanging()
 	data, err := encode("attributes", attributes)
 	m.co.leaveIfAbandoned()
-	if err == nil && !m.replay.expects() { // runs of before went on with other texts
+	if err == nil && !m.replay.expects() { // skip the check in a replay: older runs may have invalid strings
 		err = CheckAttributes(attributes)
 	}
 	if err != nil {
-		panic(err) // neither can the run be found by it, nor does anybody look at an error
+		panic(err) // searches would miss the run, and callers would ignore a returned error
 	}
 	m.emit(KindAttributesSet, data, SetAttributes{attributes})
 }

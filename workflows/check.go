@@ -27,21 +27,21 @@ const CheckResults = "results"
 
 // CheckResult is the result of replaying a history.
 type CheckResult struct {
-	File  string `json:"file"`            // within the folder
+	File  string `json:"file"`            // the history's path, relative to the folder
 	Error string `json:"error,omitempty"` // why the replay failed
 	// GoesOn says that Error is only about a changed input, which does not pause the run.
 	GoesOn bool `json:"goes_on,omitempty"`
-	// Astray says that Error is about an effect id that may go astray: InputAstray or InputMoved.
+	// Astray says that Error is about an effect id that may no longer belong to the same work: InputAstray or
+	// InputMoved.
 	Astray bool `json:"astray,omitempty"`
 }
 
 const (
-	// A program that is to replay histories is ended if no Runner runs within startWithin,
+	// startWithin is how long a checked program has to start its first Runner. Then the process exits.
 	startWithin = time.Minute
-	// if no other Runner runs within nextWithin, which may have code for histories that are
-	// left,
+	// nextWithin is how long the program has to start another Runner, if some histories have no result yet.
 	nextWithin = 5 * time.Second
-	// and otherwise after returnWithin, in which most programs end by themselves.
+	// returnWithin is how long the program has to exit by itself, once all histories have a result.
 	returnWithin = 300 * time.Millisecond
 )
 
@@ -51,14 +51,14 @@ func init() {
 	}
 }
 
-// checkInstead replays the histories in a folder, and has the program end. CheckResults have the
-// result of each. The error says only how many cannot go on: the checking program tells the
-// rest.
+// checkInstead replays the histories in a folder, and schedules the exit of the process. It writes each result to
+// the file CheckResults. Its error only counts the failures, because `edri workflow check` prints the details.
 func (r *Runner) checkInstead(check *checking.Check) error {
 	check.Begin()
 	dir, next := check.Folder, nextWithin
 	defer func() { check.Done(next) }()
-	if _, err := addResults(filepath.Join(dir, CheckResults), nil); err != nil { // the file shows that the replay has begun
+	// Create the file now, to show that the replay has begun.
+	if _, err := addResults(filepath.Join(dir, CheckResults), nil); err != nil {
 		return fmt.Errorf("write results of a check: %w", err)
 	}
 	files, results, err := r.replayFolder(dir)
@@ -118,7 +118,7 @@ func (r *Runner) replayFolder(dir string) (files int, results []CheckResult, err
 	return files, results, err
 }
 
-// addResults adds results to a file, and returns of how many histories it has some.
+// addResults appends results to a file, and returns the number of histories that now have a result there.
 func addResults(path string, results []CheckResult) (known int, err error) {
 	var lines []byte
 	for _, result := range results {

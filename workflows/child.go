@@ -30,7 +30,7 @@ type ChildOptions struct {
 	Delay, Timeout time.Duration
 	Attributes     map[string]any // searchable values, which the workflow must declare
 	Memo           any            // encoded as JSON; at most 32 KiB
-	Priority       int            // in queues; 0: this run's
+	Priority       int            // priority in queues; 0 means this run's priority
 }
 
 // RunChild starts a run and waits for its result. An error is an *Error.
@@ -101,19 +101,21 @@ func (m *machine) idOf(seq uint64) string {
 	return cut(m.run.ID, maxRunID-len(own)) + own
 }
 
-// lastingIDOf is idOf for a run that a reset leaves alone, so that the new run needs another ID.
+// lastingIDOf is like idOf, for a spawned run or a child that survives a reset of this run. After a reset it
+// returns a different ID, because the first ID is still in use.
 func (m *machine) lastingIDOf(kind string, seq uint64) string {
 	switch key := m.ids.key; {
 	case key == keyOr(m.begun.Key, m.begun.Seed, 0): // there was no reset
 	case m.replay.recorded(kind, seq):
 		return identityOf(m.replay.expected[0].data).ID
-	case m.hashed(): // else an older worker may replay the run
+	case m.hashed():
+		// Under earlier rules the ID must not change, because an older worker may replay the run.
 		return m.idOf(seq ^ binary.BigEndian.Uint64(key[:]))
 	}
 	return m.idOf(seq)
 }
 
-// seedOf is a number that belongs to one thing that one run asked for.
+// seedOf derives a pseudo-random number from the run's seed and an operation's sequence number.
 func (m *machine) seedOf(seq uint64) uint64 {
 	x := mix(uint64(len(m.begun.Seed)))
 	for _, c := range []byte(m.begun.Seed) {
@@ -155,7 +157,7 @@ func (m *machine) applyChild(in input, c ChildEnded) {
 // childError says how a child failed.
 func childError(c ChildEnded) *Error { return endError("child run", c.Status, c.Error) }
 
-// endError says why a run did not complete: err, if there is one.
+// endError returns the reason why a run did not complete. That is err, or an error made from the status if err is nil.
 func endError(what string, status Status, err *Error) *Error {
 	if err != nil {
 		return err

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// clock tells the cluster's time: the leader's, as it came with a message, and the time that has
-// passed since. The wall clock of the worker's machine does not count.
+// clock estimates the cluster's time. It takes the time in a message from the leader, and adds the time that has
+// passed since. It does not depend on the worker's wall clock.
 type clock struct {
 	mu   sync.Mutex
-	told time.Time // by the leader; zero: by none yet
-	at   time.Time // when, by the clock that never goes back
-	next bool      // the next time that is told holds, even if it is earlier
+	told time.Time // the time that the leader sent; zero until the first message
+	at   time.Time // when told was received, on the monotonic clock
+	next bool      // accept the next time from the leader, even if it is earlier
 }
 
-// now is the worker's time as long as the leader has told none.
+// now returns the cluster's time, or the local time if no leader has sent a time yet.
 func (c *clock) now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -28,8 +28,8 @@ func (c *clock) read() time.Time {
 	return c.told.Add(time.Since(c.at))
 }
 
-// set takes a time that the leader has told. Messages take some time: those that were the
-// fastest are the most exact.
+// set updates the clock with a time from the leader. A time that is behind the estimate is ignored, because the
+// message with the shortest delay is the most accurate.
 func (c *clock) set(told time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -38,7 +38,7 @@ func (c *clock) set(told time.Time) {
 	}
 }
 
-// change says that another leader tells the time from now on.
+// change prepares the clock for a new leader, whose time may be earlier.
 func (c *clock) change() {
 	c.mu.Lock()
 	c.next = true

@@ -65,7 +65,8 @@ type Worker struct {
 	Rules uint32
 	// Epoch is the cluster epoch to which the definitions and the held runs belong; zero: any.
 	Epoch event.Epoch
-	// Instance is a secret that names a worker in another language, over all its hosts; empty: none.
+	// Instance is a secret that identifies a worker in another language, even if it moves to another host. It may
+	// be empty.
 	Instance string
 	// Resumes says that the instance has come from another host. The leader ends its earlier session,
 	// and assigns it the runs of that session again.
@@ -76,7 +77,7 @@ type Worker struct {
 
 // Load is how busy a worker is. The leader gives runs to workers with free slots first.
 type Load struct {
-	// Slots are how many steps it runs at a time.
+	// Slots is the number of steps that the worker can run at a time.
 	Slots int
 	// Steps counts the steps that are running or waiting for a slot. A run whose code has not been
 	// called yet counts as one step.
@@ -94,7 +95,7 @@ type Workflow struct {
 // Held is a run that a worker has in its memory.
 type Held struct {
 	Number  uint64
-	Advance uint64 // the last one that it knows to be committed
+	Advance uint64 // number of the last advance that the worker knows to be committed
 }
 
 // Session is a worker's conversation with the leader.
@@ -117,7 +118,7 @@ type Run struct {
 	Version uint32
 	Advance uint64 // number of the last committed advance; 0: none
 	Entry   uint64 // number of the last entry of the inbox that was consumed
-	// Correlation is in each event of the run, and in those of its effects.
+	// Correlation is the correlation id in all events of the run and of its effects.
 	Correlation string
 	History     []Range
 	Ended       bool
@@ -128,7 +129,8 @@ type Run struct {
 	Rules uint32
 }
 
-// rules returns the rules of a run for a worker. The one that begins a run chooses them.
+// rules returns the version of the replay rules for the run. For a new run without rules, the worker chooses the
+// version.
 func (r *Run) rules() uint32 {
 	if r.Rules == 0 && r.Advance == 0 && r.Feature >= feature.ReplayRules {
 		return replayrules.Current
@@ -139,7 +141,7 @@ func (r *Run) rules() uint32 {
 // Range is a part of the stream run/ID, both ends included.
 type Range struct {
 	From, To event.Revision
-	// Since is a position at or before its first event; 0: not known.
+	// Since is a position at or before the range's first event, or 0 if none is known.
 	Since event.Position
 }
 

@@ -11,8 +11,8 @@ import (
 // that has the same number.
 type Advance struct {
 	Run    string
-	Number uint64 // of the run
-	// Advance is one more than that of the last advance.
+	Number uint64 // the run's number
+	// Advance is the number of this advance: the number of the previous advance plus one.
 	Advance uint64
 	// Nonce distinguishes a resent advance from another worker's advance.
 	Nonce uint64
@@ -55,7 +55,7 @@ type Advance struct {
 	// source and the run's correlation.
 	Effects managers.Effects
 
-	sure bool // the leader was asked before the code had the results
+	sure bool // the worker asked the leader for new entries before the code got the step results
 }
 
 // Block says why a run cannot go on.
@@ -64,8 +64,7 @@ type Block struct {
 	Details []byte // JSON
 }
 
-// Record is one event of the history, either an entry that is consumed or one of the
-// worker's own.
+// Record is one event of the history. It is either a consumed entry or an event that the worker has made.
 type Record struct {
 	// Entry is the number of the consumed entry; 0: none. Entries are consumed in order, without
 	// gaps.
@@ -76,7 +75,7 @@ type Record struct {
 	Kind string
 	Time time.Time
 	Data []byte // JSON
-	// Do is the command to the cluster that comes with it; nil: none.
+	// Do is the command that the cluster executes with the record, or nil.
 	Do Command
 	// CallIDs has the hashes of the code's new calls, for the event's attribute callids. It needs feature level 5.
 	CallIDs string
@@ -101,9 +100,9 @@ type CancelTimer struct{ Seq uint64 }
 type SendRequest struct {
 	Seq     uint64
 	Stream  string
-	Event   event.Event // of kind request
+	Event   event.Event // the request event
 	Timeout time.Duration
-	// Call is the hash that all attempts of the call have; nil: the run has counted ids.
+	// Call is the hash that all attempts of the request share. It is nil if the run's ids are made from counters.
 	Call []byte
 }
 
@@ -116,10 +115,10 @@ type DropRequest struct{ Seq uint64 }
 type AwaitEvent struct {
 	Seq          uint64
 	Type         string
-	StreamPrefix string        // of the event's stream
-	Filter       *event.Filter // nil: all
-	// Match are values by name: "subject", "source", "stream", an extension's name or a
-	// JSON pointer into the data, such as "/order/id".
+	StreamPrefix string        // the event's stream must have this prefix
+	Filter       *event.Filter // nil matches all events
+	// Match has the values that the event must have. A key is "subject", "source", "stream", an extension's name
+	// or a JSON pointer into the data, such as "/order/id".
 	Match map[string]string
 	After event.Position
 }
@@ -162,8 +161,8 @@ type FinishUpdate struct {
 // SetAttributes sets search attributes of the run; a nil value removes one.
 type SetAttributes struct{ Attributes map[string]any }
 
-// AskPermit has an attempt of a step wait in a queue. The run gets a KindPermitGranted or KindPermitRefused entry.
-// It needs feature level 4, as DropPermit and Send do.
+// AskPermit makes an attempt of a step wait in a queue. The run gets a KindPermitGranted or KindPermitRefused
+// entry. It needs feature level 4, as DropPermit and Send do.
 type AskPermit struct {
 	Seq      uint64
 	Queue    *Queue
@@ -179,7 +178,7 @@ type DropPermit struct{ Seq uint64 }
 type Send struct {
 	Seq    uint64
 	Start  *Start
-	Run    string // that gets Signal
+	Run    string // ID of the run that gets Signal
 	Signal *Signal
 	Later  *managers.Append
 }
@@ -187,8 +186,8 @@ type Send struct {
 // End ends the run.
 type End struct {
 	Status Status
-	Result []byte // JSON, of Completed
-	Err    *Error // of Failed and Canceled
+	Result []byte // JSON; set if Status is Completed
+	Err    *Error // set if Status is Failed or Canceled
 	// Next describes the new run if Status is Continued: its Input and Version (0: the same). The
 	// new run gets the unread signals. Either they are in Signals, or they were sent in
 	// Advance.Carry and Carried counts them.

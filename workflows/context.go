@@ -9,13 +9,13 @@ import (
 // operations that use it. Use it only in the run's code, never in a goroutine or a step.
 type Context struct{ s *scope }
 
-// scope is a part of a run that is canceled together.
+// scope is the state behind a Context. All operations in a scope are canceled together.
 type scope struct {
 	m        *machine
 	parent   *scope
 	children []*scope
-	err      *Error // why it was canceled; nil: it was not
-	phase    int    // of the cancel, see arrivals
+	err      *Error // why the scope was canceled, or nil
+	phase    int    // the phase in which the scope was canceled; see arrivals
 	deadline *op    // the timer that will cancel it
 }
 
@@ -25,7 +25,7 @@ func (s *scope) child() *scope {
 	return c
 }
 
-// each calls f for the scope and those below it.
+// each calls f for the scope and all its descendants.
 func (s *scope) each(f func(*scope)) {
 	f(s)
 	for _, c := range s.children {
@@ -53,7 +53,7 @@ func (ctx Context) Err() error {
 
 func (s *scope) failure() error {
 	if s.err == nil {
-		return nil // and not an error that holds a nil
+		return nil // a nil *Error would be a non-nil error
 	}
 	return s.err
 }
@@ -81,7 +81,7 @@ func WithTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 	if s.err == nil {
 		s.deadline = m.setTimer(ctx.s, d)
 		if s.deadline.done {
-			s.err = toError(s.deadline.err) // without its deadline it would not end
+			s.err = toError(s.deadline.err) // the timer failed, so cancel now rather than never
 		}
 		s.deadline.then = func() {
 			if s.deadline.err == nil {
@@ -110,7 +110,7 @@ func WithoutCancel(ctx Context) Context {
 	return Context{&scope{m: ctx.s.m}}
 }
 
-// finishScope cancels a scope and forgets it.
+// finishScope cancels a scope and removes it from its parent.
 func (m *machine) finishScope(parent, s *scope, why *Error) {
 	s.cancel(why)
 	if i := slices.Index(parent.children, s); i >= 0 {

@@ -12,61 +12,62 @@ import (
 	"time"
 )
 
-// coroutines runs functions one at a time: each on a goroutine of its own, which runs
-// only while the owner, who calls run, waits for it. So the code of a run may share
-// variables without locks, and asks for things in the same order on each replay.
+// coroutines runs functions one at a time. Each function has its own goroutine, which runs only while the owner
+// waits for it. The owner is the goroutine that calls run. So the code of a run may share variables without
+// locks, and asks for operations in the same order on each replay.
 //
 //	owner      run ──▶ resume ─ … waits for back … ◀── run ──▶ resume ─ …
 //	coroutine  parked          runs ─▶ back ─▶ parked          runs
 //
-// All of it belongs to the owner, or to the coroutine that runs.
+// Only the goroutine that has control may use the fields: either the owner or the running coroutine.
 type coroutines struct {
 	list []*coroutine
-	// current is the one that runs, nil while the owner does.
+	// current is the running coroutine. It is nil while the owner has control.
 	current *coroutine
-	// back is how the one that runs gives control back.
+	// back is the channel on which the running coroutine returns control to the owner.
 	back  chan struct{}
-	timer *time.Timer   // of the one that runs
-	limit time.Duration // of a turn
+	timer *time.Timer   // fires when the running coroutine exceeds limit
+	limit time.Duration // how long a coroutine may run without waiting
 
-	// running is the coroutine that may call the API, nil: none. Others look.
+	// running is the coroutine that may call the API, or nil. It is atomic because other goroutines read it.
 	running atomic.Pointer[coroutine]
-	// closing: whoever calls the API ends.
+	// closing makes every goroutine exit that calls the API.
 	closing atomic.Bool
-	// abandoned is closed when the one that runs did not come back in time. From then on
-	// all of it belongs to that one, and the owner keeps away.
+	// abandoned is closed if the running coroutine does not return control in time. From then on that coroutine
+	// owns the fields, and the owner must not use them.
 	abandoned chan struct{}
 	mu        sync.Mutex
 	stuck     bool // only the owner writes it, and so may read it without mu
-	// onStuck and onGone are called when that happens, and when the last of those that
-	// were abandoned is gone; nil: nobody asks.
+	// onStuck is called when a coroutine gets stuck. onGone is called when the last abandoned coroutine has
+	// exited. Both may be nil.
 	onStuck, onGone func()
 
-	// panicked is told of a panic of one that is not for looking only.
+	// panicked is called when a coroutine panics, unless the coroutine is read-only.
 	panicked func(text string, stack []byte)
 }
 
-// coroutine is one of them.
+// coroutine is one concurrent function of a run's code.
 type coroutine struct {
 	set    *coroutines
 	fn     func()
 	resume chan struct{}
-	// wait says whether it can go on; nil: it can.
+	// wait reports whether the coroutine can continue. If wait is nil, it always can.
 	wait func() bool
-	// signals are names of those that it waits for, while it does.
+	// signals has the names of the signals that the coroutine is waiting for.
 	signals []string
-	// poll: it looks itself whether it can, and sets idle if not.
+	// poll means that the coroutine is resumed to check its own condition. It sets idle if the condition is still
+	// false.
 	poll, idle bool
-	calls      int // since it last waited, if its run stops its branches
+	calls      int // API calls since the last wait; counted only while the run stops its branches
 	started    bool
 	done       bool
-	returned   bool // fn did
-	// looks: it must not change anything, nor wait. Its panic is its caller's.
+	returned   bool // fn returned normally
+	// looks marks a coroutine that must neither change the run nor wait. Its panic is returned to the caller of look.
 	looks bool
 	panic any
 	stack []byte
 
-	lastRead *callFailure // the last that it has read
+	lastRead *callFailure // the last failure that this coroutine has read
 }
 
 func newCoroutines(limit time.Duration) *coroutines {
@@ -80,8 +81,7 @@ func (s *coroutines) spawn(fn func()) *coroutine {
 	return co
 }
 
-// look runs fn at once, on a goroutine that the API lets look only. It returns the value and the
-// stack of fn's panic.
+// look runs fn at once as a read-only coroutine. If fn panics, look returns the panic's value and stack.
 func (s *coroutines) look(fn func()) (panicked any, stack []byte) {
 	co := &coroutine{set: s, fn: fn, resume: make(chan struct{}), looks: true}
 	s.run(co)
@@ -91,8 +91,8 @@ func (s *coroutines) look(fn func()) (panicked any, stack []byte) {
 	return co.panic, co.stack
 }
 
-// turn runs those that can go on, in the order in which they were made, until none can
-// or stop says so.
+// turn runs the coroutines that can continue, in the order of their creation. It returns when all of them wait,
+// or when stop returns true.
 func (s *coroutines) turn(stop func() bool) {
 	for again := true; again; {
 		again = false
@@ -125,7 +125,7 @@ func (s *coroutines) turn(stop func() bool) {
 	}
 }
 
-// run lets a coroutine run until it parks or ends, or for too long.
+// run resumes a coroutine, and waits until it parks, exits or exceeds the time limit.
 func (s *coroutines) run(co *coroutine) {
 	s.current = co
 	if s.timer == nil {
@@ -185,8 +185,8 @@ func (co *coroutine) park(wait func() bool) {
 	co.set.leaveIfClosing()
 }
 
-// giveBack gives control to the owner. Where the owner did not wait for it, it reports
-// false, and once the coroutine is done lets the next one end.
+// giveBack returns control to the owner. It reports false if the owner has stopped waiting. In that case, a
+// finished coroutine wakes the next coroutine, so that all of them exit.
 func (co *coroutine) giveBack() bool {
 	s := co.set
 	s.running.Store(nil)
@@ -212,8 +212,8 @@ func (co *coroutine) giveBack() bool {
 	return false
 }
 
-// close ends all coroutines, without their code getting anything done. It reports false
-// where one does not end in time.
+// close makes all coroutines exit. Their code cannot ask for any more operations. It reports false if a coroutine
+// does not exit in time.
 func (s *coroutines) close() bool {
 	s.closing.Store(true)
 	for _, co := range s.list {
@@ -236,10 +236,10 @@ func (s *coroutines) leaveIfClosing() {
 	}
 }
 
-// leaveIfAbandoned ends the calling coroutine if the owner has stopped waiting for it, and so uses
-// the machine again. Call it after anything that may take long: a function of the workflow's
-// code, or the encoding of a value. A call before such work orders the coroutine's earlier uses
-// of the machine before those of an owner that stops waiting.
+// leaveIfAbandoned exits the calling coroutine if the owner has stopped waiting for it, because the owner then
+// uses the machine again. Call it after anything that may take long, such as user code or the encoding of a
+// value. A call before such work prevents a data race: the lock makes the coroutine's earlier writes visible to
+// an owner that stops waiting.
 func (s *coroutines) leaveIfAbandoned() {
 	s.mu.Lock()
 	stuck := s.stuck
@@ -249,11 +249,10 @@ func (s *coroutines) leaveIfAbandoned() {
 	}
 }
 
-// onCoroutine reports whether the calling goroutine is that of a coroutine: whether its
-// stack begins in main. That costs a fraction of reading its id, which only the text of its
-// stack has.
+// onCoroutine reports whether the calling goroutine is a coroutine, by looking for coroutine.main at the base of
+// its stack. That is much cheaper than parsing the goroutine's id from a stack trace.
 func onCoroutine() bool {
-	// The outermost are main, the function of the go statement, and the runtime's.
+	// The outermost frames are coroutine.main, the wrapper of the go statement, and runtime.goexit.
 	const outermost = 3
 	var space [64]uintptr
 	n := len(space)
@@ -271,8 +270,8 @@ func onCoroutine() bool {
 // mainName is the name of coroutine.main.
 var mainName = strings.TrimSuffix(runtime.FuncForPC(reflect.ValueOf((*coroutine).main).Pointer()).Name(), "-fm")
 
-// stackOf returns the stack of a coroutine, which is found by its address among the
-// arguments; empty if it is not.
+// stackOf returns the stack trace of a coroutine, or nil if it finds none. It searches the traces of all
+// goroutines for the coroutine's address.
 func stackOf(co *coroutine) []byte {
 	buf := make([]byte, 1<<20)
 	buf = buf[:runtime.Stack(buf, true)]
@@ -282,6 +281,6 @@ func stackOf(co *coroutine) []byte {
 	}
 	begin := bytes.LastIndex(buf[:at], []byte("\n\n")) + 1
 	stack, _, _ := bytes.Cut(bytes.TrimLeft(buf[begin:], "\n"), []byte("\n\n"))
-	_, stack, _ = bytes.Cut(stack, []byte("\n")) // which goroutine it is
+	_, stack, _ = bytes.Cut(stack, []byte("\n")) // drop the header line with the goroutine's id
 	return bytes.Clone(stack)
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// decode reads JSON; nothing is the zero value.
+// decode unmarshals JSON. Empty data leaves the target unchanged.
 func decode(data json.RawMessage, into any) error {
 	if len(data) == 0 {
 		return nil
@@ -20,8 +20,8 @@ func decode(data json.RawMessage, into any) error {
 	return json.Unmarshal(data, into)
 }
 
-// undecodable is the error of JSON that is not of the type which the code has for it, in the
-// words of whoever sent it: Go's types are not theirs.
+// undecodable returns the error for JSON that does not fit the code's type. The message names JSON types, because
+// the sender does not know the Go types.
 func undecodable(what string, err error) *Error {
 	var mismatch *json.UnmarshalTypeError
 	var syntax *json.SyntaxError
@@ -40,8 +40,8 @@ func undecodable(what string, err error) *Error {
 	return invalid("%s: %s", what, strings.TrimPrefix(err.Error(), "json: "))
 }
 
-// jsonValue names a value that was sent: encoding/json has a word for its kind, of numbers
-// sometimes with the number.
+// jsonValue describes a value for an error message. v is json.UnmarshalTypeError.Value, such as "string" or
+// "number 1.5".
 func jsonValue(v string) string {
 	switch kind, number, _ := strings.Cut(v, " "); {
 	case kind == "string":
@@ -60,7 +60,7 @@ func jsonValue(v string) string {
 	return v
 }
 
-// jsonType names the JSON that is decoded into a type.
+// jsonType describes the JSON value that a Go type expects.
 func jsonType(t reflect.Type) string {
 	switch t.Kind() {
 	case reflect.Pointer:

@@ -34,11 +34,11 @@ type Options struct {
 	KeyAttribute string
 	// RecordInputs sets StepOptions.RecordInput for all steps.
 	RecordInputs bool
-	// ExpectedErrors names the types of errors that are outcomes of the business, such as a declined card. A run
-	// that fails with one is no unresolved failure, unless it leaves Unfinished work.
+	// ExpectedErrors names the error types that are normal business outcomes, such as a declined card. A run that
+	// fails with such an error does not count as an unresolved failure, unless it leaves Unfinished work.
 	ExpectedErrors []string
-	// Inherit names the members of a run's memo that its children and spawned runs get too, such as a tenant.
-	// A member of their own memo wins.
+	// Inherit names the members of a run's memo that its children and spawned runs get too, such as a tenant. If
+	// their own memo has the same member, it takes precedence.
 	Inherit []string
 	// Around is the middleware around each attempt of a step, outermost first.
 	Around []managers.Middleware
@@ -55,8 +55,8 @@ type definition struct {
 	input   reflect.Type
 	// call calls the code. The result is JSON.
 	call func(ctx Context, input json.RawMessage) (json.RawMessage, error)
-	err  error // of Define
-	// worker has the code, in the place of call; nil: it is Go code.
+	err  error // set if the arguments of Define were invalid
+	// worker runs the code if it is in another language; call is then unused. worker is nil for Go code.
 	worker foreign.Worker
 	// olderSDK is the opposite of foreign.Workflow.ExactReplay.
 	olderSDK bool
@@ -121,7 +121,7 @@ func (f *Function[In, Out]) Name() string { return f.def.name }
 // Version returns which version of the code it is.
 func (f *Function[In, Out]) Version() uint32 { return f.def.version }
 
-// told is the definition as a cluster is told it.
+// told returns the definition in the form that is sent to the cluster.
 func (d *definition) told() Definition {
 	return Definition{
 		Name: d.name, Version: d.version, Description: d.options.Description,

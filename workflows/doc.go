@@ -60,20 +60,20 @@
 //
 // # Values
 //
-// Values are encoded by encoding/json, and a type's own MarshalJSON or MarshalText is trusted. A
-// value that would lose data gets a warning on the default logger, where it is sent. It is refused
-// with EDRI_STRICT_VALUES=1, or if its reader could not decode it at all. These lose data:
+// Values are encoded by encoding/json, and a type's own MarshalJSON or MarshalText is trusted. If a value would
+// lose data, the sender logs a warning on the default logger. The value is refused with EDRI_STRICT_VALUES=1, or
+// if its reader could not decode it at all. These values lose data:
 //
 //   - An unexported field that is set: export it, or tag it json:"-". The struct of an event or a
 //     key may have unexported fields beside exported ones.
-//   - A field that is hidden by a namesake, or by an embedded time.Time: name the field.
+//   - A field that is hidden by a field of the same name, or by an embedded time.Time: name the field.
 //   - A string that is not UTF-8: use a []byte.
 //   - In a step's values or a caller's input, an interface with methods, such as error, or an
 //     integer beyond 2^53 in an any: declare a concrete type.
 //
-// In an any, other numbers arrive as float64, and a struct as a map. [Heartbeat] returns the
-// refusal of its details, and [NewError] adds it to its message. Inside a workflow's code, NewError
-// and [SignalOf.Message] check nothing.
+// In an any, other numbers arrive as float64, and a struct as a map. If details are refused, [Heartbeat] returns
+// an error, and [NewError] adds the reason to its message. Inside a workflow's code, NewError and
+// [SignalOf.Message] check nothing.
 //
 // The remaining sections describe the implementation. The package knows the cluster only as
 // [Cluster], so that the same code runs in a server and in a process of the user's own.
@@ -118,7 +118,7 @@
 //	advance sent, not committed           nothing: sent again, or its effects outside¹ if
 //	                                      the attempt             the worker is gone
 //	advance committed, answer lost        nothing: the nonce      nothing
-//	                                      tells the repeat
+//	                                      shows the repeat
 //	after that                            nothing                 nothing
 //	a worker comes back after another     its attempts            their effects outside¹; of
 //	has the run                                                   those inside one is committed
@@ -129,25 +129,24 @@
 // An attempt that is lost with its worker counts only against the step that killed the worker, which
 // suspect.go finds. An attempt that a graceful stop interrupts does not count.
 //
-// Heartbeat details ([HeartbeatDetails]) are recorded with the attempt's failure, or in the next
-// advance after a graceful stop. During an attempt they are recorded 10 s after the heartbeat, or
-// later if the attempt is long. Unrecorded details are lost with the worker. Older details never
-// replace newer ones: the cluster detects resent advances, and those of a worker that has lost the
-// run. Details of a finished attempt are not sent.
+// Heartbeat details ([HeartbeatDetails]) are recorded with the attempt's failure, or in the next advance after a
+// graceful stop. During an attempt they are recorded 10 s after the heartbeat, or later if the attempt is long.
+// Unrecorded details are lost with the worker. Older details never replace newer ones: the cluster detects resent
+// advances, and advances from a worker that has lost the run. Details of a finished attempt are not sent.
 //
 // # Invariants
 //
 //  1. A machine (machine.go) is a pure function of its inputs: neither randomness nor map order
-//     affects the code or its records. The time is an input too: the cluster's, as the leader tells
-//     it. If the code has asked for it, it is recorded.
+//     affects the code or its records. The cluster's time, which the leader sends, is an input too.
+//     It is recorded if the code has read it.
 //  2. At most one coroutine of a run runs at a time, and its owner waits for it.
-//  3. Nothing acts on uncommitted records: steps begin, and are canceled, when all records before
-//     are committed. Without any record they depend on committed inputs alone.
+//  3. Nothing acts on uncommitted records. A step is started or canceled only when all earlier records
+//     are committed. If there are no records, the step depends only on committed inputs.
 //  4. While an advance is in progress, the code gets no inputs. So only that advance's inputs are
 //     uncommitted. If it is refused, the machine is rebuilt from the history and gets changed
 //     inputs. A result whose effects were refused becomes a failure. Entries that arrived meanwhile
 //     go before a result that would have ended the run.
-//  5. An advance has the effects of one step at most, and each has the same ids on each attempt.
+//  5. An advance has the effects of one step at most, and an effect has the same id on each attempt.
 //     callids.go has the rules of these ids.
 //  6. If the code panics, is stuck, or ends on a signal that it could not decode, its inputs are
 //     committed. The records that it made from them are not.

@@ -12,7 +12,7 @@ import (
 type effectIDs struct {
 	hashed      bool
 	hash        ids.Hash
-	number, seq uint64 // for counted ids
+	number, seq uint64 // the numbers of the run and the call, used if hashed is false
 }
 
 func (m *machine) effectIDs(o *op) effectIDs {
@@ -35,14 +35,15 @@ func (e effectIDs) event(which string) string {
 	return fmt.Sprintf("%d/%d/%s", e.number, e.seq, which)
 }
 
-// run returns the default id of a run that a step starts. It is always counted: the cluster stores
-// runs by their ids, and neighbouring ids cost fewer writes.
+// run returns the default id of a run that a step starts. It is always made from counters, because the cluster
+// stores runs by id, and neighbouring ids cost fewer writes.
 func (e effectIDs) run(index int) string {
 	return fmt.Sprintf("%srun/%d/%d/%d", ids.DefaultRunPrefix, e.number, e.seq, index)
 }
 
-// withIDs returns the command of a call with the cause of its run, or the id of its event. If the
-// ids are counted, the cluster makes the cause, because an older worker may send the same command.
+// withIDs completes a command with the cause of the run that it starts, or the id of the event that it sends. If
+// the run's ids are made from counters, the cluster sets the cause instead, because an older worker may send the
+// same command.
 func (m *machine) withIDs(o *op, do Command) Command {
 	switch c := do.(type) {
 	case StartChild:

@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// The most frequent records are written by hand, in a third of the time of encoding/json.
-// encode_test.go holds them to it.
+// The most frequent records have hand-written encoders, which are three times as fast as encoding/json.
+// encode_test.go checks that the output is the same.
 
 func appendSeq(b []byte, seq uint64) []byte {
 	b = append(b, `{"seq":`...)

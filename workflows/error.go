@@ -5,8 +5,8 @@ import "encoding/json"
 // Error is an error as the journal keeps it. A workflow's code gets it from a step, a child or a
 // request that failed, wherever that ran.
 type Error struct {
-	// Type names the kind of error, for errors.Is and for retry policies. It is the type that the
-	// code set, or else the Go type's name. Those of edri itself begin with "edri.".
+	// Type names the kind of error, for errors.Is and for retry policies. It is the type that the code set, or
+	// else the Go type's name. edri's own types begin with "edri.".
 	Type    string `json:"type"`
 	Message string `json:"message"`
 	// Details are JSON that the code added.
@@ -14,28 +14,29 @@ type Error struct {
 	// Final says that the operation must not be retried.
 	Final bool `json:"final,omitempty"`
 
-	// signal is the name of the signal that could not be decoded; empty: it is another error.
+	// signal is the name of the signal that could not be decoded. It is empty for all other errors.
 	signal string `json:"-"`
-	// stack is where a step has raised it, if that is known; see StepRecord.Stack.
+	// stack is the stack trace of a step's error, if it is known; see StepRecord.Stack.
 	stack string `json:"-"`
 }
 
 // Types of errors of edri itself.
 const (
-	ErrorTimeout    = "edri.timeout"     // Details: which of the timeouts
+	ErrorTimeout    = "edri.timeout"     // Details says which timeout expired
 	ErrorCanceled   = "edri.canceled"    // the run was asked to end
 	ErrorTerminated = "edri.terminated"  // a child was ended from outside
 	ErrorPanic      = "edri.panic"       // a step panicked
 	ErrorWorkerLost = "edri.worker_lost" // the last attempt's worker is gone
 	ErrorTooLarge   = "edri.too_large"   // larger than a history can take, see docs/workflows-reference.md
-	ErrorCompacted  = "edri.compacted"   // awaited past events may be removed; Details: the oldest kept position
-	ErrorNotFound   = "edri.not_found"
-	ErrorExists     = "edri.exists"
-	ErrorInvalid    = "edri.invalid"
-	ErrorRefused    = "edri.refused"   // the effects of a step cannot be committed
-	ErrorUnhandled  = "edri.unhandled" // the run ended before it handled the update
-	ErrorUnknown    = "edri.outcome_unknown"
-	ErrorQuota      = "edri.quota_exceeded" // more steps, timers or children than a run may have open, or a full queue
+	// Awaited past events may have been deleted. Details has the oldest kept position.
+	ErrorCompacted = "edri.compacted"
+	ErrorNotFound  = "edri.not_found"
+	ErrorExists    = "edri.exists"
+	ErrorInvalid   = "edri.invalid"
+	ErrorRefused   = "edri.refused"   // the effects of a step cannot be committed
+	ErrorUnhandled = "edri.unhandled" // the run ended before it handled the update
+	ErrorUnknown   = "edri.outcome_unknown"
+	ErrorQuota     = "edri.quota_exceeded" // more steps, timers or children than a run may have open, or a full queue
 )
 
 func (e *Error) Error() string {

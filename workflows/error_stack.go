@@ -13,8 +13,8 @@ const maxStepStack = 2 << 10
 // printedCall finds a function and its place in a printed stack.
 var printedCall = regexp.MustCompile(`(?m)^.+\n\t.+\.go:\d+`)
 
-// stackOfError returns the calls that an error prints with %+v, as those of github.com/pkg/errors do. The
-// errors of the standard library have none.
+// stackOfError returns the stack trace that an error prints with %+v, as errors of github.com/pkg/errors do.
+// Errors of the standard library have no stack trace.
 func stackOfError(err error) string {
 	var formatter fmt.Formatter
 	if !errors.As(err, &formatter) {

@@ -12,15 +12,17 @@ import (
 	"github.com/edri-io/edri/internal/base/lossless"
 )
 
-// NewError returns an error that keeps its type and details when it is recorded. Details are kept
-// as JSON; nil: there are none. If JSON leaves a part of them out, a step's message says so in the strict mode.
+// NewError returns an error that keeps its type and details when it is recorded. details is stored as JSON, and
+// may be nil. With EDRI_STRICT_VALUES=1, an error that a step makes says in its message if the encoding has lost
+// data.
 func NewError(typ, message string, details any) *Error {
 	e := &Error{Type: typ, Message: message}
 	if details != nil {
 		data, err := json.Marshal(details)
 		if err != nil {
 			data, _ = json.Marshal(fmt.Sprintf("details of type %T: %v", details, err))
-		} else if err := lossless.Admit("details of error "+typ, details, lossless.OwnType); err != nil && !onCoroutine() { // a replay must get the same error
+			// Workflow code gets no such note, because a replay must make the same error.
+		} else if err := lossless.Admit("details of error "+typ, details, lossless.OwnType); err != nil && !onCoroutine() {
 			e.Message += fmt.Sprintf(" (its details are incomplete: %v)", err)
 		}
 		e.Details = data
@@ -41,9 +43,8 @@ func Final(err error) error {
 // Decode reads the details into v.
 func (e *Error) Decode(v any) error { return json.Unmarshal(e.Details, v) }
 
-// toError returns err as the journal keeps it, cut to the room of an event. An *Error that err
-// wraps gives type, details and finality; else the type is that of the innermost error which has
-// a name of its own.
+// toError converts err to an *Error that is small enough for an event. If err wraps an *Error, that error
+// supplies Type, Details and Final. Otherwise the type comes from an event.Error's code, or from typeName.
 func toError(err error) *Error {
 	if err == nil {
 		return nil
@@ -70,7 +71,8 @@ func asError(err error) *Error {
 // anonymous is the type of errors that have no type of their own.
 const anonymous = "error"
 
-// typeName names the outermost error of the chain whose type says something.
+// typeName returns the type name of the outermost error in the chain, skipping the generic types of packages
+// errors and fmt.
 func typeName(err error) string {
 	switch {
 	case errors.Is(err, context.Canceled):
@@ -88,15 +90,15 @@ func typeName(err error) string {
 	return anonymous
 }
 
-// invalid is the error of an invalid call, which no retry mends.
+// invalid returns the error for an invalid call. It is final, because a retry cannot fix it.
 func invalid(format string, args ...any) *Error {
 	return &Error{Type: ErrorInvalid, Final: true, Message: fmt.Sprintf(format, args...)}
 }
 
-// refusal turns the error of a check of package event into an *Error.
+// refusal converts a validation error of package event to an *Error.
 func refusal(err error) *Error {
 	if e, ok := errors.AsType[*event.Error](err); ok {
-		return invalid("%s", e.Message) // without its code, which the type says
+		return invalid("%s", e.Message) // leave out the code, which would repeat the error's type
 	}
 	return invalid("%v", err)
 }
@@ -108,7 +110,7 @@ func tooLarge(what string, size, limit int) *Error {
 	}
 }
 
-// timedOut is the error of one of the timeouts.
+// timedOut returns the error for the named timeout. last is the error of the last attempt, or nil.
 func timedOut(which string, last *Error) *Error {
 	details := struct {
 		Timeout string `json:"timeout"`

@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// learn reads from the resets in a history which failures before them count no more. It is called
-// before the replay, which must not tell the code of these.
+// learn reads the resets in a history, and notes which earlier failures they discard. Call it before the replay,
+// because the code must not see these failures.
 func (m *machine) learn(history iter.Seq2[event.Recorded, error]) error {
 	for e, err := range history {
 		if err != nil {
@@ -36,8 +36,8 @@ func (m *machine) learn(history iter.Seq2[event.Recorded, error]) error {
 	return nil
 }
 
-// holdForRetry leaves the op of a forgotten failure open until its retry. It reports whether that is all
-// that the input does. A step's own failures go on to block the step.
+// holdForRetry handles a failure that a later retry discards: the op stays open until that retry. It reports
+// whether the input is fully handled. A step's failure is not, because it must still block the step.
 func (m *machine) holdForRetry(in input) bool {
 	o := m.ops[identityOf(in.data).Seq]
 	if o == nil {
@@ -51,11 +51,11 @@ func (m *machine) holdForRetry(in input) bool {
 	return true
 }
 
-// awaitsRetry reports whether an op has failed, and the replay has not come to its retry yet.
+// awaitsRetry reports whether an op has failed, and the replay has not reached its retry yet.
 func (o *op) awaitsRetry() bool { return o.retriedAt > max(o.m.replay.reset, 1) }
 
-// learnResets is learn for a run in the cluster. A reset begins a part of the history, since it
-// stands behind the events that hold no more.
+// learnResets calls machine.learn with a run's resets. It reads only the first event of each later range of the
+// history, because a reset follows the discarded events and so always starts a range.
 func (h *host) learnResets(m *machine, run *Run) error {
 	if len(run.History) < 2 {
 		return nil

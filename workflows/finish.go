@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/format/unfinished"
 )
 
-// continued is the error with which a function goes on as a new run.
+// continued is the error that a workflow's function returns to continue as a new run.
 type continued struct {
 	input   any
 	version uint32
@@ -53,7 +53,8 @@ func Compensate(ctx Context, undo func(Context) error) {
 func (m *machine) compensate(err error) error {
 	failed := m.undoAll()
 	if m.hasBranches() {
-		m.branches.released = true // only now, since a child that completes may need its compensation
+		// Release the waits only now, because a child that completes meanwhile may need its compensation.
+		m.branches.released = true
 		failed = append(failed, m.undoAll()...)
 	}
 	if len(failed) == 0 {

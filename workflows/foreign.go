@@ -14,9 +14,10 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// Foreign code is a workflow's code in another language, behind a socket (docs/host-protocol.md). Its
-// machine has no coroutines. Where Go code would run, the machine sends a turn, waits for the commands,
-// and makes each command's ordinary call. So histories, replay and limits are those of Go code.
+// Foreign code is a workflow's code in another language, which an SDK runs behind a socket
+// (docs/host-protocol.md). Its machine has no coroutines. Instead of running Go code, the machine sends the new
+// inputs to the SDK in a "turn" message. The SDK answers with commands, and the machine calls the ordinary Go API
+// for each. So histories, replay and limits are the same as for Go code.
 
 // DefineForeign defines a workflow whose code is in another language. It is for edri's own host: programs use Define.
 func DefineForeign(w foreign.Workflow, worker foreign.Worker) Defined {
@@ -39,35 +40,36 @@ func DefineForeign(w foreign.Workflow, worker foreign.Worker) Defined {
 	return d
 }
 
-// refusalBytes is about the memory of an op's error, in the news and in the encoded turn.
+// refusalBytes estimates the memory that the error of a refused op needs, in foreignCode.news and in the encoded turn.
 const refusalBytes = 1 << 10
 
-// foreignCaller stands for the coroutine that makes the calls of foreign code. It never changes.
+// foreignCaller is a placeholder for the calling coroutine when foreign code uses the API. It is never modified.
 var foreignCaller coroutine
 
-// foreignCode is a machine's side of a copy. It belongs to the machine.
+// foreignCode connects a machine to a copy, which is one execution of the run's code in an SDK. Only the
+// machine's goroutine uses it.
 type foreignCode struct {
 	m     *machine
 	copy  foreign.Copy
-	scope scope // never canceled: the SDK decides what a cancel reaches
+	scope scope // never canceled, because the SDK decides which ops a cancel affects
 
-	// What the next turn brings.
+	// These fields collect the content of the next turn message.
 	starts    bool
 	news      []news
-	shown     int // how many of m.unread the copy has
+	shown     int // number of signals in m.unread that were sent to the SDK
 	cancelled bool
-	marks     map[string]int // of the call that is replayed
-	events    int            // of the history, when the call began
+	marks     map[string]int // the versions that are recorded for the call being replayed
+	events    int            // length of the history when the call began
 
-	awaits []string // names of signals
-	// These are about the memory of the open ops, of the records in m.out, and of the news of refused ops.
+	awaits []string // names of the signals that the code waits for
+	// These fields estimate the memory of the open ops, of the records in m.out, and of the errors of refused ops.
 	opBytes, outBytes, refusedBytes int
 
-	guesses *guesses // nil: no turns go ahead
-	trace   *trace   // nil: commands do not say their lines
+	guesses *guesses // nil unless a replay sends predicted turns ahead
+	trace   *trace   // nil unless commands report their source lines
 }
 
-// foreignTurn is the message turn, without its copy.
+// foreignTurn is the protocol's "turn" message, without the field that identifies the copy.
 type foreignTurn struct {
 	Now     int64           `json:"now"`
 	Events  int             `json:"events"`
@@ -92,7 +94,7 @@ type foreignStart struct {
 	Rules        uint32          `json:"rules,omitempty"`
 }
 
-// news is the end of an op, an update, or the run's cancel.
+// news tells the SDK that an op has ended, that an update has arrived, or that the run is canceled.
 type news struct {
 	Seq    uint64          `json:"seq,omitempty"`
 	Value  json.RawMessage `json:"value,omitempty"`
@@ -105,7 +107,7 @@ func newForeignCode(m *machine, copy foreign.Copy) *foreignCode {
 	return &foreignCode{m: m, copy: copy, scope: scope{m: m}}
 }
 
-// run lets the code run until it waits. An op that ends at once makes another turn.
+// run sends turns to the SDK until the code waits. If an op ends immediately, its result needs another turn.
 func (c *foreignCode) run() {
 	m := c.m
 	for !m.halted() {
@@ -126,7 +128,7 @@ func (c *foreignCode) run() {
 	}
 }
 
-// nextTurn takes all that has come for the code, and reports whether that is anything.
+// nextTurn builds a turn from all inputs that the SDK does not have yet. ok is false if there are none.
 func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 	m := c.m
 	if m.cancelled && !c.cancelled {
@@ -147,7 +149,7 @@ func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 		if rules := max(m.run.Rules, m.replay.rules); rules >= replayrules.Adopts {
 			t.Start.Rules = rules
 		}
-		m.begun.Input = nil // the copy keeps it
+		m.begun.Input = nil // free the input, which the SDK keeps from now on
 	}
 	c.starts, c.shown, c.news = false, len(m.unread), nil
 	c.refusedBytes = 0
@@ -172,7 +174,7 @@ func (c *foreignCode) crash(reason, typ, text, stack string) {
 	c.m.fail(&fault{reason: reason, details: newStackDetails(text, []byte(stack)), err: &Error{Type: typ, Message: cut(text, maxMessage)}})
 }
 
-// obey makes the calls of an answer, and reports whether more of the answer follows.
+// obey executes the commands in an SDK's answer, and reports whether another part of the answer follows.
 func (c *foreignCode) obey(d *foreign.Did, replay bool) (more bool) {
 	m := c.m
 	if len(m.out) == m.call.to {
@@ -185,7 +187,7 @@ func (c *foreignCode) obey(d *foreign.Did, replay bool) (more bool) {
 	for i := 0; i < len(d.Do) && !m.halted(); i++ {
 		c.do(&d.Do[i], replay, d.Bytes/len(d.Do))
 	}
-	m.takeUnfinished(d.Unfinished) // it may name the ops of this answer
+	m.takeUnfinished(d.Unfinished) // after the commands, because it may refer to their ops
 	if len(m.out) > records {
 		c.outBytes += d.Bytes
 	}
@@ -198,16 +200,17 @@ func (c *foreignCode) obey(d *foreign.Did, replay bool) (more bool) {
 	return d.More
 }
 
-// watch tells the code of an op's end. bytes is about the op's memory.
+// watch arranges that the SDK is told when the op ends. bytes is the op's estimated memory.
 func (c *foreignCode) watch(o *op, bytes int) {
 	c.opBytes += bytes
 	c.trace.opened(o.seq)
 	o.then = func() {
 		c.opBytes -= bytes
-		if !o.canceled || o.kind == opStep || o.kind == opChild { // the SDK ends the others when it cancels them
+		// The SDK itself ends the ops that it cancels, except steps and children.
+		if !o.canceled || o.kind == opStep || o.kind == opChild {
 			c.news = append(c.news, newsOf(o))
 		}
-		if o.step != nil { // m.todo may keep the op for a while
+		if o.step != nil { // free the result and the input, because m.todo may keep the op for a while
 			o.result, o.step = nil, &stepCall{stepSpec: o.step.stepSpec}
 		}
 	}
@@ -233,7 +236,7 @@ func newsOf(o *op) news {
 
 func isJSON(data []byte) bool { return json.Valid(data) && utf8.Valid(data) }
 
-// look asks the code without changing it. The error is an *Error.
+// look sends a read-only question to the code, such as a query or the validation of an update. The error is an *Error.
 func (c *foreignCode) look(kind, name string, input json.RawMessage) (json.RawMessage, error) {
 	if len(input) > 0 && !isJSON(input) {
 		return nil, invalid("input of %s %s: is no JSON", kind, name)
@@ -257,7 +260,7 @@ func (c *foreignCode) look(kind, name string, input json.RawMessage) (json.RawMe
 	return encode("result of "+kind+" "+name, valueOf(d.Value))
 }
 
-// errorOf returns the error that an SDK has sent, or left out.
+// errorOf converts an SDK's error. If the SDK has sent none, it returns a generic error.
 func errorOf(e *foreign.Error) *Error {
 	if e == nil {
 		return &Error{Type: anonymous}
@@ -268,12 +271,12 @@ func errorOf(e *foreign.Error) *Error {
 		made.Details = nil
 	}
 	if made.Details != nil {
-		made.Details = mustMarshal(made.Details) // as large as in a history
+		made.Details = mustMarshal(made.Details) // encode again, to get the size that a history would store
 	}
 	return made.bounded()
 }
 
-// valueOf returns a value for encode, which makes no JSON of an absent one.
+// valueOf prepares raw JSON for encode. An absent value becomes struct{}{}, which encode turns into no data.
 func valueOf(raw json.RawMessage) any {
 	if len(raw) == 0 {
 		return struct{}{}

@@ -13,11 +13,11 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// do makes the call that Go code would have made. replay is as in the turn that the command answers,
-// and bytes about the command's memory.
+// do executes an SDK's command through the Go API. replay is the Replay flag of the turn that the command
+// answers. bytes is the command's estimated memory.
 func (c *foreignCode) do(do *foreign.Command, replay bool, bytes int) {
 	defer func() {
-		if p := recover(); p != nil { // as for a call of Go code
+		if p := recover(); p != nil { // treat it like a panic in Go workflow code
 			c.crash(reasonPanic, ErrorPanic, fmt.Sprintf("command %s: %v", cut(do.Op, event.MaxNameBytes), p), "")
 		}
 	}()
@@ -32,7 +32,7 @@ func (c *foreignCode) do(do *foreign.Command, replay bool, bytes int) {
 	}
 }
 
-// open begins the op of a command; nil: the command begins none.
+// open starts the op that a command asks for. It returns nil if the command is of another kind.
 func (c *foreignCode) open(do *foreign.Command) *op {
 	ctx, value := Context{&c.scope}, valueOf(do.Value)
 	switch do.Op {
@@ -77,13 +77,13 @@ func (c *foreignCode) open(do *foreign.Command) *op {
 }
 
 // matchValues returns the values that an awaited event must have. It panics at a null, for which the run would
-// wait for ever. A recorded wait goes on.
+// wait for ever. A null is allowed if the history already records the wait.
 func (c *foreignCode) matchValues(do *foreign.Command) map[string]string {
 	if do.Match == nil {
 		return nil
 	}
 	values := make(map[string]string, len(do.Match))
-	for _, name := range slices.Sorted(maps.Keys(do.Match)) { // for the same error each time
+	for _, name := range slices.Sorted(maps.Keys(do.Match)) { // sorted, so that the error is always the same
 		switch value := do.Match[name]; {
 		case value != nil:
 			values[name] = *value
@@ -131,14 +131,14 @@ func queueOf(q *foreign.Queue) *Queue {
 	})
 }
 
-// refuse numbers an op that fails at once.
+// refuse opens an op and fails it at once, so that the op still uses a sequence number.
 func (c *foreignCode) refuse(kind opKind, name string, err error) *op {
 	o := c.m.open(&c.scope, kind, name)
 	o.resolve(nil, err)
 	return o
 }
 
-// decodeOption decodes a filter or attributes, which take far more memory than their JSON.
+// decodeOption decodes a filter or attributes. It limits their size, because they need far more memory than their JSON.
 func decodeOption(what string, data json.RawMessage, into any) error {
 	if len(data) > 2*maxAttributes {
 		return tooLarge(what, len(data), 2*maxAttributes)
@@ -160,7 +160,7 @@ func retryOf(r *foreign.Retry) Retry {
 	return policy
 }
 
-// end carries out a command that ends the code, and reports whether it is one.
+// end executes a command that ends the code. It reports false if the command is of another kind.
 func (c *foreignCode) end(do *foreign.Command) bool {
 	m := c.m
 	var result json.RawMessage
@@ -191,7 +191,7 @@ func (c *foreignCode) end(do *foreign.Command) bool {
 	return true
 }
 
-// change carries out the remaining commands. It panics at an invalid one.
+// change executes a command that neither opens an op nor ends the code. It panics if the command is invalid.
 func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	m := c.m
 	switch do.Op {
@@ -229,8 +229,8 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	}
 }
 
-// version records the version that the SDK has chosen from the turn's marks, unless the run passed this
-// point before the code had the change.
+// version records the version that the SDK has chosen for a change. It records nothing if the run passed this
+// point before the change was added to the code.
 func (c *foreignCode) version(do *foreign.Command, replay bool) {
 	if err := event.CheckName("change", do.Name); err != nil {
 		panic(err)

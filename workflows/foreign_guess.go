@@ -9,28 +9,30 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// guesses are the turns that a history is likely to make. A second machine makes them, the shadow. It has
-// no code: it opens an op when the history shows the op's end.
+// guesses predicts the turns of a replay from the history, so that they can be sent to the SDK early. A second
+// machine, the shadow, builds these turns. The shadow runs no code: it opens an op when the history shows that
+// the op has ended.
 type guesses struct {
 	real *foreignCode
-	of   *foreignCode // the shadow's; nil until there is a call to guess
+	of   *foreignCode // belongs to the shadow machine; nil until the first prediction
 	tape tape
 	// open are the timers, requests and waits for events that the history has not ended.
 	open map[uint64]opKind
-	// position is that of the history's first event, and large is set once the history is.
+	// position is the position of the history's first event. large is set if the history exceeds aheadBytes. It
+	// frees the worker's slot for large replays.
 	position event.Position
 	large    func()
 
-	planned   []foreignTurn // not sent yet
-	sent      [][]byte      // and not made by the machine yet
+	planned   []foreignTurn // predicted turns that are not sent yet
+	sent      [][]byte      // turns that were sent, and that the real machine has not reached yet
 	sentBytes int
-	right     int // turns that the machine has made as they were guessed
-	limit     int // turns that may still be sent; negative: all
+	right     int // number of predictions that were correct
+	limit     int // number of turns that may still be sent; negative means no limit
 }
 
 func newGuesses(real *foreignCode, limit int) *guesses { return &guesses{real: real, limit: limit} }
 
-// readAhead returns the same history, of which it has read some more.
+// readAhead yields the events of history unchanged. It reads ahead of its caller, and predicts turns from these events.
 func (g *guesses) readAhead(history iter.Seq2[event.Recorded, error]) iter.Seq2[event.Recorded, error] {
 	return func(yield func(event.Recorded, error) bool) {
 		var queue []event.Recorded
@@ -53,7 +55,7 @@ func (g *guesses) readAhead(history iter.Seq2[event.Recorded, error]) iter.Seq2[
 				}
 			}
 		}
-		g.guess(len(g.tape.calls) - 1) // the last call may be new
+		g.guess(len(g.tape.calls) - 1) // skip the last call, which may not be a replay
 		for _, e := range queue {
 			if !yield(e, nil) {
 				return
@@ -62,14 +64,14 @@ func (g *guesses) readAhead(history iter.Seq2[event.Recorded, error]) iter.Seq2[
 	}
 }
 
-// end is called after the replay.
+// end frees the worker's slot for large replays, if this replay has taken one.
 func (g *guesses) end() {
 	if g.large != nil {
 		g.large()
 	}
 }
 
-// read takes the next event, as replayHistory does.
+// read adds the next event to the tape, as playHistory does.
 func (g *guesses) read(e *event.Recorded) {
 	kind, ok := strings.CutPrefix(e.Type, HistoryPrefix)
 	if !ok || g.limit == 0 {
@@ -87,7 +89,7 @@ func (g *guesses) read(e *event.Recorded) {
 	case classAsked:
 		t.ask(r)
 	case classCall:
-		_ = t.join(r) // the machine reports it
+		_ = t.join(r) // the real machine reports the error
 	case classInput:
 		if t.isFull(kind) {
 			g.guess(len(t.calls))
@@ -98,7 +100,7 @@ func (g *guesses) read(e *event.Recorded) {
 	}
 }
 
-// guess makes the turns of the tape's first calls.
+// guess predicts the turns for the given number of calls at the start of the tape.
 func (g *guesses) guess(calls int) {
 	if calls <= 0 || g.limit == 0 {
 		return
@@ -131,8 +133,8 @@ func (g *guesses) guess(calls int) {
 	}
 }
 
-// prepare returns an input for the shadow, and opens the op that it ends. records are those of its call.
-// In the place of an input that the code does not hear of, it returns one that changes nothing.
+// prepare converts an event to an input for the shadow machine, and opens the op that the input ends. records are
+// the records of the same call. If the code would not see the event, prepare returns an input that has no effect.
 func (g *guesses) prepare(r recorded, records []recorded) input {
 	in := input{kind: r.kind, time: r.time, data: r.data, at: r.revision}
 	silent, undone := input{kind: KindRetryRequested, time: r.time}, g.real.m.replay.undone[r.revision] != 0
@@ -157,7 +159,7 @@ func (g *guesses) prepare(r recorded, records []recorded) input {
 	case KindPermitRefused:
 		g.expect(opStep, identityOf(r.data).Seq, "").state = opPermit
 		return in
-	case KindSendCompleted, KindSendFailed: // note has opened the op
+	case KindSendCompleted, KindSendFailed: // guesses.note has already opened the op
 		return in
 	case KindChildCompleted, KindChildFailed:
 		g.expect(opChild, identityOf(r.data).Seq, "")
@@ -175,7 +177,7 @@ func (g *guesses) prepare(r recorded, records []recorded) input {
 	return silent
 }
 
-// The ops of a shadow have one attempt.
+// The ops of the shadow machine are never retried.
 var (
 	shadowStep    = &stepCall{stepSpec: &stepSpec{options: StepOptions{Retry: Retry{Attempts: 1}}}}
 	shadowRequest = &requestCall{options: RequestOptions{Retry: Retry{Attempts: 1}}}
@@ -189,7 +191,7 @@ func (g *guesses) expect(kind opKind, seq uint64, name string) *op {
 	return o
 }
 
-// note takes a record that the code has asked for.
+// note tracks which ops a record opens or closes.
 func (g *guesses) note(r recorded) {
 	id := identityOf(r.data)
 	switch _, open := g.open[id.Seq]; r.kind {
@@ -198,7 +200,7 @@ func (g *guesses) note(r recorded) {
 	case KindRunStarted, KindSignalSent, KindEventDelayed:
 		g.expect(opSend, id.Seq, "").opened = asked{kind: r.kind, data: r.data}
 	case KindTimerSet:
-		if !open { // else it is the wait before a request's next attempt
+		if !open { // for an open request, this timer is only the backoff before a retry
 			g.open[id.Seq] = opTimer
 		}
 	case KindRequestSent:
@@ -210,10 +212,10 @@ func (g *guesses) note(r recorded) {
 	}
 }
 
-// add takes a turn of the shadow.
+// add queues a turn that the shadow machine has built.
 func (g *guesses) add(t foreignTurn) { g.planned = append(g.planned, t) }
 
-// send sends more turns ahead, once half of those before are used.
+// send sends more predicted turns, once the outstanding turns have fallen to half of the limits.
 func (g *guesses) send() {
 	if len(g.sent) > aheadEvents/2 || g.sentBytes > aheadBytes/2 {
 		return

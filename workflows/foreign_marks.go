@@ -6,13 +6,15 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// isOptional reports whether a replay of foreign code need not ask for a mark. An older SDK knows none of a newer
-// SDK's changes. It may continue the run as long as its commands agree with the history.
+// isOptional reports whether foreign code may skip the recorded version of a change in a replay. An older SDK
+// does not know the changes that a newer SDK records. It may continue the run as long as its commands match the
+// history.
 func (m *machine) isOptional(change string) bool {
 	return change == replayrules.ValuesMark || change == replayrules.InputsMark || m.def.olderSDK && replayrules.IsSDKChange(change)
 }
 
-// skipOptionalMarks removes them from the records that foreign code must ask for, and returns their number.
+// skipOptionalMarks removes the optional version records from the records that the replay expects. It returns how
+// many it removed.
 func (m *machine) skipOptionalMarks() int {
 	if len(m.code.marks) == 0 {
 		return 0

@@ -9,18 +9,18 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// A replay of foreign code would cost one round trip for each turn. So the turns are guessed from the
-// history (foreign_guess.go) and sent ahead. The machine still makes each turn itself. If one differs from
-// its guess, the replay begins again with a new copy, and only the right turns go ahead. So guesses affect
-// only speed.
+// A replay of foreign code would cost one round trip for each turn. So the worker predicts the turns from the
+// history (foreign_guess.go), and sends them early. The machine still builds each turn itself. If a turn differs
+// from its prediction, the replay restarts with a new copy, and sends only the correct turns early. So
+// predictions affect only speed.
 
 const (
-	// aheadEvents and aheadBytes bound how far the history is read ahead of the machine, and the turns
-	// that wait for their answers.
+	// aheadEvents and aheadBytes limit how far the history is read ahead of the machine. They also limit the
+	// turns that are sent and not answered yet.
 	aheadEvents = 4096
 	aheadBytes  = 2 << 20
-	// tapeBytes is the size at which a replay plays the first half of its tape, because it keeps too much.
-	// The inputs of one call are far smaller than the other half.
+	// tapeBytes is the tape size at which a replay plays the first half of the tape, to free memory. This cannot
+	// split a call, because the inputs of one call are far smaller than the second half.
 	tapeBytes = 32 << 20
 )
 
@@ -45,7 +45,7 @@ func (c *foreignCode) replay(history iter.Seq2[event.Recorded, error], now time.
 			if limit < 0 {
 				limit = g.right
 			} else {
-				limit = 0 // the code does not repeat itself
+				limit = 0 // the code is not deterministic, so stop predicting
 			}
 		case diverged != nil:
 			m.halt = c.trace.explain(m.halt, diverged)
@@ -60,7 +60,7 @@ func (c *foreignCode) replay(history iter.Seq2[event.Recorded, error], now time.
 	}
 }
 
-// restart makes the machine as it was before its replay, with a new copy.
+// restart resets the machine to its state before the replay, and starts a new execution of the code in the SDK.
 func (c *foreignCode) restart() *foreignCode {
 	m := c.m
 	c.copy.Drop()
@@ -71,7 +71,8 @@ func (c *foreignCode) restart() *foreignCode {
 	return m.code
 }
 
-// wentAhead reports whether a turn has been sent as a guess. It halts the machine if another one was.
+// wentAhead reports whether this turn was already sent as a prediction. It halts the machine if the prediction
+// was wrong.
 func (c *foreignCode) wentAhead(body []byte) bool {
 	g := c.guesses
 	if g == nil {
@@ -79,7 +80,7 @@ func (c *foreignCode) wentAhead(body []byte) bool {
 	}
 	g.send()
 	if len(g.sent) == 0 {
-		g.limit = 0 // the guesses lag behind, or have ended
+		g.limit = 0 // the predictions are too late or used up, so send no more
 		return false
 	}
 	if !bytes.Equal(body, g.sent[0]) {
@@ -92,9 +93,9 @@ func (c *foreignCode) wentAhead(body []byte) bool {
 	return true
 }
 
-// trace has the lines of the user's code that made the commands. A nil trace notes nothing.
+// trace records which source line of the user's code made each command. A nil trace records nothing.
 type trace struct {
-	current, last string // of the command that is being carried out, and of the last one
+	current, last string // source lines of the current and of the previous command
 	ops           map[uint64]string
 }
 
@@ -127,8 +128,8 @@ func (t *trace) done() {
 	}
 }
 
-// explain adds the line to the divergence of a traced replay. If that replay has not diverged, the code
-// is not deterministic, and the first fault holds.
+// explain adds the source line to the divergence that a second, traced replay has found. If that replay has not
+// diverged, the code is not deterministic, and explain returns the first replay's fault.
 func (t *trace) explain(again, first *fault) *fault {
 	if again == nil || again.reason != reasonDivergence {
 		return first
@@ -145,8 +146,8 @@ func (t *trace) explain(again, first *fault) *fault {
 	return again
 }
 
-// shorten has the first half of a large tape played, and removes it. play reports whether the replay
-// goes on, and so does shorten.
+// shorten plays and removes the first half of the tape, if the tape has reached the given size. Both play and
+// shorten report whether the replay can continue.
 func (t *tape) shorten(most int, play func(calls int, next recorded) bool) bool {
 	if t.bytes < most {
 		return true

@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// foreignStep returns a step whose function the SDK has.
+// foreignStep returns a step whose function runs in the SDK.
 func foreignStep(c *foreignCode, name string, options StepOptions) Step[any, any] {
 	return Step[any, any]{&stepSpec{
 		name: name, options: options, err: event.CheckName("step", name), call: attemptForeign,
@@ -22,7 +22,7 @@ func foreignStep(c *foreignCode, name string, options StepOptions) Step[any, any
 	}}
 }
 
-// attemptForeign stands for the function of a foreign step.
+// attemptForeign is the Go function of every foreign step. It asks the SDK to run one attempt.
 func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage, error) {
 	t := taskOf(ctx)
 	a := t.foreign
@@ -39,7 +39,7 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 		if string(details) == "null" {
 			details = nil
 		}
-		_ = Heartbeat(ctx, valueOf(details)) // the SDK tells its code of details that are too large
+		_ = Heartbeat(ctx, valueOf(details)) // the SDK itself reports details that are too large
 	}
 	r, err := t.r.foreign.Attempt(ctx, a)
 	switch {
@@ -48,7 +48,7 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	case r.Error != nil && r.Error.Type == ErrorCanceled && ctx.Err() != nil:
 		return nil, ctx.Err()
 	case r.Error != nil && r.Error.Type == ErrorCanceled && t.attached && t.step.options.anyTimeout() != "":
-		// The last host interrupted it for a timeout, and was lost before that was committed.
+		// The previous host interrupted the attempt for a timeout, and was lost before it committed the failure.
 		return nil, timeoutError(t.step.options.anyTimeout())
 	case r.Error != nil && r.Pause:
 		return nil, refusedResult{errorOf(r.Error)}
@@ -66,8 +66,8 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	return encode("result of step "+t.step.name, valueOf(r.Value))
 }
 
-// anyTimeout names a timeout that can interrupt an attempt; empty: there is none. The heartbeat's comes
-// first, because the others would have ended an attached attempt by its age.
+// anyTimeout returns the name of a configured timeout that can interrupt an attempt, or "". It prefers the
+// heartbeat timeout, because this host would have detected the other timeouts from the attempt's age.
 func (o *StepOptions) anyTimeout() string {
 	switch {
 	case o.Heartbeat > 0:
@@ -92,7 +92,7 @@ func whyCanceled(cause error) string {
 	return foreign.Gone
 }
 
-// attach goes on with an attempt that the SDK has from another host, and reports whether there is one.
+// attach takes over an attempt that the SDK started under another host. It reports whether there is such an attempt.
 func (r *live) attach(o *op) bool {
 	if r.foreign == nil {
 		return false
@@ -121,8 +121,8 @@ func (r *live) forgetBatch() {
 	}
 }
 
-// fits reports whether the worker keeps the run. It decides after the first call of foreign code: nothing is
-// committed or begun yet, so nothing is lost if the run goes back.
+// fits reports whether the host has enough memory to keep the run. It checks only once, after the first call of
+// foreign code. Nothing is committed or started by then, so the run can be released without loss.
 func (r *live) fits() bool {
 	first := r.foreign != nil && !r.admitted
 	r.admitted = true

@@ -15,7 +15,7 @@ func (f *Future[T]) Get(ctx Context) (T, error) {
 	return f.get(ctx.s, f.o.m.enter())
 }
 
-// get is Get where the caller is known to be the coroutine.
+// get implements Get. The caller has already checked that it runs on the coroutine co.
 func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 	var result T
 	o := f.o
@@ -39,7 +39,8 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 	}
 	if err := decode(o.result, &result); err != nil {
 		o.m.co.leaveIfAbandoned()
-		if o.replayed && o.m.call.live && o.m.hashed() && !co.looks { // the code that made the result had not read it yet
+		// The result comes from the history, but no code has read it before. Earlier code may have used another type.
+		if o.replayed && o.m.call.live && o.m.hashed() && !co.looks {
 			o.m.pauseByValue(undecodable("result of "+o.name, err).Message)
 		}
 		return result, o.m.cannotDecode(foreign.OfOther, "result of "+o.name, err)
@@ -50,7 +51,7 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 // Ready reports whether Get would not wait.
 func (f *Future[T]) Ready() bool {
 	if !f.o.m.enter().looks {
-		f.o.awaited = true // as in a condition of Await
+		f.o.awaited = true // polling, for example in a condition of Await, counts as waiting
 	}
 	return f.o.isReady()
 }
@@ -65,7 +66,8 @@ func (f *Future[T]) failure() error {
 func (f *Future[T]) beginWait() { f.o.awaited, f.o.lostRace = true, false }
 func (f *Future[T]) endWait()   { f.o.lostRace = !f.o.done }
 
-// contender is an Awaitable that notes the waits for it, so that the loser of a race is no unfinished work.
+// contender is an Awaitable that tracks when code waits for it. So an op that loses a race is not reported as
+// unfinished work.
 type contender interface {
 	beginWait()
 	endWait()
@@ -143,7 +145,7 @@ func All(ctx Context, of ...Awaitable) error {
 		return err
 	}
 	var first error
-	for _, a := range slices.Backward(of) { // the first error stands for all, which count as read
+	for _, a := range slices.Backward(of) { // visit all, so that every error counts as read
 		if err := a.failure(); err != nil {
 			first = err
 		}

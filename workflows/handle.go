@@ -61,10 +61,10 @@ func (f *Function[In, Out]) Start(ctx context.Context, c Client, in In, options 
 	}
 	run, _, err := c.StartRun(ctx, s)
 	if event.CodeOf(err) == event.CodeNotFound {
-		// Only then: where the workflow is known, the cluster knows which versions workers serve,
-		// and a definition from here could move new runs to one that none has.
+		// Define the workflow only if it is unknown. Otherwise this definition could move new runs to a version
+		// that no worker has.
 		err = c.Define(ctx, f.def.told())
-		if err != nil && event.CodeOf(err) != event.CodeExists { // there is a newer one
+		if err != nil && event.CodeOf(err) != event.CodeExists { // exists means that a newer version is defined
 			return RunOf[Out]{c, run}, fmt.Errorf("define workflow %s: %w", f.def.name, err)
 		}
 		run, _, err = c.StartRun(ctx, s)
@@ -72,7 +72,7 @@ func (f *Function[In, Out]) Start(ctx context.Context, c Client, in In, options 
 	return RunOf[Out]{c, run}, err
 }
 
-// start is the start of a run that is not a child.
+// start builds the Start for a run that is not a child.
 func (d *definition) start(in any, with StartOptions) (Start, error) {
 	s := Start{
 		ID: with.ID, Type: d.name, Reuse: with.Reuse, Conflict: with.Conflict, Delay: with.Delay, Timeout: with.Timeout,
@@ -134,8 +134,8 @@ func decodeOutside[T any](what string, data []byte) (T, error) {
 	return v, nil
 }
 
-// outside returns the error of an invalid value with its code: to callers outside of a run, an
-// *Error is the run's own.
+// outside converts an *Error to an event.Error with the matching code. A caller outside of a run would mistake an
+// *Error for a failure of the run.
 func outside(err error) error {
 	e := (*Error)(nil)
 	if !errors.As(err, &e) {

@@ -99,7 +99,6 @@ func DrainUpdates(ctx Context) error {
 	return Await(ctx, func() bool { return len(m.openUpdates) == 0 })
 }
 
-// query answers a query.
 func (m *machine) query(name string, input json.RawMessage) (json.RawMessage, *Error) {
 	if m.code != nil {
 		result, err := m.code.look("query", name, input)
@@ -123,7 +122,7 @@ func (m *machine) query(name string, input json.RawMessage) (json.RawMessage, *E
 	return result, nil
 }
 
-// reject asks the validator of an update; nil: it is accepted.
+// reject calls the validator of an update. It returns nil if the update is accepted.
 func (m *machine) reject(u UpdateReceived) *Error {
 	if m.code != nil {
 		_, err := m.code.look("update", u.Name, u.Input)
@@ -136,7 +135,7 @@ func (m *machine) reject(u UpdateReceived) *Error {
 	return m.look(func() error { return handler.validate(u.Input) })
 }
 
-// look calls f, which may only look.
+// look calls f in read-only mode: f must neither change the run nor wait.
 func (m *machine) look(f func() error) *Error {
 	if m.code != nil {
 		return toError(f())
@@ -168,7 +167,7 @@ func unknownHandler[T any](what, name string, known map[string]T) *Error {
 func (m *machine) applyUpdate(u UpdateReceived) {
 	m.openUpdates = append(m.openUpdates, u.ID)
 	if m.code != nil {
-		accepted := u // u itself stays on the stack
+		accepted := u // copy u, so that it does not escape to the heap for Go code
 		m.code.news = append(m.code.news, news{Update: &accepted})
 		return
 	}
@@ -182,7 +181,7 @@ func (m *machine) applyUpdate(u UpdateReceived) {
 		failure := toError(err)
 		m.co.leaveIfAbandoned()
 		if failure != nil && failure.Type == ErrorCanceled && m.branches.stopping && !m.cancelled {
-			return // the run's end answers it
+			return // answerOpenUpdates answers the update when the run ends
 		}
 		m.answer(u.ID, result, failure)
 	})
@@ -194,7 +193,7 @@ func (m *machine) answer(id string, result json.RawMessage, err *Error) {
 	m.emit(KindUpdateCompleted, data, FinishUpdate{ID: id, Result: result, Err: err})
 }
 
-// answerOpenUpdates is for those that the run ends without.
+// answerOpenUpdates fails all updates that have no answer when the run ends.
 func (m *machine) answerOpenUpdates() {
 	for len(m.openUpdates) > 0 {
 		m.answer(m.openUpdates[0], nil, &Error{Type: ErrorUnhandled, Message: "the run ended before it was done"})

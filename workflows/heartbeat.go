@@ -10,16 +10,15 @@ import (
 )
 
 const (
-	// maxHeartbeat limits the details of a heartbeat, since a history has them many times.
+	// maxHeartbeat limits the size of a heartbeat's details, because a history may store them many times.
 	maxHeartbeat = 64 << 10
-	// Details are recorded heartbeatPace after they were said, and each time in an attempt
-	// a heartbeatPart of that later. So a lost worker costs the last ten seconds of an attempt
-	// and a fiftieth of its time, and an attempt has 100 records in its first hour and 260 in
-	// its first day.
+	// The first details of an attempt are recorded after a delay of heartbeatPace. The delay grows by
+	// 1/heartbeatPart with each record. So a lost worker loses the progress of ten seconds plus a fiftieth of the
+	// attempt's running time. An attempt makes about 100 records in its first hour, and 260 in its first day.
 	heartbeatPace = 10 * time.Second
 	heartbeatPart = 50
-	// maxHeartbeatEvents is how long a history gets by heartbeats: the rest of the 50,000 events
-	// is for the code's operations.
+	// maxHeartbeatEvents is the history length from which heartbeats are no longer recorded. The rest of the
+	// 50,000 events is reserved for the code's operations.
 	maxHeartbeatEvents = 10_000
 )
 
@@ -27,8 +26,8 @@ const (
 // describe the step's progress; nil keeps the previous details. The next attempt reads them with
 // HeartbeatDetails, and the error of a heartbeat timeout includes them.
 //
-// Heartbeat returns an *Error if JSON cannot hold all of the details (ErrorInvalid) or exceed
-// 64 KiB (ErrorTooLarge). The previous details are then kept, and the heartbeat still counts.
+// Heartbeat returns an *Error if JSON cannot hold all of the details (ErrorInvalid) or if they exceed 64 KiB
+// (ErrorTooLarge). The previous details are then kept, and the heartbeat still counts.
 func Heartbeat(ctx context.Context, details any) error {
 	t := taskOf(ctx)
 	t.alive()
@@ -66,17 +65,17 @@ func HeartbeatDetails[T any](ctx context.Context) (details T, ok bool) {
 	return details, true
 }
 
-// alive puts the heartbeat timeout off.
+// alive restarts the heartbeat timeout.
 func (t *task) alive() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.beat != nil && t.beat.Stop() { // else it is too late
+	if t.beat != nil && t.beat.Stop() { // Stop fails if the timeout has already expired
 		t.beat.Reset(t.step.options.Heartbeat)
 	}
 }
 
-// say keeps details, and has them recorded in a while: those which are the last then. A
-// step that runs at most once has no next attempt if its worker is lost.
+// say stores a heartbeat's details, and sets a timer that records the latest details. An at-most-once step needs
+// no timer, because it has no next attempt that could read them.
 func (t *task) say(details json.RawMessage) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -100,8 +99,8 @@ func (t *task) said() json.RawMessage {
 	return t.details
 }
 
-// recordHeartbeat puts details that are not recorded to the results of the run. One of a
-// step is enough there.
+// recordHeartbeat adds any unrecorded heartbeat details to the run's results. They replace an earlier heartbeat
+// of the same step that still waits there.
 func (t *task) recordHeartbeat() {
 	t.mu.Lock()
 	due := t.due
@@ -118,7 +117,8 @@ func (t *task) recordHeartbeat() {
 	})
 }
 
-// stopHeartbeats leaves details that are due to recordHeartbeat.
+// stopHeartbeats stops the timer that records details. It leaves t.due set, so that recordHeartbeat can still
+// record them.
 func (t *task) stopHeartbeats() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -127,8 +127,8 @@ func (t *task) stopHeartbeats() {
 	}
 }
 
-// dropHeartbeats takes details out of the inputs of an advance that is refused, and reports
-// whether there were any: no run is to be blocked by them.
+// dropHeartbeats removes the heartbeat details from the inputs of a refused advance, and reports whether there
+// were any. The inputs are then fed again, so that heartbeat details never block a run.
 func (r *live) dropHeartbeats() bool {
 	var front []pending
 	dropped := false

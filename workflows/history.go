@@ -13,7 +13,7 @@ const HistoryPrefix = "edri.workflow."
 // HistoryStream returns the stream of a run's history.
 func HistoryStream(run string) string { return "run/" + run }
 
-// Kinds of entries, which the cluster makes, with the type of their data.
+// Kinds of entries, which the cluster makes. The comment beside each kind names the type or the fields of its data.
 const (
 	KindStarted         = "started"           // Started; the first event, never an entry
 	KindSignal          = "signal.received"   // SignalReceived
@@ -33,7 +33,7 @@ const (
 	// KindStepResolved says that a person gave a step its result or its error.
 	KindStepResolved = "step.resolved" // StepResolved
 	// KindPermitGranted lets an attempt of a step begin, and KindPermitRefused fails the step.
-	KindPermitGranted = "permit.granted" // seq, queue; valid_ms if it may be used only for so long
+	KindPermitGranted = "permit.granted" // seq, queue, and valid_ms if the permit expires
 	KindPermitRefused = "permit.refused" // seq, error
 	// These answer KindRunStarted, KindSignalSent and KindEventDelayed, in the same commit.
 	KindSendCompleted = "send.completed" // seq; run: the other run's number
@@ -43,7 +43,8 @@ const (
 	KindReset = "reset" // ResetRecord
 )
 
-// Kinds of a worker's records, with the type of their data.
+// Kinds of records, which a worker makes. The comment beside each kind names the type of its data, and the
+// command that comes with it.
 const (
 	KindStepStarted     = "step.started"   // StepRecord; only of steps that run at most once
 	KindStepHeartbeat   = "step.heartbeat" // StepRecord; the attempt goes on
@@ -85,7 +86,7 @@ const (
 	KindMoved = "moved" // MoveRecord
 )
 
-// Started is how a run began.
+// Started is the data of a run's first event.
 type Started struct {
 	Type       string          `json:"type"`
 	Version    uint32          `json:"version"`
@@ -107,7 +108,7 @@ type Started struct {
 	Signals []SignalReceived `json:"signals,omitempty"`
 }
 
-// SignalReceived is a signal.
+// SignalReceived is the data of a KindSignal event.
 type SignalReceived struct {
 	Name  string          `json:"name"`
 	Input json.RawMessage `json:"input,omitempty"`
@@ -147,7 +148,7 @@ type EventReceived struct {
 	Stamp    time.Time      `json:"stamp,omitzero"`
 }
 
-// ChildEnded is how a child ended.
+// ChildEnded is the outcome of a child run, as its parent's history records it.
 type ChildEnded struct {
 	Seq    uint64          `json:"seq"`
 	Status Status          `json:"status"`
@@ -155,7 +156,7 @@ type ChildEnded struct {
 	Error  *Error          `json:"error,omitempty"`
 }
 
-// Note is a text for people.
+// Note is the human-readable reason for an event, such as a pause or a cancel.
 type Note struct {
 	Reason  string          `json:"reason,omitempty"`
 	Details json.RawMessage `json:"details,omitempty"`
@@ -175,7 +176,7 @@ type StepRecord struct {
 	Error      *Error          `json:"error,omitempty"`
 	// RetryIn is the wait between this failed attempt and the next; absent: there is no retry.
 	RetryIn string `json:"retry_in,omitempty"`
-	// Blocks says that the run waits for a person.
+	// Blocks says that this failure pauses the run until an operator acts.
 	Blocks bool `json:"blocks,omitempty"`
 	// Heartbeat has the details of the attempt's last heartbeat, for the next attempt; absent: the
 	// details of earlier attempts still apply.
@@ -183,7 +184,7 @@ type StepRecord struct {
 	// Asked is how many operations the code had asked for when the last attempt failed; absent: the
 	// worker did not report it.
 	Asked uint64 `json:"asked,omitempty"`
-	// Stack has the calls in which the step has failed, if its error carries them. The code never sees it.
+	// Stack is the stack trace of the step's error, if the error has one. The workflow's code never sees it.
 	Stack string `json:"stack,omitempty"`
 	// Suspect is the state of a step that may have killed its worker; docs/workflows-reference.md lists the values.
 	Suspect string `json:"suspect,omitempty"`
@@ -201,13 +202,13 @@ type StepResolved struct {
 	Reason string          `json:"reason,omitempty"`
 }
 
-// TimerRecord is a timer.
+// TimerRecord is the data of a KindTimerSet event.
 type TimerRecord struct {
 	Seq uint64 `json:"seq"`
 	For string `json:"for"`
 }
 
-// RequestRecord is a request, or an attempt at one.
+// RequestRecord describes one attempt of a request.
 type RequestRecord struct {
 	Seq     uint64 `json:"seq"`
 	Name    string `json:"name"` // the event's type
@@ -225,7 +226,7 @@ type AwaitRecord struct {
 	After        event.Position    `json:"after,omitempty"`
 }
 
-// ChildRecord is a child.
+// ChildRecord is the data of a KindChildStarted event.
 type ChildRecord struct {
 	Seq     uint64      `json:"seq"`
 	ID      string      `json:"id"`
@@ -257,13 +258,15 @@ type CallRecord struct {
 	// Held says that the code produced nothing from these inputs, or was not called yet. It is
 	// called with these and the next inputs together.
 	Held bool `json:"held,omitempty"`
-	// Ordered says that each timer ended its waits after the inputs before it, and before those after it.
+	// Ordered says that timers woke the code in order of arrival: after all earlier inputs, and before all later
+	// inputs.
 	Ordered bool `json:"ordered,omitempty"`
 	// Undecoded is how many values the code could not decode.
 	Undecoded int `json:"undecoded,omitempty"`
 }
 
-// InputChange says that a replay passed other inputs to calls of a name than the run had passed, and went on.
+// InputChange says that calls with this name got different inputs in a replay than in the original execution. The
+// run has continued anyway.
 type InputChange struct {
 	Kind  string `json:"kind"` // step, request, child or send
 	Name  string `json:"name,omitempty"`
@@ -274,20 +277,21 @@ type InputChange struct {
 type EndRecord struct {
 	Result json.RawMessage `json:"result,omitempty"`
 	Error  *Error          `json:"error,omitempty"`
-	Input  json.RawMessage `json:"input,omitempty"` // of the run that continues
-	// Compensated says of a failed or canceled run that its compensations have done work.
+	Input  json.RawMessage `json:"input,omitempty"` // the next run's input, after ContinueAsNew
+	// Compensated is true if the run failed or was canceled, and its compensations have done work.
 	Compensated bool `json:"compensated,omitempty"`
 }
 
 // Kinds of Unhandled that stand for several signals. Their data is a SignalCount.
 const (
-	// UnhandledUnread counts the last signals of a name in the history, which the code has not read.
+	// UnhandledUnread counts the signals of one name that are in the history, but that the code has not read.
+	// They are always the latest signals of that name.
 	UnhandledUnread = "signals.unread"
 	// UnhandledPassed counts the unread signals that have gone to the next run of the id.
 	UnhandledPassed = "signals.passed"
 )
 
-// SignalCount is a number of signals. Without a name, they may have any.
+// SignalCount counts the signals with one name. If Name is empty, the signals may have any names.
 type SignalCount struct {
 	Name  string `json:"name,omitempty"`
 	Count int    `json:"count"`
@@ -302,12 +306,13 @@ type Unhandled struct {
 // MoveRecord says with which version of its code a run goes on.
 type MoveRecord struct {
 	Version uint32 `json:"version"`
-	Before  uint32 `json:"before,omitempty"` // absent: the run was reset after it had moved
+	// Before is the previous version. It is absent if the run was reset after it had moved.
+	Before uint32 `json:"before,omitempty"`
 }
 
 // ResetRecord names the run, and the place in it, that a run was reset from.
 type ResetRecord struct {
-	From     string         `json:"from"`     // number
+	From     string         `json:"from"`     // the number of the run that was reset
 	Revision event.Revision `json:"revision"` // the last revision that is kept
 	Reason   string         `json:"reason,omitempty"`
 	// Failures are the revisions, before the reset point, of failed steps that get new attempts.
@@ -316,6 +321,6 @@ type ResetRecord struct {
 	Children []uint64 `json:"children,omitempty"`
 	// Retry says that the run continues with its key and all its ids.
 	Retry bool `json:"retry,omitempty"`
-	// Key is the fresh key of all calls that are unfinished at a reset, and of later ones.
+	// Key is the new run key. The calls that are unfinished at the reset, and all later calls, get their ids from it.
 	Key string `json:"key,omitempty"`
 }

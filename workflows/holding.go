@@ -1,6 +1,6 @@
 package workflows
 
-// receive takes a message.
+// receive handles a message from the leader.
 func (h *host) receive(m *Message) {
 	switch {
 	case m.Assign != nil:
@@ -36,11 +36,11 @@ func (h *host) revoke(m *Revoke) {
 		return
 	}
 	h.cfg.Logger.Info("run is taken away", "run", r.run.ID, "reason", m.Reason)
-	h.forget(r) // at once: it may be assigned again
+	h.forget(r) // remove the run at once, because the leader may assign it again
 	r.post(r.drop)
 }
 
-// with has something done to a run that is held.
+// with posts f to the mailbox of a run, if this worker holds the run.
 func (h *host) with(number uint64, f func(*live)) {
 	h.mu.Lock()
 	r := h.runs[number]
@@ -50,7 +50,7 @@ func (h *host) with(number uint64, f func(*live)) {
 	}
 }
 
-// assign takes a run.
+// assign accepts a run from the leader, or releases it if the worker cannot run it.
 func (h *host) assign(a *Assign) {
 	def := h.defs[Workflow{a.Run.Type, a.Run.Version}]
 	h.mu.Lock()
@@ -61,7 +61,7 @@ func (h *host) assign(a *Assign) {
 		if r.postOr(func() { r.assignedAgain(a) }, func() { h.assign(a) }) {
 			return
 		}
-		h.forget(r) // it is about to
+		h.forget(r) // the old instance of the run is already shutting down
 	}
 	if def == nil || closing {
 		h.send(Reply{Release: &Release{a.Run.Number}})
@@ -78,8 +78,7 @@ func (h *host) assign(a *Assign) {
 	h.evict()
 }
 
-// evict gives back the runs that were not used for longest, so that there is room for
-// others: an eighth of the cache.
+// evict releases the least recently used idle runs, to keep an eighth of the cache free for new runs.
 func (h *host) evict() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -94,7 +93,7 @@ func (h *host) evict() {
 	}
 }
 
-// rests notes that a run waits for an entry.
+// rests adds a run that only waits for entries to the idle list, from which it can be evicted.
 func (h *host) rests(r *live) {
 	h.mu.Lock()
 	if r.place == nil && !r.gone {
@@ -104,7 +103,7 @@ func (h *host) rests(r *live) {
 	h.evict()
 }
 
-// wakes notes that it does not.
+// wakes removes a run from the idle list.
 func (h *host) wakes(r *live) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -114,7 +113,7 @@ func (h *host) wakes(r *live) {
 	}
 }
 
-// forget takes a run out.
+// forget removes a run from the host.
 func (h *host) forget(r *live) {
 	h.wakes(r)
 	h.mu.Lock()

@@ -25,39 +25,41 @@ const (
 	// warnEvery is the least time between two warnings about the connection. Without a leader,
 	// a worker tries many times a second.
 	warnEvery    = 10 * time.Second
-	awaitEntries = time.Second // that a refused end speaks of
+	awaitEntries = time.Second // how long to wait for the entries that made the cluster refuse a run's end
 )
 
-// nearby is a Session that ends with the worker, since both are in one process: the worker need not
-// say that it lives. So a test's virtual month costs nothing.
+// nearby is a Session with a cluster in the same process. It needs no keep-alive messages, so a test can skip a
+// month of virtual time at no cost.
 type nearby interface{ Nearby() }
 
-// errShutdown is why the contexts of steps end when Run has to.
+// errShutdown is the cause with which the contexts of steps are canceled when the worker stops.
 var errShutdown = errors.New("the worker shuts down")
 
-// host is a worker with one version of each of some workflows, over all its sessions.
+// host is one worker as the leader sees it. It serves at most one version of each workflow, and keeps its runs
+// when it reconnects.
 type host struct {
 	*Runner
 	cluster Cluster
-	epoch   event.Epoch // of the cluster; zero: not known
+	epoch   event.Epoch // the cluster's epoch, or zero if it is not known
 	defs    map[Workflow]*definition
 
-	// forgetful: machines are dropped whenever they wait, so that each input follows a replay.
+	// forgetful makes the worker drop a machine whenever its code waits, so that the run is replayed before each input.
 	forgetful bool
 
 	clock clock
-	turns *turnPool // of runs, and of queries
+	turns *turnPool // the goroutines that process runs and queries
 	tasks sync.WaitGroup
 
-	base context.Context // of all that outlives the ctx of Run for the grace
+	base context.Context // the context for work that continues during the grace period
 	stop context.CancelCauseFunc
-	// warned belongs to work, and to the receiver of a session while work waits for it.
+	// warned is the time of the last warning. It needs no lock: work uses it only between sessions, and the
+	// receiving goroutine only during a session.
 	warned time.Time
 
 	mu      sync.Mutex
-	session Session // nil: there is none
+	session Session // nil while disconnected
 	runs    map[uint64]*live
-	idle    *list.List // of *live, those that were used last first
+	idle    *list.List // idle runs (*live), the most recently used first
 	load    load
 	closing bool
 	// emptied is closed when closing and no run is left.
@@ -71,7 +73,7 @@ func newHost(r *Runner, c Cluster) *host {
 	}
 }
 
-// work works until ctx ends.
+// work connects to the leader and serves runs. It reconnects until ctx ends or an error is permanent.
 func (h *host) work(ctx context.Context) error {
 	h.base, h.stop = context.WithCancelCause(context.WithoutCancel(ctx))
 	defer h.stop(errShutdown)
@@ -97,7 +99,7 @@ func (h *host) work(ctx context.Context) error {
 	return nil
 }
 
-// warn logs a trouble with the connection, at debug level if the last warning is recent.
+// warn logs a connection problem, at debug level if the last warning is recent.
 func (h *host) warn(message string, args ...any) {
 	level := slog.LevelDebug
 	if time.Since(h.warned) >= warnEvery {
@@ -106,7 +108,7 @@ func (h *host) warn(message string, args ...any) {
 	h.cfg.Logger.Log(h.base, level, message, args...)
 }
 
-// hopeless errors come again however often one tries.
+// hopeless reports whether a retry would fail with the same error.
 func hopeless(err error) bool {
 	switch event.CodeOf(err) {
 	case event.CodeInvalid, event.CodeDenied, event.CodeUnauthenticated, event.CodeTooLarge,
@@ -116,8 +118,8 @@ func hopeless(err error) bool {
 	return false
 }
 
-// connect begins a session. Once there is one, it lasts until end is called: it outlives
-// ctx, and the contexts of steps, which have something to say when these end.
+// connect opens a session, which lasts until end is called. The session outlives ctx and the contexts of steps,
+// because canceled steps may still have results to commit.
 func (h *host) connect(ctx context.Context) (s Session, end func(), err error) {
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
 	unlink := context.AfterFunc(ctx, end)
@@ -210,7 +212,7 @@ func (h *host) begin(s Session) {
 	}
 }
 
-// send tells the leader something. Without a session it is lost.
+// send sends a reply to the leader. If there is no session, the reply is dropped.
 func (h *host) send(r Reply) {
 	h.mu.Lock()
 	s := h.session
@@ -221,8 +223,8 @@ func (h *host) send(r Reply) {
 	}
 }
 
-// giveCredit lets the leader assign another run, unless the worker is to stop: it would give the run
-// back, and get the next one, until its last step has ended.
+// giveCredit lets the leader assign another run. A stopping worker gives no credit. Otherwise it would receive
+// and release runs in a loop until its last step has ended.
 func (h *host) giveCredit() {
 	if !h.isClosing() {
 		h.send(Reply{Credits: 1})
@@ -250,7 +252,7 @@ func (h *host) finishTasks(s Session, ended <-chan struct{}, tick *time.Ticker) 
 		case <-tick.C:
 			h.send(Reply{Alive: true})
 		case <-grace.C:
-			// Functions may still have something to say now that their context ends.
+			// Cancel the steps, and give them another grace period to return their results.
 			h.stop(errShutdown)
 			grace.Reset(h.cfg.Grace)
 			patience--
@@ -258,7 +260,7 @@ func (h *host) finishTasks(s Session, ended <-chan struct{}, tick *time.Ticker) 
 	}
 }
 
-// emptiedLocked tells when all is done.
+// emptiedLocked closes h.emptied if the host is stopping and has no runs left.
 func (h *host) emptiedLocked() {
 	if h.closing && len(h.runs) == 0 {
 		select {
@@ -269,7 +271,7 @@ func (h *host) emptiedLocked() {
 	}
 }
 
-// leave drops the remaining runs, and waits for their steps for at most the grace.
+// leave drops the remaining runs, and waits for their steps for at most Config.Grace.
 func (h *host) leave() {
 	h.stop(errShutdown)
 	h.mu.Lock()
@@ -294,13 +296,13 @@ func (h *host) leave() {
 	}
 }
 
-// watch counts the goroutine of a machine that does not give way.
+// watch makes Stats.Stuck count the machine while its code is stuck.
 func (h *host) watch(m *machine) {
 	m.co.onStuck = func() { h.stats.stuck.Add(1) }
 	m.co.onGone = func() { h.stats.stuck.Add(-1) }
 }
 
-// dismiss ends a machine, and counts the goroutine that does not end.
+// dismiss closes a machine, and logs an error if its code is stuck.
 func (h *host) dismiss(m *machine) {
 	stuck := m.co.stuck
 	if !stuck {

@@ -14,21 +14,21 @@ type input struct {
 	kind string
 	time time.Time
 	data []byte
-	// step is the data, where it need not be decoded.
+	// step is the decoded form of data for a new step result, or nil.
 	step *StepRecord
-	// record is its record to commit; nil: it is recorded already.
+	// record is the record to commit for this input. It is nil if the input is already in the history.
 	record *Record
-	at     event.Revision // of a recorded one
+	at     event.Revision // the input's revision in the history, or 0 for a new input
 }
 
-// class is the meaning of a history's event to a replay.
+// class says how a replay treats an event of the history.
 type class uint8
 
 const (
-	classNote  class = iota // of no meaning to the code
+	classNote  class = iota // ignored by the code
 	classInput              // fed to the code
 	classAsked              // asked for by the code
-	classCall               // says how the code was called with the inputs before
+	classCall               // describes how the code was called with the preceding inputs
 )
 
 func classOf(kind string) class {
@@ -102,7 +102,7 @@ func (m *machine) apply(in input) {
 	}
 }
 
-// into decodes the data of an input for f. Data that the cluster wrote must be readable.
+// into decodes an input's data and passes it to f. If the data is invalid, it halts the machine.
 func into[T any](m *machine, in input, f func(T)) {
 	var data T
 	if err := json.Unmarshal(in.data, &data); err != nil {
@@ -116,8 +116,8 @@ func into[T any](m *machine, in input, f func(T)) {
 	f(data)
 }
 
-// find returns the open op of a number; nil where it is not open any more. A number that
-// the code never gave is a divergence.
+// find returns the open op with the number seq, or nil if that op has ended. It reports a divergence if the code
+// has never used that number, or if the op is of another kind.
 func (m *machine) find(in input, seq uint64, kinds ...opKind) *op {
 	o := m.ops[seq]
 	if o == nil {
@@ -161,7 +161,7 @@ func (m *machine) applyTimer(in input, seq uint64) {
 	case o == nil:
 	case o.kind == opTimer:
 		o.resolve(nil, nil)
-	case o.state != opBackoff: // it fired although it was canceled
+	case o.state != opBackoff: // the backoff timer fired although it was canceled
 	case o.kind == opStep:
 		o.attempt++
 		m.begin(o)

@@ -9,13 +9,13 @@ import (
 
 // Match selects events of the journal.
 type Match struct {
-	Type   string        // exactly
-	Filter *event.Filter // nil: all of the type
+	Type   string        // the event's exact type
+	Filter *event.Filter // nil matches all events of the type
 	// StreamPrefix selects the events of all streams with a prefix, such as "account/"; empty: any
 	// stream. To select one stream, set "stream" in Values.
 	StreamPrefix string
-	// Values are those that the event must have, by name: "subject", "source", "stream", an
-	// extension's name or a JSON pointer into the data, such as "/order/id".
+	// Values has the values that the event must have. A key is "subject", "source", "stream", an extension's name
+	// or a JSON pointer into the data, such as "/order/id".
 	Values map[string]string
 	// After selects events after this position, including those already committed; 0: only events
 	// from now on. Use RunInfo.Position to find an event that an earlier step caused. Use the
@@ -49,8 +49,8 @@ func NextEvent(ctx Context, match Match) *Future[event.Recorded] {
 	return &Future[event.Recorded]{o}
 }
 
-// check refuses a match that the cluster would refuse, or that no event can meet: the run would
-// wait for ever. A recorded one of the second kind goes on.
+// check rejects a match that the cluster would refuse. It also rejects a match that no event can satisfy, because
+// the run would wait for ever. The second check is skipped if the history already records the wait.
 func (match *Match) check(recorded bool) error {
 	err := event.CheckName("type of an event that is awaited", match.Type)
 	if err == nil {
@@ -62,7 +62,7 @@ func (match *Match) check(recorded bool) error {
 	if err == nil && match.Filter != nil && !recorded {
 		err = match.Filter.CheckAttributes()
 	}
-	for _, name := range slices.Sorted(maps.Keys(match.Values)) { // for the same error each time
+	for _, name := range slices.Sorted(maps.Keys(match.Values)) { // sorted, so that the error is always the same
 		if err == nil {
 			err = event.CheckName("name of a value that is awaited", name)
 		}
@@ -76,7 +76,7 @@ func (match *Match) check(recorded bool) error {
 	return err
 }
 
-// checkValueName refuses the name of a value that no event has.
+// checkValueName rejects a key of Match.Values that no event can have.
 func checkValueName(name string) error {
 	if name == "stream" || name[0] == '/' {
 		return nil

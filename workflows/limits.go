@@ -14,21 +14,21 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 )
 
-// These limits are the cluster's. They are checked here already, where the code can be told: an
-// advance that is refused as a whole blocks the run.
+// The cluster enforces these limits. The worker checks them first, so that it can return an error to the code. If
+// the cluster refused the whole advance, the run would be blocked.
 const (
-	// maxPayload limits an input or a result: it becomes the data of an event with some more.
+	// maxPayload limits an input or a result. It leaves room for the other fields in the event's data.
 	maxPayload = event.MaxDataBytes - 4096
-	// maxMemo and maxAttributes limit those of a run that continues as new, so that there is
-	// room for its input.
+	// maxMemo and maxAttributes limit a run's memo and attributes. They leave room for the input when the run
+	// continues as new.
 	maxMemo       = 32 << 10
 	maxAttributes = 32 << 10
 	// maxMessage and maxDetails are the bytes that an error keeps of its message and details.
 	maxMessage = 16 << 10
 	maxDetails = 256 << 10
-	// maxRunID leaves room for the prefix in the name of its stream.
+	// maxRunID limits a run's ID. It leaves room for the prefix in the name of the run's stream.
 	maxRunID = 200
-	// maxNote is the longest text for people.
+	// maxNote limits a human-readable text, such as the reason for a cancel.
 	maxNote = 8 << 10
 
 	minRequestTimeout = time.Millisecond
@@ -36,7 +36,7 @@ const (
 	maxTimer          = 100 * 365 * 24 * time.Hour
 )
 
-// note returns a text as a note may hold it: one line of at most maxNote bytes.
+// note converts s to a single line of at most maxNote bytes.
 func note(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
@@ -58,7 +58,7 @@ func cut(s string, n int) string {
 	return strings.ToValidUTF8(s, "\uFFFD")
 }
 
-// check returns the error for which a cluster would refuse a start that the code asks for.
+// check returns an error if the cluster would refuse the start.
 func (s *Start) check() error {
 	if err := checkRunID(s.ID); err != nil {
 		return err
@@ -133,10 +133,10 @@ func (s *Start) checkRoom() error {
 	return nil
 }
 
-// CheckAttributes refuses texts that are not UTF-8. encoding/json would replace their bytes, so a
-// search for the original text would not find the run.
+// CheckAttributes refuses strings that are not UTF-8. encoding/json would replace their bytes, so a search for
+// the original string would not find the run.
 func CheckAttributes(attributes map[string]any) error {
-	for _, name := range slices.Sorted(maps.Keys(attributes)) { // for the same error each time
+	for _, name := range slices.Sorted(maps.Keys(attributes)) { // sorted, so that the error is always the same
 		text := reflect.ValueOf(attributes[name])
 		if !utf8.ValidString(name) || text.Kind() == reflect.String && !utf8.ValidString(text.String()) {
 			return event.Errorf(event.CodeInvalid, "attribute %q: %q is not UTF-8", name, fmt.Sprint(attributes[name]))
@@ -145,7 +145,7 @@ func CheckAttributes(attributes map[string]any) error {
 	return nil
 }
 
-// bounded returns an error that an event has room for. Details that are no JSON become a string.
+// bounded returns the error, shortened to fit into an event. Details that are not valid JSON become a JSON string.
 func (e *Error) bounded() *Error {
 	if e != nil && len(e.Details) > 0 && !isJSON(e.Details) {
 		quoted := *e

@@ -15,77 +15,78 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// live is a run in a worker's memory. Its messages are posted; one goroutine at a time takes
-// them and goes on. But for the fields of the mailbox, everything belongs to that goroutine.
+// live is a run in a worker's memory. Other goroutines post functions to its mailbox. One goroutine at a time
+// executes these functions and then advances the run. That goroutine owns all fields except the mailbox.
 //
 //	posted ─▶ queues ─▶ feed the machine ─▶ advance, sent ─▶ committed ─▶ begin steps
 //	             ▲                             │ refused
 //	             └──── the machine is made anew┘
 //
-// While an advance is under way nothing is fed, so that nothing else is uncommitted.
+// While an advance is being committed, the code gets no inputs. So that advance is the only uncommitted state.
 type live struct {
 	h         *host
 	def       *definition
-	foreign   foreign.Run   // has the attempts of foreign code; nil: it is Go code
-	committed atomic.Uint64 // run.Advance, for whoever asks
+	foreign   foreign.Run   // tracks the step attempts in an SDK; nil for Go code
+	committed atomic.Uint64 // a copy of run.Advance that other goroutines may read
 
-	mu     sync.Mutex // of the mailbox
+	mu     sync.Mutex // guards the mailbox: box, active and gone
 	box    []mail
-	active bool // a goroutine is at it
-	gone   bool // nothing is taken any more
+	active bool // a goroutine is processing the mailbox
+	gone   bool // the run has left this worker, and the mailbox is closed
 
-	place *list.Element // among the idle ones; of host.mu
+	place *list.Element // the run's element in host.idle, or nil; guarded by host.mu
 
 	run    Run              // id, number, type and version never change
-	events []event.Recorded // the history, as far as it came with the assignment
-	m      *machine         // nil: to be made
-	front  []pending        // inputs that are to be fed first
-	// entries, by number, and results wait to be fed; next is the number of the entry that
-	// comes after them.
+	events []event.Recorded // the start of the history, which came with the assignment
+	m      *machine         // nil if a replay must build the machine first
+	front  []pending        // inputs of a discarded advance, which the code gets first
+	// entries and results are the inputs that the code has not got yet. entries is ordered by number, and next is
+	// the number of the next expected entry.
 	entries []Entry
 	results []*result
 	next    uint64
 	tasks   map[uint64]*task // steps that wait for a slot or run, by seq
-	waits   atomic.Int32     // of these, those that wait for a slot
-	steps   int              // as which the run counts, see load.go
-	trace   *runTrace        // nil: it has none, and the worker makes no spans
+	waits   atomic.Int32     // number of tasks that wait for a slot
+	steps   int              // number of steps that the run adds to the worker's load; see load.go
+	trace   *runTrace        // nil if the run has no trace and the worker records no spans
 
 	recording idRecording
 	onCommit  []func() // see afterCommit
 
 	sent    *Advance
-	batch   []pending // its inputs
+	batch   []pending // the inputs of the current advance
 	retry   *time.Timer
-	pauses  timing.Backoff // between tries at loading, or at sending
+	pauses  timing.Backoff // backoff for retrying a replay or an advance
 	insist  bool           // the end was refused once for unread entries
-	waiting bool           // for those entries
-	ahead   int            // signals that went ahead of the end, see carry.go
+	waiting bool           // the run waits for these unread entries to arrive
+	ahead   int            // number of signals already sent to the next run; see carry.go
 
-	// See ask.go. asking: the leader is asked for entries; asked and sure are how many results
-	// wait for the answer, and may be fed by the last. mailed: the run has had signals that the
-	// worker did not know of.
+	// asking is true while the worker waits for the leader's answer to ask (see ask.go). mailed is true once the
+	// worker has missed a signal for this run. asked counts the step results that wait for the answer. sure
+	// counts the results that the last answer has cleared for the code.
 	asking, mailed bool
 	asked, sure    int
 	endedBefore    bool // the code ended in the replay
 
-	// unreceived are the signals that the code had not received at the last advance.
+	// The number and size of the signals that the code had not received at the last advance.
 	unreceived, unreceivedBytes int
 
-	// refusedOnce: the run is blocked in the place of an advance, which the machine that is
-	// made anew may ask for again.
+	// refusedOnce is true if the cluster refused an advance, and the worker blocks the run instead. The rebuilt
+	// machine may produce the same records again.
 	refusedOnce bool
-	draining    bool // begin nothing more that another worker can begin
+	draining    bool // start no more steps that another worker could start
 	announced   bool // the start of a step is committed, and act has not begun the step yet
 	evicted     bool
-	admitted    bool // see fits
-	// caughtOversize: in the next advance, the code ends by another error than that of a result that is too large.
+	admitted    bool // fits has already checked the run's memory
+	// caughtOversize turns off the check for oversized results in the next advance. A dry run has shown that no
+	// such result causes the run's end.
 	caughtOversize bool
-	// replayDue: the worker is forgetful, and the machine has committed an advance. Before that, the
-	// history may lack the call for which steps are running.
+	// replayDue tells a worker that replays before each input to rebuild the machine. It is set only after a
+	// committed advance. Until then, the history may lack the call that started the running steps.
 	replayDue bool
 }
 
-// mail is something to be done with a run, or where it is gone by then, instead of it.
+// mail is a function in a run's mailbox. If the run has left the worker by then, gone is called instead of do.
 type mail struct{ do, gone func() }
 
 // pending is an input that is not committed: an entry or a result.
@@ -104,11 +105,12 @@ func newLive(h *host, def *definition, a *Assign) *live {
 	return r
 }
 
-// post has f done, and the run go on after it. It reports false where the run is gone;
-// where it goes before its turn comes, f is not done.
+// post queues f for the run's goroutine, which calls f and then advances the run. It reports false if the run has
+// left the worker. If the run leaves while f is queued, f is not called.
 func (r *live) post(f func()) bool { return r.postOr(f, nil) }
 
-// postOr is post for work that must not get lost: if the run goes before f is called, gone is.
+// postOr is like post, for work that must not be lost. If the run leaves the worker while f is queued, gone is
+// called instead.
 func (r *live) postOr(f, gone func()) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -123,7 +125,7 @@ func (r *live) postOr(f, gone func()) bool {
 	return true
 }
 
-// turn does the posted work, and goes on, until the mailbox is empty.
+// turn calls the posted functions and advances the run, until the mailbox is empty.
 func (r *live) turn() {
 	for {
 		r.mu.Lock()
@@ -156,12 +158,12 @@ func (r *live) goOn() {
 			return
 		}
 		if r.refusedOnce && len(r.m.out) > 0 {
-			r.give("what its code asks for was refused") // until it is resumed
+			r.give("what its code asks for was refused") // the run stays blocked until it is resumed
 			return
 		}
 		a := r.advance()
 		if r.m == nil {
-			return // see callsAgain
+			return // callsAgain has discarded the machine
 		}
 		if !r.fits() {
 			r.give("the worker's host is full")
@@ -186,7 +188,9 @@ func (r *live) goOn() {
 		switch atRest := len(r.tasks) == 0; {
 		case r.m.underway == 0 && !r.draining && !r.evicted:
 			r.h.rests(r)
-		case atRest && r.h.isClosing() && len(r.m.out) == 0: // else a loss of this worker would count against the step
+		// If records are left, the next case releases the run explicitly. Otherwise a loss of this worker would
+		// count against the step.
+		case atRest && r.h.isClosing() && len(r.m.out) == 0:
 			r.drop()
 		case atRest && (r.draining || r.evicted && r.m.underway == 0):
 			r.give("at rest")
@@ -205,7 +209,7 @@ func (h *host) isClosing() bool {
 	return h.closing
 }
 
-// assigned begins with a run.
+// assigned initializes the run from the leader's assignment.
 func (r *live) assigned(a *Assign) {
 	r.events = a.Events
 	r.committed.Store(a.Run.Advance)
@@ -213,15 +217,15 @@ func (r *live) assigned(a *Assign) {
 	r.take(a.Entries)
 	r.draining = r.draining || r.h.isClosing()
 	if r.run.Rules >= replayrules.AllInputs && areMany(a.Entries) {
-		r.ask() // others may follow, and the code is to see all
+		r.ask() // more entries may follow, and the code must see all of them
 	}
 }
 
-// assignedAgain is for a run that a new leader gives to who has it already.
+// assignedAgain handles a new leader's assignment of a run that this worker already holds.
 func (r *live) assignedAgain(a *Assign) {
 	switch {
 	case a.Run.Advance <= r.run.Advance || r.sent != nil:
-		// The advance that was sent is sent again; the answer says whose it is.
+		// Any unanswered advance is resent. The answer shows whether this worker or another one has advanced the run.
 		r.take(a.Entries)
 	default:
 		h := r.h
@@ -230,7 +234,7 @@ func (r *live) assignedAgain(a *Assign) {
 	}
 }
 
-// take takes entries, some of which may be known.
+// take queues new entries, and skips duplicates. It releases the run if an entry is missing.
 func (r *live) take(entries []Entry) {
 	r.h.wakes(r)
 	r.evicted = false
@@ -249,14 +253,15 @@ func (r *live) take(entries []Entry) {
 	}
 }
 
-// load makes the machine, where there is none, by a replay.
+// load builds the machine by replaying the history, unless the machine exists. It reports whether the machine is ready.
 func (r *live) load() bool {
 	if r.m != nil {
 		return true
 	}
 	m := newMachine(r.def, r.run, r.h.cfg.StuckAfter)
 	m.inputs.strict = r.h.forgetful
-	m.inputs.protection.on = !r.h.forgetful && r.run.Feature >= feature.ProtectedCalls // else nobody could accept the pause
+	// Below this feature level, an operator would have no way to accept the risk and resume the run.
+	m.inputs.protection.on = !r.h.forgetful && r.run.Feature >= feature.ProtectedCalls
 	m.replay.tellForeign = func() { r.post(func() {}) }
 	r.h.watch(m)
 	if r.run.Advance > 0 {
@@ -271,13 +276,14 @@ func (r *live) load() bool {
 		r.again(fmt.Errorf("replay: %w", err))
 		return false
 	}
-	m.blocks = nil // they are of the past too
+	m.blocks = nil // these blocks come from the history, so do not report them again
 	r.m, r.events, r.endedBefore = m, nil, m.end != nil
 	r.pauses.Reset()
 	return true
 }
 
-// history returns the events to replay: those of the assignment, if they are all.
+// history returns the events to replay. It uses the assignment's events if they are complete, and reads from the
+// cluster otherwise.
 func (r *live) history() iter.Seq2[event.Recorded, error] {
 	if n, ranges := len(r.events), len(r.run.History); n > 0 && (ranges == 0 || r.events[n-1].Revision >= r.run.History[ranges-1].To) {
 		r.learnTrace(&r.events[0].Event)
@@ -299,7 +305,7 @@ func (r *live) history() iter.Seq2[event.Recorded, error] {
 	}
 }
 
-// again posts nothing after a while, so that the run tries once more.
+// again logs err and wakes the run after a backoff, so that the run tries again.
 func (r *live) again(err error) {
 	wait := timing.Jitter(r.pauses.Next())
 	r.h.cfg.Logger.Warn("run waits", "run", r.run.ID, "error", err, "retry_in", wait)
@@ -313,25 +319,24 @@ func (r *live) later(wait time.Duration, f func()) {
 	r.retry = time.AfterFunc(wait, func() { r.post(f) })
 }
 
-// give gives the run back.
+// give returns the run to the leader.
 func (r *live) give(why string) {
 	r.h.cfg.Logger.Debug("run is released", "run", r.run.ID, "reason", why)
 	if r.end() {
-		// Not before: it may be assigned again at once.
+		// Tell the leader only after end, because it may assign the run again at once.
 		r.h.send(Reply{Release: &Release{r.run.Number}})
 		r.h.giveCredit()
 	}
 }
 
-// drop is for a run that has ended or is another worker's.
+// drop removes a run that has ended or that now belongs to another worker.
 func (r *live) drop() {
 	if r.end() {
 		r.h.giveCredit()
 	}
 }
 
-// end ends the run in this worker: its steps and its machine. It reports false if they had
-// ended.
+// end stops the run's steps and its machine on this worker. It reports false if that was already done.
 func (r *live) end() bool {
 	r.mu.Lock()
 	gone := r.gone

@@ -9,22 +9,22 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// The leader gives runs to workers with free slots first, so a worker tells how many steps have a
-// slot or want one. A run counts as one step until its code was called, which is how the leader
-// takes it. Where that was right there is nothing to tell.
+// The leader prefers workers with free slots. So a worker reports its load: the number of steps that have a slot
+// or wait for one. Both sides count a newly assigned run as one step until its code is called. If that estimate
+// is right, the worker need not send a report.
 
-// load is how busy a host is, and the load that its leader was told; of host.mu.
+// load tracks what the leader knows about a host's load. host.mu guards it.
 type load struct {
-	assigned uint64 // runs, in the session
+	assigned uint64 // number of runs that were assigned in this session
 	told     Load
-	// tells: the leader is known to understand it.
+	// tells is true once the leader is known to support load reports.
 	tells bool
 }
 
 // begin is called before a session begins.
 func (l *load) begin() { l.assigned, l.told = 0, Load{} }
 
-// weigh counts the steps of a run that have a slot or want one.
+// weigh updates the run's share of the worker's load: the number of its steps that have a slot or wait for one.
 func (r *live) weigh() {
 	steps := r.steps
 	switch {
@@ -46,11 +46,11 @@ func (h *host) countAssigned(a *Assign) {
 }
 
 func (h *host) loadLocked() Load {
-	// A function that goes on though its run does not wait for it any more has a slot too.
+	// Also count abandoned step functions that still hold a slot.
 	return Load{Slots: h.cfg.Steps, Steps: max(int(h.wanted.Load()+h.abandoned.withSlot.Load()), len(h.slots)), Assigned: h.load.assigned}
 }
 
-// tellLoad tells the leader how busy the worker is, if it would else be wrong about free slots.
+// tellLoad reports the worker's load to the leader, if the leader's estimate is too far off.
 func (h *host) tellLoad() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -66,26 +66,26 @@ func (h *host) tellLoadLocked() {
 		return
 	}
 	h.load.told = now
-	h.session.Send(Reply{Load: &now}) // under mu: the last one that is sent is the last that holds
+	h.session.Send(Reply{Load: &now}) // send under mu, so that reports stay in order
 }
 
-// isNews reports whether a leader that takes the load for so many steps has to know it: it would
-// be wrong about free slots, or by more than an eighth.
+// isNews reports whether the leader's estimate, believed, needs a correction. It does if it is wrong about
+// whether a slot is free. If all slots are taken, it does if it is off by more than an eighth.
 func (l *Load) isNews(believed int) bool {
 	more, less := max(l.Steps, believed), min(l.Steps, believed)
 	return more >= l.Slots && (less < l.Slots || (more-less)*8 > more)
 }
 
-// Whether a step has begun.
+// The values of task.state.
 const (
-	taskWaits int32 = iota // for a slot
+	taskWaits int32 = iota // the task waits for a slot
 	taskBegun
 	taskWithdrawn
 )
 
 // acquire waits for a slot, and reports whether the step can begin.
 func (t *task) acquire() bool {
-	if t.attached { // it runs already, with a slot or without
+	if t.attached { // the attempt is already running, so take a slot only if one is free
 		select {
 		case t.r.h.slots <- struct{}{}:
 			t.hasSlot.Store(true)
@@ -140,7 +140,7 @@ func (t *task) awaitSlot() bool {
 	return false
 }
 
-// freeSlot gives back the slot of a task, unless it has.
+// freeSlot releases the task's slot, if the task still holds one.
 func (t *task) freeSlot() {
 	if t.hasSlot.Swap(false) {
 		<-t.r.h.slots
@@ -150,12 +150,12 @@ func (t *task) freeSlot() {
 
 // isMovable reports whether another worker can begin the step instead.
 func (t *task) isMovable() bool {
-	// Of a step with one attempt the history says already that it has begun. One that waits for
-	// its next attempt here does so because its failure is not in the history.
+	// An at-most-once step cannot move, because the history already records its start. A task with a local
+	// backoff (after) cannot move, because its last failure is not in the history.
 	return t.state.Load() != taskBegun && t.after == 0 && !t.step.once()
 }
 
-// drain begins nothing more for the run. A step that waits for a slot has not begun.
+// drain stops the run from starting more steps, and withdraws the waiting steps that another worker can run.
 func (r *live) drain() {
 	r.draining = true
 	for seq, t := range r.tasks {
@@ -180,7 +180,8 @@ func (h *host) giveBack(g *GiveBack) {
 	releaseInOrder(runs, g.Most)
 }
 
-// releaseInOrder releases up to most runs. Each run decides in its own turn, and then asks the next run.
+// releaseInOrder releases up to the given number of runs, in the order of the list. Each run decides on its own
+// goroutine, and then passes the rest of the list on.
 func releaseInOrder(runs []*live, most int) {
 	if len(runs) == 0 || most <= 0 {
 		return

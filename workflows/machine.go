@@ -17,16 +17,17 @@ import (
 )
 
 const (
-	// maxOpen is how many steps, timers, requests, waits and children a run may have open. The
-	// cluster holds it to that, and counts a step while it waits before its next attempt.
+	// maxOpen is how many steps, timers, requests, waits and children a run may have open. The cluster enforces
+	// this limit too, and counts a step while it waits for a retry.
 	maxOpen = 2000
-	// maxSteps is how many steps are under way at a time, so that there is room for others.
+	// maxSteps is how many steps of a run may be in progress at a time. It leaves room below maxOpen for other
+	// operations.
 	maxSteps = 1000
-	// maxAskedEvents is how long a history may be where the code asks for something: the rest
-	// of its 50,000 events is for the results of open ops, for compensations and the end.
+	// maxAskedEvents is the history length from which the code's new operations fail. The rest of the 50,000
+	// events is reserved for the results of open ops, for compensations and for the run's end.
 	maxAskedEvents = 45_000
-	// changeHistory is the change by which the code is told, see Version: runs that were
-	// longer before go on as they did.
+	// changeHistory names the change of behaviour (see Version) that enforces maxAskedEvents. Runs that passed
+	// the limit under an older release continue without it.
 	changeHistory = "edri.history"
 )
 
@@ -40,20 +41,20 @@ type machine struct {
 	def *definition
 	run Run // as it was when the machine was made
 	co  *coroutines
-	// code stands in the place of the coroutines; nil: it is Go code.
+	// code replaces the coroutines if the workflow is in another language. It is nil for Go code.
 	code *foreignCode
 
-	// The code's side.
+	// The state that the workflow's code reads and changes.
 	begun       Started
-	position    event.Position // of the event that has begun
+	position    event.Position // position of the run's first event
 	now         time.Time
-	call        call       // the one that is made, or the next
-	left        []recorded // inputs of the next call, by a replay
+	call        call       // the current or next call of the code
+	left        []recorded // inputs that a replay has left for the next call
 	random      *rand.Rand
 	seq         uint64
-	events      int            // of the history, uncommitted ones included
-	ops         map[uint64]*op // open, by seq
-	underway    int            // steps that a worker has to run or runs
+	events      int            // length of the history, including uncommitted events
+	ops         map[uint64]*op // the open ops, by sequence number
+	underway    int            // number of steps that are running or ready to run
 	turns       turns
 	ids         callIDs
 	inputs      callInputs
@@ -61,43 +62,43 @@ type machine struct {
 	arrivals    arrivals
 	oversize    oversize
 	unfinished  unfinishedWork
-	readClock   bool // in a call that is not replayed
+	readClock   bool // the code has read the time outside of a replay
 	root        *scope
 	branches    branches
 	unread      []SignalReceived
-	mailed      bool // it has had signals or updates
+	mailed      bool // the run has had a signal or an update
 	queries     map[string]queryHandler
 	updates     map[string]updateHandler
-	openUpdates []string // ids, accepted and not answered
-	// drainsUpdates: the code takes no more updates.
+	openUpdates []string // ids of the accepted updates that have no answer yet
+	// drainsUpdates is true once the code accepts no more updates.
 	drainsUpdates bool
 	versions      map[string]int
 	undo          []func(Context) error
-	undoing       bool   // the functions of undo run
-	beforeUndo    uint64 // seq when they began
+	undoing       bool   // the compensations have begun
+	beforeUndo    uint64 // the value of seq when the compensations began
 	resolved      bool   // a person gave a step its result
 	cancelled     bool   // the run was asked to end
 
 	// The output.
 	out    []Record
-	fed    int           // of out, up to the last input
+	fed    int           // out[:fed] ends with the record of the last input
 	todo   []*op         // steps that a worker has to begin, or to cancel
-	blocks []stepBlocked // steps that block the run, and it is not said yet
-	end    *End          // the run has ended
+	blocks []stepBlocked // blocked steps that no advance has reported yet
+	end    *End          // set when the run has ended
 	endAt  event.Revision
-	halt   *fault // it cannot go on
+	halt   *fault // set when the machine cannot continue
 
 	replay replay
 }
 
 // fault is why a machine cannot go on.
 type fault struct {
-	reason  string // of the Block
+	reason  string // becomes Block.Reason
 	details any
 	err     error
-	// kept is how many of the records hold nevertheless.
+	// kept is the number of records in machine.out that are committed despite the fault.
 	kept int
-	// keepsInputs says so of a divergence too.
+	// keepsInputs commits these records even after a divergence, which normally commits none.
 	keepsInputs bool
 }
 
@@ -111,7 +112,7 @@ func newMachine(def *definition, run Run, limit time.Duration) *machine {
 	return m
 }
 
-// close ends the coroutines of the code, which gets nothing done by that.
+// close stops the code, without letting it ask for more operations. It reports false if the code is stuck.
 func (m *machine) close() bool {
 	if m.code != nil {
 		m.code.copy.Drop()
@@ -122,8 +123,9 @@ func (m *machine) close() bool {
 // halted says that the machine takes no more inputs.
 func (m *machine) halted() bool { return m.halt != nil || m.end != nil }
 
-// take returns the next records that came out: all inputs, and as many other records as fit into an
-// advance with these effects. most limits their number, and covers the inputs. more says that others are left.
+// take removes the records for the next advance from m.out. It returns all inputs, and as many other records as
+// fit beside the effects. most limits the number of records, and must be large enough for the inputs. more
+// reports whether records are left.
 func (m *machine) take(most int, effects *managers.Effects) (records []Record, more bool) {
 	out, bytes := m.out, effectsSize(effects)
 	if m.halt != nil {
@@ -131,7 +133,8 @@ func (m *machine) take(most int, effects *managers.Effects) (records []Record, m
 	}
 	n := 0
 	for ; n < min(len(out), most) && (n < m.fed || n < maxAdvanceRecords && bytes < maxAdvanceBytes); n++ {
-		// A commit executes its effects last. A start or signal of the code must not overtake a step's.
+		// A commit executes the step's effects last. So a start or a signal from the code waits for the next
+		// advance, or it would overtake the step's starts and signals.
 		if _, sends := out[n].Do.(Send); sends && n >= m.fed && len(effects.Runs) > 0 {
 			break
 		}
@@ -149,7 +152,7 @@ func (m *machine) take(most int, effects *managers.Effects) (records []Record, m
 	return out[:n:n], len(m.out) > 0
 }
 
-// fail halts the machine. Where the code runs, that ends here.
+// fail halts the machine. If it is called on a coroutine, that coroutine exits, and fail does not return.
 func (m *machine) fail(f *fault) {
 	if m.halt == nil {
 		m.halt = f
@@ -160,7 +163,7 @@ func (m *machine) fail(f *fault) {
 	}
 }
 
-// stackDetails are those of a Block by a panic, or by code that is stuck.
+// stackDetails is the Block.Details for code that has panicked or is stuck.
 type stackDetails struct {
 	Text  string `json:"text"`
 	Stack string `json:"stack,omitempty"`
@@ -175,7 +178,7 @@ const (
 	reasonStuck = "stuck"
 )
 
-// panicked is told of a panic of the code.
+// panicked halts the machine after a panic in the workflow's code.
 func (m *machine) panicked(text string, stack []byte) {
 	if m.halt == nil {
 		err := &Error{Type: ErrorPanic, Message: text}
@@ -190,25 +193,26 @@ func (m *machine) stuck() {
 	m.halt = &fault{reason: reasonStuck, details: newStackDetails(text, stackOf(co)), err: err}
 }
 
-// enter begins each call of the API: it holds the caller to be the code that runs.
+// enter is called at the start of each API function. It checks that the caller is a coroutine, and returns the
+// running coroutine.
 func (m *machine) enter() *coroutine {
 	if m.code != nil {
 		return &foreignCaller
 	}
 	m.co.leaveIfClosing()
 	running := m.co.running.Load()
-	// Looking at the stack costs: while the past is replayed, that there is somebody who
-	// may call has to do.
+	// Inspecting the stack is slow. So during a replay, only check that some coroutine is running.
 	if running == nil || m.replay.live.Load() && !onCoroutine() {
 		m.foreign()
 	}
 	return m.co.current
 }
 
-// foreign ends a goroutine that must not call the API, and the run with it.
+// foreign exits a goroutine that has called the API although it is not a coroutine. It saves the stack, so that
+// checkForeign halts the machine.
 func (m *machine) foreign() {
 	stack := debug.Stack()
-	if i := bytes.LastIndex(stack, []byte("(*machine).enter")); i >= 0 { // from the API's function on
+	if i := bytes.LastIndex(stack, []byte("(*machine).enter")); i >= 0 { // start the trace at the API function
 		if lines := bytes.SplitN(stack[i:], []byte("\n"), 3); len(lines) == 3 {
 			stack = lines[2]
 		}
@@ -243,8 +247,8 @@ func (m *machine) enterChanging() *coroutine {
 	return co
 }
 
-// emit lets out a record that the code asks for, or compares it with the recorded one. It
-// returns where it is recorded; 0: it is new.
+// emit adds a record for an operation to m.out, and returns 0. In a replay, it compares the record with the
+// history instead, and returns the recorded revision.
 func (m *machine) emit(kind string, data []byte, do Command) event.Revision {
 	m.co.leaveIfAbandoned()
 	if m.halt != nil {
@@ -278,7 +282,6 @@ func (m *machine) main() {
 	m.finish(result, err, next)
 }
 
-// nextSeq returns the number of the next op.
 func (m *machine) nextSeq() uint64 {
 	m.seq++
 	return m.seq
@@ -307,7 +310,7 @@ func (m *machine) open(s *scope, kind opKind, name string) *op {
 	return o
 }
 
-// isLong reports whether the code can ask for nothing more.
+// isLong reports whether the history is too long for the code to start more operations.
 func (m *machine) isLong() bool {
 	return m.events >= maxAskedEvents && !m.undoing && m.version(changeHistory, 0, 1) == 1
 }
@@ -349,7 +352,7 @@ func (m *machine) openSteps() []*op {
 	return found
 }
 
-// seed begins the run's random numbers.
+// seed returns the run's random number generator, and creates it on first use.
 func (m *machine) seed() *rand.Rand {
 	if m.random == nil {
 		seed, _ := strconv.ParseUint(m.begun.Seed, 10, 64) // an invalid seed is 0
@@ -361,7 +364,7 @@ func (m *machine) seed() *rand.Rand {
 func mustMarshal(v any) json.RawMessage {
 	data, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // of our own types, whose raw parts were checked
+		panic(err) // v is one of our own types, and its raw JSON was validated
 	}
 	return data
 }

@@ -38,7 +38,7 @@ func (m *machine) inheritMemo(start *Start) error {
 	return nil
 }
 
-// membersOf returns the named members of a memo. A memo that is no object has none.
+// membersOf returns the named members of a memo. It returns nil if the memo is not a JSON object.
 func membersOf(memo []byte, names []string) map[string]json.RawMessage {
 	if len(names) == 0 {
 		return nil

@@ -15,7 +15,7 @@ type Message struct {
 	Drain    *Drain
 	Revoke   *Revoke
 	GiveBack *GiveBack
-	// Now is the cluster's time when the leader sent it; zero: it did not say.
+	// Now is the cluster's time when the leader sent the message, or zero if the message has no time.
 	Now time.Time
 }
 
@@ -61,7 +61,7 @@ type Query struct {
 	Run   Run    // the run that is asked
 	Name  string // the name of the query handler
 	Input []byte // JSON, may be empty
-	// Entries are those that the run has not consumed: the answer takes them into account.
+	// Entries are the run's unconsumed entries. The answer takes them into account.
 	Entries []Entry
 }
 
@@ -79,7 +79,7 @@ type Revoke struct {
 // has free slots. Only workers that have reported their Load are asked.
 type GiveBack struct {
 	Most      int
-	Workflows []Workflow // that the other worker knows
+	Workflows []Workflow // the workflows that the other worker can run
 }
 
 // Reply goes from a worker to the leader; one of the fields is set.

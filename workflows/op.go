@@ -20,7 +20,7 @@ const (
 	opSend  // a start, a signal or a delayed event
 )
 
-// op is something that the code asked for, until it is done and after.
+// op is an operation that the code has asked for, such as a step or a timer. It also holds the result. Its states are:
 //
 //	step     asked ─▶ (result) done
 //	           ▲ └──▶ backoff ─ timer ─┐    └─▶ blocked ─ retry.requested ─┐
@@ -29,8 +29,8 @@ const (
 //	request  asked (sent) ─▶ done, or backoff as above and sent again
 //	others   asked ─▶ done
 //
-// Of many steps some are queued before they are asked for, see turns.go. A step with a queue waits for
-// a permit before each attempt, see permit.go.
+// If a run has too many steps in progress, further steps start in the state opQueued; see turns.go. A step with a
+// Queue waits for a permit before each attempt; see permit.go.
 type op struct {
 	m     *machine
 	scope *scope
@@ -38,43 +38,43 @@ type op struct {
 	state opState
 	seq   uint64
 	name  string
-	data  *callData // nil: it has no hash, or is done
+	data  *callData // nil if the op has no hash or is done
 
 	done     bool
 	canceled bool
-	spared   bool // of a child: see machine.spares
+	spared   bool // the failing run does not cancel this child; see machine.spares
 	timedOut bool // WithHardTimeout or an SDK's timeout has canceled it
-	phase    int  // of its end, see arrivals
+	phase    int  // the phase in which the op ended; see arrivals
 	result   json.RawMessage
-	value    any // in the place of the result, of opEvent and opLocal
+	value    any // a Go value that replaces result for opEvent, opLocal and opSend
 	err      error
 	then     func() // called when it is done
 	opened   asked
-	closing  Command // of a child that was asked to end
-	// failure is the failure that err reports, of a step, a child or a coroutine; nil: none.
+	closing  Command // the CancelChild command of a canceled child
+	// failure tracks whether the code has read err. It is set only for a failed step, child or coroutine.
 	failure *callFailure
-	// awaited: code has waited for it. lostRace: the last such wait has ended without it.
+	// awaited is true if the code has waited for the op. lostRace is true if the last wait ended before the op did.
 	awaited, lostRace bool
 
-	// Of steps and requests.
-	begun   bool      // of a step: its turn has come
-	attempt int       // from 1
-	asked   time.Time // when the first was
+	// The remaining fields are for steps and requests.
+	begun   bool      // the step counts toward maxSteps
+	attempt int       // the current attempt, counted from 1
+	asked   time.Time // when the ScheduleToClose timeout started
 	step    *stepCall
-	// heartbeat are the details of the last heartbeat, for the next attempt; nil: none.
+	// heartbeat has the details of the last heartbeat, for the next attempt. It may be nil.
 	heartbeat json.RawMessage
 	request   *requestCall
 	// blockedBy is why a step blocks the run.
 	blockedBy *Error
-	// lost: its step.started is of the past, so that some worker may have run it.
+	// lost is true if the step's start was replayed from the history, so an earlier worker may have run the step.
 	lost bool
-	// suspicion is about the workers that a step has lost.
+	// suspicion tracks the workers that were lost while they ran this step.
 	suspicion suspicion
-	// retriedAt is the retry that forgets its failure; 0: none does.
+	// retriedAt is the revision of the retry that discards the op's failure, or 0.
 	retriedAt event.Revision
-	// claims: the step has a permit, or waits for one.
+	// claims is true if the step has a permit or waits for one.
 	claims bool
-	// inputRecorded: the history has the step's input. replayed: its result came from the history.
+	// inputRecorded is true if the history has the step's input. replayed is true if the result came from the history.
 	inputRecorded, replayed bool
 }
 
@@ -117,8 +117,8 @@ func (o *op) resolve(result json.RawMessage, err error) {
 	}
 }
 
-// cancel ends an op whose scope was canceled. A step that is under way and a child are
-// asked to end: how they did is still to be known.
+// cancel ends an op whose scope was canceled. A running step or a child is only asked to stop, and stays open
+// until its outcome is known.
 func (o *op) cancel(why *Error) {
 	o.canceled = true
 	m := o.m
@@ -148,7 +148,7 @@ func (o *op) cancel(why *Error) {
 	}
 }
 
-// ask adds a step to those that a worker has to begin.
+// ask adds the step to the list of steps that the worker must start.
 func (o *op) ask() {
 	o.state = opAsked
 	o.m.underway++
@@ -156,7 +156,7 @@ func (o *op) ask() {
 	o.m.todo = append(o.m.todo, o)
 }
 
-// leaveAsked is for a step that waits for something else than a worker.
+// leaveAsked moves the op to a state in which it needs no worker, such as a backoff.
 func (o *op) leaveAsked(state opState) {
 	if o.kind == opStep && o.state == opAsked {
 		o.m.underway--
@@ -164,7 +164,7 @@ func (o *op) leaveAsked(state opState) {
 	o.state = state
 }
 
-// block is for a step that waits for a person.
+// block makes the step wait for an operator.
 func (o *op) block(why *Error) {
 	o.blockedBy = why
 	o.leaveAsked(opBlocked)

@@ -9,11 +9,11 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// upgradePause is how long a run that needs a higher feature level waits before it is assigned
-// again, and so hears of the cluster's level.
+// upgradePause is how long the worker keeps a run that needs a higher feature level. Then it releases the run,
+// because the next assignment tells it the cluster's current level.
 const upgradePause = 10 * time.Second
 
-// resend sends the advance that is under way, once more if need be: it has a nonce.
+// resend sends the current advance, if there is one. It is safe to repeat, because the nonce identifies duplicates.
 func (r *live) resend() {
 	switch {
 	case r.sent == nil:
@@ -53,10 +53,10 @@ func (a *Advance) level() uint32 {
 	return level
 }
 
-// advanced takes the answer to an advance.
+// advanced handles the leader's answer to an advance.
 func (r *live) advanced(a *Advanced) {
 	if r.sent == nil || a.Advance != r.sent.Advance {
-		return // of one that was sent twice
+		return // a second answer to an advance that was resent
 	}
 	if a.Err != nil {
 		r.refused(a.Err)
@@ -91,7 +91,7 @@ func (r *live) advanced(a *Advanced) {
 		r.endPeriod(sent)
 	}
 	if r.m == nil {
-		return // a block in the place of a refused advance
+		return // blockInstead has discarded the machine
 	}
 	switch {
 	case endOf(sent) != nil:
@@ -101,7 +101,7 @@ func (r *live) advanced(a *Advanced) {
 	}
 }
 
-// settle ends an advance, whatever became of it.
+// settle clears the state of the current advance, whether it was committed or not.
 func (r *live) settle() {
 	r.sent, r.batch, r.insist = nil, nil, false
 	r.pauses.Reset()
@@ -124,9 +124,9 @@ func (r *live) extend(a *Advance, end event.Revision) {
 	}
 }
 
-// refused takes the refusal of an advance.
+// refused handles the error of an advance.
 func (r *live) refused(err *event.Error) {
-	// own: it is the advance itself that cannot be, and not the effects in its commit.
+	// own is true if the error is about the advance itself, and not about the step's effects.
 	own := !hasEffects(&r.sent.Effects) || err.Stream == HistoryStream(r.run.ID)
 	switch code := err.Code; {
 	case code == event.CodeOverloaded && err.Stream == HistoryStream(r.run.ID) && r.m != nil:
@@ -139,7 +139,7 @@ func (r *live) refused(err *event.Error) {
 		r.give("it has ended")
 	case code == event.CodeRevisionConflict && own:
 		r.h.cfg.Logger.Info("run is another worker's", "run", r.run.ID)
-		r.give("another worker's advance came first") // which may be gone since
+		r.give("another worker's advance came first") // release it, because that worker may be gone by now
 	case code == event.CodeCheckFailed && own && r.sent.Strict:
 		r.lookFirst()
 	case code == event.CodeCheckFailed && r.m != nil && r.m.end != nil && !r.insist:
@@ -156,10 +156,10 @@ func (r *live) refused(err *event.Error) {
 	}
 }
 
-// lookAgain lets the code look at entries that came before its end. If it ended by a result,
-// that is fed once more after them.
+// lookAgain handles an end that was refused because of unread entries. It rebuilds the machine, so that the code
+// gets these entries before the step results that made it end.
 func (r *live) lookAgain() {
-	last := 0 // behind the last entry
+	last := 0 // index after the last entry in the batch
 	for i, p := range r.batch {
 		if p.entry != nil {
 			last = i + 1
@@ -179,7 +179,7 @@ func (r *live) lookAgain() {
 	}
 }
 
-// failEffects lets the step fail whose effects were refused.
+// failEffects turns the result whose effects were refused into a failure, and feeds the inputs again.
 func (r *live) failEffects(err *event.Error) {
 	for _, p := range r.batch {
 		if p.result != nil && p.result.hasEffects() {
@@ -189,7 +189,7 @@ func (r *live) failEffects(err *event.Error) {
 	r.restart(r.batch)
 }
 
-// restart has the machine made anew, from the committed history and then these inputs.
+// restart discards the machine. The next machine replays the committed history, and then gets the inputs in front.
 func (r *live) restart(front []pending) {
 	r.h.dismiss(r.m)
 	r.m, r.ahead = nil, 0
@@ -197,12 +197,12 @@ func (r *live) restart(front []pending) {
 	r.front = front
 }
 
-// blockInstead blocks the run in the place of an advance that cannot be committed.
+// blockInstead replaces an advance that cannot be committed with an advance that blocks the run.
 func (r *live) blockInstead(err *event.Error) {
 	r.restart(nil)
 	r.refusedOnce = true
 	r.sent = r.newAdvance()
-	r.sent.Busy = true // the inputs are to be fed again
+	r.sent.Busy = true // the code must get the inputs again after a resume
 	r.sent.Block = &Block{Reason: string(err.Code), Details: mustMarshal(Note{Reason: err.Message})}
 	r.draining = true
 	r.resend()

@@ -75,7 +75,7 @@ func Output(ctx context.Context, item any) error {
 // taskOutput is the output of an attempt.
 type taskOutput struct {
 	origin runoutput.Origin
-	once   sync.Once     // starts the writer, or rules it out at the attempt's end
+	once   sync.Once     // starts the writer, or prevents its start once the attempt has ended
 	writer *outputWriter // nil: the step has written nothing
 }
 
@@ -125,15 +125,15 @@ func (r *live) locateOutputResult(a *Advance) {
 
 // outputWriter appends the items of one try, in order. Its goroutine ends with the task at the latest.
 type outputWriter struct {
-	life    context.Context // its cause says why no more items are taken
+	life    context.Context // canceled, with the reason, when no more items are accepted
 	stop    context.CancelCauseFunc
 	next    runoutput.Data // belongs to the goroutine until stopped is closed
-	added   chan struct{}  // there is work
-	urgent  chan struct{}  // the work must not wait for the interval
+	added   chan struct{}  // wakes the goroutine after an item was added
+	urgent  chan struct{}  // makes the goroutine send without waiting for outputInterval
 	stopped chan struct{}
 
 	mu      sync.Mutex
-	pending []json.RawMessage // at most one event's worth
+	pending []json.RawMessage // unsent items, which always fit into one event
 	bytes   int
 	taken   chan struct{} // is closed and replaced when pending is emptied
 	closed  bool
@@ -156,7 +156,8 @@ func (t *task) startOutput() *outputWriter {
 	return w
 }
 
-// finishOutput stores the remaining items, and adds the event that names the winning try to the effects.
+// finishOutput stores the remaining items. It then adds an output.done event to the effects, which tells readers
+// that this try's output is final.
 func (t *task) finishOutput() error {
 	t.output.once.Do(func() {})
 	w := t.output.writer

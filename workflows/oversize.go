@@ -9,38 +9,39 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// A step whose result is too large has done its work, but the code takes it for failed and does not compensate it.
-// Code may catch that error, and has done so if it answers with new work. Otherwise, if the error leaves the workflow's
-// function or comes while the run is ending, the run is paused before it compensates:
+// A step whose result is too large has done its work, but the code sees a failure and does not compensate the
+// step. The code may catch that error. It counts as caught if the code reacts with new work. Otherwise, if the
+// workflow's function returns the error, or the error arrives while the run is ending, the run is paused before
+// it compensates:
 //
 //   - If the step's failure is not committed yet, the step blocks the run, and can be retried or completed.
 //   - Otherwise the code halts, until new code catches the error or the run is canceled.
 //
-// An SDK names the function's error only after the compensations. So the worker lets the code run to its end, with
-// operations that all fail at once, and then discards that machine.
+// An SDK reports the function's error only after the compensations. So the worker makes a dry run: it lets the
+// code run to its end while all operations fail at once. Then it discards that machine.
 
-// maxDryTurns bounds that run, since cleanup may retry for ever.
+// maxDryTurns limits the dry run, because cleanup code may retry for ever.
 const maxDryTurns = 5000
 
-// oversize is what a machine knows about work that is done, and whose result was too large.
+// oversize tracks finished work whose result was too large to record.
 type oversize struct {
 	results  []oversizedResult
-	watched  bool // in this call, an uncaught one halts the machine
+	watched  bool // in this call, an uncaught oversized result halts the machine
 	cleanup  bool // the code has begun to stop its branches
 	undoable bool // foreign code has ended with compensations
 
 	uncaught *oversizedResult
-	spent    bool // the code has run to another end, and the machine must be made anew
+	spent    bool // a dry run ended for another reason, so the machine must be rebuilt
 }
 
 type oversizedResult struct {
-	seq uint64 // 0: it is the function's own result
+	seq uint64 // the op's number, or 0 for the result of the workflow's function
 	err *Error
 
-	fresh bool   // it has come in this call
-	late  bool   // the run's end had canceled the work
-	asked uint64 // the last op before it
-	undos int    // how many compensations Go code had then
+	fresh bool   // the result arrived in the current call
+	late  bool   // the op was canceled because the run is ending
+	asked uint64 // number of the run's last op when the result arrived
+	undos int    // number of registered Go compensations when the result arrived
 }
 
 // refusalDetails are the details of an error about a step's effects.
@@ -49,8 +50,9 @@ type refusalDetails struct {
 	Message string     `json:"message"`
 }
 
-// refusesResultOf reports whether edri has found the result of finished work too large. A step or a handler may
-// fail with the same type before it has done anything, and released SDKs differ from that only by their words.
+// refusesResultOf reports whether e says that the op has finished, but its result was too large. A step or a
+// handler may also fail with ErrorTooLarge before it has done anything. With released SDKs, only the message
+// distinguishes the two cases.
 func (e *Error) refusesResultOf(o *op) bool {
 	if e.Type == ErrorInvalid || e.Type == ErrorRefused {
 		var details refusalDetails
@@ -73,7 +75,7 @@ func invalidEffects(which string, err error) *Error {
 	return e
 }
 
-// noteOversize takes the last error of a step or a request.
+// noteOversize remembers the final error of a step or a request, if it is about an oversized result.
 func (m *machine) noteOversize(o *op, err *Error) {
 	s := &m.oversize
 	if err.refusesResultOf(o) && !m.undoing {
@@ -82,8 +84,8 @@ func (m *machine) noteOversize(o *op, err *Error) {
 	}
 }
 
-// forgetCaught drops a result that the code has answered with work or a compensation. If the call has other
-// inputs, the answer may be to those.
+// forgetCaught forgets an oversized result if the code has reacted to it with new work or a new compensation. It
+// does nothing if the call has several inputs, because the code may have reacted to another input.
 func (m *machine) forgetCaught() {
 	if c := &m.call; m.undoing || c.recorded+c.to-c.from != 1 {
 		return
@@ -102,19 +104,21 @@ func (m *machine) hasWorkAfter(seq uint64) bool {
 	return false
 }
 
-// noteUnsentEnd takes the error of an end that comes too late for the compensations.
+// noteUnsentEnd remembers that the run's own result, or the next run's input, is too large. This matters only if
+// the code has compensations, because it is too late to run them.
 func (m *machine) noteUnsentEnd(err error) {
 	if e := toError(err); e != nil && e.Type == ErrorTooLarge && (len(m.undo) > 0 || m.oversize.undoable) {
 		m.oversize.results = append(m.oversize.results, oversizedResult{err: e})
 	}
 }
 
-// ending says how far the code has come with its end.
+// ending says which stages of ending the run the code has reached.
 type ending struct{ cleanup, undoing, ended bool }
 
 func (m *machine) ending() ending { return ending{m.oversize.cleanup, m.undoing, m.end != nil} }
 
-// haltIfOversized ends a call in which the function may have failed.
+// haltIfOversized runs at the end of a call. It halts the machine if an oversized result makes the workflow's
+// function fail.
 func (m *machine) haltIfOversized(before ending) {
 	s := &m.oversize
 	if m.halt != nil {
@@ -131,7 +135,7 @@ func (m *machine) haltIfOversized(before ending) {
 		return
 	}
 	m.runDry()
-	if m.end == nil { // the code does not tell its error
+	if m.end == nil { // the dry run did not finish, so the function's error is unknown
 		m.haltBy(&s.results[len(s.results)-1])
 	} else if cause := s.causeOf(m.end.Err); cause != nil {
 		m.haltBy(cause)
@@ -141,7 +145,8 @@ func (m *machine) haltIfOversized(before ending) {
 	}
 }
 
-// pauseByOversize takes the error of a Go function, before its compensations.
+// pauseByOversize halts the machine if a Go workflow has failed because of an oversized result. It is called
+// before the compensations run.
 func (m *machine) pauseByOversize(err error) {
 	m.forgetCaught()
 	if !m.watchesOversize() {
@@ -156,13 +161,14 @@ func (m *machine) watchesOversize() bool {
 	return m.oversize.watched && len(m.oversize.results) > 0 && !m.cancelled
 }
 
-// haltBy halts the machine, whatever a dry run has come to.
+// haltBy halts the machine because of r, and discards the outcome of any dry run.
 func (m *machine) haltBy(r *oversizedResult) {
 	m.oversize.uncaught, m.end, m.halt = r, nil, nil
 	m.fail(&fault{reason: string(event.CodeTooLarge), details: Note{Reason: r.advice()}, err: r.err})
 }
 
-// mustBlock reports whether the code would leave the work of a step as it is.
+// mustBlock reports whether a step with an oversized result must block the run, because the code would neither
+// use nor undo its work.
 func (m *machine) mustBlock(seq uint64) bool {
 	s := &m.oversize
 	if s.uncaught != nil && s.uncaught.seq == seq {
@@ -172,7 +178,7 @@ func (m *machine) mustBlock(seq uint64) bool {
 	return !succeeds && slices.ContainsFunc(s.results, func(r oversizedResult) bool { return r.late && r.seq == seq })
 }
 
-// runDry lets the code come to its end without any work.
+// runDry fails every op without executing it, until the code ends.
 func (m *machine) runDry() {
 	for turn := 0; turn < maxDryTurns && !m.halted() && len(m.ops) > 0; turn++ {
 		for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
@@ -184,7 +190,8 @@ func (m *machine) runDry() {
 	}
 }
 
-// causeOf returns the result by whose error the code has ended; nil: none. Go code may have wrapped it with %v.
+// causeOf returns the oversized result that has caused err, or nil. It compares messages, because Go code may
+// have wrapped the error with %v.
 func (s *oversize) causeOf(err *Error) *oversizedResult {
 	if err == nil {
 		return nil
@@ -204,14 +211,15 @@ func (r *oversizedResult) advice() string {
 	return fmt.Sprintf("%s; the work is done, and a failure of the run would not undo it: catch %s in the workflow, or cancel and resume the run", r.err.Message, r.err.Type)
 }
 
-// callWatched calls the code with the inputs of an advance.
+// callWatched calls the code, and checks for uncaught oversized results unless a dry run has ruled them out.
 func (r *live) callWatched() {
 	r.m.oversize.watched = !r.caughtOversize
 	r.m.callCode()
 	r.m.oversize.watched = false
 }
 
-// callsAgain reports whether the machine is used up or a step must block, so that a new machine gets the same inputs.
+// callsAgain discards the machine after a dry run, or if a step must block the run. A new machine then gets the
+// same inputs. It reports whether it has discarded the machine.
 func (r *live) callsAgain() bool {
 	s := &r.m.oversize
 	again := s.spent

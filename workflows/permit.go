@@ -14,7 +14,7 @@ import (
 // A step with a queue asks for a permit before each attempt. A replay follows the history and not the step's
 // options, so a step may gain or lose its queue while runs are under way.
 
-// answered is the data of the cluster's answer to an ask for a permit, or to a Send.
+// answered is the data of the cluster's answer to an AskPermit or a Send command.
 type answered struct {
 	Seq     uint64 `json:"seq"`
 	Error   *Error `json:"error"`
@@ -30,7 +30,7 @@ type permitRecord struct {
 	Attempt int    `json:"attempt"`
 	Queue   string `json:"queue"`
 	Key     string `json:"key,omitempty"`
-	// TimeoutMs is the rest of the step's total time; 0: it has no limit.
+	// TimeoutMs is the time left until the step's ScheduleToClose timeout. 0 means no limit.
 	TimeoutMs int64 `json:"timeout_ms,omitempty"`
 	// Pauses says that this timeout pauses the run.
 	Pauses bool `json:"pauses,omitempty"`
@@ -43,10 +43,10 @@ func (m *machine) needsPermit(o *op) bool {
 	return o.step.options.Queue != nil
 }
 
-// askPermit has a step wait that is not under way.
+// askPermit makes a step wait for a permit. The step must not be counted in m.underway.
 func (m *machine) askPermit(o *op) {
 	options := &o.step.options
-	queue := cmp.Or(options.Queue, new(Queue)) // a replay sends nothing
+	queue := cmp.Or(options.Queue, new(Queue)) // Queue is nil only in a replay, which sends no command
 	o.state, o.claims = opPermit, true
 	left := o.timeLeft()
 	pauses := left > 0 && options.Retry.Exhausted == Pause && !slices.Contains(options.Retry.NonRetryable, ErrorTimeout)
@@ -54,7 +54,7 @@ func (m *machine) askPermit(o *op) {
 	m.emitOpen(o, KindPermitAsked, data, AskPermit{o.seq, queue, options.Key, options.Priority})
 }
 
-// timeLeft returns how long a step may wait for a permit; 0: for ever.
+// timeLeft returns how long a step may wait for a permit. 0 means no limit.
 func (o *op) timeLeft() time.Duration {
 	limit := o.step.options.ScheduleToClose
 	if limit <= 0 || o.m.run.Rules < replayrules.Timeouts {
@@ -63,7 +63,7 @@ func (o *op) timeLeft() time.Duration {
 	return max(time.Millisecond, o.asked.Add(limit).Sub(o.m.stamp()))
 }
 
-// timeOutInQueue ends a step as if an attempt had used up its total time.
+// timeOutInQueue fails or blocks a step whose ScheduleToClose timeout has expired while it waited for a permit.
 func (m *machine) timeOutInQueue(o *op, blocks bool) {
 	err := timedOut(timeoutScheduleToClose, nil)
 	o.claims = false
@@ -93,7 +93,8 @@ func (o *StepOptions) checkQueue() error {
 	return nil
 }
 
-// dropPermit gives up a step's permit, or its wait, if no result of an attempt does that.
+// dropPermit releases a step's permit, or ends its wait for one. The result of an attempt releases the permit
+// without this call.
 func (m *machine) dropPermit(o *op) {
 	if o.claims {
 		o.claims = false
@@ -104,7 +105,8 @@ func (m *machine) dropPermit(o *op) {
 func (m *machine) applyPermit(in input, a answered) {
 	switch o := m.find(in, a.Seq, opStep); {
 	case o == nil || o.state != opPermit:
-	case in.at != 0 && in.at < m.replay.reset: // it was granted to the run before the reset
+	case in.at != 0 && in.at < m.replay.reset:
+		// The permit belongs to the old run, from before the reset.
 	case a.Error != nil && a.Error.Type == ErrorTimeout:
 		m.timeOutInQueue(o, a.Blocks)
 	case a.Error != nil:
@@ -115,7 +117,7 @@ func (m *machine) applyPermit(in input, a answered) {
 	}
 }
 
-// isStale reports whether a grant that is not recorded yet has waited too long to be used.
+// isStale reports whether a newly granted permit has expired before the worker could use it.
 func (m *machine) isStale(in input) bool {
 	var a answered
 	_ = json.Unmarshal(in.data, &a) // apply reports an error

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// query answers a query, of a run in memory or of a copy.
+// query answers a query, from the run in memory if possible, and by a replay otherwise.
 func (h *host) query(q *Query) {
 	h.mu.Lock()
 	r := h.runs[q.Run.Number]
@@ -21,7 +21,7 @@ func (h *host) query(q *Query) {
 	h.queryCopy(q)
 }
 
-// queryCopy answers a query by a replay of its own.
+// queryCopy answers a query by replaying the run on a temporary machine.
 func (h *host) queryCopy(q *Query) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -50,7 +50,8 @@ func (h *host) replayQuery(q *Query) (json.RawMessage, *Error) {
 	if !m.readClock || run.Feature < feature.RunKeys || q.Name == QueryOpenSteps {
 		return result, err
 	}
-	// The run itself will read another time. The answer holds only if that makes no difference.
+	// The code has read a time that is not recorded, and the real run will read a different time. Replay with a
+	// second time, and answer only if the results are equal.
 	other, otherErr := h.answerAt(newMachine(def, run, h.cfg.StuckAfter), q, now.Add(otherTime))
 	if !bytes.Equal(result, other) || (err == nil) != (otherErr == nil) {
 		return nil, &Error{Type: replayrules.TooEarly}
@@ -58,7 +59,7 @@ func (h *host) replayQuery(q *Query) (json.RawMessage, *Error) {
 	return result, err
 }
 
-// otherTime changes each part of a date and a time.
+// otherTime is an offset that changes every field of a timestamp, from the year to the nanosecond.
 const otherTime = 400*24*time.Hour + time.Hour + time.Minute + 1_001_001_001
 
 // answerAt answers a query with a new machine. now is the time of the calls that the history lacks.
@@ -79,8 +80,8 @@ func (h *host) answerAt(m *machine, q *Query, now time.Time) (json.RawMessage, *
 	return m.respond(q.Name, q.Input)
 }
 
-// foresee calls the code with entries that the run has not consumed. An update among them may
-// still be refused, so the code does not hear of it.
+// foresee calls the code with the entries that the run has not consumed yet. It skips updates, because they may
+// still be refused.
 func (m *machine) foresee(entries []Entry, now time.Time) {
 	if m.run.Rules >= replayrules.AllInputs && !m.halted() {
 		m.callAt(now)
@@ -101,13 +102,13 @@ func (m *machine) foresee(entries []Entry, now time.Time) {
 	m.call = call{}
 }
 
-// knows reports whether the worker has entries already.
+// knows reports whether the worker has already received all these entries.
 func (r *live) knows(entries []Entry) bool {
 	n := len(entries)
 	return n == 0 || entries[n-1].Number < r.next
 }
 
-// query answers a query, from the machine if that is as committed.
+// query answers from the run's machine if that is up to date and has no uncommitted state. Otherwise it uses a replay.
 func (r *live) query(q *Query) {
 	if r.m == nil || r.m.halted() || r.m.call.open || r.sent != nil || !r.knows(q.Entries) ||
 		len(r.m.left)+len(r.entries)+len(r.results)+len(r.front) > 0 {
@@ -117,6 +118,6 @@ func (r *live) query(q *Query) {
 	result, err := r.m.respond(q.Name, q.Input)
 	r.h.send(Reply{Answer: &Answer{ID: q.ID, Result: result, Err: err}})
 	if r.m.halt != nil {
-		r.give("a query does not give way") // which is no fault of the run's
+		r.give("a query does not give way") // do not block the run for a stuck query
 	}
 }

@@ -31,7 +31,7 @@ type Limits struct {
 	Per              time.Duration
 	// MaxWaiting is how many runs and steps may wait; default 1,000,000. One more fails with quota_exceeded.
 	MaxWaiting int
-	// AlarmAfter is how long work may wait before that is an alarm; default 1 hour.
+	// AlarmAfter is how long work may wait before the cluster raises an alarm; default 1 hour.
 	AlarmAfter time.Duration
 }
 
@@ -42,12 +42,12 @@ type KeyLimits struct {
 	Weight int
 }
 
-// NoLimit removes a setting in a change of Limits or KeyLimits, where 0 leaves it as it is.
+// NoLimit removes a setting when you change Limits or KeyLimits. In such a change, 0 keeps the current value.
 const NoLimit = -1
 
 const lowestPriority = 5
 
-// QueueStatus is a queue as it stands.
+// QueueStatus is the current state of a queue.
 type QueueStatus struct {
 	Name   string
 	Limits Limits
@@ -57,14 +57,14 @@ type QueueStatus struct {
 	Held, Waiting, Suspended uint64
 	// Granted counts the permits since the queue was created.
 	Granted uint64
-	// Oldest is since when the oldest work waits; zero: none does.
+	// Oldest is the time at which the longest current wait began. It is zero if nothing waits.
 	Oldest time.Time
 	Keys   []KeyStatus
-	// PausedBy is the principal who has paused it; empty: nobody with a name.
+	// PausedBy is the principal that paused the queue. It is empty if the caller had no name.
 	PausedBy string
 }
 
-// KeyStatus is a key of a queue as it stands.
+// KeyStatus is the current state of one key in a queue.
 type KeyStatus struct {
 	Key           string // empty: work without a key
 	Limits        KeyLimits
@@ -75,9 +75,9 @@ type KeyStatus struct {
 type Permit struct {
 	Queue, Key string
 	Priority   int
-	Seq        uint64    // of the step; 0: the run itself
+	Seq        uint64    // the step's number, or 0 if the permit is for the run itself
 	Since      time.Time // when it was asked for
 	Held       bool
-	// Why says to people why it is not granted yet. It is empty for a caller who may not read the queue.
+	// Why explains why the permit is not granted yet. It is empty for a caller who may not read the queue.
 	Why string
 }

@@ -2,8 +2,8 @@ package workflows
 
 import "github.com/edri-io/edri/managers"
 
-// size is about the bytes of a record in a commit: its data and those of its command. Advances
-// are cut by it, so that none is above the limits of a commit.
+// size estimates the bytes that a record and its command need in a commit. The worker uses it to split advances
+// that would exceed the limits of a commit.
 func (r *Record) size() int {
 	n := len(r.Data)
 	switch c := r.Do.(type) {
@@ -35,10 +35,10 @@ func (e *End) size() int {
 	for i := range e.Signals {
 		signals += e.Signals[i].size()
 	}
-	return n + min(signals, maxEndSignalBytes) // the others go ahead
+	return n + min(signals, maxEndSignalBytes) // further signals are sent in earlier advances
 }
 
-// effectsSize is about the bytes of effects in a commit.
+// effectsSize estimates the bytes that effects need in a commit.
 func effectsSize(e *managers.Effects) (n int) {
 	for i := range e.Appends {
 		n += len(e.Appends[i].Event.Data)

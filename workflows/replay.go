@@ -22,37 +22,38 @@ import (
 // Replay feeds the inputs in order, and compares the operations that the code asks for with the
 // recorded ones. At the last input, further operations are new.
 //
-// A reset may cut between an input and its operations. The code does not know of the cut: its
-// operations at that input are partly before the reset and partly behind it, followed by those
-// that the reset has asked for again.
+// A reset may cut the history between an input and its operations. The code does not notice the cut. Some
+// operations for that input are then recorded before the reset, and the rest after it. They are followed by the
+// operations that the reset has asked for again.
 //
 //	signal.received  [timer.set]  reset  [child.started, timer.set]
 //	                 asked for    cut    asked for   again
 //
-// Where the code was called with several inputs at once, or asked for the time, an event
-// behind them says so: see replayrules.AllInputs and tape.go.
+// If the code was called with several inputs at once, or read the time, a KindCalled event follows these inputs.
+// See replayrules.AllInputs and tape.go.
 
 // replay is a machine's place in the recorded history.
 type replay struct {
-	// live: the past is over, or at its last input.
+	// live is true once the replay has reached the last input of the history.
 	live atomic.Bool
-	// rules are those that a checked history shows; 0: it shows none. Foreign code decodes values by them.
+	// rules is the version of the replay rules that Check has inferred from the history, or 0. It decides how
+	// foreign code decodes values.
 	rules uint32
-	// expected are the records after the input that is being fed which the code did not ask for
-	// yet; more is the event behind it, which is an input; zero: there is none.
+	// expected has the recorded operations for the current input that the code has not asked for yet. more is the
+	// next input in the history, or zero if there is none.
 	expected []recorded
 	more     recorded
-	// undone are the failures that count no more, each with the revision of its retry. Where a reset
-	// forgot it, that is 1: the step then begins anew at any reset.
+	// undone maps the revision of each discarded failure to the revision of the retry that discards it. The value
+	// is 1 if a plain reset discards the failure. The step then starts again at any reset.
 	undone map[event.Revision]event.Revision
 	// reset is the revision of the last reset that the code was given; 0: none.
 	reset event.Revision
 	// seen is the revision of the last event that was replayed.
 	seen event.Revision
-	// matched is the last operation that the history is known to agree with.
+	// matched is the number of the last operation that is known to match the history.
 	matched uint64
-	// foreign is the stack of the first goroutine that used the run's context and is not the
-	// run's; nil: none did. tellForeign is told.
+	// foreign is the stack of the first goroutine that used the run's Context although it is not a coroutine, or
+	// nil. tellForeign is called when that happens.
 	foreign     atomic.Pointer[[]byte]
 	tellForeign func()
 }
@@ -65,16 +66,16 @@ type recorded struct {
 	revision event.Revision
 }
 
-// expects says that the code's next operation was recorded, or should have been.
+// expects reports whether the code's next operation must match a record in the history.
 func (r *replay) expects() bool { return len(r.expected) > 0 || !r.live.Load() }
 
-// recorded reports whether the code has come to a record of a kind and number. A recorded
-// operation is let through again, whatever the limits are now.
+// recorded reports whether the next expected record has this kind and number. Callers use it to accept a recorded
+// operation even if it breaks the current limits.
 func (r *replay) recorded(kind string, seq uint64) bool {
 	return len(r.expected) > 0 && r.expected[0].kind == kind && identityOf(r.expected[0].data).Seq == seq
 }
 
-// identity tells whether two records of a kind are of the same operation.
+// identity has the fields that must be equal if two records of one kind describe the same operation.
 type identity struct {
 	Seq     uint64 `json:"seq"`
 	Name    string `json:"name"`
@@ -85,11 +86,11 @@ type identity struct {
 }
 
 func identityOf(data []byte) (id identity) {
-	_ = json.Unmarshal(data, &id) // a record of others has none
+	_ = json.Unmarshal(data, &id) // data of another shape has an empty identity
 	return id
 }
 
-// describe names a record for people.
+// describe returns a short description of a record for error messages.
 func describe(kind string, data []byte) string {
 	if kind == "" {
 		return "nothing"
@@ -111,8 +112,8 @@ func describe(kind string, data []byte) string {
 	return b.String()
 }
 
-// hold compares a record that the code asks for with the recorded one, and returns where that
-// is.
+// hold compares a record from the code with the next record in the history, and returns that record's revision.
+// If they differ, it halts the machine.
 func (m *machine) hold(kind string, data []byte) event.Revision {
 	r := &m.replay
 	if len(r.expected) == 0 {
@@ -157,7 +158,7 @@ func (d *Divergence) Error() string {
 	return text
 }
 
-// diverge halts the machine.
+// diverge halts the machine because the code's operation (kind and data) differs from the recorded event.
 func (m *machine) diverge(was recorded, kind string, data []byte) {
 	d := &Divergence{Revision: was.revision, Recorded: describe(was.kind, was.data), Asked: describe(kind, data)}
 	d.Seq = identityOf(was.data).Seq
@@ -190,12 +191,12 @@ func Check(d Defined, history []event.Recorded) error {
 	}
 	run := Run{Type: def.name, Version: def.version}
 	if wasReset(history) {
-		run.Rules = replayrules.Current // the code may not have been called since
+		run.Rules = replayrules.Current // the code may not have been called since the reset
 	}
 	m := newMachine(def, run, DefaultStuckAfter)
 	defer m.close()
 	if slices.ContainsFunc(history, func(e event.Recorded) bool { return ids.BeginsCounting(&e.Event) }) {
-		m.replay.rules = replayrules.HashedIDs // see announcesCounts
+		m.replay.rules = replayrules.HashedIDs // only runs with these rules have that marker; see announcesCounts
 	}
 	m.inputs.protection.on = true
 	if slices.ContainsFunc(history, func(e event.Recorded) bool { return e.Type == HistoryPrefix+KindFailed }) {
@@ -216,7 +217,8 @@ func Check(d Defined, history []event.Recorded) error {
 	}
 	m.callLeft(time.Time{})
 	if m.halt != nil && m.halt.reason == reasonDivergence && len(m.inputs.protection.failed) > 0 {
-		if d := m.findAstray(); d != nil { // a retry cuts off the code's reaction to the failure, which may differ
+		// Prefer this error. The divergence may lie in the code's reaction to the failure, which a retry discards.
+		if d := m.findAstray(); d != nil {
 			return d
 		}
 	}

@@ -89,7 +89,7 @@ func (r Request[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	return &Future[Out]{o}
 }
 
-// send sends an attempt.
+// send emits the current attempt of a request.
 func (m *machine) send(o *op) {
 	r := o.request
 	e := event.Event{
@@ -147,7 +147,7 @@ func (m *machine) applyResponse(in input, r ResponseReceived) {
 	o.resolve(e.Data, nil)
 }
 
-// problemOf is the error of a problem.
+// problemOf converts a problem response (RFC 9457) to an error.
 func problemOf(data []byte) *Error {
 	var p struct {
 		Type, Title, Detail string
@@ -157,7 +157,8 @@ func problemOf(data []byte) *Error {
 	if err := json.Unmarshal(data, &p); err != nil {
 		return e
 	}
-	// As they will stand in a history, where some characters take six bytes: so large they count.
+	// Encode the details as a history stores them, so that limits apply to their real size. An escaped character
+	// takes six bytes.
 	e.Details, e.Message = mustMarshal(json.RawMessage(data)), p.Title
 	if p.Type != "" && p.Type != "about:blank" {
 		e.Type = p.Type
@@ -170,7 +171,7 @@ func problemOf(data []byte) *Error {
 	return e
 }
 
-// failRequest tries again, by a timer, or gives up.
+// failRequest sets the timer for a request's next attempt, or fails the request if it cannot be retried.
 func (m *machine) failRequest(o *op, err *Error) {
 	wait, again := o.request.options.Retry.again(o.attempt, err, func() float64 { return m.jitter(o) })
 	if !again || m.isLong() {
@@ -182,7 +183,7 @@ func (m *machine) failRequest(o *op, err *Error) {
 	m.emitOpen(o, KindTimerSet, appendTimer(nil, o.seq, wait), SetTimer{o.seq, wait})
 }
 
-// jitter is within [0, 1), for each attempt the same on each replay.
+// jitter returns a pseudo-random number in [0, 1) for the op's current attempt. Each replay gets the same number.
 func (m *machine) jitter(o *op) float64 {
 	seed, _ := strconv.ParseUint(m.begun.Seed, 10, 64)
 	return rand.New(rand.NewPCG(seed, o.seq<<16|uint64(o.attempt))).Float64()

@@ -8,12 +8,12 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// asked is the last record by which an op was asked for, to ask for it once more.
+// asked is the latest record that opened an op. It is kept so that a reset can emit it again.
 type asked struct {
 	kind string
 	data []byte
 	do   Command
-	at   event.Revision // where that is recorded; 0: it is new, or nothing is to be recorded
+	at   event.Revision // the record's revision; 0 if the record is new, or the op needs none
 }
 
 // emitOpen is emit for a record that opens an op.
@@ -21,19 +21,19 @@ func (m *machine) emitOpen(o *op, kind string, data []byte, do Command) {
 	o.opened = asked{kind, data, do, m.emit(kind, data, m.withIDs(o, do))}
 }
 
-// applyReset goes on where a reset cut the history: the ops that the code waited for at that
-// point were the earlier run's, and are asked for again. Steps run again, as after a worker that
-// was lost, but without counting an attempt, and from their beginning: their heartbeats were the
-// earlier run's too. So do those that run at most once: the reset was meant to repeat them.
+// applyReset continues the run at the point where a reset has cut the history. The open ops belonged to the old
+// run, so the machine asks for them again. Steps restart without their heartbeats, and that does not count as an
+// attempt. At-most-once steps restart too, because the purpose of a reset is to repeat work.
 //
-// Children whose ends follow are not asked for again.
+// The children in reset.Children are not started again, because their results follow the reset.
 //
-// A retry asks again in the same way, and the cluster lets the earlier work go on instead. Steps keep their heartbeats.
+// After a retry, the machine asks for the ops in the same way, but the cluster continues the earlier work instead
+// of starting it again. Steps keep their heartbeats.
 func (m *machine) applyReset(cut event.Revision, reset *ResetRecord) {
 	for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
 		o := m.ops[seq]
 		if o == nil || o.done {
-			continue // by an op before it in this loop
+			continue // an earlier iteration of this loop has ended the op
 		}
 		if o.awaitsRetry() {
 			continue
@@ -46,11 +46,12 @@ func (m *machine) applyReset(cut event.Revision, reset *ResetRecord) {
 		}
 		behind := o.opened.kind != "" && (o.opened.at == 0 || o.opened.at > cut)
 		switch {
-		case o.claims && (o.state == opAsked || !behind): // the permit, or the place in the queue, was the earlier run's
+		case o.claims && (o.state == opAsked || !behind):
+			// The permit, or the place in the queue, belonged to the old run.
 			o.leaveAsked(opBlocked)
 			o.claims = false
 			m.begin(o)
-		case behind: // it is this run's
+		case behind: // the op was opened after the reset, so it belongs to the new run
 		case o.kind == opChild && slices.Contains(reset.Children, o.seq):
 		case o.kind == opStep && o.state == opBackoff:
 			o.attempt++

@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// A person may give a step that is stuck its result or its error. That comes as an entry, so the code
-// has it as if the step's function had returned it. The attempt that is under way ends, and
-// its own result is dropped: entries come before results, and the cluster refuses the advance of a
-// worker that has not seen the entry yet.
+// An operator may set the result or the error of a stuck step. It arrives as an entry, and the code sees it as if
+// the step's function had returned it. The running attempt is canceled, and its result is dropped. That result
+// cannot win, because entries are fed before results, and the cluster refuses an advance from a worker that has
+// not seen the entry.
 
 // QueryOpenSteps is a built-in query that lists a run's steps that have no result yet. Its input
 // may have a step's name and a result. The query then checks that the code can decode that result.
@@ -21,7 +21,7 @@ type openStepsQuery struct {
 
 type openSteps struct {
 	Steps []openStep `json:"steps"`
-	// Refusal says why the code could not take the result.
+	// Refusal says why the code could not decode the result.
 	Refusal string `json:"refusal,omitempty"`
 }
 
@@ -31,19 +31,20 @@ type openStep struct {
 	Attempt int    `json:"attempt"`
 }
 
-// applyResolved ends a step by what a person gave it, unless it has ended already.
+// applyResolved ends a step with the result or the error that an operator has set, unless the step has already ended.
 func (m *machine) applyResolved(in input, r StepResolved) {
 	m.resolved = true
 	o, undone := m.resolvedStep(r), m.replay.undone[in.at] != 0
 	if o == nil || undone && m.replay.reset > in.at {
-		return // it has ended, or has begun anew in the same call
+		return // the step has ended, or a reset in the same call has restarted it
 	}
 	if o.state == opBackoff {
 		m.emitSeq(KindTimerCanceled, o.seq, CancelTimer{o.seq})
 	}
 	m.dropPermit(o)
 	if undone {
-		// The run failed by this error, and was retried: the step has all its attempts again.
+		// This error failed the run, and a retry has discarded it. Block the step until the retry gives it new
+		// attempts.
 		if o.state == opAsked {
 			m.underway--
 		}
@@ -75,7 +76,8 @@ func (m *machine) resolvedStep(r StepResolved) *op {
 	return nil
 }
 
-// blockAgain says which other steps block the run, which goes on for one of them.
+// blockAgain reports the steps that are still blocked. Resolving one step resumes the run, so the other steps
+// must block it again.
 func (m *machine) blockAgain() {
 	for _, o := range m.openSteps() {
 		if o.state == opBlocked {
@@ -84,7 +86,7 @@ func (m *machine) blockAgain() {
 	}
 }
 
-// stillBlocks drops steps from blocks that block the run no more, and repeated ones.
+// stillBlocks removes duplicates, and steps that are no longer blocked, from m.blocks.
 func (m *machine) stillBlocks() {
 	seen := map[uint64]bool{}
 	m.blocks = slices.DeleteFunc(m.blocks, func(b stepBlocked) bool {
@@ -95,7 +97,7 @@ func (m *machine) stillBlocks() {
 	})
 }
 
-// endResolved ends the attempts at steps whose results a person gave.
+// endResolved cancels the running attempts of steps whose results an operator has set.
 func (r *live) endResolved() {
 	for seq, t := range r.tasks {
 		if r.m.ops[seq] == nil {
@@ -104,7 +106,7 @@ func (r *live) endResolved() {
 	}
 }
 
-// respond answers a query: the run's own, or that for its open steps.
+// respond answers a query with the code's handler, or answers the built-in QueryOpenSteps.
 func (m *machine) respond(name string, input json.RawMessage) (json.RawMessage, *Error) {
 	if name != QueryOpenSteps || m.queries[name] != nil {
 		return m.query(name, input)
@@ -119,7 +121,7 @@ func (m *machine) respond(name string, input json.RawMessage) (json.RawMessage, 
 		if o.name != q.Name || q.Result == nil {
 			continue
 		}
-		// The type may have a method for it, which is the user's.
+		// Decode in read-only mode, because the user's type may have its own UnmarshalJSON.
 		if err := m.look(func() error { return o.step.check(q.Result) }); err != nil {
 			answer.Refusal = err.Message
 		}

@@ -41,8 +41,8 @@ const (
 	Pause
 )
 
-// again reports whether there is an attempt after one that failed, and after how long.
-// Random is within [0, 1).
+// again returns the backoff after a failed attempt, and whether the policy allows a retry. random must return a
+// number in [0, 1).
 func (r *Retry) again(attempt int, err *Error, random func() float64) (time.Duration, bool) {
 	if err.Final || slices.Contains(r.NonRetryable, err.Type) || r.Attempts > 0 && attempt >= r.Attempts {
 		return 0, false
@@ -55,6 +55,6 @@ func (r *Retry) again(attempt int, err *Error, random func() float64) (time.Dura
 		wait *= 1 + jitter*(2*random()-1)
 	}
 	wait = min(wait, float64(maxTimer))
-	// Whole milliseconds read better, and nobody waits more exactly.
+	// Round to milliseconds, which are precise enough and easier to read in a history.
 	return max(time.Millisecond, time.Duration(wait).Round(time.Millisecond)), true
 }

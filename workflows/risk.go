@@ -35,7 +35,7 @@ var riskNames = [...]string{"repeat", "undone", "decided", "replaced", "unknown"
 type Risk struct {
 	Kind Risks  `json:"kind"`
 	Run  string `json:"run"` // the id of the run whose work is at risk, which may be a child
-	Why  string `json:"why"` // for people
+	Why  string `json:"why"` // a human-readable explanation
 }
 
 // ParseRisks returns the kinds with these names.
@@ -81,7 +81,7 @@ func (r *Risks) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// Left returns the risks of a list that the set does not cover, and their kinds.
+// Left returns the risks in the list whose kinds are not in r, and the set of their kinds.
 func (r Risks) Left(risks []Risk) (left []Risk, kinds Risks) {
 	for _, risk := range risks {
 		if r&risk.Kind == 0 {
@@ -107,7 +107,7 @@ func (r Risks) Check(risks []Risk) error {
 // SkippedRuns are the runs that a bulk repair has skipped for one kind of risk.
 type SkippedRuns struct {
 	Runs uint64 `json:"runs"`
-	// ID and Number name the first of them. The id is empty if that run is forgotten.
+	// ID and Number identify the first skipped run. ID is empty if that run has been deleted.
 	ID     string `json:"id,omitempty"`
 	Number uint64 `json:"number,string"`
 }

@@ -32,8 +32,8 @@ type Config struct {
 	// CacheSize is how many runs stay in memory between their inputs; default 1000. If a workflow
 	// has several versions, the limit applies to each. A run that is not in memory needs a replay.
 	CacheSize int
-	// Steps is how many step functions run at a time; default 100. As many again may go on after their
-	// timeouts, if they ignore their contexts.
+	// Steps is how many step functions run at a time; default 100. In addition, the same number of timed-out
+	// functions may keep running if they ignore their contexts.
 	Steps int
 	// StuckAfter is how long a workflow's code may run, or block, without waiting for an operation
 	// of this package; default 10 s. Then the run is blocked, and the goroutine is abandoned.
@@ -52,7 +52,7 @@ func (c Config) normalised() (Config, error) {
 			c.CacheSize, c.Steps, c.StuckAfter, c.Grace)
 	}
 	if c.Name == "" {
-		host, _ := os.Hostname() // only a name for people
+		host, _ := os.Hostname() // the name is only for display, so an error does not matter
 		c.Name = fmt.Sprintf("%s/%d", host, os.Getpid())
 	}
 	c.CacheSize = cmp.Or(c.CacheSize, DefaultCacheSize)
@@ -66,9 +66,9 @@ func (c Config) normalised() (Config, error) {
 // Runner is a worker of workflows: it runs their code and their steps.
 type Runner struct {
 	cfg   Config
-	defs  []*definition // by version, ascending
-	slots chan struct{} // one for each step function that runs
-	// wanted are the steps that have a slot or want one.
+	defs  []*definition // sorted by ascending version
+	slots chan struct{} // a semaphore with a token for each running step function
+	// wanted counts the steps that have a slot or wait for one.
 	wanted    atomic.Int64
 	abandoned abandoned
 	suspects  suspectGate
@@ -80,7 +80,7 @@ type Stats struct {
 	Held     int64 // runs in memory
 	Steps    int64 // step functions that run
 	Replays  int64 // runs whose code was run again over their history
-	Advances int64 // that were committed
+	Advances int64 // committed advances
 	Blocked  int64 // runs that were blocked: divergence, panic, stuck, a step without attempts left
 	Stuck    int64 // abandoned goroutines that have not ended
 }
@@ -124,7 +124,7 @@ func (r *Runner) Stats() Stats {
 	}
 }
 
-// longSilence is after how long a worker says that the cluster does not answer.
+// longSilence is how long a worker waits for the cluster's answer before it logs a warning.
 const longSilence = 5 * time.Second
 
 // Run registers the workflows and executes their runs until ctx ends. Then steps have Config.Grace
@@ -155,10 +155,10 @@ func (r *Runner) Run(ctx context.Context, c Cluster) error {
 	}
 }
 
-// define makes the workflows known, and returns the epoch of the cluster that knows them;
-// zero: the cluster does not say it.
+// define registers the workflows, and returns the cluster's epoch. The epoch is zero if c cannot report it.
 func (r *Runner) define(ctx context.Context, c Cluster) (epoch event.Epoch, err error) {
-	// Asked before: if the cluster changes in between, Work finds another epoch.
+	// Read the epoch first. If the cluster is replaced while the workflows are registered, Work then notices the
+	// change.
 	if e, ok := c.(managers.EpochReader); ok {
 		err := r.ask(r.defs[0], func() (err error) {
 			epoch, err = e.Epoch(ctx)
@@ -170,15 +170,15 @@ func (r *Runner) define(ctx context.Context, c Cluster) (epoch event.Epoch, err 
 	}
 	for _, d := range r.defs {
 		err := r.ask(d, func() error { return c.Define(ctx, d.told()) })
-		if err != nil && event.CodeOf(err) != event.CodeExists { // there is a newer one
+		if err != nil && event.CodeOf(err) != event.CodeExists { // exists means that a newer version is defined
 			return epoch, err
 		}
 	}
 	return epoch, nil
 }
 
-// ask calls the cluster to define a workflow. The client goes on trying for as long as no node
-// answers, and people hear of that.
+// ask makes a call that is needed to register a workflow. The client retries while no node answers, so ask logs a
+// warning if the call takes long.
 func (r *Runner) ask(d *definition, call func() error) error {
 	silent := time.AfterFunc(longSilence, func() {
 		r.cfg.Logger.Warn("cluster has not answered yet; the worker goes on asking", "workflow", d.name)
@@ -190,7 +190,7 @@ func (r *Runner) ask(d *definition, call func() error) error {
 	return nil
 }
 
-// work works until ctx ends, or trying again is of no use. No run is held after it.
+// work runs all hosts until ctx ends or a host fails permanently. When it returns, the worker holds no runs.
 func (r *Runner) work(ctx context.Context, c Cluster, epoch event.Epoch) error {
 	hosts := r.hosts(c, epoch)
 	errs := make([]error, len(hosts))
@@ -209,8 +209,8 @@ func (r *Runner) work(ctx context.Context, c Cluster, epoch event.Epoch) error {
 	return errors.Join(errs...)
 }
 
-// hosts are as many as the workflow with most versions has: each is a worker with one
-// version of each.
+// hosts distributes the definitions over hosts, so that each host has at most one version of each workflow. The
+// first host gets the newest versions.
 func (r *Runner) hosts(c Cluster, epoch event.Epoch) []*host {
 	var hosts []*host
 	nth := make(map[string]int)

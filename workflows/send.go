@@ -52,7 +52,7 @@ func SpawnNamed(ctx Context, workflow string, in any, options StartOptions) (Run
 	return RunID{ID: options.ID, Number: number}, err
 }
 
-// sendStart gives the options their default ID.
+// sendStart opens an op that spawns a run. If options.ID is empty, it sets the default ID there.
 func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op {
 	m := ctx.s.m
 	return send(ctx, KindRunStarted, func(o *op, c *Send, r *sendRecord) error {
@@ -76,8 +76,8 @@ func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op 
 	})
 }
 
-// EmitAt has an event appended at a time, exactly once, even if the run has ended by then. It waits until the
-// cluster has taken the event. data is as in managers.Effects.Emit. An error is an *Error.
+// EmitAt makes the cluster append an event at the given time, exactly once, even if the run has ended by then. It
+// waits until the cluster has accepted the event. data is as in managers.Effects.Emit. An error is an *Error.
 func EmitAt(ctx Context, at time.Time, stream, typ string, data any) error {
 	_, err := awaitSent(ctx, sendLater(ctx, at, stream, typ, data))
 	return err
@@ -90,7 +90,7 @@ func sendLater(ctx Context, at time.Time, stream, typ string, data any) *op {
 		effects.EmitAt(at, stream, typ, m.eventData(typ, data))
 		c.Later, r.Type = &effects.Appends[0], typ
 		e := &c.Later.Event
-		// The time is left out: code that runs again after a restore reads a later clock.
+		// Leave the time out of the hash, because code that runs again after a restore reads a later time.
 		if e.DataContentType == "application/json" {
 			m.identify(o, e.Data, KindEventDelayed, typ, stream)
 		} else {
@@ -122,7 +122,7 @@ func checkName(what, name string) error {
 	return nil
 }
 
-// send has the cluster do the operation that describe makes.
+// send opens an op for a Send command. describe fills in the command and its record.
 func send(ctx Context, kind string, describe func(*op, *Send, *sendRecord) error) *op {
 	m := ctx.s.m
 	m.enterChanging()

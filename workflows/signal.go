@@ -34,7 +34,7 @@ func (c Channel[T]) ready() bool {
 func (c Channel[T]) failure() error { return nil }
 func (c Channel[T]) signal() string { return c.name }
 
-// signalsOf returns the names of those of a few things that are channels.
+// signalsOf returns the signal names of the channels in list.
 func signalsOf(list []Awaitable) (names []string) {
 	for _, a := range list {
 		if c, ok := a.(interface{ signal() string }); ok {
@@ -44,10 +44,10 @@ func signalsOf(list []Awaitable) (names []string) {
 	return names
 }
 
-// maxAwaitedSignals is how many names of signals an advance has.
+// maxAwaitedSignals limits the number of names in Advance.Signals.
 const maxAwaitedSignals = 20
 
-// awaitedSignals returns the names of the signals that the code waits for, in their order.
+// awaitedSignals returns the sorted names of the signals that the code waits for.
 func (m *machine) awaitedSignals() []string {
 	if m.code != nil {
 		return m.code.awaits
@@ -59,7 +59,7 @@ func (m *machine) awaitedSignals() []string {
 	return shownSignals(names)
 }
 
-// maxUnreadNames is how many names of unread signals an advance has.
+// maxUnreadNames limits the number of names in Advance.Unread.
 const maxUnreadNames = 100
 
 // unreadByName counts the signals that the code has not received.
@@ -74,9 +74,10 @@ func (m *machine) unreadByName() (counts []SignalCount) {
 	return counts
 }
 
-// shownSignals sorts names in place, and returns those that an advance shows.
+// shownSignals prepares names for Advance.Signals. It sorts them in place, removes duplicates and applies the limit.
 func shownSignals(names []string) []string {
-	names = slices.DeleteFunc(names, func(name string) bool { return event.CheckName("signal", name) != nil }) // none can come
+	// Drop invalid names, because no such signal can arrive.
+	names = slices.DeleteFunc(names, func(name string) bool { return event.CheckName("signal", name) != nil })
 	slices.Sort(names)
 	names = slices.Compact(names)
 	return names[:min(len(names), maxAwaitedSignals)]
@@ -132,7 +133,7 @@ func (c Channel[T]) ReceiveFor(ctx Context, d time.Duration) (value T, ok bool, 
 func (c Channel[T]) Len() int {
 	co := c.m.enter()
 	signals := c.m.signals()
-	if co.poll { // the condition of Await
+	if co.poll { // a condition of Await must not yet see signals that came after a timer
 		signals = signals[:c.m.timely()]
 	}
 	n := 0
@@ -164,14 +165,14 @@ func (c Channel[T]) take() (value T, ok bool, err error) {
 
 const reasonSignal = "invalid signal"
 
-// signalDetails are those of a Block by a signal.
+// signalDetails is the Block.Details for a signal that the code could not decode.
 type signalDetails struct {
 	Reason string `json:"reason"`
 	Signal string `json:"signal"`
 }
 
-// pauseBySignal halts the machine where the code is to end by a signal that it could not
-// decode. A run that has ended by one, before that was so, has ended.
+// pauseBySignal halts the machine if the workflow's function fails because it could not decode a signal. It does
+// nothing in a replay, because a run of an older release may have ended that way.
 func (m *machine) pauseBySignal(err error) {
 	e := (*Error)(nil)
 	if errors.As(err, &e) && e.signal != "" && !m.replay.expects() {

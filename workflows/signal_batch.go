@@ -43,7 +43,7 @@ func (c Channel[T]) ReceiveBatch(ctx Context, options BatchOptions) ([]T, error)
 	}
 }
 
-// countTimely returns how many of the channel's signals can end a wait.
+// countTimely returns how many of the channel's signals can wake waiting code now; see machine.timely.
 func (c Channel[T]) countTimely() (n int) {
 	for _, s := range c.m.signals()[:c.m.timely()] {
 		if s.Name == c.name {
@@ -90,7 +90,7 @@ func (c Channel[T]) takeBatch(n int) ([]T, error) {
 	return batch, nil
 }
 
-// batchTimer is a time limit of a batch. Without a limit, it has no op.
+// batchTimer is the timer for one time limit of a batch. o is nil if that limit is not set.
 type batchTimer struct{ o *op }
 
 func newBatchTimer(s *scope, d time.Duration) batchTimer {

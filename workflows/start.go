@@ -6,11 +6,12 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Start is how a run begins.
+// Start describes a run to start.
 type Start struct {
-	ID      string // empty: the client makes one
-	Type    string
-	Version uint32 // 0: the newest that workers serve, or that a person has set
+	ID   string // empty: the client makes one
+	Type string
+	// Version 0 selects the newest version that workers serve, or the version that an operator has set.
+	Version uint32
 	Input   []byte // JSON, may be empty
 	Reuse   ReusePolicy
 	// Conflict applies if a run with this ID is in progress.
@@ -20,7 +21,7 @@ type Start struct {
 	// Timeout is how long the run may take before it fails, not counting Delay; 0: no limit.
 	Timeout    time.Duration
 	Attributes map[string]any
-	Memo       []byte // JSON, at most 32 KiB; kept, shown, not searched
+	Memo       []byte // JSON of at most 32 KiB; stored and shown, but not searchable
 	// Correlation is in each event of the run and of its effects; default: the ID.
 	Correlation string
 	// Signal is the first signal of the new run. If the start uses an existing run, that run gets
@@ -37,7 +38,8 @@ type Start struct {
 	PassSignal bool
 }
 
-// CheckPassSignal refuses PassSignal beside options that would lose the signal or its work. Clients call it.
+// CheckPassSignal returns an error if PassSignal is combined with options that would lose the signal or its work.
+// Clients call it.
 func (s Start) CheckPassSignal() error {
 	var why string
 	switch {

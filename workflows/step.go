@@ -46,8 +46,9 @@ type stepSpec struct {
 	name    string
 	options StepOptions
 	call    func(ctx context.Context, input json.RawMessage) (json.RawMessage, error)
-	check   func(result json.RawMessage) error // whether the code can take it
-	err     error                              // of NewStep
+	// check returns an error if the code cannot decode a result.
+	check func(result json.RawMessage) error
+	err   error // set if the arguments of NewStep were invalid
 }
 
 // stepCall is the step of an op, with its input.
@@ -111,9 +112,9 @@ func (s Step[In, Out]) Do(ctx Context, in In) (Out, error) {
 	return f.get(ctx.s, f.o.m.co.current)
 }
 
-// Start starts the step without waiting for it. If ctx is canceled, the context of the step's
-// function is canceled too. The result is still whatever the function returns. After a timeout
-// of ctx, the function has one second for that. Then the step fails as canceled, and may still take effect.
+// Start starts the step without waiting for it. If ctx is canceled, the context of the step's function is
+// canceled too. The result is still whatever the function returns. After a timeout of WithHardTimeout, the
+// function has one second to return. Then the step fails as canceled, and may still take effect.
 func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	m := ctx.s.m
 	m.enterChanging()
@@ -130,7 +131,7 @@ func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	}
 	if err != nil {
 		if o.state != opQueued {
-			o.state = opBlocked // it was never under way
+			o.state = opBlocked // so that resolve does not decrement m.underway
 		}
 		o.resolve(nil, err)
 		return &Future[Out]{o}
@@ -140,7 +141,8 @@ func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	return &Future[Out]{o}
 }
 
-// begin has an attempt of a step begin, once it has the permit that it needs. The step is not under way.
+// begin starts an attempt of a step, or first asks for a permit if the step needs one. The step must not be
+// counted in m.underway.
 func (m *machine) begin(o *op) {
 	if m.needsPermit(o) {
 		m.askPermit(o)
@@ -149,7 +151,7 @@ func (m *machine) begin(o *op) {
 	}
 }
 
-// proceed has an attempt of a step begin now.
+// proceed starts an attempt of a step without waiting for a permit.
 func (m *machine) proceed(o *op) {
 	o.lost = false
 	if o.step.once() {
@@ -158,14 +160,14 @@ func (m *machine) proceed(o *op) {
 	o.ask()
 }
 
-// limit begins the time that all attempts at a step may take together.
+// limit starts the step's ScheduleToClose timeout, which covers all attempts.
 func (o *op) limit() {
 	if o.step.options.ScheduleToClose > 0 {
 		o.asked = o.m.time()
 	}
 }
 
-// emitStarted says of a step that runs at most once that it begins.
+// emitStarted records the start of an at-most-once step.
 func (m *machine) emitStarted(o *op) {
 	m.emitOpen(o, KindStepStarted, o.stepData(&StepRecord{Seq: o.seq, Name: o.name, Attempt: o.attempt, Started: m.now}), nil)
 	o.lost = o.opened.at != 0
@@ -188,7 +190,7 @@ func (m *machine) applyStep(in input, r StepRecord) {
 		return
 	}
 	if o.state == opQueued {
-		m.beginFirst(o) // its turn came earlier, by another maxSteps
+		m.beginFirst(o) // a worker with a different maxSteps started the step earlier
 	}
 	o.applySuspicion(in.kind, &r)
 	o.attempt = r.Attempt
@@ -229,7 +231,8 @@ func (m *machine) applyWorkerLost(in input) {
 		m.dropPermit(o)
 		switch {
 		case o.step.once() && m.call.begins:
-			// The code asks for it only now, and it is announced before it begins.
+			// The lost worker cannot have run this step. The code asks for it only now, and its start must be
+			// committed first.
 		case undone && retry.Attempts > 0 && o.attempt >= retry.Attempts:
 			o.block(lost)
 		case o.step.once():
@@ -259,7 +262,7 @@ func outcomeUnknown(step string) *Error {
 	}
 }
 
-// applyRetry lets the steps that block the run begin anew.
+// applyRetry restarts the blocked steps from their first attempt.
 func (m *machine) applyRetry() {
 	for _, o := range m.openSteps() {
 		if o.state == opBlocked && !o.awaitsRetry() {
@@ -271,7 +274,7 @@ func (m *machine) applyRetry() {
 	}
 }
 
-// stepBlocked are the details of a Block by a step that is out of attempts.
+// stepBlocked describes, in Block.Details, a step that has no attempts left.
 type stepBlocked struct {
 	Seq   uint64 `json:"seq"`
 	Name  string `json:"name"`

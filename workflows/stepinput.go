@@ -3,7 +3,7 @@ package workflows
 import "unicode/utf8"
 
 // stepData returns the data of an event about an attempt. The step's first event has its input, if an option asks
-// for it. So the input has no event of its own, and shares the rights and the erasure of the history.
+// for it. So the input has no event of its own, and the history's permissions and erasure apply to it.
 func (o *op) stepData(r *StepRecord) []byte {
 	data := appendStep(nil, r)
 	if o.inputRecorded || !o.step.options.RecordInput && !o.m.def.options.RecordInputs {

@@ -56,7 +56,7 @@ func (m *machine) encodeInput(o *op, what string, in any, reader lossless.Reader
 	return input, nil
 }
 
-// takeInputsMark replays the mark even if new code has made the input smaller.
+// takeInputsMark consumes the recorded version that allows large inputs, even if new code has made the input small.
 func (m *machine) takeInputsMark() {
 	next := m.replay.expected
 	if len(next) > 0 && next[0].kind == KindVersionMarked && identityOf(next[0].data).Change == replayrules.InputsMark {
@@ -64,13 +64,15 @@ func (m *machine) takeInputsMark() {
 	}
 }
 
-// hasBegunBefore reports whether the history records a step. It needs no mark if new code has made its input larger.
+// hasBegunBefore reports whether the history already records the step. Such a step needs no
+// replayrules.InputsMark, even if new code has made its input larger.
 func (m *machine) hasBegunBefore(o *op) bool {
 	id := m.ids.bySeq[o.seq]
 	return id.at != 0 && id.name == ids.NameSum(o.name)
 }
 
-// remoteInput panics at an invalid digest, which is a bug of the SDK.
+// remoteInput checks and converts an SDK's digest of an input. It panics if the digest is invalid, which is a bug
+// in the SDK.
 func (c *foreignCode) remoteInput(what string, d *foreign.Digest) (*remoteInput, error) {
 	if d.Bytes > maxStepInput {
 		return nil, tooLarge(what, d.Bytes, maxStepInput)
@@ -91,14 +93,16 @@ func (m *machine) identifyStep(o *op) {
 	m.identify(o, o.step.input)
 }
 
-// freeInput is called at the end of an op. Otherwise a replay would keep the inputs of all steps until it ends.
+// freeInput drops a step's large input when the step ends. Otherwise a replay would keep the inputs of all steps
+// in memory.
 func (o *op) freeInput() {
 	if o.step != nil && len(o.step.input) > largeInput {
 		o.step = &stepCall{stepSpec: o.step.stepSpec}
 	}
 }
 
-// goHoldingInput starts a task whose input an SDK keeps. The copy may be dropped while the task waits for a slot.
+// goHoldingInput starts a task whose input is stored in the SDK. It makes the SDK keep that input, because the
+// execution of the code may be dropped while the task waits for a slot.
 func (t *task) goHoldingInput() {
 	remote := t.step.remote
 	t.foreign.Ref = remote.Ref

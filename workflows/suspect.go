@@ -9,9 +9,10 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// A step may kill its worker, and all other steps there die with it. So a step that was lost twice in a row, or once
-// before its last attempt, is a suspect. Suspects take turns (suspect_gate.go), and each records what else runs
-// before it begins. The next worker judges a loss by that record:
+// A step may crash its worker, and all other steps on that worker are lost with it. A step becomes a suspect if
+// it was lost twice in a row, or once before its last attempt. Suspects run one at a time (suspect_gate.go).
+// Before a suspect starts, it records which other steps are running. If the worker is lost again, the next worker
+// decides from that record:
 //
 //	the suspect                      the loss
 //	was the worker's only step       is its failure, and its earlier losses count too
@@ -19,7 +20,8 @@ import (
 //	ran beside steps with a loss     does not count
 //	waited for its turn              does not count
 //
-// The judgement is an ordinary event of the step, before KindWorkerLost. So all releases replay it alike (ADR 104).
+// The decision is recorded as an ordinary event of the step, before KindWorkerLost. So all releases replay it in
+// the same way (ADR 104).
 
 // Values of StepRecord.Suspect.
 const (
@@ -27,25 +29,28 @@ const (
 	suspectShared = "shared"
 	suspectOnly   = "only"
 	suspectAlone  = "alone"
-	// suspectSpared takes an attempt back, which the loss behind it adds again.
+	// suspectSpared lowers the attempt number by one. The following KindWorkerLost raises it again, so the loss
+	// costs no attempt.
 	suspectSpared = "spared"
 	suspectBlamed = "blamed"
 )
 
 const (
 	suspectLosses = 2
-	// maxBlames is how many blames in a row pause a run whose step has attempts left.
+	// maxBlames is how many lost workers in a row may be blamed on a step. Then the run is paused, even if the
+	// step has attempts left.
 	maxBlames = 10
-	// The wait of a blamed step doubles with each loss. Its retry policy would let it kill workers too often.
+	// A step that is blamed for a lost worker has its own backoff, which doubles with each loss. With its retry
+	// policy it could crash workers too often.
 	firstBlameWait   = time.Second
 	longestBlameWait = 10 * time.Minute
 )
 
-// suspicion is what a history says about the workers that a step has lost.
+// suspicion tracks the workers that were lost while they had a step. It is derived from the history.
 type suspicion struct {
-	losses    int    // in a row, of attempts that may have begun
-	blames    int    // in a row
-	uncounted int    // attempts that were lost, perhaps by another step
+	losses    int    // consecutive lost attempts that may have started
+	blames    int    // consecutive losses that were blamed on this step
+	uncounted int    // lost attempts that do not count, because another step may be the cause
 	state     string // the last StepRecord.Suspect of the attempt
 }
 
@@ -63,7 +68,7 @@ func (o *op) mayHaveBegun() bool {
 	return !o.isSuspect() || o.suspicion.state != "" && o.suspicion.state != suspectWaits
 }
 
-// countedAttempts returns how many attempts of its policy a step has used with this result.
+// countedAttempts returns how many attempts count toward the limit of the step's retry policy, once res is applied.
 func (o *op) countedAttempts(res *result) int {
 	switch {
 	case res.suspect != suspectBlamed:
@@ -74,7 +79,7 @@ func (o *op) countedAttempts(res *result) int {
 	return max(1, o.attempt-o.suspicion.uncounted-1)
 }
 
-// applySuspicion takes an event of the step, before that sets the attempt.
+// applySuspicion updates o.suspicion from an event of the step. Call it before o.attempt is set from that event.
 func (o *op) applySuspicion(kind string, r *StepRecord) {
 	s := &o.suspicion
 	switch {
@@ -96,11 +101,11 @@ func (o *op) applySuspicion(kind string, r *StepRecord) {
 	case kind != KindStepHeartbeat:
 		s.losses, s.blames, s.state = 0, 0, ""
 	case o.step.options.Retry.Attempts == 0 && r.Heartbeat != nil && !bytes.Equal(r.Heartbeat, o.heartbeat):
-		s.blames = 0 // it makes progress
+		s.blames = 0 // new heartbeat details show that the step makes progress
 	}
 }
 
-// lose takes a loss that another attempt follows.
+// lose counts a lost attempt that will be retried.
 func (s *suspicion) lose() {
 	if s.state != suspectSpared {
 		s.losses++
@@ -117,7 +122,8 @@ func workerLost(step string) *Error {
 	return &Error{Type: ErrorWorkerLost, Message: fmt.Sprintf("the worker of step %s is gone", step)}
 }
 
-// triesSuspects is false if each loss counts.
+// triesSuspects reports whether the worker looks for the step that has caused a crash. If not, each lost worker
+// costs every running step an attempt.
 func (r *live) triesSuspects() bool {
 	return r.run.Feature >= feature.SuspectSteps && r.run.Rules >= replayrules.AllInputs && r.m.events < maxAskedEvents
 }
@@ -133,8 +139,9 @@ func (r *live) nextIsLoss() bool {
 	return r.entries[0].Kind == KindWorkerLost
 }
 
-// nextJudgement returns a result that must go before the next input; nil: none. It follows from the machine, so it
-// need not be kept for an advance that is refused.
+// nextJudgement returns a result that blames or spares a step, if the next input is the loss of a worker. It
+// returns nil if no step needs one. The result is derived from the machine's state, so it need not be kept if the
+// advance is refused.
 func (r *live) nextJudgement() *result {
 	if !r.nextIsLoss() || !r.triesSuspects() {
 		return nil
@@ -155,7 +162,8 @@ func (r *live) nextJudgement() *result {
 	return nil
 }
 
-// sparedAttempt returns the attempt after which a loss leaves the step with one more.
+// sparedAttempt returns the attempt number to record for a spared step, so that the step still has an attempt
+// after the loss.
 func (o *op) sparedAttempt() int {
 	if o.isLastAttempt() {
 		return o.step.options.Retry.Attempts - 1

@@ -12,27 +12,29 @@ const (
 	// firstTurnWait is how long a suspect waits for its turn before it begins anyway. Without a limit, two
 	// ordinary crashes would make all long steps run one after the other. It grows fourfold with each loss.
 	firstTurnWait = 30 * time.Second
-	// longestTurnWait limits that for a step without blame, whose workers may just be short-lived.
+	// longestTurnWait limits the wait of a step that has not been blamed, because its workers may just be short-lived.
 	longestTurnWait = 32 * time.Minute
 	// headStart lets the steps with fewer losses begin first on a new worker.
 	headStart = time.Second
-	// longestRecordWait is how long a step waits for the record of a suspect.
+	// longestRecordWait is how long a step waits for the commit of a running suspect's new state.
 	longestRecordWait = 5 * time.Second
 )
 
-// suspectGate lets a runner's suspects run one at a time. Other steps never wait for a turn.
+// suspectGate lets steps that are suspected of crashing workers run one at a time. Other steps never wait for a turn.
 type suspectGate struct {
 	mu sync.Mutex
-	// inside has the attempts of steps with losses, until their results are committed.
+	// inside holds the admitted attempts of steps that have lost a worker before. They stay until their results
+	// are committed.
 	inside map[*task]bool
-	empty  chan struct{} // closed when the last of them leaves
+	empty  chan struct{} // closed when inside becomes empty
 
-	tried    *task           // the suspect that a loss would be blamed on; nil: none
-	state    string          // of tried
-	recorded <-chan struct{} // closed when the last such state is committed; nil: there is none
+	tried    *task           // the suspect that a crash would be blamed on, or nil
+	state    string          // the StepRecord.Suspect value of tried
+	recorded <-chan struct{} // closed when the last change of that state is committed; may be nil
 }
 
-// enter lets an attempt in if no other is inside, or by force. Otherwise it returns when to try again.
+// enter admits an attempt and returns nil, if the gate is empty or force is true. Otherwise it returns a channel
+// that is closed when the gate is empty.
 func (g *suspectGate) enter(t *task, force bool) (again <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -61,8 +63,9 @@ func (g *suspectGate) leave(t *task) {
 	}
 }
 
-// begin records what changes when an attempt with a slot begins: for the tried suspect, and for the attempt itself.
-// It returns the ends of these commits; nil: there is none.
+// begin is called when an attempt has a slot and is about to start. It records the new state of the running
+// suspect, and of t if t is a suspect. Each returned channel is closed when its record is committed, and is nil
+// if there is no record.
 func (g *suspectGate) begin(t *task) (tried, own <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -88,13 +91,13 @@ func (g *suspectGate) begin(t *task) (tried, own <-chan struct{}) {
 	return g.recorded, t.recordSuspect(g.state)
 }
 
-// takeSuspicion tells a new task of its step's losses.
+// takeSuspicion copies the step's record of lost workers to a new task.
 func (t *task) takeSuspicion(o *op) {
 	if !t.r.triesSuspects() {
 		return
 	}
 	t.losses, t.suspect, t.blamed = o.suspicion.losses, o.isSuspect(), o.suspicion.blames > 0
-	if t.suspect && o.mayHaveBegun() { // on a worker that has given the run back
+	if t.suspect && o.mayHaveBegun() { // the attempt may have begun on a worker that then released the run
 		t.recordSuspect(suspectWaits)
 	}
 }
@@ -114,7 +117,7 @@ func (t *task) turnWait() time.Duration {
 	return wait
 }
 
-// awaitTurn reports whether the attempt can go on.
+// awaitTurn waits until the suspectGate admits the attempt. It reports false if the attempt is canceled first.
 func (t *task) awaitTurn() bool {
 	if t.losses == 0 {
 		return true
@@ -124,7 +127,7 @@ func (t *task) awaitTurn() bool {
 	if t.losses > suspectLosses {
 		t.r.h.cfg.Logger.Warn("step keeps losing workers, and waits for its turn",
 			"run", t.r.run.ID, "step", t.step.name, "losses", t.losses, "limit", t.turnWait())
-		_ = timing.Sleep(limited, headStart) // the loop looks at both contexts
+		_ = timing.Sleep(limited, headStart) // the loop below checks both contexts
 	}
 	for !t.endsUnbegun() {
 		again := t.r.h.suspects.enter(t, limited.Err() != nil)
@@ -168,14 +171,15 @@ func (t *task) endsUnbegun() bool {
 	return true
 }
 
-// endTurn lets the next suspect begin, once the result of this one is safe from it.
+// endTurn admits the next suspect once this attempt's result is committed, so that a crash cannot lose the result.
 func (t *task) endTurn() {
 	if t.losses > 0 {
 		t.r.afterCommit(func() { t.r.h.suspects.leave(t) })
 	}
 }
 
-// recordSuspect records the state of the attempt, and returns the end of that commit.
+// recordSuspect records the attempt's state. The returned channel is closed when the record is committed or the
+// run is gone.
 func (t *task) recordSuspect(state string) <-chan struct{} {
 	done := make(chan struct{})
 	t.r.post(func() { t.addSuspectResult(state) })

@@ -12,27 +12,27 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// tape is the part of a history that a replay has read and not played yet: calls of the code,
-// and the records that the code asked for in each. An event that joins inputs to one call
-// stands behind them. So calls are played once the code has asked for something and another
-// input follows.
+// tape buffers the events that a replay has read but not yet given to the code. It groups them into calls, each
+// with its inputs and the records that the code asked for. The KindCalled event that joins several inputs into
+// one call comes after these inputs. So calls are played only when the code has asked for an operation and
+// another input follows.
 type tape struct {
 	inputs, asked []recorded
 	calls         []taped
-	bytes         int // of the inputs
+	bytes         int // total size of the inputs' data
 }
 
-// taped is a call: where its inputs and records end, and how it was made.
+// taped is one call on a tape. inputs and asked are the call's end indexes in the tape's slices of the same names.
 type taped struct {
 	inputs, asked int
 	at            time.Time
 	live, held    bool
 	ordered       bool
 	undecoded     int
-	notes         int // events that say so
+	notes         int // number of the call's KindCalled events
 }
 
-// begins returns where the inputs and the records of a call begin.
+// begins returns the start indexes of call i in t.inputs and t.asked.
 func (t *tape) begins(i int) (inputs, asked int) {
 	if i == 0 {
 		return 0, 0
@@ -40,14 +40,14 @@ func (t *tape) begins(i int) (inputs, asked int) {
 	return t.calls[i-1].inputs, t.calls[i-1].asked
 }
 
-// isReset reports whether a call is that of a reset. The code asks for something then behind
-// the rest of its requests in the call before.
+// isReset reports whether call i starts with a reset. The records after a reset may begin with the remaining
+// operations of the previous call.
 func (t *tape) isReset(i int) bool {
 	input, _ := t.begins(i)
 	return i > 0 && t.inputs[input].kind == KindReset
 }
 
-// isQuiet reports whether the code has asked for nothing since a call began.
+// isQuiet reports whether the code has asked for no operation in call i or any later call.
 func (t *tape) isQuiet(i int) bool {
 	_, asked := t.begins(i)
 	return len(t.asked) == asked
@@ -61,13 +61,14 @@ func (m *machine) lacksStep(inputs []recorded) bool {
 	})
 }
 
-// forgetsLoss reports whether inputs have the loss of a worker that a retry forgets. In one call with an
-// earlier retry, the code would hear of that loss last, and it would block the step's new attempt for good.
+// forgetsLoss reports whether inputs contain the loss of a worker that a retry discards. Such a loss must not be
+// in the same call as an earlier retry. It would be applied last, and would block the step's new attempt for
+// ever.
 func (m *machine) forgetsLoss(inputs []recorded) bool {
 	return slices.ContainsFunc(inputs, func(r recorded) bool { return r.kind == KindWorkerLost && m.replay.undone[r.revision] != 0 })
 }
 
-// isFull reports whether the calls can be played before the next input is taken.
+// isFull reports whether the buffered calls are complete and can be played. next is the kind of the next input.
 func (t *tape) isFull(next string) bool {
 	if len(t.calls) == 0 || next == KindReset {
 		return false
@@ -87,7 +88,7 @@ func (t *tape) ask(r recorded) {
 	}
 }
 
-// join makes one call of the last inputs, as an event says.
+// join merges the last inputs into one call, as the KindCalled event r describes.
 func (t *tape) join(r recorded) error {
 	var record CallRecord
 	if err := json.Unmarshal(r.data, &record); err != nil {
@@ -109,8 +110,9 @@ func (t *tape) clear() {
 	t.inputs, t.asked, t.calls, t.bytes = t.inputs[:0], t.asked[:0], t.calls[:0], 0
 }
 
-// replayAll feeds a history, and the machine is live then. Now is the time of calls that the
-// history does not have. An error is one of reading it.
+// replayAll replays a history, after which the machine accepts new inputs. now is the time for calls that the
+// history does not record. It returns an error only if the history cannot be read; a divergence halts the
+// machine.
 func (m *machine) replayAll(history iter.Seq2[event.Recorded, error], now time.Time) error {
 	if m.code != nil {
 		return m.code.replay(history, now)
@@ -123,7 +125,7 @@ func (m *machine) replayHistory(history iter.Seq2[event.Recorded, error], now ti
 		return err
 	}
 	m.judgeDoubt()
-	if len(m.left) == 0 { // else a reset among them may void some digests
+	if len(m.left) == 0 { // otherwise compare later: a reset in m.left may invalidate digests
 		m.compareInputs()
 	}
 	return nil
@@ -138,7 +140,7 @@ func (m *machine) playHistory(history iter.Seq2[event.Recorded, error], now time
 		}
 		kind, ok := strings.CutPrefix(e.Type, HistoryPrefix)
 		if !ok {
-			continue // whatever it is, it was not the code's
+			continue // not a workflow event
 		}
 		if m.run.ID == "" {
 			m.run.ID = strings.TrimPrefix(e.Stream, HistoryStream(""))
@@ -147,7 +149,7 @@ func (m *machine) playHistory(history iter.Seq2[event.Recorded, error], now time
 			m.position = e.Position
 		}
 		if canceling = canceling || kind == KindCancelRequested; kind == KindCanceled && !canceling {
-			continue // before its code was called, which did not ask for that
+			continue // the cluster canceled the run before its code was ever called
 		}
 		r := recorded{kind: kind, data: e.Data, time: e.Time, revision: e.Revision}
 		m.replay.seen = e.Revision
@@ -180,8 +182,8 @@ func (m *machine) playHistory(history iter.Seq2[event.Recorded, error], now time
 	return nil
 }
 
-// playEnd plays the last calls of a history. It leaves inputs to the next call with which the
-// code came to nothing, or may never have been called.
+// playEnd plays the last calls of a history. If the code produced nothing from the last inputs, or may never have
+// seen them, they stay in m.left for the next call.
 func (m *machine) playEnd(t *tape, now time.Time) {
 	last := len(t.calls) - 1
 	played, called, isNew := 0, last, m.run.Rules >= replayrules.AllInputs && m.run.Advance == 0
@@ -190,17 +192,18 @@ func (m *machine) playEnd(t *tape, now time.Time) {
 		for called > 0 && t.isQuiet(called-1) {
 			called--
 		}
-		// They do not if the code had to ask for a step in between, of which nothing is recorded.
+		// But inputs belong to separate calls if the code had to ask for a step between them, which leaves no record.
 		for ; called < last; called++ {
 			if t.isReset(called) {
-				continue // it is played with the call before
+				continue // a reset is played together with the previous call
 			}
 			begin, _ := t.begins(called)
 			if !m.play(t, played, called, t.inputs[begin]) {
 				return
 			}
 			played = called
-			// Joined calls may number their steps in another order.
+			// Join the remaining inputs only if that is safe: in one call, the code may number its steps in
+			// another order.
 			if rest := t.inputs[begin:]; !m.lacksStep(rest) && !m.hasPassed() && !m.forgetsLoss(rest) {
 				break
 			}
@@ -225,8 +228,8 @@ func (m *machine) playEnd(t *tape, now time.Time) {
 	}
 }
 
-// play feeds the calls within [from, n), and reports whether the machine can take more. If no input
-// follows, the code may ask in the last of them for more than is recorded.
+// play replays the calls in [from, n), and reports whether the machine accepts more inputs. If no input follows,
+// the code may ask for new operations in the last call.
 func (m *machine) play(t *tape, from, n int, follows recorded) bool {
 	for to := from; from < n; from = to {
 		for to++; to < n && t.isReset(to); to++ {
@@ -280,7 +283,7 @@ func (m *machine) playOne(t *tape, from, to int, next recorded) bool {
 	if m.halt == nil && m.end != nil && next.kind != "" {
 		m.diverge(next, KindCompleted, nil)
 	}
-	// Steps that were asked for and are done need no worker.
+	// Remove finished steps from todo now and then, and at the end of the replay.
 	if len(m.todo) > 64+2*len(m.ops) || next.kind == "" {
 		m.todo = open(m.todo)
 	}
@@ -293,7 +296,7 @@ func (m *machine) giveAll(inputs []recorded) {
 	}
 }
 
-// callAt begins a call at a time of the cluster, with the inputs that a replay left.
+// callAt begins a new call at the given cluster time, with the inputs that a replay has left.
 func (m *machine) callAt(now time.Time) {
 	m.call.at, m.call.live = now, true
 	m.arrivals.ordered = m.ordersInputs()

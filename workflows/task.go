@@ -23,13 +23,13 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// Why the contexts of steps end.
+// The causes with which the context of a step is canceled.
 var (
 	errGone         = errors.New("the run is not the worker's any more")
 	errStepCanceled = errors.New("the step is canceled")
 )
 
-// Which timeout it was, in the details of an error of type ErrorTimeout.
+// The names of a step's timeouts, as they appear in the details of an ErrorTimeout.
 const (
 	timeoutScheduleToStart = "schedule_to_start"
 	timeoutStartToClose    = "start_to_close"
@@ -37,7 +37,7 @@ const (
 	timeoutHeartbeat       = "heartbeat"
 )
 
-// timeoutError is the cause of a context that ended by one of them.
+// timeoutError is the cause of a context that has timed out. Its value is the name of the timeout.
 type timeoutError string
 
 func (e timeoutError) Error() string { return "timeout: " + string(e) }
@@ -53,13 +53,13 @@ type task struct {
 	memo    json.RawMessage
 	around  []managers.Middleware
 	asked   time.Time
-	before  json.RawMessage  // details of heartbeats of the attempts before; nil: none
-	after   time.Duration    // that it waits first
-	foreign *foreign.Attempt // nil: it is Go code
-	// attached: foreign code began the attempt at another host, and it has run for age.
+	before  json.RawMessage  // the last heartbeat details of earlier attempts, or nil
+	after   time.Duration    // backoff to wait before the attempt starts
+	foreign *foreign.Attempt // the attempt in the SDK; nil for Go code
+	// attached is true if an SDK started the attempt under another host. age is how long it had run by then.
 	attached bool
 	age      time.Duration
-	// See suspect.go.
+	// These fields say whether the step may have crashed earlier workers; see suspect.go.
 	losses  int
 	suspect bool
 	blamed  bool
@@ -67,11 +67,12 @@ type task struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	began  time.Time
-	once   sync.Once // the report
+	once   sync.Once // ensures that only one result is reported
 
-	state   atomic.Int32 // taskWaits and so on
+	state   atomic.Int32 // taskWaits, taskBegun or taskWithdrawn
 	hasSlot atomic.Bool
-	// called is set after began, and returned is closed at the end of run. See abandon.go.
+	// called is set just before the step function is called; began is valid from then on. returned is closed when
+	// task.run returns. See abandon.go.
 	called, abandoned atomic.Bool
 	returned          chan struct{}
 
@@ -79,16 +80,16 @@ type task struct {
 
 	output  taskOutput
 	effects managers.Effects
-	trace   spans.Context // of the run, and of the attempt once its span has begun
+	trace   spans.Context // the run's trace, and later the attempt's own span
 
 	mu      sync.Mutex
-	beat    *time.Timer     // nil: nothing is asked of it
-	details json.RawMessage // of the last heartbeat that had any
-	due     *time.Timer     // until they are to be recorded; nil: they are, or need not be
-	pace    time.Duration   // of recording them
+	beat    *time.Timer     // the heartbeat timeout; nil if the step has none
+	details json.RawMessage // the latest heartbeat details
+	due     *time.Timer     // fires when details must be recorded; nil if there is nothing to record
+	pace    time.Duration   // the current delay before details are recorded
 }
 
-// result is how an attempt ended, or how far it has come.
+// result is the outcome of an attempt, or a report of its progress.
 type result struct {
 	seq          uint64
 	attempt      int
@@ -96,12 +97,12 @@ type result struct {
 	out          json.RawMessage
 	err          *Error
 	effects      managers.Effects
-	heartbeat    json.RawMessage  // details of the last
-	goesOn       bool             // it has not ended, or its end does not count
-	pauses       bool             // err is a refusedResult, or too large and uncaught
-	lasting      bool             // the cluster has refused its effects, and no retry can pass
+	heartbeat    json.RawMessage  // the latest heartbeat details
+	goesOn       bool             // the attempt has not ended, or its end does not count
+	pauses       bool             // err pauses the run: the result was refused, or too large and uncaught
+	lasting      bool             // the cluster has refused the effects, and a retry cannot help
 	suspect      string           // see StepRecord.Suspect
-	foreign      *foreign.Attempt // that has ended; nil: none, or Go code
+	foreign      *foreign.Attempt // the SDK's attempt that has ended, or nil
 }
 
 func (r *result) hasEffects() bool { return hasEffects(&r.effects) }
@@ -110,7 +111,7 @@ func hasEffects(e *managers.Effects) bool {
 	return len(e.Checks)+len(e.Appends)+len(e.Keys)+len(e.Runs) > 0
 }
 
-// refuse makes a failure of a result whose effects cannot be committed.
+// refuse turns the result into a failure, because its effects cannot be committed.
 func (r *result) refuse(err *event.Error) {
 	details := refusalDetails{err.Code, err.Message}
 	r.out, r.effects = nil, managers.Effects{}
@@ -119,19 +120,19 @@ func (r *result) refuse(err *event.Error) {
 	r.err.Final = r.lasting || err.Code == event.CodeTooLarge // each retry would repeat the work in vain
 }
 
-// resultOf is the result of an attempt that the worker does not make.
+// resultOf returns a result for the step's current attempt, without running the step.
 func (r *live) resultOf(o *op, err *Error) *result {
 	now := r.h.clock.now()
 	return &result{seq: o.seq, attempt: o.attempt, began: now, ended: now, err: err}
 }
 
-// again is an attempt at a step whose last failure is not recorded: the history is long.
+// again describes a retry whose preceding failure is not recorded, because the history is nearly full.
 type again struct {
 	after     time.Duration
-	heartbeat json.RawMessage // of the attempt before; nil: none
+	heartbeat json.RawMessage // the previous attempt's heartbeat details, or nil
 }
 
-// begin begins an attempt.
+// begin starts a task for the step's current attempt. again is nil unless this is an unrecorded retry.
 func (r *live) begin(o *op, again *again) {
 	t := r.newTask(o)
 	if r.foreign != nil {
@@ -202,19 +203,19 @@ func (t *task) run() {
 	}
 	err = t.stopAtRefusal(err)
 	if cause := context.Cause(ctx); err != nil && cause != nil && errors.Is(err, ctx.Err()) {
-		err = cause // that says more
+		err = cause // the cause is more specific than ctx.Err()
 	}
 	if span != nil {
 		t.endSpan(span, err)
 	}
-	t.freeSlot() // before the result takes the news of it to the leader
+	t.freeSlot() // first, so that the leader learns of the free slot with the result
 	if !t.report(out, err) && err == nil {
 		t.succeededLate()
 	}
 }
 
-// limited returns the context of the function. When one of its timeouts is over, the
-// attempt has failed, whether the function returns or not.
+// limited returns the context for the step function, with the step's timeouts. When a timeout expires, the
+// attempt fails even if the function does not return.
 func (t *task) limited() (context.Context, func()) {
 	o := &t.step.options
 	if o.StartToClose <= 0 && o.ScheduleToClose <= 0 && o.Heartbeat <= 0 {
@@ -254,7 +255,7 @@ func (t *task) limited() (context.Context, func()) {
 	}
 }
 
-// call calls the function and makes an error of a panic.
+// call calls the step function, and converts a panic to an error.
 func (t *task) call(ctx context.Context) (out json.RawMessage, err error) {
 	returned := false
 	defer func() {
@@ -268,13 +269,13 @@ func (t *task) call(ctx context.Context) (out json.RawMessage, err error) {
 			out, err = nil, NewError(ErrorPanic, fmt.Sprint(p), stackDetails{Text: fmt.Sprint(p), Stack: stack})
 		}
 		if !returned {
-			// Goexit goes on when this function has returned, and run's does not come.
+			// Report here, because after runtime.Goexit control never returns to task.run.
 			t.report(out, err)
 		}
 	}()
 	out, err = t.callWithMiddleware(ctx)
 	returned = true
-	if broken := nilerror.Check(err); broken != nil { // the step may have succeeded
+	if broken := nilerror.Check(err); broken != nil { // pause the run, because the step may have succeeded
 		return nil, refusedResult{invalid("%v", broken)}
 	}
 	return out, err
@@ -293,7 +294,8 @@ func (t *task) complete() error {
 		return invalid("effects: a step has no request to respond to")
 	}
 	for _, check := range e.Checks {
-		if check.Stream == HistoryStream(t.r.run.ID) { // its conflict would look like another worker's advance
+		// A conflict of this check would look as if another worker had advanced the run.
+		if check.Stream == HistoryStream(t.r.run.ID) {
 			return invalid("effects: a step cannot check the history of its own run")
 		}
 	}
@@ -333,11 +335,11 @@ func (t *task) complete() error {
 	return nil
 }
 
-// completeStart gives a start among the effects its defaults.
+// completeStart sets the default cause, ID and correlation of a run that the step's effects start.
 func (t *task) completeStart(c *managers.RunChange, index int) {
 	if c.Cause == "" && t.r.run.Feature >= feature.RunKeys {
 		chosenID := c.ID
-		if c.PassSignal { // two such starts with one id can make two runs
+		if c.PassSignal { // two such starts with one id can make two runs, which need different causes
 			chosenID = ""
 		}
 		c.Cause = ids.StartCause(t.ids.hash, chosenID, index)
@@ -380,7 +382,7 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 	return first
 }
 
-// leave takes the task out of those of the run.
+// leave removes the task from the run's tasks.
 func (t *task) leave() {
 	if t.r.tasks[t.seq] == t {
 		delete(t.r.tasks, t.seq)

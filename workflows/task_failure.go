@@ -6,8 +6,8 @@ import (
 	"errors"
 )
 
-// failure is the error of an attempt that failed; nil: it does not count, since the
-// worker did not let it finish.
+// failure returns the error to record for a failed attempt. It returns nil if the attempt does not count, because
+// the worker has interrupted it.
 func (t *task) failure(err error) *Error {
 	var which timeoutError
 	switch cause := context.Cause(t.ctx); {

@@ -9,20 +9,20 @@ import (
 	"github.com/edri-io/edri/internal/base/lossless"
 )
 
-// A refusal that no retry can pass ends a step's attempts, since each would repeat the step's work.
-// It pauses the run if the code expects no failure of that step.
+// If a step's values or effects are refused permanently, the step is not retried, because each retry would repeat
+// its work in vain. The run is paused if the retry policy would never return that error to the code.
 
-// passingRefusals begin the messages of code invalid that depend on the cluster's state, and so may pass
-// later in a deploy. Released nodes mark them in no other way.
+// passingRefusals lists the message prefixes of invalid errors that depend on the cluster's state. Such an error
+// may go away later in a deploy. With released nodes, only the message identifies these errors.
 var passingRefusals = []string{
 	"event type ",                    // a registered schema
 	"attributes: workflow ",          // the attributes that a workflow declares
-	"attribute ",                     // their types
+	"attribute ",                     // the types of these attributes
 	"the commit needs feature level", // a rolling upgrade
 	"unknown operation ",             // an older leader
 }
 
-// cannotPass reports whether the cluster has refused effects for a fault of their own, such as a bad name.
+// cannotPass reports whether the cluster has refused effects for a permanent reason, such as an invalid name.
 func cannotPass(err *event.Error) bool {
 	begins := func(words string) bool { return strings.HasPrefix(err.Message, words) }
 	return err.Code == event.CodeInvalid && !slices.ContainsFunc(passingRefusals, begins)
@@ -39,7 +39,8 @@ func (r *Retry) failsAfter(errorType string) int {
 	return r.Attempts
 }
 
-// stopAtRefusal returns the error of an attempt that has ended with err.
+// stopAtRefusal makes err final if it reports a refused value. If the retry policy would never return the error
+// to the code, the result pauses the run instead.
 func (t *task) stopAtRefusal(err error) error {
 	if _, ok := errors.AsType[lossless.Refused](err); !ok {
 		return err

@@ -34,7 +34,6 @@ func After(ctx Context, d time.Duration) *Future[struct{}] {
 	return &Future[struct{}]{m.setTimer(ctx.s, d)}
 }
 
-// setTimer opens a timer.
 func (m *machine) setTimer(s *scope, d time.Duration) *op {
 	o := m.open(s, opTimer, "")
 	if o.done {
@@ -58,12 +57,12 @@ func (m *machine) cancelTimer(o *op) {
 
 // Random returns the run's random numbers, the same on each replay.
 func Random(ctx Context) *rand.Rand {
-	ctx.s.m.enterChanging() // since each number changes the next
+	ctx.s.m.enterChanging() // drawing a number changes the run's state
 	return ctx.s.m.seed()
 }
 
-// NewID returns a random id of 32 hexadecimal digits, the same on each replay. It is no idempotency key:
-// after a restore, other work may get the same id. Use EffectID.
+// NewID returns a random id of 32 hexadecimal digits, the same on each replay. Do not use it as an idempotency
+// key: after a restore, other work may get the same id. Use EffectID.
 func NewID(ctx Context) string {
 	r := Random(ctx)
 	return fmt.Sprintf("%016x%016x", r.Uint64(), r.Uint64())
@@ -74,7 +73,7 @@ type RunInfo struct {
 	ID      string
 	Type    string
 	Version uint32
-	Parent  string // ID/number, empty: it has none
+	Parent  string // the parent run as ID/number; empty if there is none
 	Memo    []byte // JSON
 	// ScheduledFor is the scheduled time, if a schedule started this run or one that it continues.
 	// Otherwise it is zero. In a backfill, it is the past time that the run stands for.

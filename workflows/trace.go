@@ -17,13 +17,14 @@ import (
 type runTrace struct {
 	// origin is the trace of the history's first event.
 	origin spans.Context
-	// first is the worker's first span of a run that began a trace. Its later spans stay in that trace.
+	// first is the first span that this worker made for the run. If the run has no parent span, later spans use
+	// first as their parent.
 	first spans.Context
-	span  spans.Span // nil: no period has begun
+	span  spans.Span // the span of the current period of work, or nil
 }
 
-// traceNow returns the trace for new work of the run, and begins a period if none has begun.
-// Without a recorder it passes on the trace of the start.
+// traceNow returns the trace context for the run's new work, and starts a span if none is open. If tracing is
+// off, it returns the trace context of the run's start.
 func (r *live) traceNow() spans.Context {
 	t := r.trace
 	if t == nil {
@@ -38,7 +39,7 @@ func (r *live) traceNow() spans.Context {
 	o := spans.Options{Name: "run " + r.run.Type, Kind: spans.Consumer, Parent: t.origin, Root: true, Attributes: r.spanAttributes()}
 	if r.m != nil {
 		o.Seed = r.run.ID + "/" + r.m.begun.Seed
-		if r.m.begun.Continues != "" { // else a chain's trace would never end
+		if r.m.begun.Continues != "" { // start a new trace, or a chain of runs would make an endless one
 			o.Parent, o.Link = spans.Context{}, t.origin
 		}
 	}

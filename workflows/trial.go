@@ -15,7 +15,8 @@ type trial struct {
 	Sure     []event.Revision `json:"sure"`
 }
 
-// answerTrial finds how many of the last doubtful failures a retry can forget.
+// answerTrial answers replayrules.TrialQuery. It finds how many failures at the end of Doubtful a retry can
+// discard without a divergence.
 func (h *host) answerTrial(def *definition, run Run, input json.RawMessage) (json.RawMessage, *Error) {
 	var t trial
 	if err := decode(input, &t); err != nil {

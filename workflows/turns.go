@@ -1,35 +1,35 @@
 package workflows
 
-// A run may ask for any number of steps. Of these maxSteps are under way at a time; the others
-// wait, in the order in which they were asked for, and the next one begins when another has its
-// result. All of that follows from the inputs alone, so that each replay comes to the same.
+// A run may ask for any number of steps, but only maxSteps are in progress at a time. The others wait in the
+// order in which the code asked for them. When a step has its result, the next step starts. This depends only on
+// the inputs, so each replay has the same order.
 //
 // Runs of earlier versions of this package had up to maxOpen steps under way, and the next one
 // failed. So a run records which rule it follows when a step has to wait for the first time
 // (changeSteps), as code does by Version.
 
-// changeSteps is the change by which steps wait for their turn.
+// changeSteps names the change of behaviour (see Version) that makes steps beyond maxSteps wait.
 const changeSteps = "edri.steps"
 
-// turns are the steps of a run that have begun, and those that wait for it.
+// turns tracks the steps of a run that are in progress, and the steps that wait because of maxSteps.
 type turns struct {
-	begun   int // and have no result yet
+	begun   int // number of steps that have started and have no result yet
 	waiting int
-	queue   []*op // that wait, and some that do no more
+	queue   []*op // the waiting steps; may also contain steps that no longer wait
 }
 
-// openNow is how much of a run counts to its limit.
+// openNow returns the number of ops that count toward maxOpen.
 func (m *machine) openNow() int { return len(m.ops) - m.turns.waiting }
 
-// mustWait reports whether a step that the code asks for has to wait. It does for others only
-// that end by themselves: without any step under way nothing might ever make room.
+// mustWait reports whether a new step must wait for other steps to finish. It never waits if no step is in
+// progress, because the other open ops may never end.
 func (m *machine) mustWait() bool {
 	return !m.hasTurn() && m.turns.begun > 0 && m.version(changeSteps, 0, 1) == 1
 }
 
 func (m *machine) hasTurn() bool { return m.turns.begun < maxSteps && m.openNow() < maxOpen }
 
-// queueOrBegin has a new step begin, now or when its turn comes.
+// queueOrBegin starts a new step, or queues it if it must wait.
 func (m *machine) queueOrBegin(o *op) {
 	if o.state == opQueued {
 		m.turns.queue = append(m.turns.queue, o)
@@ -38,7 +38,7 @@ func (m *machine) queueOrBegin(o *op) {
 	m.beginFirst(o)
 }
 
-// beginFirst has the first attempt of a step begin.
+// beginFirst starts the first attempt of a step.
 func (m *machine) beginFirst(o *op) {
 	if o.state == opQueued {
 		m.turns.waiting--
@@ -51,7 +51,7 @@ func (m *machine) beginFirst(o *op) {
 	m.begin(o)
 }
 
-// leaveTurn is called when a step, or something else that counts, is done.
+// leaveTurn is called when an op is done. It starts as many queued steps as the limits now allow.
 func (m *machine) leaveTurn(o *op) {
 	if o.state == opQueued {
 		m.turns.waiting--
@@ -62,7 +62,8 @@ func (m *machine) leaveTurn(o *op) {
 	for q := &m.turns.queue; len(*q) > 0 && m.hasTurn(); {
 		next := (*q)[0]
 		*q = (*q)[1:]
-		if next.state == opQueued && !next.done && next.scope.err == nil { // else it is about to be canceled
+		// Skip steps that no longer wait, or that are about to be canceled.
+		if next.state == opQueued && !next.done && next.scope.err == nil {
 			m.beginFirst(next)
 		}
 	}

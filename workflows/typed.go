@@ -28,7 +28,7 @@ func (s SignalOf[In]) Message(in In) (Signal, error) {
 	if err != nil {
 		return Signal{Name: s.name}, err
 	}
-	// In a workflow's code this may be a replay, which must take the same path.
+	// Ignore the error inside a workflow's code, because a replay must behave as the original execution did.
 	if err := checkOutside("input of signal "+s.name, in, lossless.ReaderOf[In]()); err != nil && !onCoroutine() {
 		return Signal{Name: s.name}, err
 	}

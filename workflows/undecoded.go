@@ -8,25 +8,27 @@ import (
 // Code that cannot decode a new value gets an error, and may catch it. But if earlier code has decoded
 // the value, that error would send the run down a path that it never took. Then the run is paused.
 //
-// To tell the two apart, a call records how many values it could not decode (CallRecord.Undecoded).
-// Older workers and SDKs do not. So a history says from where on the counts are complete (ids.CountsUndecoded).
-// Before that place, a failure pauses the run only if it leads to work, or to an end, that the history lacks.
+// To tell the two cases apart, a call records how many values it could not decode (CallRecord.Undecoded). Older
+// workers and SDKs do not record this count. So a marker in the history (ids.CountsUndecoded) shows from which
+// event on the counts are complete. Before the marker, a decoding error pauses the run only if it leads to work,
+// or to an end, that the history lacks.
 
 const reasonUndecodable = "undecodable history"
 
-// decoding is what a machine knows about the values that the code could not decode.
+// decoding tracks the values that the code could not decode.
 type decoding struct {
-	countedFrom event.Revision // 0: the replayed history does not say so
-	announced   bool           // an advance of this machine says so
-	doubt       *doubt         // the last uncounted failure before countedFrom
+	countedFrom event.Revision // revision of the marker ids.CountsUndecoded, or 0 if none was replayed
+	announced   bool           // this machine has already added the marker, if it was needed
+	doubt       *doubt         // the last decoding error that was replayed before countedFrom
 }
 
 type doubt struct {
 	foreign.Undecoded
-	seq uint64 // of the last operation before it
+	seq uint64 // number of the last operation before the decoding error
 }
 
-// cannotDecode takes a failure of Go code, and returns its error. It does not return if the run is paused.
+// cannotDecode counts a decoding error in Go code, and returns it as an *Error. It does not return if the error
+// pauses the run.
 func (m *machine) cannotDecode(of, what string, err error) *Error {
 	m.co.leaveIfAbandoned()
 	e := undecodable(what, err)
@@ -41,22 +43,27 @@ func (m *machine) takeUndecoded(u foreign.Undecoded) {
 	c.undecoded++
 	switch {
 	case c.undecoded <= c.wasUndecoded:
-	case c.replays == 0 && (m.run.Advance > 0 || !m.hasPassed()): // the first call after a retry may repeat a recorded one
-	case u.Of == foreign.OfUpdate, from != 0 && (c.replays == 0 || c.replays >= from): // an update was decoded when it was accepted
+	case c.replays == 0 && (m.run.Advance > 0 || !m.hasPassed()):
+		// The call is new, so the code gets the error. The condition excludes the first call after a retry, which
+		// may repeat a recorded call.
+	case u.Of == foreign.OfUpdate, from != 0 && (c.replays == 0 || c.replays >= from):
+		// Earlier code has decoded this value: the counts are complete here, or the value is an accepted update.
 		m.pauseByValue(u.Message)
 	case c.replays != 0:
 		m.decoding.doubt = &doubt{u, m.seq}
 	}
 }
 
-// judgeDoubt is called at the end of a replay.
+// judgeDoubt is called at the end of a replay. It pauses the run if an uncounted decoding error has led the code
+// away from its history.
 func (m *machine) judgeDoubt() {
 	d := m.decoding.doubt
 	if d == nil {
 		return
 	}
 	fails := m.end != nil && m.endAt == 0 && m.end.Status == Failed
-	// Code often catches a bad signal, and the step that it then began may be under way.
+	// New work after an invalid signal proves nothing. Code often catches that error, and then starts a step that
+	// may not be recorded yet.
 	works := m.end != nil || m.seq > d.seq && d.Of != foreign.OfSignal
 	diverges := m.halt != nil && m.halt.reason == reasonDivergence
 	wentOn := m.replay.matched > d.seq || m.endAt != 0
@@ -71,7 +78,8 @@ func (m *machine) pauseByValue(message string) {
 	m.fail(&fault{reason: reasonUndecodable, details: Note{Reason: e.Message}, err: e})
 }
 
-// announcesCounts reports, once, that the next advance has to say that failures are counted.
+// announcesCounts reports whether the next advance must carry the marker ids.CountsUndecoded. It returns true at
+// most once.
 func (m *machine) announcesCounts() bool {
 	d := &m.decoding
 	due := !d.announced && d.countedFrom == 0 && m.hashed() && !m.def.olderSDK

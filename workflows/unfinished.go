@@ -13,7 +13,7 @@ type Unfinished struct {
 	// Kind is compensation_owed, compensating, compensation_failed, child_failure_unread, step_not_begun, step_failing,
 	// step_failure_unread, child_not_awaited, call_dropped, signal_dropped or cause_compensated. A later release may add kinds.
 	Kind  string `json:"kind"`
-	Name  string `json:"name,omitempty"` // of the step, or of the child's workflow; empty: not known
+	Name  string `json:"name,omitempty"` // the name of the step or of the child's workflow, if known
 	Count uint64 `json:"count"`
 }
 
@@ -51,5 +51,5 @@ func (u Unfinished) String() string {
 type ForgottenFailures struct {
 	Workflow string
 	Runs     uint64
-	Last     time.Time // when the last was deleted
+	Last     time.Time // when the last of these runs was deleted
 }

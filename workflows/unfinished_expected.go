@@ -2,10 +2,11 @@ package workflows
 
 import "slices"
 
-// A run that fails with an expected error is not listed. That must not hide the failure of a parallel step,
-// such as a charge whose answer was lost.
+// A run that fails with an expected error is not listed as an unresolved failure. That must not hide the failure
+// of a parallel step, such as a charge whose answer was lost.
 
-// failedSteps places the last failures of a run's steps among its calls. 0 stands for none.
+// failedSteps records when steps have last failed, in terms of sequence numbers. 0 means that there was no such
+// failure.
 type failedSteps struct {
 	expected uint64 // the number of the last step that has failed with an expected error
 	other    uint64 // the number of the run's last call when a step failed in another way

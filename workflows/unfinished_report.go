@@ -13,16 +13,16 @@ import (
 )
 
 // A run can be terminated without a worker. So each advance reports what the run leaves undone if it ends now.
-// The report is no part of the history, and a replay makes it again.
+// The report is not part of the history, and a replay makes it again.
 
 // maxUnfinishedNames is how many names of one kind a report has. The others are counted without a name.
 const maxUnfinishedNames = 4
 
-// unfinishedWork is what a machine knows of the work that is not finished.
+// unfinishedWork tracks the work that the run would leave undone if it ended now.
 type unfinishedWork struct {
-	counts   map[workName]int        // of compensations, and of unread failures
-	names    []string                // of the compensations of foreign code
-	failures map[uint64]*callFailure // of foreign code, by seq
+	counts   map[workName]int        // counts compensations and unread failures
+	names    []string                // the compensation names that an SDK has reported
+	failures map[uint64]*callFailure // the failures of foreign code's ops, by sequence number
 	recorded []callID                // the calls that the replayed history records after its last reset
 	made     []uint64                // the numbers of the calls that the code has made
 	steps    failedSteps
@@ -30,10 +30,10 @@ type unfinishedWork struct {
 
 type workName struct{ kind, name string }
 
-// callFailure is the failure of a step, or of a child that the cluster leaves to its parent.
+// callFailure is the failure of a step, or of a child whose parent must handle it.
 type callFailure struct {
 	workName
-	err    error // only of Go code
+	err    error // set only for Go code
 	unread bool
 }
 
@@ -58,12 +58,13 @@ func (m *machine) noteChildFailure(o *op, status Status, err *Error) {
 	}
 	refused := err.Type == ErrorNotFound || err.Type == ErrorInvalid || err.Type == ErrorQuota
 	if o.onClose() == CloseAbandon && !refused {
-		return // the child itself stays unresolved
+		return // the cluster lists the child itself as an unresolved failure
 	}
 	m.noteFailure(o, unfinished.ChildFailureUnread, err)
 }
 
-// seesReads reports whether the machine learns what the code awaits and reads. Older SDKs do not tell.
+// seesReads reports whether the machine knows which results the code has awaited and read. Older SDKs do not
+// report this.
 func (m *machine) seesReads() bool { return m.code == nil || m.def.reportsUnfinished }
 
 // noteFailure counts the failure of an op as unread.
@@ -83,7 +84,7 @@ func (m *machine) noteFailure(o *op, kind string, err error) {
 	u.failures[o.seq] = f
 }
 
-// setRead says whether the code has read a failure, which may be nil.
+// setRead marks a failure as read or unread. f may be nil.
 func (u *unfinishedWork) setRead(f *callFailure, read bool) {
 	if f == nil || f.unread != read {
 		return
@@ -113,14 +114,14 @@ func (u *unfinishedWork) passOn(coroutine *op, err error) {
 	}
 }
 
-// takeUnfinished takes the changes that an SDK reports.
+// takeUnfinished applies the changes to the unfinished work that an SDK reports.
 func (m *machine) takeUnfinished(changes []foreign.Unfinished) {
 	u := &m.unfinished
 	for _, c := range changes {
 		switch c.Kind {
 		case unfinished.CompensationOwed, unfinished.CompensationFailed:
 			u.add(c.Kind, u.boundedName(c.Name), c.Add)
-		case unfinished.ChildFailureUnread: // also of a step
+		case unfinished.ChildFailureUnread: // SDKs use this kind for steps too
 			u.setRead(u.failures[c.Seq], c.Add < 0)
 		case unfinished.ChildNotAwaited:
 			if o := m.ops[c.Seq]; o != nil {
@@ -130,7 +131,8 @@ func (m *machine) takeUnfinished(changes []foreign.Unfinished) {
 	}
 }
 
-// boundedName returns "" for all but the first names of compensations, since a worker may invent any number.
+// boundedName returns a compensation's name, or "" if it is too long or there are too many names. Without a
+// limit, an SDK could send any number of names.
 func (u *unfinishedWork) boundedName(name string) string {
 	if slices.Contains(u.names, name) {
 		return name
@@ -207,7 +209,8 @@ func (r *live) hasBegun(o *op) bool {
 	return slices.ContainsFunc(r.results, isOwn) || slices.ContainsFunc(r.front, func(p pending) bool { return isOwn(p.result) })
 }
 
-// droppedCalls counts the recorded hashes that no call of the code has. A retry drops the reaction to a failure on purpose.
+// droppedCalls counts the recorded calls that the current code has not made. It skips the code's reaction to a
+// retried failure, which the retry drops on purpose.
 func (m *machine) droppedCalls() int {
 	u := &m.unfinished
 	if len(u.recorded) == 0 || !m.hashed() {
@@ -225,7 +228,7 @@ func (m *machine) droppedCalls() int {
 	return len(dropped)
 }
 
-// items returns the counts in order.
+// items returns the counts, sorted by kind and name. It merges the names beyond maxUnfinishedNames into one item.
 func (u *unfinishedWork) items() (items []Unfinished) {
 	var all []Unfinished
 	for w, n := range u.counts {

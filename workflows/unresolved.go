@@ -6,14 +6,14 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// FailureState says how a run with an unresolved failure stands.
+// FailureState is the state of a run that has an unresolved failure.
 type FailureState string
 
 // The states of unresolved failures.
 const (
 	FailureFailed   FailureState = "failed"
 	FailureTimedOut FailureState = "timed_out"
-	FailurePaused   FailureState = "paused"   // by its code, or by a step without attempts left
+	FailurePaused   FailureState = "paused"   // paused by a fault in the code, or by a step without attempts left
 	FailureRetrying FailureState = "retrying" // a step has failed, and gets another attempt
 	// FailureUnfinished is an ended run that counts only because of its Unfinished work.
 	FailureUnfinished FailureState = "unfinished"
@@ -24,7 +24,7 @@ func FailureStates() []FailureState {
 	return []FailureState{FailurePaused, FailureRetrying, FailureFailed, FailureTimedOut, FailureUnfinished}
 }
 
-// Describe says for people that some runs are in the state.
+// Describe returns a phrase for a number of runs in this state, such as "2 runs have failed".
 func (s FailureState) Describe(runs uint64) string {
 	switch s {
 	case FailurePaused:
@@ -49,7 +49,7 @@ type FailureCount struct {
 	Workflow string
 	State    FailureState
 	Runs     uint64
-	Alarmed  uint64 // how many of them an alarm reports
+	Alarmed  uint64 // the number of these runs that an alarm reports
 }
 
 // BulkRepair asks the leader to retry or dismiss the unresolved failures that a workflow has now.
@@ -57,7 +57,7 @@ type BulkRepair struct {
 	Workflow string `json:"workflow"`
 	Group    string `json:"group,omitempty"` // the id of a failure group; empty: all groups
 	Dismiss  bool   `json:"dismiss"`
-	// Accept has the risks that it takes. It skips a run with any other risk.
+	// Accept has the accepted risks. The repair skips a run that has any other risk.
 	Accept Risks `json:"accept,omitempty"`
 }
 
@@ -77,7 +77,7 @@ const (
 	BulkRunning  BulkState = "running"
 	BulkFinished BulkState = "finished"
 	BulkStopped  BulkState = "stopped"
-	BulkDenied   BulkState = "denied" // the person who started it lacks a right
+	BulkDenied   BulkState = "denied" // the person who started the repair lacks a permission
 )
 
 // BulkProgress says how far a bulk repair has come.
@@ -88,14 +88,16 @@ type BulkProgress struct {
 	Started   time.Time `json:"started"`
 	StartedBy string    `json:"started_by"`
 	StoppedBy string    `json:"stopped_by,omitempty"`
-	// Total counts its runs, Left the runs that it has not reached, and Refused the runs that need a person.
+	// Total counts all runs of the repair. Left counts the runs that are not processed yet, and Refused the runs
+	// that need an operator.
 	Total   uint64 `json:"total"`
 	Left    uint64 `json:"left"`
 	Refused uint64 `json:"refused"`
-	// RefusedID and RefusedNumber name the first run that refused. The id is empty if that run is forgotten.
+	// RefusedID and RefusedNumber identify the first run that could not be repaired. The id is empty if that run
+	// has been deleted.
 	RefusedID     string `json:"refused_id,omitempty"`
 	RefusedNumber uint64 `json:"refused_number,omitempty,string"`
-	// Skipped has the refused runs that a person can have retried by accepting a risk.
+	// Skipped counts the refused runs that could be retried if an operator accepted a risk.
 	Skipped Skipped `json:"skipped,omitzero"`
 }
 

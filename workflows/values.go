@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// encodeWhole is encode, and lets lossless.Admit judge a value of which a part would not arrive.
+// encodeWhole is like encode, and also uses lossless.Admit to check whether the encoding loses data.
 func encodeWhole(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
 	data, err := encode(what, v)
 	if err != nil {
@@ -20,7 +20,8 @@ func encodeWhole(what string, v any, reader lossless.Reader) (json.RawMessage, e
 	return data, nil
 }
 
-// checkOutside is the check of encodeWhole for callers outside of a run. v must have been encoded.
+// checkOutside checks whether encoding v loses data, for callers outside of a run. v must already have been
+// encoded without an error.
 func checkOutside(what string, v any, reader lossless.Reader) error {
 	if err := lossless.Admit(what, v, reader); err != nil {
 		return lossless.Refused{Err: outside(invalid("%s: %v", what, err))}
@@ -32,7 +33,7 @@ func checkOutside(what string, v any, reader lossless.Reader) error {
 // run, since the code would not compensate a step that has failed. The next attempt has the same effect id.
 type refusedResult struct{ error }
 
-// encodeResult encodes the result of the step whose attempt has the context.
+// encodeResult encodes a step's result. ctx is the context of the attempt.
 func encodeResult(ctx context.Context, what string, v any, reader lossless.Reader) (json.RawMessage, error) {
 	t := taskOf(ctx)
 	data, err := encode(what, v)
@@ -45,7 +46,7 @@ func encodeResult(ctx context.Context, what string, v any, reader lossless.Reade
 	return data, err
 }
 
-// checkSent is the check of encodeWhole for a step. v must have been encoded.
+// checkSent checks whether encoding a step's value loses data. v must already have been encoded without an error.
 func (t *task) checkSent(what string, v any, reader lossless.Reader) error {
 	if t.r.run.Rules < replayrules.Lossless {
 		return nil
@@ -67,8 +68,8 @@ func (m *machine) encodeSent(what string, v any, reader lossless.Reader) (json.R
 	return data, err
 }
 
-// mustArrive pauses the run if an encoded value is refused: new code can mend that.
-// It returns no error, since a replay lets the value pass and must take the same path.
+// mustArrive panics, and so pauses the run, if lossless.Admit refuses a value. A deploy can then fix the code. It
+// cannot return an error instead, because a replay skips the check and must take the same path.
 func (m *machine) mustArrive(what string, v any, reader lossless.Reader) {
 	if m.code != nil || m.run.Rules < replayrules.Lossless || m.replay.expects() || m.hasPassed() {
 		return
@@ -81,7 +82,8 @@ func (m *machine) mustArrive(what string, v any, reader lossless.Reader) {
 	}
 }
 
-// eventData encodes data for managers.Effects, which would refuse it in a replay too.
+// eventData encodes an event's data before managers.Effects gets it. Effects would check the value even in a
+// replay, which must skip that check.
 func (m *machine) eventData(typ string, data any) any {
 	switch data.(type) {
 	case nil, []byte, json.RawMessage:
@@ -90,7 +92,7 @@ func (m *machine) eventData(typ string, data any) any {
 	encoded, err := json.Marshal(data)
 	m.co.leaveIfAbandoned()
 	if err != nil {
-		return data // Effects reports it
+		return data // Effects reports the error
 	}
 	m.mustArrive("data of event "+typ, data, lossless.Public)
 	return json.RawMessage(encoded)

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// AdvanceCommit returns the commit of an edri.v1.Advancing, the advance first and then its
-// effects, and an Advanced that names the advance.
+// AdvanceCommit converts an edri.v1.Advancing to a commit, which has the advance first and then its effects. It
+// also returns an Advanced with the numbers of the run and of the advance.
 func AdvanceCommit(b []byte) (commit []byte, of workflows.Advanced, err error) {
 	advance, effects, err := splitAdvancing(b)
 	if err != nil {
@@ -22,8 +22,8 @@ func AdvanceCommit(b []byte) (commit []byte, of workflows.Advanced, err error) {
 	return append(wire.AppendOp(commit, ops.AdvanceRun, advance, nil), effects...), of, nil
 }
 
-// splitAdvancing returns the parts of an edri.v1.Advancing, the effects as operations of
-// a commit.
+// splitAdvancing splits an edri.v1.Advancing into its advance and its effects. The effects are encoded as
+// operations of a commit.
 func splitAdvancing(b []byte) (advance, effects []byte, err error) {
 	f := intwire.Walk(b)
 	for f.Next() {
@@ -54,8 +54,8 @@ func nameOfAdvance(b []byte) (of workflows.Advanced, err error) {
 	return of, f.Err()
 }
 
-// SetOutcome says in an Advanced how the commit of its advance ended: refused with an error before
-// it was executed, or with a result, an edri.v1.CommitResult.
+// SetOutcome stores the outcome of an advance's commit in an Advanced. refused is the error if the commit was not
+// executed. Otherwise result is its edri.v1.CommitResult.
 func SetOutcome(of *workflows.Advanced, result []byte, refused *event.Error) {
 	of.Err = whyNoAdvance(refused)
 	if refused == nil {
@@ -82,8 +82,8 @@ func resultOfAdvance(result []byte) (event.Revision, *event.Error) {
 	return 0, whyNoAdvance(failed)
 }
 
-// whyNoAdvance returns why a commit failed whose first operation is an advance: by the
-// advance, whose error has its own meaning, before its effects.
+// whyNoAdvance returns the error of the first failed operation in an advance's commit. So an error of the advance
+// itself takes precedence over errors of its effects.
 func whyNoAdvance(failed *event.Error) *event.Error {
 	if failed != nil && len(failed.Violations) > 0 {
 		return failed.Violations[0].Err

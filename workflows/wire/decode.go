@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// Decode reads an edri.v1.WorkResponse. The messages have copies of its bytes.
+// Decode reads an edri.v1.WorkResponse. The messages do not share memory with b.
 func Decode(b []byte) ([]workflows.Message, error) {
 	var messages []workflows.Message
 	var now time.Time
@@ -76,7 +76,7 @@ func timeOf(nanoseconds int64) time.Time {
 }
 
 func decodeGiveBack(b []byte) (*workflows.GiveBack, error) {
-	var m edriv1.GiveBackRuns // it is rare
+	var m edriv1.GiveBackRuns // this message is rare, so the slower generated decoder is enough
 	if err := proto.Unmarshal(b, &m); err != nil {
 		return nil, err
 	}

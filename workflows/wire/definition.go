@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// DefinitionMessage returns a definition as the API takes it.
+// DefinitionMessage converts a definition to its protobuf message.
 func DefinitionMessage(d workflows.Definition) (*edriv1.DefineWorkflow, error) {
 	m := &edriv1.DefineWorkflow{
 		Name: d.Name, Version: d.Version, Description: d.Description,
@@ -38,8 +38,9 @@ var attributeTypes = map[workflows.AttributeType]edriv1.WorkflowAttribute_Type{
 	workflows.TypeBool: edriv1.WorkflowAttribute_BOOL, workflows.TypeTime: edriv1.WorkflowAttribute_TIME,
 }
 
-// Define sends a definition. A cluster keeps a workflow's queue unless it is told otherwise, and a cluster from
-// before queues cannot be told. So if the code has no queue and the cluster has kept one, Define sends it again.
+// Define sends a definition. A cluster keeps a workflow's queue unless the message removes it, and clusters
+// without support for queues refuse such a message. So Define removes the queue in a second message, only if the
+// cluster has kept a queue that the code no longer has.
 func Define(d workflows.Definition, send func(*edriv1.DefineWorkflow) (keptQueue bool, err error)) error {
 	m, err := DefinitionMessage(d)
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// EncodeEffects returns the operations of effects, their checks, appends, changes of keys, starts and signals, each as
-// Commit.ops.
+// EncodeEffects encodes each effect as one element of Commit.ops. The order is: checks, appends, key changes, and
+// then starts and signals.
 func EncodeEffects(effects *managers.Effects) ([][]byte, error) {
 	count := len(effects.Checks) + len(effects.Appends) + len(effects.Keys) + len(effects.Runs)
 	encoded := make([][]byte, 0, count)
@@ -111,8 +111,8 @@ func WithID(e event.Event) (event.Event, error) {
 	return e, nil
 }
 
-// EncodeAppend returns the operation that appends e to a stream; stream "" is the event's
-// subject, else its source. An event that only the cluster itself may append is refused.
+// EncodeAppend returns the operation that appends e to a stream. If stream is empty, the event's subject is used,
+// or else its source. An event that only the cluster itself may append is refused.
 func EncodeAppend(stream string, expected event.Expected, e *event.Event) ([]byte, error) {
 	if stream != "" {
 		if err := event.CheckStream("stream", stream); err != nil {
@@ -130,7 +130,7 @@ func EncodeAppend(stream string, expected event.Expected, e *event.Event) ([]byt
 	if *scratch, err = event.AppendValid((*scratch)[:0], e); err != nil {
 		return nil, err
 	}
-	// Tags and lengths of op, append, stream, expected and event, at most.
+	// overhead is an upper bound for the protobuf tags and lengths of op, append, stream, expected and event.
 	const overhead = 6 * 8
 	encoded := make([]byte, 0, len(*scratch)+len(stream)+overhead)
 	encoded = wire.AppendAppendOp(encoded, stream, int64(expected), *scratch)
@@ -157,7 +157,7 @@ func EncodeStreamCheck(check managers.StreamCheck) ([]byte, error) {
 	return EncodeOp(ops.CheckStream, m)
 }
 
-// scratches hold an encoded event until it stands in its operation.
+// scratches pools the buffers in which an event is encoded before it is copied into its operation.
 var scratches = sync.Pool{New: func() any { return new([]byte) }}
 
 const maxScratch = 64 << 10
@@ -177,11 +177,11 @@ func PutKey(k *managers.KeyChange) *edriv1.PutKey {
 	return m
 }
 
-// EncodeOp returns the operation of a number of edri.v1.Op as Commit.ops.
+// EncodeOp encodes m as one element of Commit.ops. number is the operation's field number in edri.v1.Op.
 func EncodeOp(number int32, m proto.Message) ([]byte, error) {
 	body, err := proto.Marshal(m)
 	if err != nil {
-		return nil, event.Errorf(event.CodeInvalid, "encode operation: %v", err) // a text that is not UTF-8
+		return nil, event.Errorf(event.CodeInvalid, "encode operation: %v", err) // a string is not UTF-8
 	}
 	return wire.AppendOp(nil, number, body, nil), nil
 }

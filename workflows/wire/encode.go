@@ -7,12 +7,12 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// maxFrame bounds a frame to a worker, in bytes. A larger item travels alone. The worker can
-// read it, since no item is larger than an event and a run's first event may be.
+// maxFrame limits the bytes in a frame to a worker. A larger item gets a frame of its own. The worker can still
+// read it, because an item is never larger than one event plus a run's first event.
 const maxFrame = 1 << 20
 
-// Frames sends messages to a worker in frames, made in the memory of spare, and returns that. The
-// first tells the cluster's time. send must not keep a frame.
+// Frames encodes messages into frames, and calls send for each frame. The first frame has the cluster's time.
+// Frames uses spare as its buffer, and returns the buffer for reuse. send must not keep a frame.
 func Frames(spare []byte, messages []workflows.Message, now int64, send func(frame []byte) error) ([]byte, error) {
 	frame := intwire.AppendUint(spare[:0], 2, uint64(now))
 	var item []byte
@@ -33,8 +33,8 @@ func Frames(spare []byte, messages []workflows.Message, now int64, send func(fra
 	return frame, send(frame)
 }
 
-// splitEntries returns a message with as many of its entries as go into a frame, and one with
-// the others, nil where there are none: a run may have entries of more than a worker reads.
+// splitEntries splits a message whose entries do not fit into one frame, because a worker limits the size of the
+// frames that it reads. rest has the remaining entries, and is nil if all entries fit.
 func splitEntries(m *workflows.Message) (first workflows.Message, rest *workflows.Message) {
 	first = *m
 	var number uint64
@@ -59,7 +59,7 @@ func splitEntries(m *workflows.Message) (first workflows.Message, rest *workflow
 	} else {
 		first.Entries = &workflows.Entries{Number: number, Entries: entries[:n]}
 	}
-	all := m.Entries != nil && m.Entries.All // with the last of them
+	all := m.Entries != nil && m.Entries.All // only the last part has the flag All
 	return first, &workflows.Message{Entries: &workflows.Entries{Number: number, Entries: entries[n:], All: all}}
 }
 

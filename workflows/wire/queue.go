@@ -15,7 +15,7 @@ func declaredQueue(q *workflows.Queue) *edriv1.DeclaredQueue {
 	return &edriv1.DeclaredQueue{Name: q.Name(), Limits: LimitsMessage(q.Limits())}
 }
 
-// setting is absent for 0, and 0 for workflows.NoLimit.
+// setting converts a limit to an optional protobuf field. 0 becomes an absent field, and workflows.NoLimit becomes 0.
 func setting[M uint32 | int64](v, most int64) *M {
 	if v == 0 {
 		return nil
@@ -27,7 +27,7 @@ func count(v int) *uint32 { return setting[uint32](int64(v), math.MaxUint32) }
 
 func span(d time.Duration) *int64 { return setting[int64](int64(d), math.MaxInt64) }
 
-// LimitsMessage returns limits as the API takes them.
+// LimitsMessage converts limits to their protobuf message.
 func LimitsMessage(l workflows.Limits) *edriv1.QueueLimits {
 	return &edriv1.QueueLimits{
 		AtOnce: count(l.AtOnce), AtOncePerKey: count(l.AtOncePerKey), Rate: count(l.Rate), RatePerKey: count(l.RatePerKey),
@@ -43,12 +43,12 @@ func LimitsOf(m *edriv1.QueueLimits) workflows.Limits {
 	}
 }
 
-// KeyLimitsMessage returns the settings of a key as the API takes them.
+// KeyLimitsMessage converts the settings of a key to their protobuf message.
 func KeyLimitsMessage(l workflows.KeyLimits) *edriv1.KeyLimits {
 	return &edriv1.KeyLimits{AtOnce: count(l.AtOnce), Rate: count(l.Rate), Weight: count(l.Weight)}
 }
 
-// QueueMessage returns a queue as the API tells it.
+// QueueMessage converts a queue's status to its protobuf message.
 func QueueMessage(q workflows.QueueStatus) *edriv1.Queue {
 	m := &edriv1.Queue{
 		Name: q.Name, Limits: LimitsMessage(q.Limits), Paused: q.Paused, PausedBy: q.PausedBy,
@@ -76,7 +76,7 @@ func QueueOf(m *edriv1.Queue) workflows.QueueStatus {
 	return q
 }
 
-// PermitMessage returns a permit as the API tells it.
+// PermitMessage converts a permit to its protobuf message.
 func PermitMessage(p workflows.Permit) *edriv1.RunPermit {
 	return &edriv1.RunPermit{Queue: p.Queue, Key: p.Key, Priority: uint32(p.Priority), Seq: p.Seq, Since: p.Since.UnixNano(), Held: p.Held, Why: p.Why}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// Hello returns a worker's first frame, an edri.v1.WorkRequest, and the fields that are newer
-// than the first release: its nodes refuse them there, so that they go in wire.WorkerHeader.
+// Hello returns a worker's first frame, an edri.v1.WorkRequest, and the value for wire.WorkerHeader. The header
+// has the newer fields, because nodes of the first release would refuse them in the frame.
 func Hello(w workflows.Worker) (frame, header []byte, err error) {
 	hello := &edriv1.WorkRequest{Worker: w.Name, Credits: uint32(w.Credits)}
 	for _, of := range w.Workflows {
@@ -27,7 +27,7 @@ func Hello(w workflows.Worker) (frame, header []byte, err error) {
 	return frame, header, err
 }
 
-// WorkerOf returns who says an edri.v1.WorkRequest of Hello.
+// WorkerOf returns the worker that a first frame describes. It is the inverse of Hello.
 func WorkerOf(m *edriv1.WorkRequest) workflows.Worker {
 	w := workflows.Worker{Name: m.Worker, Credits: int(min(m.Credits, 1<<20)), Rules: m.Rules, Instance: m.Instance, Resumes: m.Resumes, SDK: m.Sdk}
 	for _, v := range m.Workflows {
@@ -82,7 +82,7 @@ func EncodeAdvance(a *workflows.Advance) ([]byte, error) {
 		return nil, err
 	}
 	for _, op := range effects {
-		// An operation is encoded as Commit.ops; here it is Advancing.effects.
+		// EncodeEffects returns each operation as the field Commit.ops. Encode it again as Advancing.effects.
 		f := wire.Walk(spans.Carry(op, spans.Context{Parent: a.TraceParent, State: a.TraceState}, spans.Context{}, func() bool { return true }))
 		for f.Next() {
 			if b, ok := f.Bytes(7); ok {
@@ -90,7 +90,7 @@ func EncodeAdvance(a *workflows.Advance) ([]byte, error) {
 			}
 		}
 	}
-	// No node takes a commit of more, and a message of much more it would not read.
+	// Check the size here. A node would refuse a larger commit, and would not even read a much larger message.
 	if limit := event.DefaultLimits().Commit; len(body) > limit {
 		return nil, event.TooLarge("commit in bytes", int64(len(body)), int64(limit))
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// StartMessage returns a start as the API takes it. A policy that is not known is invalid.
+// StartMessage converts a start to its protobuf message. It returns the error invalid for an unknown policy.
 func StartMessage(s workflows.Start) (*edriv1.StartRun, error) {
 	if err := s.CheckPassSignal(); err != nil {
 		return nil, err
@@ -18,7 +18,8 @@ func StartMessage(s workflows.Start) (*edriv1.StartRun, error) {
 	return startMessage(s)
 }
 
-// startMessage allows PassSignal with a cause. A worker gives each spawn and effect a cause that no other start has.
+// startMessage is like StartMessage, but allows PassSignal together with a cause. That is safe for a worker,
+// which gives each spawn and effect a unique cause.
 func startMessage(s workflows.Start) (*edriv1.StartRun, error) {
 	m := &edriv1.StartRun{
 		Id: s.ID, Type: s.Type, Version: s.Version, Input: string(s.Input), Delay: int64(s.Delay), Timeout: int64(s.Timeout),
@@ -74,9 +75,9 @@ func StartOf(m *edriv1.StartRun) (workflows.Start, error) {
 	return s, nil
 }
 
-// ResetMessage returns a reset as nodes execute it: with the last revision that was looked at, and the
-// signals until there that are to be received again, and the ends of children that are not to be
-// started again.
+// ResetMessage returns the reset operation that nodes execute. through is the last revision that the caller has
+// read. signals are the signals up to that revision that the new run receives again. children has the outcomes of
+// the children that are not started again.
 func ResetMessage(m *edriv1.ResetRun, number uint64, through event.Revision, signals []workflows.Signal, children []string) *edriv1.ResetRun {
 	op := &edriv1.ResetRun{
 		Children: children,
@@ -88,7 +89,7 @@ func ResetMessage(m *edriv1.ResetRun, number uint64, through event.Revision, sig
 	return op
 }
 
-// SignalMessage returns a signal as the API takes it, nil for none.
+// SignalMessage converts a signal to its protobuf message. It returns nil if s is nil.
 func SignalMessage(s *workflows.Signal) *edriv1.RunSignal {
 	if s == nil {
 		return nil

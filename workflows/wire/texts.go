@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// ErrorText returns an error as runs have it, empty for none.
+// ErrorText encodes an error as JSON, the form in which runs store it. It returns "" if e is nil.
 func ErrorText(e *workflows.Error) (string, error) {
 	if e == nil {
 		return "", nil
@@ -29,7 +29,7 @@ func ParseError(text string) (*workflows.Error, error) {
 	return e, nil
 }
 
-// StatusMessage returns a status as the API has it.
+// StatusMessage converts a status to its protobuf value.
 func StatusMessage(s workflows.Status) edriv1.RunStatus { return statuses[s] }
 
 // StatusOf is the inverse of StatusMessage.

@@ -18,14 +18,14 @@ func (c *Cluster) Attributes(id string) map[string]any {
 	}
 	d, err := engine.DetailsOf(v, r.Number, false)
 	if err != nil {
-		panic(err) // the state is in memory and whole
+		panic(err) // reading the in-memory state cannot fail
 	}
 	if len(d.Attributes) == 0 {
 		return nil
 	}
 	var encoded map[string]json.RawMessage
 	if err := json.Unmarshal(d.Attributes, &encoded); err != nil {
-		panic(err) // the same
+		panic(err) // the cluster stores only valid JSON
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -33,14 +33,15 @@ func (c *Cluster) Attributes(id string) map[string]any {
 	for name, b := range encoded {
 		value, ok := c.values[string(b)]
 		if !ok {
-			value, _ = lossless.Attribute(b) // it was decoded above
+			value, _ = lossless.Attribute(b) // b is valid, because it was decoded above
 		}
 		values[name] = value
 	}
 	return values
 }
 
-// keepValuesLocked keeps the Go values of attributes, for Attributes: the cluster keeps their JSON.
+// keepValuesLocked remembers the Go values of attributes, so that Attributes can return them. The cluster itself
+// stores only their JSON.
 func (c *Cluster) keepValuesLocked(attributes map[string]any) {
 	for _, v := range attributes {
 		if b, err := json.Marshal(v); err == nil {

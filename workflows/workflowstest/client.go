@@ -28,7 +28,7 @@ func (c *Cluster) StartRun(ctx context.Context, s workflows.Start) (run workflow
 	return workflows.RunID{ID: s.ID, Number: r.Run}, r.Started, err
 }
 
-// WaitRun waits for the end of a run, and of those that continue it.
+// WaitRun waits until a run and all runs that continue it have ended.
 func (c *Cluster) WaitRun(ctx context.Context, run workflows.RunID) (workflows.RunOutcome, error) {
 	o, err := c.await(ctx, run)
 	if err != nil {

@@ -31,24 +31,24 @@ type Cluster struct {
 	engine *engine.Engine
 	node   *node
 
-	// mu is held while entries are applied and the leader's loops make their steps. So whoever
-	// returns from a call leaves a cluster at rest, until its alarm.
+	// mu is held while entries are applied and the leader's loops run. So when a call returns, the cluster has
+	// nothing left to do until alarm fires.
 	mu       sync.Mutex
-	index    uint64 // of the last entry
+	index    uint64 // index of the last log entry
 	epoch    event.Epoch
-	entries  []hooks.Entry // nil: they are not kept
+	entries  []hooks.Entry // the applied log entries; nil unless a restore has turned recording on
 	timers   *timers.Leader
 	leader   *engine.Leader
-	alarm    *time.Timer // when the loops have something to do next
+	alarm    *time.Timer // fires when the leader's loops have work again
 	sessions []*workerSession
 	onAdv    func(*workflows.Advance) Fate
-	onLoss   func()            // ends the worker of Test; nil: there is none
-	lastID   uint64            // the number in the last ID that a start got
+	onLoss   func()            // stops the worker that Test has started; may be nil
+	lastID   uint64            // the number in the last generated run ID
 	advanced map[uint64]uint64 // the last advance of each run
 	handlers map[string]Handler
-	handled  event.Position // up to which handlers were given requests
-	bucketed bool           // the test makes the buckets
-	values   map[string]any // that attributes were set to, by their JSON
+	handled  event.Position // requests up to this position were given to the handlers
+	bucketed bool           // the test creates its buckets itself
+	values   map[string]any // the Go values of attributes, keyed by their JSON
 }
 
 // NewCluster returns an empty cluster. It need not be closed.
@@ -71,7 +71,7 @@ func (c *Cluster) openLocked() *machines.Set {
 		c.state, err = core.Open("", core.Config{InMemory: true, Machines: c.mux})
 	}
 	if err != nil {
-		panic(err) // it depends on nothing that varies
+		panic(err) // the configuration is constant, so this is a bug
 	}
 	return set
 }
@@ -88,7 +88,7 @@ func (c *Cluster) beginLocked(set *machines.Set) {
 func (c *Cluster) leadLocked() {
 	var err error
 	if c.leader, err = c.engine.Begin(c.node); err != nil {
-		panic(err) // the state is in memory and whole
+		panic(err) // reading the in-memory state cannot fail
 	}
 	c.settleLocked()
 }
@@ -99,7 +99,7 @@ func (c *Cluster) Define(ctx context.Context, d workflows.Definition) error {
 	if err != nil {
 		return err
 	}
-	m.Queue = cmp.Or(m.Queue, new(edriv1.DeclaredQueue)) // or the workflow would keep the queue that it had
+	m.Queue = cmp.Or(m.Queue, new(edriv1.DeclaredQueue)) // an empty queue removes the workflow's previous queue
 	_, err = c.execute(ctx, ops.DefineWorkflow, m)
 	return err
 }
@@ -119,7 +119,7 @@ func (c *Cluster) History(_ context.Context, id string, ranges []workflows.Range
 	}
 }
 
-// history returns the events of a history.
+// history returns the events of a run's stream that lie in the ranges.
 func (c *Cluster) history(id string, ranges []workflows.Range) (found []event.Recorded, err error) {
 	if len(ranges) == 0 {
 		return nil, nil

@@ -15,7 +15,7 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// lookPatience is how long a commit is sent again whose signal has to wait for its run.
+// lookPatience is how long commit retries while the leader holds back signals for a run that is about to end.
 const lookPatience = 5 * time.Second
 
 // execute executes a message as the one operation of a commit, as a node's API does.
@@ -78,13 +78,13 @@ func failureOf(result []byte) *event.Error {
 	return failed
 }
 
-// encodeJSON encodes the input of a signal or the like, none for nil.
+// encodeJSON encodes a value such as the input of a signal. It returns "" for nil.
 func encodeJSON(what string, v any) (string, error) {
 	switch v := v.(type) {
 	case nil:
 		return "", nil
 	case json.RawMessage:
-		return string(v), nil // as it is: the cluster judges it
+		return string(v), nil // pass it on unchanged; the cluster validates it
 	}
 	b, err := json.Marshal(v)
 	if err != nil {

@@ -26,7 +26,7 @@ func (c *Cluster) OnAdvance(f func(*workflows.Advance) Fate) {
 	c.onAdv = f
 }
 
-// advanceLocked takes an advance and answers it.
+// advanceLocked commits an advance and answers the worker, with any failure that OnAdvance injects.
 func (c *Cluster) advanceLocked(s *workerSession, a *workflows.Advance) {
 	var fate Fate
 	if c.onAdv != nil {
@@ -50,11 +50,11 @@ func (c *Cluster) advanceLocked(s *workerSession, a *workflows.Advance) {
 	s.Advanced(told)
 }
 
-// commitAdvanceLocked executes an advance as it travels to a real cluster.
+// commitAdvanceLocked encodes and commits an advance in the same way as a real client and node do.
 func (c *Cluster) commitAdvanceLocked(a *workflows.Advance) workflows.Advanced {
 	told := workflows.Advanced{Number: a.Number, Advance: a.Advance}
 	b, err := wire.EncodeAdvance(a)
-	if err != nil { // as package client answers it
+	if err != nil { // return the same error as package client
 		if !errors.As(err, &told.Err) {
 			told.Err = event.Errorf(event.CodeInvalid, "%v", err)
 		}

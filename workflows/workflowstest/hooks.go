@@ -50,7 +50,7 @@ func (c *Cluster) restore(entries []hooks.Entry) error {
 	return nil
 }
 
-// enterEpochLocked begins a lineage if the state has another epoch.
+// enterEpochLocked moves the state to a new epoch, as a restore does, unless it is already in that epoch.
 func (c *Cluster) enterEpochLocked(epoch event.Epoch) (err error) {
 	if c.index > 0 && epoch != c.epoch {
 		_, _, err = c.state.BeginLineage(core.Lineage{Epoch: epoch, Self: core.Member{ServerID: "test"}})

@@ -26,7 +26,7 @@ type Handler func(request event.Event) (data any, err error)
 func (c *Cluster) Handle(typ string, h Handler) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.handleLocked() // by the handler before
+	c.handleLocked() // give the requests so far to the previous handler
 	c.handlers[typ] = h
 	if h == nil {
 		delete(c.handlers, typ)
@@ -54,7 +54,7 @@ func (c *Cluster) openRequests() (positions []event.Position) {
 	return positions
 }
 
-// handleLocked gives the requests that are new to the handlers.
+// handleLocked passes new requests to their handlers.
 func (c *Cluster) handleLocked() {
 	v := c.state.View()
 	last := v.Journal().Last()
@@ -96,22 +96,23 @@ func (c *Cluster) respond(request event.Recorded, h Handler) {
 		response.Data = raw
 	} else if data != nil {
 		if response.Data, err = json.Marshal(data); err != nil {
-			panic(err) // the test's own
+			panic(err) // the test's handler returned data that cannot be encoded
 		}
 	}
 	encoded, err := event.AppendValid(nil, &response)
 	if err != nil {
-		panic(err) // the same
+		panic(err) // the test's handler returned invalid data
 	}
 	body := intwire.AppendUint(nil, 1, uint64(request.Position))
 	body = intwire.AppendBytes(body, 2, "responses")
 	body = intwire.AppendBytes(body, 3, encoded)
 	if _, err := c.commit(context.Background(), wire.AppendOp(nil, ops.Respond, body, nil)); err != nil {
-		panic(err) // the same: it is too large, for example
+		panic(err) // the handler's response was refused, for example as too large
 	}
 }
 
-// closeAttempt does the part of the router's leader. It reports false if the request needs a handler.
+// closeAttempt closes a request that needs no handler, as the router's leader would. It reports false if the
+// request needs a handler.
 func (c *Cluster) closeAttempt(request event.Position) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -152,11 +153,11 @@ func (c *Cluster) Stream(name string) []event.Recorded {
 	return c.mustRead(log.Query{Stream: name})
 }
 
-// mustRead is read of events that are there, since nothing is deleted.
+// mustRead is like read, but panics on an error. This cluster deletes no events, so reads cannot fail.
 func (c *Cluster) mustRead(q log.Query) []event.Recorded {
 	found, err := c.read(q)
 	if err != nil {
-		panic(err) // the state is in memory and whole
+		panic(err)
 	}
 	return found
 }
@@ -171,12 +172,12 @@ func (c *Cluster) Recorded(number uint64) []event.Recorded {
 	}
 	found, err := c.history(r.ID, r.History)
 	if err != nil {
-		panic(err) // the same
+		panic(err) // reading the in-memory state cannot fail
 	}
 	return found
 }
 
-// lastPause returns why the code of a run, or a step, has paused it.
+// lastPause returns the reason for the run's last pause, or nil.
 func (c *Cluster) lastPause(r *engine.Run) *workflows.Block {
 	history := c.Recorded(r.Number)
 	for _, e := range slices.Backward(history) {

@@ -43,7 +43,7 @@ func (c *Cluster) makeBucketsLocked(e *managers.Effects) {
 			continue
 		}
 		if op, err := wire.EncodeOp(ops.CreateBucket, newBucket(name)); err == nil {
-			_, _ = c.commitLocked(op) // else the effects are refused, and their error says why
+			_, _ = c.commitLocked(op) // if this fails, the effects are refused with their own error
 		}
 	}
 }

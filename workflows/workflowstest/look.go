@@ -43,7 +43,7 @@ func (c *Cluster) look(run workflows.RunID) (Result, error) {
 	return result, err
 }
 
-// Wait waits for the end of a run, and of those that continue it.
+// Wait waits until a run and all runs that continue it have ended.
 func (c *Cluster) Wait(ctx context.Context, id string) (Result, error) {
 	ended, err := c.await(ctx, workflows.RunID{ID: id})
 	if err != nil {
@@ -84,7 +84,7 @@ func (c *Cluster) Runs() (numbers []uint64, ended int) {
 	return numbers, ended
 }
 
-// listed is a run with all that it waits for.
+// listed is a run with its details, which include its open operations.
 type listed struct {
 	engine.Run
 	engine.Details
@@ -104,7 +104,7 @@ func (c *Cluster) list() (all []listed) {
 			all = append(all, listed{page[i].Run, d})
 		}
 		if err != nil {
-			panic(err) // the state is in memory and whole
+			panic(err) // reading the in-memory state cannot fail
 		}
 		cursor = more
 		if more == "" {
@@ -113,14 +113,13 @@ func (c *Cluster) list() (all []listed) {
 	}
 }
 
-// rests reports whether each run has ended or waits for something from outside, where no step is
-// under way.
+// rests reports whether every run has ended or waits for outside input. The caller must check that no step is running.
 func (c *Cluster) rests() bool {
 	for _, r := range c.list() {
 		if r.Status != workflows.Running {
 			continue
 		}
-		waits := r.Busy || r.Advance == 0 // for a worker, unless one has it
+		waits := r.Busy || r.Advance == 0 // the run needs a worker
 		if waits && c.engine.Holder(r.Number) == "" || r.Unread > 0 || slices.ContainsFunc(r.Details.Open, comesByItself) {
 			return false
 		}
@@ -128,7 +127,7 @@ func (c *Cluster) rests() bool {
 	return true
 }
 
-// comesByItself reports whether a wait ends though nothing else happens.
+// comesByItself reports whether an open operation ends without outside input, as a timer does.
 func comesByItself(o engine.Open) bool {
 	return o.Kind != engine.OpenEvent && o.Kind != engine.OpenChild
 }

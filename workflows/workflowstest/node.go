@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/workflows/internal/hooks"
 )
 
-// node is the cluster as the leader's loops see a node. They run while Cluster.mu is held.
+// node adapts the Cluster to the interfaces that the leader's loops need. The loops run while Cluster.mu is held.
 type node struct {
 	cluster *Cluster
 
@@ -32,12 +32,13 @@ type proposal struct {
 	done   func(*event.Error)
 }
 
-// Now is the time of the bubble, if the test is in one.
+// Now returns the current time, which is virtual inside testing/synctest.
 func (n *node) Now() int64 { return time.Now().UnixNano() }
 
 func (n *node) View() *core.View { return n.cluster.state.View() }
 
-// Enqueue leaves the operation to settleLocked: the caller may hold locks that its outcome needs.
+// Enqueue queues an operation for settleLocked. It cannot execute it at once, because the caller may hold locks
+// that done needs.
 func (n *node) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -60,16 +61,16 @@ func (n *node) Propose(_ context.Context, op uint32, body []byte) error {
 	return nil
 }
 
-// WhenApplied calls do at once: what was acknowledged is applied.
+// WhenApplied calls do at once, because this cluster applies each commit before it acknowledges it.
 func (n *node) WhenApplied(do func()) { do() }
 
-// Applied is for loops that run by themselves.
+// Applied returns nil. Only loops with their own goroutines need this channel.
 func (n *node) Applied() <-chan struct{} { return nil }
 
-// Alarm is for people.
+// Alarm does nothing, because this cluster shows no alarms.
 func (n *node) Alarm(string, string) {}
 
-// ClearAlarms is for people.
+// ClearAlarms does nothing, because this cluster shows no alarms.
 func (n *node) ClearAlarms(string, []string) {}
 
 // applyLocked executes a sealed commit as an entry of its own, and returns its result.
@@ -87,20 +88,19 @@ func (c *Cluster) applyEntryLocked(entry []byte) []byte {
 	c.index++
 	outcomes, err := c.state.Apply(c.index, 1, entry)
 	if err != nil {
-		panic(err) // here a real node ends
+		panic(err) // a real node would exit here
 	}
 	c.state.Publish()
 	c.state.Notify()
 	return outcomes[0].Result
 }
 
-// settleLocked does all that is due, and lets the alarm come when there is more. Everybody calls it
-// who has changed something.
+// settleLocked does all work that is due, and sets c.alarm for the next work. Call it after every change.
 func (c *Cluster) settleLocked() {
 	for {
 		next, err := c.stepLocked()
 		if err != nil {
-			panic(err) // the state is in memory and whole
+			panic(err) // the in-memory state cannot fail
 		}
 		wait := next - c.node.Now()
 		if wait <= 0 {
@@ -125,8 +125,8 @@ func (c *Cluster) settle() {
 	c.settleLocked()
 }
 
-// stepLocked lets each loop make a step, executes what they have enqueued, and returns when there
-// is more to do.
+// stepLocked runs each of the leader's loops once, and executes the operations that they have enqueued. It
+// returns the time at which more work is due.
 func (c *Cluster) stepLocked() (next int64, err error) {
 	if next, err = c.timers.Step(context.Background()); err != nil {
 		return 0, err

@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// histories returns those of the runs that have made calls.
+// histories returns the histories of all runs that have made calls.
 func (c *Cluster) histories() (all [][]event.Recorded) {
 	numbers, _ := c.Runs()
 	for _, number := range numbers {
@@ -44,14 +44,14 @@ func hasCalls(e event.Recorded) bool {
 	return false
 }
 
-// codeOf returns the workflow with which a history began; nil: the test has not passed it.
+// codeOf returns the workflow version with which a history began, or nil if it is not in flows.
 func codeOf(history []event.Recorded, flows []workflows.Defined) workflows.Defined {
 	type named interface {
 		Name() string
 		Version() uint32
 	}
 	var began workflows.Started
-	_ = json.Unmarshal(history[0].Data, &began) // the cluster wrote it
+	_ = json.Unmarshal(history[0].Data, &began) // the cluster writes only valid JSON
 	for _, code := range flows {
 		if n, ok := code.(named); ok && n.Name() == began.Type && n.Version() == began.Version {
 			return code

@@ -23,7 +23,7 @@ func (c *Cluster) Signal(id, name string, input any) error {
 	return c.SignalRun(context.Background(), workflows.RunID{ID: id}, workflows.Signal{Name: name, Input: []byte(text)})
 }
 
-// Cancel asks a run to end. One that waits for its delay ends at once.
+// Cancel asks a run to end. A run that still waits for its start delay ends at once.
 func (c *Cluster) Cancel(id, reason string) error {
 	_, err := c.execute(context.Background(), ops.CancelRun, &edriv1.CancelRun{Id: id, Reason: reason})
 	return err
@@ -63,7 +63,8 @@ func (c *Cluster) RetryFailed(id string, repeat []string, results map[string]str
 	return err
 }
 
-// repair executes a retry or a reset, and returns the new run's number; 0: the run is only blocked.
+// repair executes a retry or a reset, and returns the new run's number. It returns 0 if the run is only blocked,
+// and so needs no new run.
 func (c *Cluster) repair(plan func() (engine.Plan, error)) (uint64, error) {
 	for {
 		p, err := plan()
@@ -75,7 +76,7 @@ func (c *Cluster) repair(plan func() (engine.Plan, error)) (uint64, error) {
 			return 0, err
 		}
 		r, err := c.commit(context.Background(), wire.AppendOp(nil, ops.ResetRun, op, nil))
-		if event.CodeOf(err) != event.CodeRevisionConflict { // else a run went on meanwhile
+		if event.CodeOf(err) != event.CodeRevisionConflict { // after a conflict, plan again: a run has advanced
 			return r.Run, err
 		}
 	}
@@ -109,7 +110,7 @@ func (c *Cluster) complete(ctx context.Context, m *edriv1.CompleteStep) error {
 		}
 		m.Number, m.Seq, m.Through = found.Number, found.Seq, uint64(found.Through)
 		_, err = c.execute(ctx, ops.CompleteStep, m)
-		if event.CodeOf(err) != event.CodeRevisionConflict { // else the run went on meanwhile
+		if event.CodeOf(err) != event.CodeRevisionConflict { // after a conflict, try again: the run has advanced
 			return err
 		}
 	}

@@ -10,12 +10,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine"
 )
 
-// workerSession is that of a worker.
+// workerSession implements workflows.Session for the in-memory cluster.
 type workerSession struct {
 	*engine.Session
 	c     *Cluster
 	ended chan struct{}
-	over  bool // under c.mu: ended is closed
+	over  bool // true once ended is closed; guarded by c.mu
 }
 
 // Work begins a session, which lasts until ctx ends.
@@ -33,7 +33,7 @@ func (c *Cluster) Work(ctx context.Context, w workflows.Worker) (workflows.Sessi
 	return s, nil
 }
 
-// Nearby says that the session ends with the worker, which need not say that it lives.
+// Nearby marks the session as in-process, so that the worker sends no keep-alive messages.
 func (s *workerSession) Nearby() {}
 
 // Receive returns the next messages.
@@ -57,7 +57,7 @@ func (s *workerSession) Receive() ([]workflows.Message, error) {
 	}
 }
 
-// Send takes a reply.
+// Send handles a worker's reply.
 func (s *workerSession) Send(r workflows.Reply) {
 	c := s.c
 	c.mu.Lock()
@@ -94,7 +94,7 @@ func (s *workerSession) Close(graceful bool) {
 	}
 }
 
-// endLocked reports whether the session had not ended.
+// endLocked ends the session. It reports false if the session had already ended.
 func (s *workerSession) endLocked() bool {
 	if s.over {
 		return false
@@ -115,7 +115,7 @@ func (c *Cluster) LoseWorkers() {
 }
 
 func (c *Cluster) loseAllLocked() {
-	c.settleLocked() // so that the leader knows how far the runs are
+	c.settleLocked() // let the leader see the latest advances first
 	for _, s := range slices.Clone(c.sessions) {
 		s.endLocked()
 		c.leader.Lose(s.Session)
@@ -151,7 +151,7 @@ func (c *Cluster) Drain(id string) {
 	})
 }
 
-// withRun does something to the last run of an id, if there is one.
+// withRun calls do with the number of the latest run with the id, if there is one.
 func (c *Cluster) withRun(id string, do func(number uint64) error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -162,7 +162,7 @@ func (c *Cluster) withRun(id string, do func(number uint64) error) {
 		err = do(r.Number)
 	}
 	if e := (*event.Error)(nil); err != nil && !errors.As(err, &e) {
-		panic(err) // the state is in memory and whole
+		panic(err) // the in-memory state cannot fail
 	}
 	c.settleLocked()
 }

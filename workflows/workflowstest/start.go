@@ -26,7 +26,7 @@ func (c *Cluster) Start(s workflows.Start) (number uint64, err error) {
 	return run.Number, err
 }
 
-// named returns a start that has an ID, which no other start gets.
+// named gives the start a default ID if it has none.
 func (c *Cluster) named(s workflows.Start) workflows.Start {
 	if s.ID == "" {
 		c.mu.Lock()
@@ -39,8 +39,7 @@ func (c *Cluster) named(s workflows.Start) workflows.Start {
 	return s
 }
 
-// StartScheduled starts a run as a schedule does for one of its times, which the code finds
-// in [workflows.RunInfo].
+// StartScheduled starts a run as a schedule would for the given time. The code finds that time in [workflows.RunInfo].
 func (c *Cluster) StartScheduled(s workflows.Start, at time.Time) (number uint64, err error) {
 	if at.IsZero() {
 		return c.Start(s)
@@ -52,7 +51,7 @@ func (c *Cluster) StartScheduled(s workflows.Start, at time.Time) (number uint64
 	}
 	start, err := proto.Marshal(m)
 	if err != nil {
-		return 0, event.Errorf(event.CodeInvalid, "encode the start: %v", err) // a text that is not UTF-8
+		return 0, event.Errorf(event.CodeInvalid, "encode the start: %v", err) // a string is not UTF-8
 	}
 	body := binary.BigEndian.AppendUint64(nil, uint64(at.UnixNano()))
 	if _, err = c.commit(context.Background(), wire.AppendOp(nil, startScheduled, append(body, start...), nil)); err != nil {
@@ -64,8 +63,8 @@ func (c *Cluster) StartScheduled(s workflows.Start, at time.Time) (number uint64
 	return r.Number, err
 }
 
-// startScheduled is an operation that real nodes do not have: 8 bytes with the time for which a run
-// is started, and its edri.v1.StartRun.
+// startScheduled is an operation that only this test cluster has. Its body is the scheduled time in 8 bytes,
+// followed by an edri.v1.StartRun.
 const startScheduled = ops.MachineLast
 
 type scheduledStart struct {

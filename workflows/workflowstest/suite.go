@@ -28,7 +28,7 @@ type Harness struct {
 	Cancel, Terminate func(ctx context.Context, id, reason string) error
 	Retry             func(ctx context.Context, id string) error
 	Reset             func(ctx context.Context, id string, to event.Revision) error
-	// Complete gives an open step of the last run of an id its result, which is JSON.
+	// Complete sets the JSON result of an open step in the latest run with the id.
 	Complete func(ctx context.Context, id, step, result string) error
 	// Append appends an event to a stream, and Read returns all events of one.
 	Append func(ctx context.Context, stream string, e event.Event) error
@@ -82,7 +82,7 @@ func Run(t *testing.T, open func(t *testing.T) Harness) {
 		}
 	}()
 	first := &scene{Harness: h, ctx: ctx, id: "first"}
-	for { // until the worker has made its workflows known
+	for { // retry until the worker has registered its workflows
 		if _, err := first.run("last", "null"); err == nil {
 			break
 		} else if event.CodeOf(err) != event.CodeNotFound || timing.Sleep(ctx, 10*time.Millisecond) != nil {
@@ -101,17 +101,17 @@ func Run(t *testing.T, open func(t *testing.T) Harness) {
 	}
 }
 
-// patience is how long an answer may take.
+// patience is the timeout for one test case.
 const patience = 20 * time.Second
 
-// scene is one question with an id that no other has.
+// scene is the environment of one test case, with a unique run id.
 type scene struct {
 	Harness
 	ctx context.Context
 	id  string
 }
 
-// question asks a cluster something. An answer is text, or an error with its code.
+// question is one test case. It calls the cluster, and expects a string or an error with its code.
 type question struct {
 	name string
 	ask  func(s *scene) (string, error)
@@ -170,7 +170,7 @@ func (s *scene) end() (string, error) {
 	return fmt.Sprintf("%s %s", o.Status, o.Result), nil
 }
 
-// pause returns why the run was paused last, empty if it was not.
+// pause returns the reason for the run's last pause, or "" if it was never paused.
 func (s *scene) pause() (why string) {
 	history, _ := s.Read(s.ctx, workflows.HistoryStream(s.id))
 	for _, e := range history {
@@ -190,7 +190,7 @@ func (s *scene) run(flow, input string) (string, error) {
 	return s.end()
 }
 
-// then does something after a run of echo has ended.
+// then returns a test case that calls do after a run of the workflow "echo" has ended.
 func then(do func(s *scene) error) func(*scene) (string, error) {
 	return func(s *scene) (string, error) {
 		if _, err := s.run("echo", `"x"`); err != nil {

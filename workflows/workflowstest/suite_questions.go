@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// effect is the effect of a step of the suite: an event, or a key.
+// effect tells a step of the suite which event to append or which bucket to write to.
 type effect struct {
 	Stream, Type, Bucket string
 	Expected             event.Expected
@@ -31,7 +31,7 @@ var (
 		return "emitted", nil
 	}, workflows.StepOptions{Retry: workflows.Retry{Initial: time.Millisecond, Attempts: 2}})
 
-	// unlucky has the texts with which the step of that name was called.
+	// unlucky holds the inputs that unluckyStep has seen. The step fails the first time that it gets an input.
 	unlucky     sync.Map
 	unluckyStep = workflows.NewStep("unlucky", func(_ context.Context, text string) (string, error) {
 		if _, again := unlucky.LoadOrStore(text, true); !again {
@@ -80,7 +80,7 @@ func started(start workflows.Start) func(*scene) (string, error) {
 	return func(s *scene) (string, error) { return s.begin(start) }
 }
 
-// retried runs a workflow to its failure, and once more.
+// retried returns a test case that runs a workflow until it fails, and then retries the run.
 func retried(flow string) func(*scene) (string, error) {
 	return func(s *scene) (string, error) {
 		_, err := s.run(flow, fmt.Sprintf("%q", time.Now().Format(time.RFC3339Nano)))
@@ -94,7 +94,7 @@ func retried(flow string) func(*scene) (string, error) {
 	}
 }
 
-// hanging does something about a run whose step hangs, and waits for the run's end.
+// hanging returns a test case that calls do while a run's step hangs, and then waits for the run's end.
 func hanging(do func(s *scene) error) func(*scene) (string, error) {
 	return func(s *scene) (string, error) {
 		err := s.start("hangs", `"x"`)
@@ -116,7 +116,7 @@ func (s *scene) signal(name, input string) error {
 	return s.Cluster.SignalRun(s.ctx, workflows.RunID{ID: s.id}, workflows.Signal{Name: name, Input: []byte(input)})
 }
 
-// waiting does something while a run of waits is under way.
+// waiting returns a test case that calls do while a run of the workflow "waits" is in progress.
 func waiting(do func(s *scene) (string, error)) func(*scene) (string, error) {
 	return func(s *scene) (string, error) {
 		if err := s.start("waits", "null"); err != nil {
@@ -142,7 +142,7 @@ func appended(stream, typ string) func(*scene) (string, error) {
 	}
 }
 
-// questions are those to which the test cluster once had answers of its own, and some more.
+// questions are the test cases on which the test cluster and a real node must agree.
 var questions = []question{
 	{"a workflow that is not known", started(workflows.Start{Type: "nobodys"}),
 		"not_found: there is no workflow nobodys: no worker has ever defined it"},
@@ -288,7 +288,7 @@ var questions = []question{
 		"timed_out: edri.timeout: the run took longer than it may"},
 
 	{"an older version of a workflow", func(s *scene) (string, error) {
-		if err := s.start("echo", "null"); err != nil { // its definition is known then
+		if err := s.start("echo", "null"); err != nil { // a successful start shows that the workflow is defined
 			return "", err
 		}
 		return "", s.Cluster.Define(s.ctx, workflows.Definition{Name: "echo", Version: 1})

@@ -70,7 +70,7 @@ func Test(t *testing.T, f func(ctx context.Context, c *Cluster), flows ...workfl
 		f(ctx, c)
 		histories = c.histories()
 	}, flows...)
-	t.Cleanup(func() { // not before, since the test may count the calls of its code
+	t.Cleanup(func() { // replay last, because the test may count the calls of its code
 		t.Helper()
 		if err := compareInputs(histories, flows); err != nil {
 			t.Error(err)
@@ -92,9 +92,9 @@ func test(t *testing.T, f func(context.Context, *Cluster, *workflows.Runner), fl
 		working, stop := context.WithCancel(ctx)
 		ended := make(chan error)
 		go func() { ended <- c.work(working, runner) }()
-		synctest.Wait() // until the workflows are known
+		synctest.Wait() // wait until the worker has registered the workflows
 		done := make(chan struct{})
-		go func() { // of its own, as it may end by the FailNow of the test outside
+		go func() { // f needs its own goroutine, because it may call FailNow on the outer test
 			defer close(done)
 			f(ctx, c, runner)
 			returned = true
@@ -110,7 +110,7 @@ func test(t *testing.T, f func(context.Context, *Cluster, *workflows.Runner), fl
 	}
 }
 
-// work has workers, one after the other, until ctx ends.
+// work runs the worker until ctx ends, and restarts it each time the test simulates its loss.
 func (c *Cluster) work(ctx context.Context, runner *workflows.Runner) error {
 	for ctx.Err() == nil {
 		life, die := context.WithCancel(ctx)

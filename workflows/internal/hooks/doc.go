@@ -31,7 +31,7 @@ type Entry struct {
 	Data  []byte
 }
 
-// Holder gives the type that embeds it to Of.
+// Holder is embedded in a cluster, so that Of can get the cluster's hooks.
 type Holder struct{ get func() Hooks }
 
 // NewHolder returns a Holder of the hooks that get returns.

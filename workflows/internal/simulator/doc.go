@@ -1,4 +1,5 @@
-// Package simulator tests workflows with random programs, faults and repairs, and lets a bank judge the outcome.
+// Package simulator tests workflows with random programs, faults and repairs. The steps call a simulated bank,
+// whose records show whether work was lost or repeated.
 //
 // It has only tests. Each scenario runs on a workflowstest.Cluster in virtual time:
 //
@@ -22,8 +23,8 @@
 //
 // # Excuses
 //
-// A breach is excused only if edri has told a person, or if docs/guarantees.md states the limit. An excuse covers
-// certain rules for certain labels:
+// A violation of an invariant is excused only if edri has told an operator, or if docs/guarantees.md states the
+// limit. An excuse covers certain invariants for certain labels:
 //
 //   - A risk that a person has accepted or was warned of covers the run that it names, and that run's descendants.
 //   - A reset covers repeats of the work that it cuts off.
