@@ -24,7 +24,7 @@ const (
 func (r *live) advance() *Advance {
 	m := r.m
 	a := r.newAdvance()
-	m.checkForeign()
+	m.checkStrayGoroutine()
 	switch {
 	case len(m.out) > 0: // first commit the records that earlier inputs have caused
 	case r.run.Rules >= replayrules.AllInputs:
@@ -44,11 +44,11 @@ func (r *live) advance() *Advance {
 	case more:
 		a.Busy = true
 	case m.halt != nil:
-		r.halted(a)
+		r.reportHalt(a)
 	case m.end != nil && r.sendAhead(a):
 		a.Busy = true
 	case m.end != nil:
-		r.ended(a)
+		r.insistOnEnd(a)
 	default:
 		a.Busy = m.underway > 0 || m.call.open
 		m.stillBlocks()
@@ -268,7 +268,7 @@ func (r *live) giveResult(res *result, a *Advance) {
 		}
 		if timer, ok := record.Do.(SetTimer); ok && o.step.options.Retry.Attempts == 0 && r.m.events >= maxAskedEvents {
 			// The history is nearly full. Keep retrying the step, but do not record its failures.
-			r.begin(o, &again{timer.After, res.heartbeat})
+			r.begin(o, &unrecordedRetry{timer.After, res.heartbeat})
 			return
 		}
 	default:
@@ -318,9 +318,9 @@ func mergeEffects(a, b managers.Effects) managers.Effects {
 	return b
 }
 
-// halted makes the advance block the run, or fail it after a panic if Options.PanicFails is set. A blocked run is
+// reportHalt makes the advance block the run, or fail it after a panic if Options.PanicFails is set. A blocked run is
 // marked as busy, so that its code is called after a resume even without a new entry.
-func (r *live) halted(a *Advance) {
+func (r *live) reportHalt(a *Advance) {
 	f := r.m.halt
 	if f.reason == reasonDivergence && !f.keepsInputs {
 		a.Records, a.Effects = nil, managers.Effects{}
@@ -336,10 +336,10 @@ func (r *live) halted(a *Advance) {
 	a.Busy, a.Block = true, &Block{Reason: f.reason, Details: mustMarshal(f.details)}
 }
 
-// ended sets End.Insist, which ends the run despite unconsumed entries, if the code can no longer see these
+// insistOnEnd sets End.Insist, which ends the run despite unconsumed entries, if the code can no longer see these
 // entries. Under replayrules.AllInputs it always does so, because the cluster refuses the advance if the code has
 // missed an important entry.
-func (r *live) ended(a *Advance) {
+func (r *live) insistOnEnd(a *Advance) {
 	if !r.insist && len(r.entries) == 0 && r.run.Rules < replayrules.AllInputs {
 		return
 	}
@@ -351,8 +351,9 @@ func (r *live) ended(a *Advance) {
 	}
 }
 
-// act starts and cancels the steps in machine.todo. It reports whether it has added results that the code must get.
-func (r *live) act() (again bool) {
+// startAndCancelSteps handles the steps in machine.todo. It reports whether it has added results that the code
+// must get.
+func (r *live) startAndCancelSteps() (again bool) {
 	r.tellCommitted()
 	todo := r.m.todo
 	r.m.todo, r.announced = nil, false

@@ -18,7 +18,7 @@ import (
 // asksFirst asks the leader for new entries if that is necessary before the code gets the waiting step results.
 // It reports whether it has asked.
 func (r *live) asksFirst() bool {
-	if r.run.Rules < replayrules.AllInputs || len(r.results) == 0 || r.sure > 0 || !r.mailed && !r.m.mailed {
+	if r.run.Rules < replayrules.AllInputs || len(r.results) == 0 || r.sure > 0 || !r.missedSignal && !r.m.hadMessages {
 		return false
 	}
 	r.ask()
@@ -31,8 +31,8 @@ func (r *live) ask() {
 	r.h.send(Reply{Ask: &Ask{r.run.Number}})
 }
 
-// areMany reports whether an assignment has so many entries that the leader may have sent only a part of them.
-func areMany(entries []Entry) bool {
+// mayBeTruncated reports whether an assignment has so many entries that the leader may have sent only a part of them.
+func mayBeTruncated(entries []Entry) bool {
 	bytes := 0
 	for i := range entries {
 		bytes += len(entries[i].Data)
@@ -47,9 +47,9 @@ func (r *live) answered() {
 	}
 }
 
-// lookFirst discards the current advance and asks the leader for new entries. A rebuilt machine then gets the
+// askAndRedo discards the current advance and asks the leader for new entries. A rebuilt machine then gets the
 // same inputs again, with the new entries before the step results.
-func (r *live) lookFirst() {
+func (r *live) askAndRedo() {
 	var entries []pending
 	var results []*result
 	for _, p := range r.batch {
@@ -61,7 +61,7 @@ func (r *live) lookFirst() {
 	}
 	r.restart(entries)
 	r.results = append(results, r.results...)
-	r.mailed, r.sure = true, 0
+	r.missedSignal, r.sure = true, 0
 	r.ask()
 }
 
@@ -71,9 +71,9 @@ func (r *live) cancelWaits() bool {
 		slices.ContainsFunc(r.front, func(p pending) bool { return p.entry != nil && p.entry.Kind == KindCancelRequested })
 }
 
-// begins is called when a new session starts. It resends the question and the advance that the previous leader
-// has not answered.
-func (r *live) begins() {
+// resendToNewLeader is called when a new session starts. It resends the question and the advance that the
+// previous leader has not answered.
+func (r *live) resendToNewLeader() {
 	if r.asking {
 		r.ask()
 	}

@@ -176,7 +176,7 @@ func (m *machine) turn() {
 	if m.halt == nil {
 		m.runCoroutines()
 	}
-	m.checkForeign()
+	m.checkStrayGoroutine()
 	if m.co.stuck && m.halt == nil {
 		m.stuck()
 	}

@@ -29,7 +29,7 @@ func (r *live) recordIDs(a *Advance) {
 		return
 	}
 	place := carrierOf(a.Records)
-	if place < 0 && !r.recording.due && !r.h.forgetful && !(r.draining && len(r.tasks) > 0) {
+	if place < 0 && !r.recording.due && !r.h.alwaysReplays && !(r.draining && len(r.tasks) > 0) {
 		return
 	}
 	r.recording.stop()

@@ -62,10 +62,11 @@ type coroutine struct {
 	started    bool
 	done       bool
 	returned   bool // fn returned normally
-	// looks marks a coroutine that must neither change the run nor wait. Its panic is returned to the caller of look.
-	looks bool
-	panic any
-	stack []byte
+	// readOnly marks a coroutine that must neither change the run nor wait. Its panic is returned to the caller of
+	// look.
+	readOnly bool
+	panic    any
+	stack    []byte
 
 	lastRead *callFailure // the last failure that this coroutine has read
 }
@@ -83,7 +84,7 @@ func (s *coroutines) spawn(fn func()) *coroutine {
 
 // look runs fn at once as a read-only coroutine. If fn panics, look returns the panic's value and stack.
 func (s *coroutines) look(fn func()) (panicked any, stack []byte) {
-	co := &coroutine{set: s, fn: fn, resume: make(chan struct{}), looks: true}
+	co := &coroutine{set: s, fn: fn, resume: make(chan struct{}), readOnly: true}
 	s.run(co)
 	if s.stuck {
 		return nil, nil
@@ -165,7 +166,7 @@ func (co *coroutine) main() {
 		} else if !co.returned && !co.set.closing.Load() {
 			co.panic, co.stack = "the workflow's code called runtime.Goexit", debug.Stack()
 		}
-		if co.panic != nil && !co.looks && !co.set.closing.Load() {
+		if co.panic != nil && !co.readOnly && !co.set.closing.Load() {
 			co.set.panicked(fmt.Sprint(co.panic), co.stack)
 		}
 		co.done = true

@@ -121,8 +121,8 @@ func (f *Function[In, Out]) Name() string { return f.def.name }
 // Version returns which version of the code it is.
 func (f *Function[In, Out]) Version() uint32 { return f.def.version }
 
-// told returns the definition in the form that is sent to the cluster.
-func (d *definition) told() Definition {
+// forCluster returns the definition in the form that is sent to the cluster.
+func (d *definition) forCluster() Definition {
 	return Definition{
 		Name: d.name, Version: d.version, Description: d.options.Description,
 		Attributes:   d.options.Attributes,

@@ -9,9 +9,9 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// learn reads the resets in a history, and notes which earlier failures they discard. Call it before the replay,
+// readResets reads the resets in a history, and notes which earlier failures they discard. Call it before the replay,
 // because the code must not see these failures.
-func (m *machine) learn(history iter.Seq2[event.Recorded, error]) error {
+func (m *machine) readResets(history iter.Seq2[event.Recorded, error]) error {
 	for e, err := range history {
 		if err != nil {
 			return fmt.Errorf("read resets of run %s: %w", m.run.ID, err)
@@ -54,9 +54,9 @@ func (m *machine) holdForRetry(in input) bool {
 // awaitsRetry reports whether an op has failed, and the replay has not reached its retry yet.
 func (o *op) awaitsRetry() bool { return o.retriedAt > max(o.m.replay.reset, 1) }
 
-// learnResets calls machine.learn with a run's resets. It reads only the first event of each later range of the
+// loadResets calls machine.readResets with a run's resets. It reads only the first event of each later range of the
 // history, because a reset follows the discarded events and so always starts a range.
-func (h *host) learnResets(m *machine, run *Run) error {
+func (h *host) loadResets(m *machine, run *Run) error {
 	if len(run.History) < 2 {
 		return nil
 	}
@@ -64,5 +64,5 @@ func (h *host) learnResets(m *machine, run *Run) error {
 	for _, part := range run.History[1:] {
 		begins = append(begins, Range{From: part.From, To: part.From, Since: part.Since})
 	}
-	return m.learn(h.cluster.History(h.base, run.ID, begins))
+	return m.readResets(h.cluster.History(h.base, run.ID, begins))
 }

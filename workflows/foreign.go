@@ -123,7 +123,7 @@ func (c *foreignCode) run() {
 			c.copy.Send("turn", body)
 		}
 		for more := true; more && m.halt == nil; {
-			more = c.obey(c.receive(), t.Replay)
+			more = c.execute(c.receive(), t.Replay)
 		}
 	}
 }
@@ -174,8 +174,8 @@ func (c *foreignCode) crash(reason, typ, text, stack string) {
 	c.m.fail(&fault{reason: reason, details: newStackDetails(text, []byte(stack)), err: &Error{Type: typ, Message: cut(text, maxMessage)}})
 }
 
-// obey executes the commands in an SDK's answer, and reports whether another part of the answer follows.
-func (c *foreignCode) obey(d *foreign.Did, replay bool) (more bool) {
+// execute executes the commands in an SDK's answer, and reports whether another part of the answer follows.
+func (c *foreignCode) execute(d *foreign.Did, replay bool) (more bool) {
 	m := c.m
 	if len(m.out) == m.call.to {
 		c.outBytes = 0

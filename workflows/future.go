@@ -20,7 +20,7 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 	var result T
 	o := f.o
 	if !o.isReady() {
-		if co.looks {
+		if co.readOnly {
 			panic("a query or a validator must not change the run, nor wait")
 		}
 		f.beginWait()
@@ -40,7 +40,7 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 	if err := decode(o.result, &result); err != nil {
 		o.m.co.leaveIfAbandoned()
 		// The result comes from the history, but no code has read it before. Earlier code may have used another type.
-		if o.replayed && o.m.call.live && o.m.hashed() && !co.looks {
+		if o.replayed && o.m.call.live && o.m.hashed() && !co.readOnly {
 			o.m.pauseByValue(undecodable("result of "+o.name, err).Message)
 		}
 		return result, o.m.cannotDecode(foreign.OfOther, "result of "+o.name, err)
@@ -50,7 +50,7 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 
 // Ready reports whether Get would not wait.
 func (f *Future[T]) Ready() bool {
-	if !f.o.m.enter().looks {
+	if !f.o.m.enter().readOnly {
 		f.o.awaited = true // polling, for example in a condition of Await, counts as waiting
 	}
 	return f.o.isReady()

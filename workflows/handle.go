@@ -63,7 +63,7 @@ func (f *Function[In, Out]) Start(ctx context.Context, c Client, in In, options 
 	if event.CodeOf(err) == event.CodeNotFound {
 		// Define the workflow only if it is unknown. Otherwise this definition could move new runs to a version
 		// that no worker has.
-		err = c.Define(ctx, f.def.told())
+		err = c.Define(ctx, f.def.forCluster())
 		if err != nil && event.CodeOf(err) != event.CodeExists { // exists means that a newer version is defined
 			return RunOf[Out]{c, run}, fmt.Errorf("define workflow %s: %w", f.def.name, err)
 		}

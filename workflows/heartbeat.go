@@ -41,7 +41,7 @@ func Heartbeat(ctx context.Context, details any) error {
 	if err := t.checkSent("details of a heartbeat", details, lossless.OwnType); err != nil {
 		return err
 	}
-	t.say(data)
+	t.setDetails(data)
 	return nil
 }
 
@@ -74,9 +74,9 @@ func (t *task) alive() {
 	}
 }
 
-// say stores a heartbeat's details, and sets a timer that records the latest details. An at-most-once step needs
+// setDetails stores a heartbeat's details, and sets a timer that records the latest details. An at-most-once step needs
 // no timer, because it has no next attempt that could read them.
-func (t *task) say(details json.RawMessage) {
+func (t *task) setDetails(details json.RawMessage) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.due == nil && !t.step.once() && string(details) != string(t.details) {
@@ -92,8 +92,8 @@ func (t *task) say(details json.RawMessage) {
 	t.details = details
 }
 
-// said returns the details of the last heartbeat that had any.
-func (t *task) said() json.RawMessage {
+// lastDetails returns the details of the last heartbeat that had any.
+func (t *task) lastDetails() json.RawMessage {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.details
@@ -113,7 +113,7 @@ func (t *task) recordHeartbeat() {
 	r := t.r
 	r.results = slices.DeleteFunc(r.results, func(res *result) bool { return res.goesOn && res.suspect == "" && res.seq == t.seq })
 	r.results = append(r.results, &result{
-		seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.now(), heartbeat: t.said(), goesOn: true,
+		seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.now(), heartbeat: t.lastDetails(), goesOn: true,
 	})
 }
 

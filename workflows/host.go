@@ -43,8 +43,9 @@ type host struct {
 	epoch   event.Epoch // the cluster's epoch, or zero if it is not known
 	defs    map[Workflow]*definition
 
-	// forgetful makes the worker drop a machine whenever its code waits, so that the run is replayed before each input.
-	forgetful bool
+	// alwaysReplays makes the worker drop a machine whenever its code waits, so that the run is replayed before
+	// each input.
+	alwaysReplays bool
 
 	clock clock
 	turns *turnPool // the goroutines that process runs and queries
@@ -87,7 +88,7 @@ func (h *host) work(ctx context.Context) error {
 			h.serve(ctx, s)
 			end()
 		case ctx.Err() != nil:
-		case hopeless(err):
+		case isPermanent(err):
 			return fmt.Errorf("work: %w", err)
 		default:
 			h.warn("cluster is not reached", "error", err, "retry_in", pauses.Pause())
@@ -108,8 +109,8 @@ func (h *host) warn(message string, args ...any) {
 	h.cfg.Logger.Log(h.base, level, message, args...)
 }
 
-// hopeless reports whether a retry would fail with the same error.
-func hopeless(err error) bool {
+// isPermanent reports whether a retry would fail with the same error.
+func isPermanent(err error) bool {
 	switch event.CodeOf(err) {
 	case event.CodeInvalid, event.CodeDenied, event.CodeUnauthenticated, event.CodeTooLarge,
 		event.CodeEpochChanged:
@@ -208,7 +209,7 @@ func (h *host) begin(s Session) {
 	}
 	h.clock.change()
 	for _, r := range runs {
-		r.post(r.begins)
+		r.post(r.resendToNewLeader)
 	}
 }
 
@@ -296,14 +297,14 @@ func (h *host) leave() {
 	}
 }
 
-// watch makes Stats.Stuck count the machine while its code is stuck.
-func (h *host) watch(m *machine) {
+// countWhileStuck makes Stats.Stuck count the machine while its code is stuck.
+func (h *host) countWhileStuck(m *machine) {
 	m.co.onStuck = func() { h.stats.stuck.Add(1) }
 	m.co.onGone = func() { h.stats.stuck.Add(-1) }
 }
 
-// dismiss closes a machine, and logs an error if its code is stuck.
-func (h *host) dismiss(m *machine) {
+// closeMachine closes a machine, and logs an error if its code is stuck.
+func (h *host) closeMachine(m *machine) {
 	stuck := m.co.stuck
 	if !stuck {
 		stuck = !m.close()

@@ -56,44 +56,44 @@ func (m *machine) apply(in input) {
 	}
 	switch in.kind {
 	case KindStarted:
-		into(m, in, m.applyStarted)
+		decodeInput(m, in, m.applyStarted)
 	case KindSignal:
-		m.mailed = true
-		into(m, in, func(s SignalReceived) { m.unread = append(m.unread, s) })
+		m.hadMessages = true
+		decodeInput(m, in, func(s SignalReceived) { m.unread = append(m.unread, s) })
 	case KindUpdate:
-		m.mailed = true
-		into(m, in, m.applyUpdate)
+		m.hadMessages = true
+		decodeInput(m, in, m.applyUpdate)
 	case KindStepHeartbeat, KindStepCompleted, KindStepFailed:
 		if in.step != nil {
 			m.applyStep(in, *in.step)
 			return
 		}
-		into(m, in, func(r StepRecord) { m.applyStep(in, r) })
+		decodeInput(m, in, func(r StepRecord) { m.applyStep(in, r) })
 	case KindTimerFired:
-		into(m, in, func(s Seq) { m.applyTimer(in, s.Seq) })
+		decodeInput(m, in, func(s Seq) { m.applyTimer(in, s.Seq) })
 	case KindResponse:
-		into(m, in, func(r ResponseReceived) { m.applyResponse(in, r) })
+		decodeInput(m, in, func(r ResponseReceived) { m.applyResponse(in, r) })
 	case KindRequestExpired:
-		into(m, in, func(s Seq) { m.applyExpired(in, s.Seq) })
+		decodeInput(m, in, func(s Seq) { m.applyExpired(in, s.Seq) })
 	case KindEvent:
-		into(m, in, func(r EventReceived) { m.applyEvent(in, r) })
+		decodeInput(m, in, func(r EventReceived) { m.applyEvent(in, r) })
 	case KindChildCompleted, KindChildFailed:
-		into(m, in, func(c ChildEnded) { m.applyChild(in, c) })
+		decodeInput(m, in, func(c ChildEnded) { m.applyChild(in, c) })
 	case KindPermitGranted, KindPermitRefused:
-		into(m, in, func(a answered) { m.applyPermit(in, a) })
+		decodeInput(m, in, func(a answered) { m.applyPermit(in, a) })
 	case KindSendCompleted, KindSendFailed:
-		into(m, in, func(a answered) { m.applySent(in, a) })
+		decodeInput(m, in, func(a answered) { m.applySent(in, a) })
 	case KindCancelRequested:
-		into(m, in, m.applyCancel)
+		decodeInput(m, in, m.applyCancel)
 	case KindWorkerLost:
 		m.applyWorkerLost(in)
 	case KindRetryRequested:
 		m.applyRetry()
 	case KindStepResolved:
-		into(m, in, func(r StepResolved) { m.applyResolved(in, r) })
+		decodeInput(m, in, func(r StepResolved) { m.applyResolved(in, r) })
 	case KindReset:
 		m.replay.reset = in.at
-		into(m, in, func(r ResetRecord) {
+		decodeInput(m, in, func(r ResetRecord) {
 			m.cutIDs(in.at, &r)
 			m.applyReset(in.at, &r)
 		})
@@ -102,8 +102,8 @@ func (m *machine) apply(in input) {
 	}
 }
 
-// into decodes an input's data and passes it to f. If the data is invalid, it halts the machine.
-func into[T any](m *machine, in input, f func(T)) {
+// decodeInput decodes an input's data and passes it to f. If the data is invalid, it halts the machine.
+func decodeInput[T any](m *machine, in input, f func(T)) {
 	var data T
 	if err := json.Unmarshal(in.data, &data); err != nil {
 		m.fail(&fault{

@@ -61,12 +61,12 @@ type live struct {
 	waiting bool           // the run waits for these unread entries to arrive
 	ahead   int            // number of signals already sent to the next run; see carry.go
 
-	// asking is true while the worker waits for the leader's answer to ask (see ask.go). mailed is true once the
+	// asking is true while the worker waits for the leader's answer to ask (see ask.go). missedSignal is true once the
 	// worker has missed a signal for this run. asked counts the step results that wait for the answer. sure
 	// counts the results that the last answer has cleared for the code.
-	asking, mailed bool
-	asked, sure    int
-	endedBefore    bool // the code ended in the replay
+	asking, missedSignal bool
+	asked, sure          int
+	endedBefore          bool // the code ended in the replay
 
 	// The number and size of the signals that the code had not received at the last advance.
 	unreceived, unreceivedBytes int
@@ -75,7 +75,7 @@ type live struct {
 	// machine may produce the same records again.
 	refusedOnce bool
 	draining    bool // start no more steps that another worker could start
-	announced   bool // the start of a step is committed, and act has not begun the step yet
+	announced   bool // the start of a step is committed, but the step has not begun yet
 	evicted     bool
 	admitted    bool // fits has already checked the run's memory
 	// caughtOversize turns off the check for oversized results in the next advance. A dry run has shown that no
@@ -146,7 +146,7 @@ func (r *live) turn() {
 			}
 		}
 		r.goOn()
-		r.weigh()
+		r.updateLoad()
 		r.h.tellLoad()
 	}
 }
@@ -158,7 +158,7 @@ func (r *live) goOn() {
 			return
 		}
 		if r.refusedOnce && len(r.m.out) > 0 {
-			r.give("what its code asks for was refused") // the run stays blocked until it is resumed
+			r.release("what its code asks for was refused") // the run stays blocked until it is resumed
 			return
 		}
 		a := r.advance()
@@ -166,7 +166,7 @@ func (r *live) goOn() {
 			return // callsAgain has discarded the machine
 		}
 		if !r.fits() {
-			r.give("the worker's host is full")
+			r.release("the worker's host is full")
 			return
 		}
 		if a != nil {
@@ -175,7 +175,7 @@ func (r *live) goOn() {
 			r.resend()
 			return
 		}
-		if r.act() {
+		if r.startAndCancelSteps() {
 			continue
 		}
 		if r.foreign != nil {
@@ -187,13 +187,13 @@ func (r *live) goOn() {
 		}
 		switch atRest := len(r.tasks) == 0; {
 		case r.m.underway == 0 && !r.draining && !r.evicted:
-			r.h.rests(r)
+			r.h.markIdle(r)
 		// If records are left, the next case releases the run explicitly. Otherwise a loss of this worker would
 		// count against the step.
 		case atRest && r.h.isClosing() && len(r.m.out) == 0:
 			r.drop()
 		case atRest && (r.draining || r.evicted && r.m.underway == 0):
-			r.give("at rest")
+			r.release("at rest")
 		}
 		if r.replayDue && !r.gone && !r.draining && !r.m.halted() {
 			r.replayDue = false
@@ -216,7 +216,7 @@ func (r *live) assigned(a *Assign) {
 	r.next = a.Run.Entry + 1
 	r.take(a.Entries)
 	r.draining = r.draining || r.h.isClosing()
-	if r.run.Rules >= replayrules.AllInputs && areMany(a.Entries) {
+	if r.run.Rules >= replayrules.AllInputs && mayBeTruncated(a.Entries) {
 		r.ask() // more entries may follow, and the code must see all of them
 	}
 }
@@ -236,14 +236,14 @@ func (r *live) assignedAgain(a *Assign) {
 
 // take queues new entries, and skips duplicates. It releases the run if an entry is missing.
 func (r *live) take(entries []Entry) {
-	r.h.wakes(r)
+	r.h.markActive(r)
 	r.evicted = false
 	for _, e := range entries {
 		switch {
 		case e.Number < r.next:
 		case e.Number > r.next:
 			r.h.cfg.Logger.Warn("entries of a run are missing", "run", r.run.ID, "have", r.next-1, "got", e.Number)
-			r.give("entries are missing")
+			r.release("entries are missing")
 			return
 		default:
 			r.entries = append(r.entries, e)
@@ -259,21 +259,21 @@ func (r *live) load() bool {
 		return true
 	}
 	m := newMachine(r.def, r.run, r.h.cfg.StuckAfter)
-	m.inputs.strict = r.h.forgetful
+	m.inputs.strict = r.h.alwaysReplays
 	// Below this feature level, an operator would have no way to accept the risk and resume the run.
-	m.inputs.protection.on = !r.h.forgetful && r.run.Feature >= feature.ProtectedCalls
-	m.replay.tellForeign = func() { r.post(func() {}) }
-	r.h.watch(m)
+	m.inputs.protection.on = !r.h.alwaysReplays && r.run.Feature >= feature.ProtectedCalls
+	m.replay.onStrayGoroutine = func() { r.post(func() {}) }
+	r.h.countWhileStuck(m)
 	if r.run.Advance > 0 {
 		r.h.stats.replays.Add(1)
 	}
-	err := r.h.learnResets(m, &r.run)
+	err := r.h.loadResets(m, &r.run)
 	if err == nil {
 		err = m.replayAll(r.history(), r.h.clock.now())
 	}
 	if err != nil {
-		r.h.dismiss(m)
-		r.again(fmt.Errorf("replay: %w", err))
+		r.h.closeMachine(m)
+		r.retryLater(fmt.Errorf("replay: %w", err))
 		return false
 	}
 	m.blocks = nil // these blocks come from the history, so do not report them again
@@ -305,8 +305,8 @@ func (r *live) history() iter.Seq2[event.Recorded, error] {
 	}
 }
 
-// again logs err and wakes the run after a backoff, so that the run tries again.
-func (r *live) again(err error) {
+// retryLater logs err and wakes the run after a backoff, so that the run tries again.
+func (r *live) retryLater(err error) {
 	wait := timing.Jitter(r.pauses.Next())
 	r.h.cfg.Logger.Warn("run waits", "run", r.run.ID, "error", err, "retry_in", wait)
 	r.later(wait, func() {})
@@ -319,8 +319,8 @@ func (r *live) later(wait time.Duration, f func()) {
 	r.retry = time.AfterFunc(wait, func() { r.post(f) })
 }
 
-// give returns the run to the leader.
-func (r *live) give(why string) {
+// release returns the run to the leader.
+func (r *live) release(why string) {
 	r.h.cfg.Logger.Debug("run is released", "run", r.run.ID, "reason", why)
 	if r.end() {
 		// Tell the leader only after end, because it may assign the run again at once.
@@ -355,12 +355,12 @@ func (r *live) end() bool {
 	}
 	r.tellCommitted()
 	if r.m != nil {
-		r.h.dismiss(r.m)
+		r.h.closeMachine(r.m)
 	}
 	if r.foreign != nil {
 		r.foreign.Close()
 	}
-	r.weigh()
+	r.updateLoad()
 	r.h.forget(r)
 	return true
 }

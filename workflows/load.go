@@ -24,8 +24,8 @@ type load struct {
 // begin is called before a session begins.
 func (l *load) begin() { l.assigned, l.told = 0, Load{} }
 
-// weigh updates the run's share of the worker's load: the number of its steps that have a slot or wait for one.
-func (r *live) weigh() {
+// updateLoad updates the run's share of the worker's load: the number of its steps that have a slot or wait for one.
+func (r *live) updateLoad() {
 	steps := r.steps
 	switch {
 	case r.gone:
@@ -62,16 +62,16 @@ func (h *host) tellLoadLocked() {
 		return
 	}
 	now, told := h.loadLocked(), h.load.told
-	if told.Slots > 0 && !now.isNews(told.Steps+int(now.Assigned-told.Assigned)) {
+	if told.Slots > 0 && !now.needsReport(told.Steps+int(now.Assigned-told.Assigned)) {
 		return
 	}
 	h.load.told = now
 	h.session.Send(Reply{Load: &now}) // send under mu, so that reports stay in order
 }
 
-// isNews reports whether the leader's estimate, believed, needs a correction. It does if it is wrong about
+// needsReport reports whether the leader's estimate, believed, needs a correction. It does if it is wrong about
 // whether a slot is free. If all slots are taken, it does if it is off by more than an eighth.
-func (l *Load) isNews(believed int) bool {
+func (l *Load) needsReport(believed int) bool {
 	more, less := max(l.Steps, believed), min(l.Steps, believed)
 	return more >= l.Slots && (less < l.Slots || (more-less)*8 > more)
 }

@@ -55,7 +55,7 @@ type machine struct {
 	events      int            // length of the history, including uncommitted events
 	ops         map[uint64]*op // the open ops, by sequence number
 	underway    int            // number of steps that are running or ready to run
-	turns       turns
+	stepLimit   stepLimit
 	ids         callIDs
 	inputs      callInputs
 	decoding    decoding
@@ -66,7 +66,7 @@ type machine struct {
 	root        *scope
 	branches    branches
 	unread      []SignalReceived
-	mailed      bool // the run has had a signal or an update
+	hadMessages bool // the run has had a signal or an update
 	queries     map[string]queryHandler
 	updates     map[string]updateHandler
 	openUpdates []string // ids of the accepted updates that have no answer yet
@@ -203,30 +203,30 @@ func (m *machine) enter() *coroutine {
 	running := m.co.running.Load()
 	// Inspecting the stack is slow. So during a replay, only check that some coroutine is running.
 	if running == nil || m.replay.live.Load() && !onCoroutine() {
-		m.foreign()
+		m.exitStrayGoroutine()
 	}
 	return m.co.current
 }
 
-// foreign exits a goroutine that has called the API although it is not a coroutine. It saves the stack, so that
-// checkForeign halts the machine.
-func (m *machine) foreign() {
+// exitStrayGoroutine exits a goroutine that has called the API although it is not a coroutine. It saves the
+// stack, so that checkStrayGoroutine halts the machine.
+func (m *machine) exitStrayGoroutine() {
 	stack := debug.Stack()
 	if i := bytes.LastIndex(stack, []byte("(*machine).enter")); i >= 0 { // start the trace at the API function
 		if lines := bytes.SplitN(stack[i:], []byte("\n"), 3); len(lines) == 3 {
 			stack = lines[2]
 		}
 	}
-	m.replay.foreign.CompareAndSwap(nil, &stack)
-	if tell := m.replay.tellForeign; tell != nil {
+	m.replay.strayStack.CompareAndSwap(nil, &stack)
+	if tell := m.replay.onStrayGoroutine; tell != nil {
 		tell()
 	}
 	runtime.Goexit()
 }
 
-// checkForeign halts the machine if its context was used by another goroutine.
-func (m *machine) checkForeign() {
-	stack := m.replay.foreign.Load()
+// checkStrayGoroutine halts the machine if its context was used by another goroutine.
+func (m *machine) checkStrayGoroutine() {
+	stack := m.replay.strayStack.Load()
 	if m.halt != nil || stack == nil {
 		return
 	}
@@ -238,7 +238,7 @@ func (m *machine) checkForeign() {
 // enterChanging is enter for calls that a query or a validator must not make.
 func (m *machine) enterChanging() *coroutine {
 	co := m.enter()
-	if co.looks {
+	if co.readOnly {
 		panic("a query or a validator must not change the run, nor wait")
 	}
 	if m.branches.stopping {
@@ -256,7 +256,7 @@ func (m *machine) emit(kind string, data []byte, do Command) event.Revision {
 	}
 	m.events++
 	if m.replay.expects() {
-		return m.hold(kind, data)
+		return m.matchRecorded(kind, data)
 	}
 	m.out = append(m.out, Record{Kind: kind, Time: m.stamp(), Data: data, Do: do})
 	return 0
@@ -298,7 +298,7 @@ func (m *machine) open(s *scope, kind opKind, name string) *op {
 	case kind == opStep && m.mustWait():
 		o.state = opQueued
 		m.ops[o.seq] = o
-		m.turns.waiting++
+		m.stepLimit.waiting++
 	case m.openNow() >= maxOpen:
 		o.done, o.err = true, &Error{
 			Type: ErrorQuota, Final: true,

@@ -110,7 +110,7 @@ func TestADivergenceTakesTheEffectsToo(t *testing.T) {
 	m.feed(input{kind: KindTimerFired, data: mustMarshal(Seq{7})})
 	r := &live{m: m}
 	a := &Advance{Records: []Record{{Kind: KindStepCompleted}}, Effects: managers.Emit("s", "t", nil)}
-	if r.halted(a); len(a.Records) > 0 || len(a.Effects.Appends) > 0 || a.Block.Reason != reasonDivergence {
+	if r.reportHalt(a); len(a.Records) > 0 || len(a.Effects.Appends) > 0 || a.Block.Reason != reasonDivergence {
 		t.Errorf("advance %+v", a)
 	}
 }

@@ -29,7 +29,7 @@ const (
 //	request  asked (sent) ─▶ done, or backoff as above and sent again
 //	others   asked ─▶ done
 //
-// If a run has too many steps in progress, further steps start in the state opQueued; see turns.go. A step with a
+// If a run has too many steps in progress, further steps start in the state opQueued; see step_limit.go. A step with a
 // Queue waits for a permit before each attempt; see permit.go.
 type op struct {
 	m     *machine
@@ -110,7 +110,7 @@ func (o *op) resolve(result json.RawMessage, err error) {
 	o.phase = o.m.arrivals.phase()
 	o.m.arrivals.resolved = max(o.m.arrivals.resolved, o.phase)
 	delete(o.m.ops, o.seq)
-	o.m.leaveTurn(o)
+	o.m.startQueuedSteps(o)
 	o.freeInput()
 	if o.then != nil {
 		o.then()

@@ -19,9 +19,9 @@ func (r *live) resend() {
 	case r.sent == nil:
 	case r.sent.level() > max(feature.First, r.run.Feature):
 		r.h.cfg.Logger.Warn("run waits until all nodes of the cluster are upgraded", "run", r.run.ID, "feature_level", r.sent.level())
-		r.later(upgradePause, func() { r.give("it asks for the cluster's feature level") })
+		r.later(upgradePause, func() { r.release("it asks for the cluster's feature level") })
 	default:
-		r.weigh()
+		r.updateLoad()
 		r.h.send(Reply{Advance: r.sent})
 	}
 }
@@ -65,8 +65,8 @@ func (r *live) advanced(a *Advanced) {
 	r.h.stats.advances.Add(1)
 	sent := r.sent
 	r.forgetBatch()
-	r.settle()
-	r.run.Advance, r.replayDue = sent.Advance, r.h.forgetful
+	r.clearAdvance()
+	r.run.Advance, r.replayDue = sent.Advance, r.h.alwaysReplays
 	r.committed.Store(sent.Advance)
 	r.caughtOversize = false
 	r.ahead += len(sent.Carry)
@@ -97,12 +97,12 @@ func (r *live) advanced(a *Advanced) {
 	case endOf(sent) != nil:
 		r.drop()
 	case sent.Block != nil && r.m.halt != nil:
-		r.give("the code cannot go on")
+		r.release("the code cannot go on")
 	}
 }
 
-// settle clears the state of the current advance, whether it was committed or not.
-func (r *live) settle() {
+// clearAdvance clears the state of the current advance, whether it was committed or not.
+func (r *live) clearAdvance() {
 	r.sent, r.batch, r.insist = nil, nil, false
 	r.pauses.Reset()
 }
@@ -130,20 +130,20 @@ func (r *live) refused(err *event.Error) {
 	own := !hasEffects(&r.sent.Effects) || err.Stream == HistoryStream(r.run.ID)
 	switch code := err.Code; {
 	case code == event.CodeOverloaded && err.Stream == HistoryStream(r.run.ID) && r.m != nil:
-		r.lookFirst() // a person has given the step another result
+		r.askAndRedo() // a person has given the step another result
 	case code == event.CodeOutcomeUnknown, code == event.CodeUnavailable, code == event.CodeNotLeader,
 		code == event.CodeOverloaded, code == event.CodeDeadlineExceeded, code == event.CodeNoSpace:
 		r.later(timing.Jitter(r.pauses.Next()), r.resend)
 	case (code == event.CodeRunEnded || code == event.CodeNotFound) && own:
 		r.h.cfg.Logger.Info("run has ended without its code", "run", r.run.ID)
-		r.give("it has ended")
+		r.release("it has ended")
 	case code == event.CodeRevisionConflict && own:
 		r.h.cfg.Logger.Info("run is another worker's", "run", r.run.ID)
-		r.give("another worker's advance came first") // release it, because that worker may be gone by now
+		r.release("another worker's advance came first") // release it, because that worker may be gone by now
 	case code == event.CodeCheckFailed && own && r.sent.Strict:
-		r.lookFirst()
+		r.askAndRedo()
 	case code == event.CodeCheckFailed && r.m != nil && r.m.end != nil && !r.insist:
-		r.lookAgain()
+		r.redoWithUnreadEntries()
 	case r.dropHeartbeats():
 		r.h.cfg.Logger.Warn("details of heartbeats are not recorded", "run", r.run.ID, "error", err)
 	case !own:
@@ -156,9 +156,9 @@ func (r *live) refused(err *event.Error) {
 	}
 }
 
-// lookAgain handles an end that was refused because of unread entries. It rebuilds the machine, so that the code
-// gets these entries before the step results that made it end.
-func (r *live) lookAgain() {
+// redoWithUnreadEntries handles an end that was refused because of unread entries. It rebuilds the machine, so
+// that the code gets these entries before the step results that made it end.
+func (r *live) redoWithUnreadEntries() {
 	last := 0 // index after the last entry in the batch
 	for i, p := range r.batch {
 		if p.entry != nil {
@@ -191,9 +191,9 @@ func (r *live) failEffects(err *event.Error) {
 
 // restart discards the machine. The next machine replays the committed history, and then gets the inputs in front.
 func (r *live) restart(front []pending) {
-	r.h.dismiss(r.m)
+	r.h.closeMachine(r.m)
 	r.m, r.ahead = nil, 0
-	r.settle()
+	r.clearAdvance()
 	r.front = front
 }
 

@@ -231,7 +231,7 @@ func (r *live) callsAgain() bool {
 		}
 	}
 	if again {
-		r.lookFirst()
+		r.askAndRedo()
 	}
 	return again
 }

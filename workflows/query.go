@@ -64,25 +64,25 @@ const otherTime = 400*24*time.Hour + time.Hour + time.Minute + 1_001_001_001
 
 // answerAt answers a query with a new machine. now is the time of the calls that the history lacks.
 func (h *host) answerAt(m *machine, q *Query, now time.Time) (json.RawMessage, *Error) {
-	h.watch(m)
-	defer h.dismiss(m)
+	h.countWhileStuck(m)
+	defer h.closeMachine(m)
 	h.stats.replays.Add(1)
-	if err := h.learnResets(m, &m.run); err != nil {
+	if err := h.loadResets(m, &m.run); err != nil {
 		return nil, toError(err)
 	}
 	if err := m.replayAll(h.cluster.History(h.base, q.Run.ID, q.Run.History), now); err != nil {
 		return nil, toError(err)
 	}
-	m.foresee(q.Entries, now)
+	m.previewEntries(q.Entries, now)
 	if m.halt != nil {
 		return nil, toError(m.halt.err)
 	}
 	return m.respond(q.Name, q.Input)
 }
 
-// foresee calls the code with the entries that the run has not consumed yet. It skips updates, because they may
+// previewEntries calls the code with the entries that the run has not consumed yet. It skips updates, because they may
 // still be refused.
-func (m *machine) foresee(entries []Entry, now time.Time) {
+func (m *machine) previewEntries(entries []Entry, now time.Time) {
 	if m.run.Rules >= replayrules.AllInputs && !m.halted() {
 		m.callAt(now)
 	}
@@ -118,6 +118,6 @@ func (r *live) query(q *Query) {
 	result, err := r.m.respond(q.Name, q.Input)
 	r.h.send(Reply{Answer: &Answer{ID: q.ID, Result: result, Err: err}})
 	if r.m.halt != nil {
-		r.give("a query does not give way") // do not block the run for a stuck query
+		r.release("a query does not give way") // do not block the run for a stuck query
 	}
 }

@@ -52,10 +52,10 @@ type replay struct {
 	seen event.Revision
 	// matched is the number of the last operation that is known to match the history.
 	matched uint64
-	// foreign is the stack of the first goroutine that used the run's Context although it is not a coroutine, or
-	// nil. tellForeign is called when that happens.
-	foreign     atomic.Pointer[[]byte]
-	tellForeign func()
+	// strayStack is the stack of the first goroutine that used the run's Context although it is not a coroutine, or
+	// nil. onStrayGoroutine is called when that happens.
+	strayStack       atomic.Pointer[[]byte]
+	onStrayGoroutine func()
 }
 
 // recorded is an event of a history.
@@ -112,9 +112,9 @@ func describe(kind string, data []byte) string {
 	return b.String()
 }
 
-// hold compares a record from the code with the next record in the history, and returns that record's revision.
-// If they differ, it halts the machine.
-func (m *machine) hold(kind string, data []byte) event.Revision {
+// matchRecorded compares a record from the code with the next record in the history, and returns that record's
+// revision. If they differ, it halts the machine.
+func (m *machine) matchRecorded(kind string, data []byte) event.Revision {
 	r := &m.replay
 	if len(r.expected) == 0 {
 		m.diverge(r.more, kind, data)
@@ -209,7 +209,7 @@ func Check(d Defined, history []event.Recorded) error {
 			}
 		}
 	}
-	if err := m.learn(events); err != nil {
+	if err := m.readResets(events); err != nil {
 		return err
 	}
 	if err := m.replayAll(events, time.Time{}); err != nil {

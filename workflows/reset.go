@@ -42,7 +42,7 @@ func (m *machine) applyReset(cut event.Revision, reset *ResetRecord) {
 			o.heartbeat = nil
 		}
 		if o.kind == opStep && m.run.Rules >= replayrules.AllInputs {
-			o.limit()
+			o.startTotalTimeout()
 		}
 		behind := o.opened.kind != "" && (o.opened.at == 0 || o.opened.at > cut)
 		switch {

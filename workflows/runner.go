@@ -169,7 +169,7 @@ func (r *Runner) define(ctx context.Context, c Cluster) (epoch event.Epoch, err 
 		}
 	}
 	for _, d := range r.defs {
-		err := r.ask(d, func() error { return c.Define(ctx, d.told()) })
+		err := r.ask(d, func() error { return c.Define(ctx, d.forCluster()) })
 		if err != nil && event.CodeOf(err) != event.CodeExists { // exists means that a newer version is defined
 			return epoch, err
 		}
@@ -198,7 +198,7 @@ func (r *Runner) work(ctx context.Context, c Cluster, epoch event.Epoch) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for i, h := range hosts {
-		h.forgetful = checking.ReplaysEachTurn(ctx)
+		h.alwaysReplays = checking.ReplaysEachTurn(ctx)
 		wg.Go(func() {
 			if errs[i] = h.work(ctx); errs[i] != nil {
 				cancel()

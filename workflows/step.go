@@ -160,8 +160,8 @@ func (m *machine) proceed(o *op) {
 	o.ask()
 }
 
-// limit starts the step's ScheduleToClose timeout, which covers all attempts.
-func (o *op) limit() {
+// startTotalTimeout starts the step's ScheduleToClose timeout, which covers all attempts.
+func (o *op) startTotalTimeout() {
 	if o.step.options.ScheduleToClose > 0 {
 		o.asked = o.m.time()
 	}
@@ -268,7 +268,7 @@ func (m *machine) applyRetry() {
 		if o.state == opBlocked && !o.awaitsRetry() {
 			o.attempt = 1
 			o.suspicion = suspicion{losses: o.suspicion.losses}
-			o.limit()
+			o.startTotalTimeout()
 			m.begin(o)
 		}
 	}

@@ -18,12 +18,12 @@ import (
 // another input follows.
 type tape struct {
 	inputs, asked []recorded
-	calls         []taped
+	calls         []tapeCall
 	bytes         int // total size of the inputs' data
 }
 
-// taped is one call on a tape. inputs and asked are the call's end indexes in the tape's slices of the same names.
-type taped struct {
+// tapeCall is one call on a tape. inputs and asked are the call's end indexes in the tape's slices of the same names.
+type tapeCall struct {
 	inputs, asked int
 	at            time.Time
 	live, held    bool
@@ -78,7 +78,7 @@ func (t *tape) isFull(next string) bool {
 
 func (t *tape) input(r recorded) {
 	t.inputs, t.bytes = append(t.inputs, r), t.bytes+len(r.data)
-	t.calls = append(t.calls, taped{inputs: len(t.inputs), asked: len(t.asked)})
+	t.calls = append(t.calls, tapeCall{inputs: len(t.inputs), asked: len(t.asked)})
 }
 
 func (t *tape) ask(r recorded) {
@@ -94,7 +94,7 @@ func (t *tape) join(r recorded) error {
 	if err := json.Unmarshal(r.data, &record); err != nil {
 		return fmt.Errorf("read history: revision %d: decode %s: %w", r.revision, r.kind, err)
 	}
-	joined := taped{inputs: len(t.inputs), asked: len(t.asked), at: record.Time, held: record.Held, ordered: record.Ordered, undecoded: record.Undecoded, notes: 1}
+	joined := tapeCall{inputs: len(t.inputs), asked: len(t.asked), at: record.Time, held: record.Held, ordered: record.Ordered, undecoded: record.Undecoded, notes: 1}
 	for more := true; more && len(t.calls) > 0; {
 		last := len(t.calls) - 1
 		joined.notes += t.calls[last].notes

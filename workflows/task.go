@@ -116,7 +116,7 @@ func (r *result) refuse(err *event.Error) {
 	details := refusalDetails{err.Code, err.Message}
 	r.out, r.effects = nil, managers.Effects{}
 	r.err = NewError(ErrorRefused, fmt.Sprintf("the effects of the step cannot be committed: %v", err), details)
-	r.lasting = cannotPass(err)
+	r.lasting = isPermanentRefusal(err)
 	r.err.Final = r.lasting || err.Code == event.CodeTooLarge // each retry would repeat the work in vain
 }
 
@@ -126,14 +126,14 @@ func (r *live) resultOf(o *op, err *Error) *result {
 	return &result{seq: o.seq, attempt: o.attempt, began: now, ended: now, err: err}
 }
 
-// again describes a retry whose preceding failure is not recorded, because the history is nearly full.
-type again struct {
+// unrecordedRetry describes a retry whose preceding failure is not recorded, because the history is nearly full.
+type unrecordedRetry struct {
 	after     time.Duration
 	heartbeat json.RawMessage // the previous attempt's heartbeat details, or nil
 }
 
 // begin starts a task for the step's current attempt. again is nil unless this is an unrecorded retry.
-func (r *live) begin(o *op, again *again) {
+func (r *live) begin(o *op, again *unrecordedRetry) {
 	t := r.newTask(o)
 	if r.foreign != nil {
 		t.foreign = &foreign.Attempt{Seq: o.seq, Number: o.attempt}
@@ -159,7 +159,7 @@ func (r *live) newTask(o *op) *task {
 
 func (r *live) start(t *task) {
 	r.tasks[t.seq] = t
-	r.h.wakes(r)
+	r.h.markActive(r)
 	if t.step.remote != nil {
 		t.goHoldingInput()
 		return
@@ -352,7 +352,7 @@ func (t *task) completeStart(c *managers.RunChange, index int) {
 func (t *task) report(out json.RawMessage, err error) (first bool) {
 	t.once.Do(func() {
 		first = true
-		res := &result{seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.now(), heartbeat: t.said(), foreign: t.foreign}
+		res := &result{seq: t.seq, attempt: t.attempt, began: t.began, ended: t.r.h.clock.now(), heartbeat: t.lastDetails(), foreign: t.foreign}
 		if err == nil {
 			res.out, res.effects = out, t.effects
 		} else {
@@ -374,7 +374,7 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 				return
 			}
 			t.leave()
-			t.r.h.wakes(t.r)
+			t.r.h.markActive(t.r)
 			t.r.results = append(t.r.results, res)
 		})
 		t.endTurn() // after a timeout, the function may never return

@@ -22,7 +22,7 @@ func (t *task) failure(err error) *Error {
 }
 
 func (t *task) timedOut(which string) *Error {
-	said := t.said()
+	said := t.lastDetails()
 	if said == nil {
 		return timedOut(which, nil)
 	}

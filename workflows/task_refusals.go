@@ -14,7 +14,7 @@ import (
 
 // passingRefusals lists the message prefixes of invalid errors that depend on the cluster's state. Such an error
 // may go away later in a deploy. With released nodes, only the message identifies these errors.
-var passingRefusals = []string{
+var temporaryRefusals = []string{
 	"event type ",                    // a registered schema
 	"attributes: workflow ",          // the attributes that a workflow declares
 	"attribute ",                     // the types of these attributes
@@ -22,10 +22,10 @@ var passingRefusals = []string{
 	"unknown operation ",             // an older leader
 }
 
-// cannotPass reports whether the cluster has refused effects for a permanent reason, such as an invalid name.
-func cannotPass(err *event.Error) bool {
+// isPermanentRefusal reports whether the cluster has refused effects for a permanent reason, such as an invalid name.
+func isPermanentRefusal(err *event.Error) bool {
 	begins := func(words string) bool { return strings.HasPrefix(err.Message, words) }
-	return err.Code == event.CodeInvalid && !slices.ContainsFunc(passingRefusals, begins)
+	return err.Code == event.CodeInvalid && !slices.ContainsFunc(temporaryRefusals, begins)
 }
 
 // failsAfter returns the number of attempts after which the code gets an error of this type; 0: never.

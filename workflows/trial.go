@@ -52,9 +52,9 @@ func (h *host) replaysWithout(def *definition, run Run, cut event.Revision, fail
 	}
 	run.Advance = 0
 	m := newMachine(def, run, h.cfg.StuckAfter)
-	h.watch(m)
-	defer h.dismiss(m)
-	if err := m.learn(history); err != nil {
+	h.countWhileStuck(m)
+	defer h.closeMachine(m)
+	if err := m.readResets(history); err != nil {
 		return false, err
 	}
 	if err := m.replayAll(history, now); err != nil {

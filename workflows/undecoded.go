@@ -32,7 +32,7 @@ type doubt struct {
 func (m *machine) cannotDecode(of, what string, err error) *Error {
 	m.co.leaveIfAbandoned()
 	e := undecodable(what, err)
-	if !m.co.current.looks {
+	if !m.co.current.readOnly {
 		m.takeUndecoded(foreign.Undecoded{Of: of, Message: e.Message})
 	}
 	return e

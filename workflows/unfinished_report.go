@@ -99,7 +99,7 @@ func (u *unfinishedWork) setRead(f *callFailure, read bool) {
 
 // readError notes that Go code has read the error of an op.
 func (o *op) readError() {
-	if o.failure != nil && !o.m.co.current.looks {
+	if o.failure != nil && !o.m.co.current.readOnly {
 		o.m.co.current.lastRead = o.failure
 		o.m.unfinished.setRead(o.failure, true)
 		o.m.co.leaveIfAbandoned() // the worker reports the count even if the code gets stuck next

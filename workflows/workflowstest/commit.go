@@ -15,8 +15,8 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// lookPatience is how long commit retries while the leader holds back signals for a run that is about to end.
-const lookPatience = 5 * time.Second
+// heldBackTimeout is how long commit retries while the leader holds back signals for a run that is about to end.
+const heldBackTimeout = 5 * time.Second
 
 // execute executes a message as the one operation of a commit, as a node's API does.
 func (c *Cluster) execute(ctx context.Context, op int32, m proto.Message) (wire.OpResult, error) {
@@ -29,7 +29,7 @@ func (c *Cluster) execute(ctx context.Context, op int32, m proto.Message) (wire.
 
 // commit executes a commit, and returns the result of its first operation.
 func (c *Cluster) commit(ctx context.Context, encoded []byte) (wire.OpResult, error) {
-	until := time.Now().Add(lookPatience)
+	until := time.Now().Add(heldBackTimeout)
 	pauses := timing.Backoff{First: time.Millisecond, Max: 20 * time.Millisecond}
 	for {
 		c.mu.Lock()

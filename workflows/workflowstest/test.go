@@ -41,7 +41,7 @@ func Execute[In, Out any](t *testing.T, f *workflows.Function[In, Out], in In, w
 		go func() {
 			for wait := time.Second; timing.Sleep(ctx, wait) == nil; wait *= 2 {
 				synctest.Wait()
-				if worker.Stats().Steps == 0 && c.rests() {
+				if worker.Stats().Steps == 0 && c.isIdle() {
 					giveUp(errWaits)
 				}
 			}

@@ -113,8 +113,8 @@ func (c *Cluster) list() (all []listed) {
 	}
 }
 
-// rests reports whether every run has ended or waits for outside input. The caller must check that no step is running.
-func (c *Cluster) rests() bool {
+// isIdle reports whether every run has ended or waits for outside input. The caller must check that no step is running.
+func (c *Cluster) isIdle() bool {
 	for _, r := range c.list() {
 		if r.Status != workflows.Running {
 			continue

@@ -11,28 +11,28 @@ package workflows
 // changeSteps names the change of behaviour (see Version) that makes steps beyond maxSteps wait.
 const changeSteps = "edri.steps"
 
-// turns tracks the steps of a run that are in progress, and the steps that wait because of maxSteps.
-type turns struct {
+// stepLimit tracks the steps of a run that are in progress, and the steps that wait because of maxSteps.
+type stepLimit struct {
 	begun   int // number of steps that have started and have no result yet
 	waiting int
 	queue   []*op // the waiting steps; may also contain steps that no longer wait
 }
 
 // openNow returns the number of ops that count toward maxOpen.
-func (m *machine) openNow() int { return len(m.ops) - m.turns.waiting }
+func (m *machine) openNow() int { return len(m.ops) - m.stepLimit.waiting }
 
 // mustWait reports whether a new step must wait for other steps to finish. It never waits if no step is in
 // progress, because the other open ops may never end.
 func (m *machine) mustWait() bool {
-	return !m.hasTurn() && m.turns.begun > 0 && m.version(changeSteps, 0, 1) == 1
+	return !m.hasRoomForStep() && m.stepLimit.begun > 0 && m.version(changeSteps, 0, 1) == 1
 }
 
-func (m *machine) hasTurn() bool { return m.turns.begun < maxSteps && m.openNow() < maxOpen }
+func (m *machine) hasRoomForStep() bool { return m.stepLimit.begun < maxSteps && m.openNow() < maxOpen }
 
 // queueOrBegin starts a new step, or queues it if it must wait.
 func (m *machine) queueOrBegin(o *op) {
 	if o.state == opQueued {
-		m.turns.queue = append(m.turns.queue, o)
+		m.stepLimit.queue = append(m.stepLimit.queue, o)
 		return
 	}
 	m.beginFirst(o)
@@ -41,25 +41,25 @@ func (m *machine) queueOrBegin(o *op) {
 // beginFirst starts the first attempt of a step.
 func (m *machine) beginFirst(o *op) {
 	if o.state == opQueued {
-		m.turns.waiting--
+		m.stepLimit.waiting--
 	}
-	m.turns.begun++
+	m.stepLimit.begun++
 	m.identifyStep(o)
 	o.begun = true
 	o.attempt = 1
-	o.limit()
+	o.startTotalTimeout()
 	m.begin(o)
 }
 
-// leaveTurn is called when an op is done. It starts as many queued steps as the limits now allow.
-func (m *machine) leaveTurn(o *op) {
+// startQueuedSteps is called when an op is done. It starts as many queued steps as the limits now allow.
+func (m *machine) startQueuedSteps(o *op) {
 	if o.state == opQueued {
-		m.turns.waiting--
+		m.stepLimit.waiting--
 	}
 	if o.begun {
-		m.turns.begun--
+		m.stepLimit.begun--
 	}
-	for q := &m.turns.queue; len(*q) > 0 && m.hasTurn(); {
+	for q := &m.stepLimit.queue; len(*q) > 0 && m.hasRoomForStep(); {
 		next := (*q)[0]
 		*q = (*q)[1:]
 		// Skip steps that no longer wait, or that are about to be canceled.

@@ -8,7 +8,7 @@ func (h *host) receive(m *Message) {
 		h.assign(m.Assign)
 	case m.Entries != nil:
 		e := m.Entries
-		h.with(e.Number, func(r *live) {
+		h.postToRun(e.Number, func(r *live) {
 			r.take(e.Entries)
 			if e.All {
 				r.answered()
@@ -16,11 +16,11 @@ func (h *host) receive(m *Message) {
 		})
 	case m.Advanced != nil:
 		a := m.Advanced
-		h.with(a.Number, func(r *live) { r.advanced(a) })
+		h.postToRun(a.Number, func(r *live) { r.advanced(a) })
 	case m.Query != nil:
 		h.query(m.Query)
 	case m.Drain != nil:
-		h.with(m.Drain.Number, (*live).drain)
+		h.postToRun(m.Drain.Number, (*live).drain)
 	case m.Revoke != nil:
 		h.revoke(m.Revoke)
 	case m.GiveBack != nil:
@@ -40,8 +40,8 @@ func (h *host) revoke(m *Revoke) {
 	r.post(r.drop)
 }
 
-// with posts f to the mailbox of a run, if this worker holds the run.
-func (h *host) with(number uint64, f func(*live)) {
+// postToRun posts f to the mailbox of a run, if this worker holds the run.
+func (h *host) postToRun(number uint64, f func(*live)) {
 	h.mu.Lock()
 	r := h.runs[number]
 	h.mu.Unlock()
@@ -93,8 +93,8 @@ func (h *host) evict() {
 	}
 }
 
-// rests adds a run that only waits for entries to the idle list, from which it can be evicted.
-func (h *host) rests(r *live) {
+// markIdle adds a run that only waits for entries to the idle list, from which it can be evicted.
+func (h *host) markIdle(r *live) {
 	h.mu.Lock()
 	if r.place == nil && !r.gone {
 		r.place = h.idle.PushFront(r)
@@ -103,8 +103,8 @@ func (h *host) rests(r *live) {
 	h.evict()
 }
 
-// wakes removes a run from the idle list.
-func (h *host) wakes(r *live) {
+// markActive removes a run from the idle list.
+func (h *host) markActive(r *live) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if r.place != nil {
@@ -115,7 +115,7 @@ func (h *host) wakes(r *live) {
 
 // forget removes a run from the host.
 func (h *host) forget(r *live) {
-	h.wakes(r)
+	h.markActive(r)
 	h.mu.Lock()
 	if h.runs[r.run.Number] == r {
 		delete(h.runs, r.run.Number)
