@@ -104,18 +104,6 @@ func (r *live) beginsByWaiting(a *Advance) bool {
 	return !a.Busy || r.run.Feature >= feature.AwaitedSignals && len(r.m.awaitedSignals()) > 0
 }
 
-// callEach calls the code separately for each waiting input, as replayrules.EachInput requires.
-func (r *live) callEach(a *Advance) {
-	for bytes := 0; !r.m.halted() && r.hasRoom(bytes); {
-		n, ok := r.giveNext(a)
-		if !ok {
-			return
-		}
-		r.m.callCode()
-		bytes += n
-	}
-}
-
 // callOnce calls the code once with all waiting inputs. If the entries do not fit into one advance, the call is
 // delayed until the advance that records the last entry.
 func (r *live) callOnce(a *Advance) {
