@@ -10,21 +10,22 @@ import (
 )
 
 const (
-	// keptDone is how far behind the cursor done events stay, to tell
-	// who settles again which commit was first.
+	// keptDone is how many positions behind the cursor the rows of done events are kept. These rows let a repeated
+	// settlement learn which commit settled the event first.
 	keptDone = 10_000
-	// trimStep is how many positions are trimmed at a time, and how many events beyond
-	// twice those that come in.
+	// trimStep is the minimum number of positions that are worth trimming. It also limits the work: one operation
+	// examines trimStep events, plus twice the number of events that it adds.
 	trimStep = 1000
 )
 
-// advance executes advance: the events that match up to a new cursor are pending.
+// advance moves a subscription's cursor forward, and stores the matching events up to it as pending.
 func (m *Machine) advance(tx *core.Tx, o advanceOp) ([]byte, error) {
 	g, ok, err := getProgress(tx, o.generation)
 	if !ok || err != nil || g.cursor != o.from {
 		return nil, err
 	}
-	g.name = append(make([]byte, 0, len(g.name)), g.name...) // the row changes
+	// Copy the name, because it points into a row that is about to change.
+	g.name = append(make([]byte, 0, len(g.name)), g.name...)
 	if err := g.buryRelics(tx, &o); err != nil {
 		return nil, err
 	}
@@ -64,8 +65,8 @@ func (o *advanceOp) events() ([]matched, error) {
 	return list, err
 }
 
-// buryRelics deletes the dead letters of earlier generations that are pending again by
-// an advance: an event is either. Dead letters that the advance does not match stay.
+// buryRelics deletes the dead letters of earlier generations whose events this advance makes pending again. An event
+// cannot be both pending and dead. Dead letters that the advance does not list are kept.
 func (g *progress) buryRelics(tx *core.Tx, o *advanceOp) error {
 	if g.relics == 0 {
 		return nil
@@ -94,8 +95,8 @@ func (g *progress) buryRelics(tx *core.Tx, o *advanceOp) error {
 	return nil
 }
 
-// trim deletes events that have been done for long. It looks at no more than limit
-// events; the next call trims the rest.
+// trim deletes the rows of done events that are far behind the cursor. It examines at most limit events, and the next
+// call continues from there.
 func trim(tx *core.Tx, generation uint64, g *progress, limit int) error {
 	if g.cursor < g.trimmed+keptDone+trimStep {
 		return nil
@@ -119,7 +120,7 @@ func trim(tx *core.Tx, generation uint64, g *progress, limit int) error {
 	return deletePending(tx, generation, done...)
 }
 
-// checkpoint executes checkpoint: cursors that met no match move, and so do pins.
+// checkpoint moves cursors over positions that had no matching event, and moves the retention pins forward.
 func (m *Machine) checkpoint(tx *core.Tx, moves []move) ([]byte, error) {
 	for _, o := range moves {
 		g, ok, err := getProgress(tx, o.generation)
@@ -129,7 +130,8 @@ func (m *Machine) checkpoint(tx *core.Tx, moves []move) ([]byte, error) {
 		if !ok || g.cursor != o.from {
 			continue
 		}
-		g.name = append(make([]byte, 0, len(g.name)), g.name...) // the row changes
+		// Copy the name, because it points into a row that is about to change.
+		g.name = append(make([]byte, 0, len(g.name)), g.name...)
 		was := g
 		g.cursor = o.to
 		if o.to >= g.relics {

@@ -8,17 +8,16 @@ import (
 )
 
 const (
-	// announceTries bounds how many ids are tried for an event that the machine appends. A
-	// client may have taken some: that must stop neither the node nor, for long, this.
+	// announceTries is how many ids the machine tries for an event that it appends. A client may already have used an
+	// id. Such a conflict must not stop the node, or keep it trying for long.
 	announceTries = 3
-	// maxForgotten is how many rows of announcing events that retention has ended go with
-	// each new one.
+	// maxForgotten is how many obsolete announcement rows each new announcement deletes. A row is obsolete when
+	// retention has deleted its event.
 	maxForgotten = 4
 )
 
-// announce appends an event to the dead-letter stream. No two of them are ever the same
-// event, whatever is said again. Which they are is kept in rows of their positions, since
-// apply does not read the journal.
+// announce appends an event to the subscription's dead-letter stream. Each call appends a new event, even if the
+// content is the same. A row marks the event's position as an announcement, because apply cannot read the journal.
 func announce(tx *core.Tx, config *event.Subscription, typ string, data []byte) error {
 	e := event.Event{
 		Source: deadSource, Type: typ, Subject: config.Name,
@@ -45,7 +44,7 @@ func isAnnounced(tx *core.Tx, p event.Position) (bool, error) {
 	return row != nil, err
 }
 
-// forgetAnnounced deletes some of the rows of events that retention has ended.
+// forgetAnnounced deletes a few announcement rows whose events retention has deleted.
 func forgetAnnounced(tx *core.Tx) error {
 	gone, err := endedAnnounced(tx)
 	for _, p := range gone {

@@ -8,16 +8,16 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// A barrier is the row of a dead letter behind which the later events of its ordering key are
-// held back, where a subscription says so:
+// A barrier is a row that holds back the later events of a dead letter's ordering key. Only subscriptions with
+// on_dead set to hold have barriers. The layout is:
 //
 //	BE8 hash of the key
 //
-// It stands by the generation in which the event was given up: a seek ends it, as it ends all
-// that is pending. Redrive and dismiss take it away.
+// A barrier belongs to the generation in which the event became a dead letter. So a seek removes it, together with
+// all pending events. Redrive and dismiss also delete it.
 
-// bar makes the event that is given up a barrier, and returns the hash of its key, 0 if it is
-// none.
+// bar stores a barrier for a new dead letter, and returns the hash of its ordering key. It returns 0 if the event
+// needs no barrier.
 func (c *claim) bar(config *event.Subscription) uint64 {
 	key := c.pending.key
 	if key == 0 || config.OnDead != event.OnDeadHold {

@@ -8,47 +8,45 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Ender is a state machine that is told of the ends of requests, to go on where one of
-// its own was awaited.
+// Ender is a state machine that is notified when requests end, so that it can continue work that waits for them.
 type Ender interface {
-	// Name is that of the state machine.
+	// Name returns the name of the state machine.
 	Name() string
 	// RequestEnded is called in apply, with the Ender's own table, when a request has
 	// all its responses or its deadline passes. An error stops the node.
 	RequestEnded(tx *core.Tx, request event.Position, end RequestEnd) error
 }
 
-// RequestEnd is how a request ended: with its last response, which may be that it was given
-// up, or with none. The event is
-// encoded, and valid until RequestEnded returns.
+// RequestEnd describes how a request ended: with its last response, or without a response. The response may report
+// that the request was given up. Event is the encoded response, and is valid until RequestEnded returns.
 type RequestEnd struct {
-	Response event.Position // 0: its deadline has passed
+	Response event.Position // Response is 0 if the request's deadline has passed.
 	Event    []byte
 }
 
-// Tell makes an Ender known, before the node is opened.
+// Tell registers an Ender. Call it before the node is opened.
 func (m *Machine) Tell(e Ender) { m.enders = append(m.enders, e) }
 
-// ended notes that a request is over, and tells who waits for it.
+// ended records that a request has ended, and notifies the Enders.
 func (m *Machine) ended(tx *core.Tx, request event.Position, end RequestEnd) error {
 	over(tx, request)
 	for _, e := range m.enders {
 		if err := e.RequestEnded(tx.In(e.Name()), request, end); err != nil {
-			// Not %w: an *event.Error in it would only fail the operation.
+			// Do not wrap with %w. A wrapped *event.Error would only fail the operation, but the node must stop.
 			return fmt.Errorf("%w: tell %s of the end of request %d: %v", errRow, e.Name(), request, err)
 		}
 	}
 	return nil
 }
 
-// over forgets that a request was given up, since it has ended, and notes that.
+// over deletes the given-up marker of a request that has ended, and emits the note that wakes its callers.
 func over(tx *core.Tx, request event.Position) {
 	tx.Delete(unansweredKey(request))
 	tx.Note(noteRequest{request})
 }
 
-// SendIn appends a request in the transaction of another machine. Its error is an
-// *event.Error, after which the operation may go on, where nothing was sent.
+// SendIn appends a request in the transaction of another machine. An *event.Error means that nothing was sent, and
+// that the calling operation may continue.
 func (m *Machine) SendIn(tx *core.Tx, stream, encoded []byte, timeout time.Duration) (event.Position, error) {
 	tx = tx.In(machineName)
 	position, duplicate, err := m.sendRequest(tx, sendOp{stream: stream, event: encoded, timeout: int64(timeout), gather: 1})

@@ -15,18 +15,18 @@ import (
 // Each request is an attempt of the call.
 //
 //  1. At most the last attempt is open.
-//  2. The first response that is no problem answers the call, whichever attempt it is for, and however late.
+//  2. The first successful response answers the call, whichever attempt it is for, and however late.
 //  3. After that, no other attempt is acknowledged with such a response. Later attempts get the first one.
 //  4. If a cluster may have begun an attempt, all later attempts go to that cluster.
 
-// callKept is how long other clusters know the call of a run after each attempt.
+// callKept is how long other clusters remember a run's call after each attempt.
 const callKept = 30 * 24 * time.Hour
 
 // CallAttempt is a request that another machine makes for a call.
 type CallAttempt struct {
-	// Call is the position of the first attempt; 0: this is the first.
+	// Call is the position of the first attempt. It is 0 if this is the first attempt.
 	Call event.Position
-	// Hash is that of the call. Only the first attempt needs it.
+	// Hash identifies the call. Only the first attempt needs it.
 	Hash          ids.Hash
 	Stream, Event []byte
 	Timeout       time.Duration
@@ -50,8 +50,8 @@ func (m *Machine) CallIn(tx *core.Tx, a CallAttempt) (event.Position, error) {
 	return p, m.addAttempt(tx, c, p, &o)
 }
 
-// AdoptIn makes a request that SendIn has sent the first attempt of a call, which the router keeps
-// until ReleaseIn. It reports false if the request has a call already.
+// AdoptIn turns a request from SendIn into the first attempt of a call. The router keeps the call until ReleaseIn.
+// AdoptIn returns false if the request already belongs to a call.
 func (m *Machine) AdoptIn(tx *core.Tx, p event.Position, hash ids.Hash) (adopted bool, _ error) {
 	tx = tx.In(machineName)
 	if c, err := getCall(tx, p); c != nil || err != nil {
@@ -63,8 +63,8 @@ func (m *Machine) AdoptIn(tx *core.Tx, p event.Position, hash ids.Hash) (adopted
 	return true, err
 }
 
-// NameIn gives a hash to a request that SendIn has just sent. Here the request has no other attempt.
-// Linked clusters take it for a call, so they know it if a restored cluster sends it again.
+// NameIn gives a call hash to a request that SendIn has just sent. In this cluster the request has no other attempt.
+// Linked clusters treat it as a call, so they recognize it if a restored cluster sends it again.
 func (m *Machine) NameIn(tx *core.Tx, p event.Position, hash ids.Hash) error {
 	tx = tx.In(machineName)
 	r, _, err := getRequest(tx, p)
@@ -135,7 +135,8 @@ func withFreshID(tx *core.Tx, encoded []byte) ([]byte, error) {
 func (m *Machine) addAttempt(tx *core.Tx, c *call, p event.Position, o *sendOp) error {
 	now := max(tx.Now(), 0)
 	c.until = max(c.until, now+o.timeout+int64(outcomeKept))
-	if c.owner == ownerTimer || c.first != 0 { // two handlers may be at work when the run is deleted
+	if c.owner == ownerTimer || c.first != 0 {
+		// Keep the call longer, because two handlers may still be working when the run is deleted.
 		c.until = max(c.until, now+c.keep)
 	}
 	if c.first == 0 {
@@ -199,7 +200,8 @@ func (m *Machine) forgetCall(tx *core.Tx, first event.Position) error {
 	return err
 }
 
-// noteClaim keeps the holder of an attempt for the later attempts, and writes the row.
+// noteClaim records which cluster has claimed an attempt, so that later attempts go there too. It writes the call's
+// row.
 func (c *call) noteClaim(tx *core.Tx, attempt event.Position, holder event.Epoch) {
 	c.holder, c.claimedBy, c.claimedAt = holder, cmp.Or(c.claimedBy, attempt), max(tx.Now(), 0)
 	if holder.IsZero() {

@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-// succeeds reports whether an encoded response is no problem.
+// succeeds reports whether an encoded response is a success. Errors have the type application/problem+json.
 func succeeds(response []byte) bool {
 	h, err := event.ScanHeader(response)
 	return err == nil && !bytes.HasPrefix(h.DataContentType, []byte("application/problem+json"))
@@ -84,7 +84,7 @@ func (m *Machine) answerCall(tx *core.Tx, c *call, o respondOp) (event.Position,
 	return position, nil
 }
 
-// share makes the response of a call that of an attempt, unless the attempt has one.
+// share answers an attempt with the response of its call, unless the attempt is already answered.
 func (m *Machine) share(tx *core.Tx, attempt event.Position, end RequestEnd) error {
 	r, ok, err := getRequest(tx, attempt)
 	if !ok || err != nil || r.state == requestAnswered {
@@ -99,8 +99,8 @@ func (m *Machine) share(tx *core.Tx, attempt event.Position, end RequestEnd) err
 	return m.ended(tx, attempt, end)
 }
 
-// closeAttempt executes close_attempt: the leader's response to an attempt that no handler may get.
-// A repeat changes nothing.
+// closeAttempt executes close_attempt, by which the leader answers an attempt that must not reach a handler.
+// Repeating the operation changes nothing.
 func (m *Machine) closeAttempt(tx *core.Tx, o answerOp) ([]byte, error) {
 	c, err := getCall(tx, o.request)
 	switch {
@@ -151,7 +151,7 @@ func answerID(id, generation uint64, p event.Position) string {
 	return fmt.Sprintf("%d/%d/%d", id, generation, p)
 }
 
-// responseTo makes a response of the router, whose data is a problem.
+// responseTo builds the router's own error response to a request. data is a problem+json document.
 func responseTo(h *event.Header, id, typ string, data []byte) event.Event {
 	correlation := h.Correlation
 	if correlation == nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/internal/forward"
 )
 
-// The calls of requests with idempotency keys. A caller's key begins a call. A link's key stands for one
-// attempt, and names its call.
+// This file maps idempotency keys to calls. A new key from a client starts a call. A key from a link identifies one
+// attempt, and contains the hash of the attempt's call.
 
 // sendKeyed appends a request whose idempotency key is new.
 func (m *Machine) sendKeyed(tx *core.Tx, o sendOp) (p event.Position, duplicate bool, err error) {
@@ -34,7 +34,7 @@ func (m *Machine) sendKeyed(tx *core.Tx, o sendOp) (p event.Position, duplicate 
 	hash := ids.KeyedCall(cluster, o.once.usedKey(tx.Principal()), event.ScanNames(o.event).Type, o.once.digest)
 	c := &call{hash: hash, keep: o.once.keep}
 	if o.gather > 1 {
-		c.owner = ownerSingle // its first response must not end it
+		c.owner = ownerSingle // The first of several responses must not end the call.
 	}
 	return p, false, m.addAttempt(tx, c, p, &o)
 }
@@ -56,7 +56,7 @@ func (m *Machine) sendForwarded(tx *core.Tx, o sendOp) (p event.Position, duplic
 	p, duplicate, err = m.sendRequest(tx, o)
 	if duplicate && err == nil && c == nil {
 		if other, err := getCall(tx, p); other == nil {
-			return p, true, err // it came before its cluster knew calls
+			return p, true, err // The request first arrived before its cluster supported calls.
 		}
 	}
 	if isTaken(duplicate, err) {
@@ -101,8 +101,9 @@ func indexedCall(tx *core.Tx, index []byte) (*call, error) {
 	return ownCall(tx, first)
 }
 
-// sendRepeated returns the request that stands for a repeated idempotency key. If that request has expired
-// while another cluster had it, only that cluster knows its outcome. So a new attempt asks there.
+// sendRepeated returns the position of the request for an idempotency key that was used before. If that request
+// expired while another cluster had claimed it, only that cluster knows the outcome. sendRepeated then sends a new
+// attempt there.
 func (m *Machine) sendRepeated(tx *core.Tx, o sendOp, first event.Position) (event.Position, error) {
 	c, err := getCall(tx, first)
 	if c == nil || err != nil || o.once.forwarded || c.owner != ownerTimer {

@@ -42,7 +42,7 @@ func checkSeek(o seekOp) error {
 func checkStart(s start) error {
 	switch {
 	case !s.given:
-		// A field that is misspelt in JSON ends here too: it must not be taken for now.
+		// A misspelled JSON field also leads here, so a missing start must not default to "now".
 		return event.Errorf(event.CodeInvalid, "start: is missing; it is one of first, now, position and time")
 	case s.kind == startTime:
 		return event.Errorf(event.CodeInvalid, "start.time in a commit: only a position is the same whenever it is executed")
@@ -107,7 +107,7 @@ func (m *Machine) checkRespond(o respondOp) error {
 	return m.checkEvent(o.stream, o.event, event.KindResponse)
 }
 
-// checkEvent checks an event of a kind and the stream that it goes to.
+// checkEvent validates an encoded event and its stream. The event must have the given kind.
 func (m *Machine) checkEvent(stream, encoded []byte, kind string) error {
 	if encoded == nil {
 		return event.Errorf(event.CodeInvalid, "a %s without an event", kind)

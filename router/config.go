@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// decodeConfig reads an edri.v1.SubscriptionConfig as it came, with the filter left as
-// text: apply does not need it.
+// decodeConfig decodes an edri.v1.SubscriptionConfig without adding defaults. It returns the filter unparsed, because
+// apply does not need it.
 func decodeConfig(b []byte) (s event.Subscription, filter []byte, err error) {
 	var ordering, deadLetters, description, stream, prefix, onDead []byte
 	var ackWait int64
@@ -61,7 +61,9 @@ func decodeConfig(b []byte) (s event.Subscription, filter []byte, err error) {
 			}
 		case 18:
 			f.SetString(&s.Where)
-			if s.Where == "" { // levelOfConfig would not see the field, and older nodes cannot read it
+			if s.Where == "" {
+				// Reject an explicit empty value. levelOfConfig would miss the field, and older nodes cannot decode
+				// it.
 				f.Unknown()
 			}
 		default:
@@ -78,10 +80,10 @@ func decodeConfig(b []byte) (s event.Subscription, filter []byte, err error) {
 	return s, filter, f.Err()
 }
 
-// maxWaits bounds the backoff that a decoder keeps; event.Subscription has a lower bound.
+// maxWaits limits the number of backoff delays that the decoder accepts. event.Subscription has a stricter limit.
 const maxWaits = 1000
 
-// addDurations takes a repeated number.
+// addDurations decodes a repeated protobuf field of durations, and appends them to dst.
 func addDurations(f *wire.Fields, dst *[]time.Duration) {
 	f.Each(func(v uint64) error {
 		if len(*dst) == maxWaits {
@@ -108,8 +110,8 @@ func parseConfig[T ~string | ~[]byte](name T, config []byte) (event.Subscription
 	return s, err
 }
 
-// readConfig is parseConfig for a stored config: it may be older than the check of
-// attributes, which is left out.
+// readConfig is like parseConfig, but for a stored config. It does not check the filter's attributes, because the
+// config may be older than that check.
 func readConfig[T ~string | ~[]byte](name T, config []byte) (event.Subscription, error) {
 	s, filter, err := decodeConfig(config)
 	if err != nil {
@@ -120,7 +122,8 @@ func readConfig[T ~string | ~[]byte](name T, config []byte) (event.Subscription,
 			return s, err
 		}
 	}
-	if hasHeadersWithoutPush(s.Target) { // retarget drops or refuses them
+	if hasHeadersWithoutPush(s.Target) {
+		// retarget drops or rejects such headers.
 		s.Target.Headers = ""
 	}
 	s.Name = string(name)
@@ -134,7 +137,7 @@ func levelOfCreate(o createOp) uint32 {
 	return levelOfConfig(o.config)
 }
 
-// levelOfConfig returns the feature level from which on all nodes know the fields of a config.
+// levelOfConfig returns the lowest feature level at which all nodes understand the fields of a config.
 func levelOfConfig(config []byte) uint32 {
 	switch s, _, err := decodeConfig(config); {
 	case err == nil && s.Where != "":
@@ -149,10 +152,9 @@ func levelOfConfig(config []byte) uint32 {
 	return feature.First
 }
 
-// appliedConfig reads the config of a row for apply, with the defaults and without the
-// filter. Entries therefore depend on the defaults of max_deliver, backoff and
-// dead_letter_stream: these never change. Bounds may change, and so apply does not check them
-// again.
+// appliedConfig decodes a stored config for apply. It adds the defaults and leaves out the filter. The results of log
+// entries therefore depend on the defaults of max_deliver, backoff and dead_letter_stream, which must never change.
+// Limits may change between versions, so apply does not check them again.
 func appliedConfig(name, config []byte) (event.Subscription, error) {
 	s, _, err := decodeConfig(config)
 	if err != nil {

@@ -14,14 +14,14 @@ import (
 // maxRedrive is how many dead letters one operation redrives.
 const maxRedrive = 1000
 
-// Attributes of the events that say that an event was given up, or that some were lost.
+// These are the types and the source of the events that announce dead letters and lost events.
 const (
 	deadType   = "edri.deadletter"
 	lostType   = "edri.subscription.lost"
 	deadSource = "/edri/router"
 )
 
-// giveUpAs is giveUp with the subscription read by its name.
+// giveUpAs looks up the subscription by name, and calls giveUp.
 func (c *claim) giveUpAs(name []byte) error {
 	s, err := ownSubscription(c.tx, name)
 	if err != nil {
@@ -58,9 +58,9 @@ func (c *claim) giveUp(config *event.Subscription, id uint64, linked bool) error
 	return nil
 }
 
-// announce appends the event that says that an event was given up. It announces no event
-// that is itself an announcement: else a subscription that gives these up would cause new
-// ones without end, and so would two that give up each other's.
+// announce appends the event that reports a new dead letter, unless the dead letter is itself an announcement.
+// Otherwise a subscription that fails on announcements would create new ones forever. So would two subscriptions that
+// fail on each other's announcements.
 func (c *claim) announce(config *event.Subscription) error {
 	own, err := isAnnounced(c.tx, c.position)
 	if own || err != nil {
@@ -74,8 +74,8 @@ func (c *claim) announce(config *event.Subscription) error {
 	return err
 }
 
-// deadData is the data of a dead letter's event. It is part of the replicated history
-// and so is written here, to the byte, whatever encoding/json does one day.
+// deadData returns the JSON data of the event that announces a dead letter. The bytes must be the same on all nodes,
+// so the JSON is written by hand: the output of encoding/json may change between Go versions.
 func (c *claim) deadData(name string) []byte {
 	b := append([]byte(nil), `{"subscription":`...)
 	b = event.AppendQuoted(b, name)
@@ -96,9 +96,9 @@ func (c *claim) deadData(name string) []byte {
 	return append(b, "]}"...)
 }
 
-// redrive executes redrive. Dead letters beyond the cursor, which a seek backwards
-// leaves, stay: the event may match again when the cursor comes there. One that held the events
-// of its key back comes before them.
+// redrive makes dead letters pending again. It leaves out dead letters beyond the cursor, which exist after a
+// backward seek, because the cursor will reach their events again. A dead letter that held back other events of its
+// ordering key is delivered before them.
 func (m *Machine) redrive(tx *core.Tx, o redriveOp) ([]byte, error) {
 	s, err := mustSubscription(tx, o.name)
 	if err != nil {
@@ -111,7 +111,7 @@ func (m *Machine) redrive(tx *core.Tx, o redriveOp) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	g.name = bytes.Clone(g.name) // the row changes
+	g.name = bytes.Clone(g.name) // Copy the name, because it points into a row that is about to change.
 	positions, err := redrivable(tx, s.id, g.cursor, o.positions)
 	if err != nil || len(positions) == 0 {
 		return redriven(0), err
@@ -140,8 +140,8 @@ func (m *Machine) redrive(tx *core.Tx, o redriveOp) ([]byte, error) {
 	return redriven(len(positions)), nil
 }
 
-// redrivable returns those of the wanted positions, or of all, that are dead letters up
-// to the cursor; each once, at most maxRedrive.
+// redrivable returns the positions of at most maxRedrive dead letters up to the cursor, without duplicates. If wanted
+// is not empty, it returns only positions from wanted.
 func redrivable(tx *core.Tx, id uint64, cursor event.Position, wanted []event.Position) ([]event.Position, error) {
 	var list []event.Position
 	if len(wanted) == 0 {

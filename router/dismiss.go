@@ -18,7 +18,7 @@ const dismissedType = "edri.deadletter.dismissed"
 // dismissOp is an edri.v1.Dismiss.
 type dismissOp struct {
 	name      []byte
-	positions []event.Position // none: all
+	positions []event.Position // An empty list means all dead letters.
 	reason    []byte
 }
 
@@ -42,7 +42,7 @@ func decodeDismiss(b []byte) (dismissOp, error) {
 
 func checkDismiss(o dismissOp) error { return checkExcuse(o.name, o.reason) }
 
-// checkExcuse checks an operation by which events go unhandled.
+// checkExcuse validates the subscription name and the required reason of a dismiss or a manual skip.
 func checkExcuse(name, reason []byte) error {
 	switch {
 	case len(bytes.TrimSpace(reason)) == 0:
@@ -55,8 +55,8 @@ func checkExcuse(name, reason []byte) error {
 	return checkName(name)
 }
 
-// dismiss executes dismiss: dead letters go for good, and an event tells why. The events that
-// were held back behind them go on.
+// dismiss deletes dead letters permanently, and appends an event with the reason. Events that were held back behind
+// them can then be delivered.
 func (m *Machine) dismiss(tx *core.Tx, o dismissOp) ([]byte, error) {
 	s, err := mustSubscription(tx, o.name)
 	if err != nil {
@@ -86,8 +86,8 @@ func (m *Machine) dismiss(tx *core.Tx, o dismissOp) ([]byte, error) {
 	return dismissed(len(positions)), nil
 }
 
-// dismissedData is the data of the event, written to the byte for the same reason as that of a
-// dead letter.
+// dismissedData returns the JSON data of the event that announces a dismiss or a skip. The JSON is written by hand;
+// see deadData.
 func dismissedData(name string, positions []event.Position, reason []byte) []byte {
 	b := event.AppendQuoted([]byte(`{"subscription":`), name)
 	b = append(b, `,"positions":[`...)

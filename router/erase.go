@@ -23,7 +23,7 @@ const (
 // leftovers implements core.StateMachine.Leftovers.
 func leftovers(v *core.View, erasure event.Position) (list []core.Leftover, err error) {
 	if _, found, err := GarbageOf(v); found || err != nil {
-		return []core.Leftover{{}}, err // the leader sweeps it
+		return []core.Leftover{{}}, err // The erasure waits until the leader has swept the garbage.
 	}
 	if v.Feature < feature.EraseReasons {
 		return nil, nil
@@ -40,8 +40,8 @@ func leftovers(v *core.View, erasure event.Position) (list []core.Leftover, err 
 	return list, nil
 }
 
-// appendErasable appends the keys of a kind whose rows have reasons, and whose events stood before the
-// erasure and are gone.
+// appendErasable appends the keys of the rows whose failure reasons must be erased. It selects the rows of the given
+// kind whose events are older than the erasure and have been deleted.
 func appendErasable(keys []byte, v *core.View, kind byte, erasure event.Position) ([]byte, error) {
 	it := v.Scan(machineName, []byte{kind}, []byte{kind + 1}, false)
 	defer it.Close()
@@ -62,7 +62,8 @@ func appendErasable(keys []byte, v *core.View, kind byte, erasure event.Position
 	return keys, it.Err()
 }
 
-// withoutReasons returns the row of a dead letter or pending event with empty reasons, nil if it has none.
+// withoutReasons returns the row of a dead letter or pending event with its failure reasons removed. It returns nil
+// if the row has no reasons.
 func withoutReasons(kind byte, row []byte) ([]byte, error) {
 	if kind == kindDead {
 		d, err := parseDead(row)
@@ -78,7 +79,7 @@ func withoutReasons(kind byte, row []byte) ([]byte, error) {
 	return p.append(nil), nil
 }
 
-// decodeEraseReasons returns the keys of rows, which field 1 has one after the other.
+// decodeEraseReasons returns the row keys, which are concatenated in field 1.
 func decodeEraseReasons(b []byte) (keys [][]byte, err error) {
 	var packed []byte
 	f := wire.Walk(b)
@@ -98,7 +99,7 @@ func decodeEraseReasons(b []byte) (keys [][]byte, err error) {
 	return keys, f.Err()
 }
 
-// eraseReasons executes erase_reasons. Rows that have gone meanwhile stay gone.
+// eraseReasons removes the failure reasons from rows. It ignores rows that were deleted meanwhile.
 func eraseReasons(tx *core.Tx, keys [][]byte) ([]byte, error) {
 	for _, key := range keys {
 		row, err := tx.Get(key)

@@ -12,7 +12,7 @@ import (
 // An advance puts its events into blocks. An event leaves its block when an attempt fails, and never
 // returns. Below feature.EventBlocks there are no blocks.
 
-// getPending reads an event, false if the generation does not have it.
+// getPending reads the state of a pending or done event. It returns false if the generation has no row for it.
 func getPending(tx *core.Tx, generation uint64, position event.Position) (pending, bool, error) {
 	var b block
 	if err := b.load(tx, generation, position); err != nil {
@@ -40,7 +40,7 @@ func viewPending(v *core.View, generation uint64, position event.Position) (pend
 	return ownRow(v.Get(machineName, eventKey(kindPending, generation, position)))
 }
 
-// ownRow parses the result of a Get of an event's own row.
+// ownRow parses the result of a Get for an event that is stored outside a block.
 func ownRow(row []byte, err error) (pending, bool, error) {
 	if row == nil || err != nil {
 		return pending{}, false, err
@@ -71,7 +71,7 @@ func putOwnRow(tx *core.Tx, generation uint64, position event.Position, p *pendi
 	tx.Put(eventKey(kindPending, generation, position), p.append(make([]byte, 0, 24)))
 }
 
-// matched is an event of an advance.
+// matched is an event that an advance makes pending, with the hash of its ordering key.
 type matched struct {
 	position event.Position
 	key      uint64
@@ -87,7 +87,8 @@ func addPending(tx *core.Tx, generation uint64, cursor event.Position, list []ma
 	}
 	for len(list) > 0 {
 		b := block{first: blockOf(list[0].position)}
-		if b.first <= cursor { // later blocks have no rows yet
+		// A block beyond the cursor has no row to load yet.
+		if b.first <= cursor {
 			if err := b.load(tx, generation, b.first); err != nil {
 				return err
 			}

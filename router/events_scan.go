@@ -21,7 +21,8 @@ type eventScan struct {
 	from, end    event.Position
 	rows, blocks *store.Iterator
 	block        block
-	// The next event in a row of its own and the next event in a block. 0: not read yet. noEnd: none.
+	// nextRow is the next event that has its own row, and nextInBlock is the next event in a block. Each is 0 if it
+	// has not been read yet, and noEnd if there are no more events.
 	nextRow, nextInBlock event.Position
 	err                  error
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// fail executes fail: it counts attempts that ended without a settlement. It skips events
-// that wait, since no member had them, and events that are done.
+// fail counts a failed attempt for deliveries that ended without a settlement. It ignores done events. It also
+// ignores events that wait for a retry, because no member had them.
 func (m *Machine) fail(tx *core.Tx, o failOp) ([]byte, error) {
 	g, ok, err := getProgress(tx, o.generation)
 	if !ok || err != nil {
@@ -47,8 +47,8 @@ func (m *Machine) fail(tx *core.Tx, o failOp) ([]byte, error) {
 	return nil, nil
 }
 
-// proposed returns the error of an operation that the leader proposed, which ends the
-// node: half of it must not be taken back as if a client could be told.
+// proposed turns the error of an operation that the leader proposed into an error that stops the node. An
+// *event.Error would only roll the operation back, and there is no client to report it to.
 func proposed(what string, err error) error {
 	if errors.Is(err, wire.ErrMalformed) {
 		return fmt.Errorf("%w: %s: %v", core.ErrUndecodable, what, err)

@@ -9,23 +9,23 @@ import (
 )
 
 const (
-	// A reason is cut at this many bytes.
+	// maxReasonBytes is the length at which a failure reason is truncated.
 	maxReasonBytes = 8 << 10
-	// All reasons of one event have so many together; beyond that the oldest are emptied.
+	// maxReasonsBytes limits the total size of one event's failure reasons. Above it, the oldest reasons are emptied.
 	maxReasonsBytes = 32 << 10
 )
 
-// failures are the failed attempts of an event as they stand in rows:
+// failures holds the failed attempts of an event, in the encoding that rows use:
 //
 //	uvarint count | for each: uvarint stamp | uvarint length, reason
 type failures struct {
 	count int
-	list  []byte // without the count
+	list  []byte // list holds the encoded attempts, without the count.
 }
 
 // failure is one failed attempt.
 type failure struct {
-	stamp  int64 // when, in nanoseconds since 1970
+	stamp  int64 // the time of the failure, in nanoseconds since 1970
 	reason string
 }
 
@@ -48,7 +48,7 @@ func readFailures(r *wire.Row) failures {
 	return failures{count: n, list: list}
 }
 
-// all takes the failures apart.
+// all decodes the failed attempts.
 func (f failures) all() []failure {
 	list := make([]failure, 0, f.count)
 	for r := wire.ReadRow(f.list); r.More(); {
@@ -65,7 +65,7 @@ func (f failures) last() (stamp int64, reason []byte) {
 	return stamp, reason
 }
 
-// with returns the failures and one more. They do not alias f.
+// with returns a copy of f with one more failure appended.
 func (f failures) with(stamp int64, reason []byte) failures {
 	list := append(f.all(), failure{stamp: stamp, reason: cutReason(reason)})
 	total := 0
@@ -97,7 +97,7 @@ func joinFailures(list []failure) failures {
 	return f
 }
 
-// cutReason makes valid text of at most maxReasonBytes of a reason.
+// cutReason converts a reason to valid UTF-8, and truncates it to maxReasonBytes.
 func cutReason(reason []byte) string {
 	text := strings.ToValidUTF8(string(reason), "\uFFFD")
 	if len(text) <= maxReasonBytes {

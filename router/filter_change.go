@@ -15,13 +15,14 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// A new filter takes effect at once. Apply cannot see which events that drops, so it keeps the old filter.
-// The leader counts these events (lead_filters.go), and apply announces each count once.
+// A new filter takes effect at once. Apply cannot see which events the change drops, so it stores the old filter. The
+// leader counts the dropped events (lead_filters.go), and apply announces each count once.
 
 // maxOldFilters is how many old filters a generation keeps. One more replaces the oldest.
 const maxOldFilters = 16
 
-// anyProgram stands for programs that the leader cannot know. It sorts last, and counts only for wantedFor.
+// anyProgram is a placeholder for consumer programs that the leader cannot know. It sorts last, and is ignored once
+// wantedFor has passed since the filter changed.
 const anyProgram uint64 = math.MaxUint64
 
 // getOldFilters returns the old filters of a generation, the oldest first.
@@ -32,7 +33,8 @@ func getOldFilters(tx *core.Tx, generation uint64) ([]oldFilter, error) {
 	return readOldFilters(tx.Scan(numberKey(kindOldFilter, generation), eventsEnd(kindOldFilter, generation), false))
 }
 
-// keepOldFilter keeps the filter of s, if config has another. Links change their own filters as handlers come and go.
+// keepOldFilter stores the current filter of s if config replaces it. It ignores the subscriptions of links, which
+// change their filters whenever handlers come and go.
 func keepOldFilter(tx *core.Tx, s *subscription, config []byte, byStart bool) error {
 	if tx.Feature() < feature.FilterLosses || s.linked {
 		return nil
@@ -51,7 +53,7 @@ func keepOldFilter(tx *core.Tx, s *subscription, config []byte, byStart bool) er
 	f := oldFilter{stamp: tx.Stamp(), byStart: byStart, end: tx.Position(), config: s.config}
 	f.skipTally = skipTally{passed: g.cursor, counted: g.cursor, through: f.end}
 	if byStart {
-		f.programs = []uint64{anyProgram} // until the leader has named them
+		f.programs = []uint64{anyProgram} // The leader fills in the actual programs later.
 	}
 	if len(older) > 0 {
 		f.stamp = max(f.stamp, older[len(older)-1].stamp+1)
@@ -63,7 +65,7 @@ func keepOldFilter(tx *core.Tx, s *subscription, config []byte, byStart bool) er
 	return nil
 }
 
-// sameFilter reports whether two configs select their events in the same words.
+// sameFilter reports whether two configs have literally the same filter, streams and where condition.
 func sameFilter(before, after []byte) (bool, error) {
 	a, filterA, errA := decodeConfig(before)
 	b, filterB, errB := decodeConfig(after)
@@ -73,8 +75,9 @@ func sameFilter(before, after []byte) (bool, error) {
 	return bytes.Equal(filterA, filterB) && a.Stream == b.Stream && a.StreamPrefix == b.StreamPrefix && a.Where == b.Where, nil
 }
 
-// acceptFilter ends the alarms about earlier changes. A count of waiting events that is under way goes on.
-// An update that keeps the filter accepts no change after the last one that was announced.
+// acceptFilter clears the alarms about earlier filter changes. If the leader is still counting the backlog that a
+// change dropped, it continues. An update that keeps the filter accepts the changes only up to the last change whose
+// skipped events were announced.
 func acceptFilter(tx *core.Tx, name []byte, s *subscription, config []byte) error {
 	list, err := getOldFilters(tx, s.generation)
 	if len(list) == 0 || err != nil {
@@ -114,9 +117,9 @@ func deleteOldFilters(tx *core.Tx, generation uint64) error {
 //	uvarints: generation, stamp, from | closes | tally
 type tallyOp struct {
 	generation uint64
-	stamp      int64          // of the old filter
-	from       event.Position // the first event that no earlier skipTally has
-	closes     bool           // the row is needed no more
+	stamp      int64          // stamp identifies the old filter.
+	from       event.Position // the first skipped event that no earlier tally has counted
+	closes     bool           // true if the old filter's row is to be deleted
 	skipTally
 }
 
@@ -138,7 +141,7 @@ func decodeTally(b []byte) (tallyOp, error) {
 	return o, r.Done(wire.ErrMalformed, "tally")
 }
 
-// tallySkipped executes tally_skipped.
+// tallySkipped stores the leader's count of the events that a filter change dropped, and announces any increase.
 func tallySkipped(tx *core.Tx, o tallyOp) ([]byte, error) {
 	key := oldFilterKey(o.generation, o.stamp)
 	row, err := tx.Get(key)

@@ -6,19 +6,18 @@ import (
 )
 
 const (
-	// maxGone is how many dead letters of a subscription stay whose events retention has
-	// ended. Of more, the oldest are forgotten.
+	// maxGone limits, per subscription, the dead letters whose events retention has deleted. Above the limit, the
+	// oldest of these dead letters are deleted too.
 	maxGone = 100_000
-	// maxForget is how many of them one operation deletes.
+	// maxForget is how many dead letters one forget operation deletes.
 	maxForget = 1000
-	// A checkpoint looks at no further subscription after so many rows, and forgets at most
-	// so many of one.
+	// A checkpoint examines no further subscription after it has read maxForgetLooked rows. It deletes at most
+	// maxForgetAtOnce dead letters of one subscription.
 	maxForgetLooked = 10_000
 	maxForgetAtOnce = 10_000
 )
 
-// forget executes forget: the oldest dead letters up to a position go for good, if
-// retention has ended their events.
+// forget permanently deletes the oldest dead letters up to a position, if retention has deleted their events.
 func (m *Machine) forget(tx *core.Tx, o forgetOp) ([]byte, error) {
 	list, err := goneUpTo(tx, o.id, o.through)
 	if err != nil || len(list) == 0 {
@@ -39,7 +38,8 @@ func goneUpTo(tx *core.Tx, id uint64, through event.Position) (list []event.Posi
 		if err != nil {
 			return nil, err
 		}
-		// A barrier stays until somebody decides: else its key would go on without the event.
+		// Keep a dead letter with a barrier until an operator decides. Otherwise the later events of its ordering key
+		// would be delivered without it.
 		barrier, err := tx.Get(eventKey(kindBarrier, d.generation, positionOf(it.Key())))
 		if err != nil {
 			return nil, err

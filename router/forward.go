@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/origin"
 )
 
-// A request that crosses a link has its effect in one cluster. Two rows see to that.
+// A request that crosses a link takes effect in only one cluster. One row on each side ensures this.
 //
 // At the asking side, the request's row names the cluster that has claimed it:
 //
@@ -22,18 +22,18 @@ import (
 //	  │   └─────────────────┘ C declines, and may never claim it again
 //	  └─▶ no_responder: the leader finds no cluster that may claim it
 //
-// At the answering side, the idempotency key stands for the request or for its withdrawal,
-// whichever came first. A cluster declines only after a withdrawal, or after its own no_responder.
-// So a copy that was delayed on the line cannot begin the request later.
+// At the answering side, the idempotency key records either the request or its withdrawal, whichever arrived first. A
+// cluster declines only after a withdrawal, or after its own no_responder. So a copy that was delayed in the network
+// cannot start the request later.
 
 // maxDeclined is how many clusters may decline a request. After that no cluster gets it.
 const maxDeclined = 64
 
-// forwardedKeys stands in the place of the principal in the idempotency keys of forwarded requests.
-// A link's token or maker may change while a request is on its way.
+// forwardedKeys replaces the principal in the idempotency keys of forwarded requests. The real principal is not
+// stable: a link's token or maker may change while a request is in flight.
 const forwardedKeys = "link/"
 
-// claims says which clusters have had a request.
+// claims records which cluster has claimed a request, and which clusters have declined it.
 type claims struct {
 	holder   event.Epoch // the cluster that may have begun the request; zero: none
 	declined []event.Epoch
@@ -52,7 +52,7 @@ func connects(link []byte) core.Right {
 	return core.Right{Verb: core.Connect, Object: core.Links, Name: string(link)}
 }
 
-// sends returns the rights to make a request.
+// sends returns the rights that a caller needs to send a request.
 func sends(o sendOp) []core.Right {
 	rights := core.Appends(o.stream, o.event)
 	if o.origin != "" {
@@ -195,8 +195,8 @@ func (m *Machine) withdraw(tx *core.Tx, o withdrawOp) ([]byte, error) {
 	return wire.AppendMessage(nil, 89, wire.AppendUint(nil, 1, uint64(first))), nil
 }
 
-// answerUnclaimed executes an answer without a subscription: the leader's no_responder. It has no
-// effect if a cluster has claimed the request meanwhile.
+// answerUnclaimed appends an error response that comes from the leader and not from a subscription, such as
+// no_responder. It has no effect if a cluster has claimed the request meanwhile.
 func (m *Machine) answerUnclaimed(tx *core.Tx, o answerOp) error {
 	r, ok, err := getRequest(tx, o.request)
 	if !ok || err != nil || r.state != requestOpen || !r.holder.IsZero() || tx.Now() >= r.deadline {

@@ -5,9 +5,9 @@ import (
 	"github.com/edri-io/edri/timers"
 )
 
-// The value of a garbage row says which rows to sweep under its number: the events of
-// the generation, the dead letters of the id, or both. A first generation has the number
-// of its subscription's id.
+// A garbage row has a number in its key, and these flags as its value. They say what to delete: the events of the
+// generation with that number, the dead letters of the subscription with that id, or both. Both can apply, because a
+// subscription's id is the number of its first generation.
 const (
 	garbagePending = 1 << iota
 	garbageDead
@@ -30,8 +30,7 @@ func discard(tx *core.Tx, number uint64, what byte) error {
 	return nil
 }
 
-// sweep executes sweep: it deletes some of the rows that were discarded, and the mark
-// with the last of them.
+// sweep deletes a batch of discarded rows. After the last batch, it also deletes the garbage row.
 func (m *Machine) sweep(tx *core.Tx, o sweepOp) ([]byte, error) {
 	key := numberKey(kindGarbage, o.number)
 	row, err := tx.Get(key)
@@ -61,8 +60,8 @@ func (m *Machine) sweep(tx *core.Tx, o sweepOp) ([]byte, error) {
 	return nil, nil
 }
 
-// sweepRows deletes at most limit rows under a number and returns how many more it could
-// have: 0 or less says that there may be others.
+// sweepRows deletes at most limit rows of a generation or subscription id, and returns the unused part of limit. If
+// that is 0 or less, rows may remain.
 func sweepRows(tx *core.Tx, kind byte, number uint64, limit int, each func(key, row []byte) error) (left int, err error) {
 	it := tx.Scan(eventKey(kind, number, 0), eventsEnd(kind, number), false)
 	defer it.Close()
@@ -75,7 +74,7 @@ func sweepRows(tx *core.Tx, kind byte, number uint64, limit int, each func(key, 
 	return limit, it.Err()
 }
 
-// sweepPending takes back the timer of an event that waits.
+// sweepPending cancels the timer of an event that waits for a retry.
 func (m *Machine) sweepPending(tx *core.Tx, row []byte) error {
 	p, err := parsePending(row)
 	if err == nil && p.due != 0 {

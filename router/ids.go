@@ -8,10 +8,10 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// deletionKey is that of the row with the mark of the last deletion; see ids.Subscription.
+// deletionKey is the key of the row whose value changes whenever a subscription is deleted; see ids.Subscription.
 var deletionKey = []byte{kindDeletion}
 
-// keyCreated gives a new subscription its key.
+// keyCreated stores the key from which a new subscription's effect ids are derived.
 func keyCreated(tx *core.Tx, name []byte, generation uint64) error {
 	if tx.Feature() < feature.DeliveryIDs {
 		return nil
@@ -30,7 +30,7 @@ func keyCreated(tx *core.Tx, name []byte, generation uint64) error {
 	return nil
 }
 
-// keySought gives the generation after a seek a fresh key.
+// keySought stores a fresh effect id key for the generation that a seek starts.
 func keySought(tx *core.Tx, generation uint64) error {
 	if tx.Feature() < feature.DeliveryIDs {
 		return nil
@@ -47,7 +47,7 @@ func putKey(tx *core.Tx, generation uint64, key ids.Hash) {
 	tx.Put(numberKey(kindForms, generation), f.append(nil))
 }
 
-// markDeletion gives other keys to the subscriptions that are created from now on.
+// markDeletion changes the deletion mark, so that subscriptions that are created later get different effect id keys.
 func markDeletion(tx *core.Tx) error {
 	if tx.Feature() < feature.DeliveryIDs {
 		return nil
@@ -80,7 +80,7 @@ func getForms(tx *core.Tx, generation uint64) (idForms, error) {
 	return earlierForms(cluster, generation, lastBefore), err
 }
 
-// getRecipe returns the recipe for a pending event, and the zero recipe below feature.DeliveryIDs.
+// getRecipe returns the inputs for a pending event's effect id. Below feature.DeliveryIDs it returns the zero recipe.
 func getRecipe(tx *core.Tx, generation uint64, p event.Position) (recipe, error) {
 	if tx.Feature() < feature.DeliveryIDs {
 		return recipe{}, nil
@@ -155,7 +155,7 @@ func decodeSetForm(b []byte) (setFormOp, error) {
 	return o, f.Err()
 }
 
-// setForm executes set_id_form.
+// setForm sets the format of a generation's effect ids from a position on.
 func setForm(tx *core.Tx, o setFormOp) ([]byte, error) {
 	if _, ok, err := getProgress(tx, o.generation); !ok || err != nil {
 		return nil, err

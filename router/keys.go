@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// machineName is that of the state machine and its table.
+// machineName is the name of the state machine and of its table.
 const machineName = "router"
 
 // Every key begins with the kind of its row, see the package's documentation.
@@ -45,13 +45,13 @@ func subscriptionKey[T ~string | ~[]byte](name T) []byte {
 	return append(append(make([]byte, 0, 1+len(name)), kindSubscription), name...)
 }
 
-// numberKey is the key of a row with one number, whatever it counts.
+// numberKey returns a row key that consists of a kind and one number.
 func numberKey(kind byte, n uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 9), kind), n)
 }
 
-// eventKey is the key of a pending row, a block or a barrier, by generation, or a dead letter's, by the
-// subscription's id.
+// eventKey returns the key of a row about an event. For a pending event, a block or a barrier, n is the generation.
+// For a dead letter, n is the subscription's id.
 func eventKey(kind byte, n uint64, p event.Position) []byte {
 	key := binary.BigEndian.AppendUint64(append(make([]byte, 0, 17), kind), n)
 	return binary.BigEndian.AppendUint64(key, uint64(p))
@@ -62,7 +62,7 @@ func eventsEnd(kind byte, n uint64) []byte {
 	return append(eventKey(kind, n, 1<<64-1), 0)
 }
 
-// positionOf is the position in an event key, which the table's own rows always have.
+// positionOf returns the position in a key from eventKey. It trusts the key's length.
 func positionOf(key []byte) event.Position {
 	return event.Position(binary.BigEndian.Uint64(key[9:]))
 }

@@ -17,21 +17,23 @@ import (
 )
 
 const (
-	// How long a new leader waits for members to show their deliveries from the leader
-	// before, and how long a member whose stream broke has to come back.
+	// adoptionTime is how long a new leader waits for members to present their deliveries from the previous leader. A
+	// member whose stream broke has the same time to reconnect.
 	adoptionTime = 2 * time.Second
-	// How often leases are looked at, and cursors of scans without a match written.
+	// leaseTick is how often the leader checks for expired leases. checkpointTick is how often it commits cursors
+	// that have moved without a match.
 	leaseTick      = 100 * time.Millisecond
 	checkpointTick = 5 * time.Second
-	// The longest wait while there is no subscription: the cluster's time may jump.
+	// restTick is the longest sleep while there are no subscriptions. The limit is needed because the cluster's time
+	// may jump.
 	restTick = time.Second
-	// At most so many matching events, and events looked at, are read of a subscription's
-	// backlog before the others have their turn.
+	// A read of one subscription's backlog stops after batchEvents matches or batchLooked examined events, so that
+	// other subscriptions get their turn.
 	batchEvents = 256
 	batchLooked = 4096
-	// The live queues are fed so many new positions at a time.
+	// batchFed is how many new positions are read at a time for the queues that have caught up.
 	batchFed = 512
-	// A batch of either kind also ends when the conditions of subscriptions have examined so many bytes.
+	// batchExamined also ends both kinds of batch, once where conditions have examined this many bytes.
 	batchExamined = 1 << 20
 )
 
@@ -57,7 +59,7 @@ type Router struct {
 	change  atomic.Pointer[forward.Change] // the next change of a subscription; nil: nobody waits for it
 	counts  counts
 	targets chan struct{} // see TargetsChanged
-	// changing: views may show a change of a subscription whose note has not come yet.
+	// changing is true while views may show a subscription change whose note has not arrived yet.
 	changing atomic.Bool
 
 	pushMemory int64 // see SetPushMemory
@@ -88,12 +90,12 @@ func (r *Router) Leads() bool {
 	return d != nil && d.loaded.Load()
 }
 
-// StateMachine returns the machine, with the parts that the leader has in it.
+// StateMachine returns the state machine, with the hooks that the leader's dispatcher needs.
 func (r *Router) StateMachine() core.StateMachine {
 	s := r.Machine.StateMachine()
 	s.Foresee, s.Observe, s.Admits, s.Admit = r.foresee, r.observe, r.admits, r.admit
 	s.Opened = func(*core.View) error {
-		r.tellTargets() // a node starts its targets at the first token
+		r.tellTargets() // A node starts its targets at the first notification.
 		return nil
 	}
 	s.Replaced = func(*core.View) error {
@@ -125,16 +127,15 @@ func (r *Router) observe(index uint64, notes []any) {
 	}
 }
 
-// dispatcher hands the events of all subscriptions out, on the leader. One goroutine
-// (run) reads the journal, matches and hands out; members come, settle and go by
-// other goroutines, under mu.
+// dispatcher delivers the events of all subscriptions. It exists only on the leader. One goroutine (run) reads the
+// journal, matches events and delivers them. Members join, settle and leave on other goroutines, which hold mu.
 type dispatcher struct {
 	node   Node
 	logger *slog.Logger
 	counts *counts
 	inbox  inbox
 
-	// Set once, before the first member.
+	// These fields are set once, before the first member joins.
 	term   uint64
 	loaded atomic.Bool
 	// start is the journal's last position when this node began to lead: events at or
@@ -144,17 +145,17 @@ type dispatcher struct {
 	mu     sync.Mutex
 	closed bool
 	queues map[string]*queue
-	// byGeneration finds the queue of a note.
+	// byGeneration indexes the queues by generation, which is how notes refer to them.
 	byGeneration map[uint64]*queue
 	matcher      matcher
-	// live is up to where the queues that are live have been given all that matches.
+	// live is the position up to which the live (caught-up) queues have received all matching events.
 	live       event.Position
 	liveQueues int
 	// work are the queues that may have something to hand out.
 	work []*queue
 	// effectKeys is nil below feature.DeliveryIDs.
 	effectKeys *effectKeys
-	// leases counts those that were given, for their tokens.
+	// leases counts the granted leases. Each lease's number goes into its token.
 	leases uint32
 	// unwritten are the queues whose cursors are to be written, some at each tick.
 	unwritten  []*queue
@@ -163,28 +164,28 @@ type dispatcher struct {
 	aside      map[event.Position]aside
 	fetches    fetches
 	pushMemory pushMemory
-	// questionsFirst belongs to the dispatcher's goroutine.
+	// questionsFirst is true in the steps that serve unrecorded requests before events. Only the dispatcher's
+	// goroutine uses it.
 	questionsFirst bool
-	// changes are the old filters of queues, the oldest first. counting are the queues whose counts may be
-	// behind. Both belong to the dispatcher's goroutine.
+	// changes holds the replaced filters of each queue, oldest first. counting lists the queues that may have skipped
+	// events left to count. Only the dispatcher's goroutine uses these fields.
 	changes  map[*queue][]*filterChange
 	counting []*queue
 	// retries are run at the next tick.
 	retries []func()
-	// garbage: there may be rows to sweep; sweeping: one of its operations is on its way.
+	// garbage is true if there may be rows to sweep. sweeping is true while a sweep operation is in flight.
 	garbage, sweeping bool
-	// looked is the last pin that releaseHeld has judged; releasing is how many of its
-	// operations are on their way.
+	// looked is the last pin that releaseHeld has checked. releasing is the number of release operations in flight.
 	looked    core.Pin
 	releasing int
-	// unlooked are the queues whose dead letters are to be counted; forgetting: so many
-	// operations that delete some are on their way. keepGone is maxGone, but in tests.
+	// unlooked lists the queues whose dead letters forgetDead has yet to count. forgetting is the number of forget
+	// operations in flight. keepGone equals maxGone, except in tests.
 	unlooked   []*queue
 	forgetting int
 	keepGone   int
 	// watches are the callers that wait until a subscription has handled a position.
 	watches []*watch
-	// In cluster time.
+	// These are the cluster times of the next lease check and the next checkpoint.
 	nextLease, nextCheckpoint int64
 }
 
@@ -202,7 +203,7 @@ func (d *dispatcher) run(ctx context.Context) error {
 		return err
 	}
 	for ctx.Err() == nil {
-		// Taken before the step, so that no later entry is missed.
+		// Get the channel before the step, so that no entry applied during the step is missed.
 		applied := d.node.Applied()
 		busy, err := d.step(d.inbox.take())
 		if err != nil {
@@ -211,14 +212,13 @@ func (d *dispatcher) run(ctx context.Context) error {
 		if !busy {
 			d.wait(ctx, applied)
 		} else if d.inbox.changing.Load() {
-			runtime.Gosched() // only the goroutine that applies can end this
+			runtime.Gosched() // Yield to the apply goroutine, which alone can clear the flag.
 		}
 	}
 	return nil
 }
 
-// step does a piece of the work, so that members have their turn, and reports whether
-// there is more.
+// step does a limited amount of work, so that members can get the lock in between. It reports whether work remains.
 func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	if err := d.note(notes); err != nil {
 		return false, err
@@ -226,7 +226,8 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	if err := d.tick(); err != nil {
 		return false, err
 	}
-	// Credits go to requests first at every other step, so that neither they nor events starve.
+	// Unrecorded requests get the members' credits first in every second step, so that neither requests nor events
+	// starve.
 	if d.questionsFirst = !d.questionsFirst; d.questionsFirst {
 		d.askMembers()
 	}
@@ -307,7 +308,8 @@ func (d *dispatcher) tick() error {
 		if err := d.judgeHeld(now); err != nil {
 			return err
 		}
-		d.checkpoint() // first, so that no subscription releases events that it does not need
+		// Move the cursors first, so that no subscription reports the loss of events that it does not need.
+		d.checkpoint()
 		if err := d.releaseHeld(now); err != nil {
 			return err
 		}
@@ -334,5 +336,5 @@ func (d *dispatcher) close() {
 	d.node.ClearAlarms(heldAlarm, nil)
 	d.node.ClearAlarms(changedAlarm, nil)
 	d.node.ClearAlarms(filterAlarm, nil)
-	d.node.ClearAlarms(stuckAlarm, nil) // the next leader looks for itself
+	d.node.ClearAlarms(stuckAlarm, nil) // The next leader raises its own alarms.
 }

@@ -9,7 +9,8 @@ func (r *Router) admits(op uint32) bool {
 	return op == ops.Settle || op == ops.SendRequest || op == ops.ClaimRequest
 }
 
-// admit is the leader's check: of settlements against its leases, and of calls against the subscriptions, since a call that nobody receives waits for nothing.
+// admit checks an operation on the leader before it enters the log. It checks settlements against the leases. It
+// checks calls against the subscriptions, so that a caller does not wait for a request that nobody receives.
 func (r *Router) admit(op uint32, body []byte) *event.Error {
 	d := r.leading.Load()
 	if d == nil {
@@ -34,8 +35,8 @@ func (r *Router) admit(op uint32, body []byte) *event.Error {
 	return d.admitSettle(&s)
 }
 
-// admitSettle refuses a settlement by a lease that is not the event's any more. Before it
-// admits one, it proposes the advance that covers the event.
+// admitSettle rejects a settlement whose lease has been replaced. Before it admits a settlement, it proposes the
+// advance that makes the event pending.
 func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 	t, err := tokenOf(s.token, s.position)
 	if err != nil {
@@ -46,7 +47,7 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 	}
 	q := d.byGeneration[t.generation]
 	if q == nil || q.Config.Name != string(s.name) {
-		return nil // apply refuses it, unless it repeats an executed commit
+		return nil // Apply rejects the settlement, unless it repeats an executed commit.
 	}
 	it := q.open[s.position]
 	switch {
@@ -58,7 +59,7 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 		}
 		return event.Errorf(event.CodeInvalid, "position %d was never delivered to subscription %q", s.position, q.Config.Name)
 	case it == nil:
-		return nil // apply knows its outcome
+		return nil // The event is not open, so apply decides the result.
 	case it.state == stateLeased && !it.lease.is(t):
 		return staleToken("position %d is with another member, or delivered once more", s.position)
 	case t.term > d.term:
@@ -73,7 +74,7 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 		it.settling = true
 	case stateFailing, stateWaiting:
 	default:
-		// Its lease was over. It is not handed out while it is being settled.
+		// The event has no lease any more. Lease it briefly, so that it is not delivered while it is being settled.
 		d.holdBriefly(q, it, t)
 	}
 	if s.position > q.proposed {
@@ -82,10 +83,9 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 	return nil
 }
 
-// counted reports whether an attempt whose lease is over was counted, is being counted, or
-// was given back uncounted: a delivery is one attempt, whatever its member says later. For a
-// token of an earlier leader the attempt number tells. Without a number, the attempt is taken
-// as counted once any is, since suspects are counted anyway.
+// counted reports whether an attempt whose lease has ended must not be counted again. This is true if the attempt was
+// counted, is being counted, or was given back. For a token from an earlier leader, the attempt number decides. If
+// the token has no number, any counted failure is enough, because a new leader counts such deliveries anyway.
 func (d *dispatcher) counted(it *item, t token) bool {
 	switch it.state {
 	case stateReady, stateAside, stateUncovered, stateSuspect:
@@ -120,7 +120,8 @@ func (d *dispatcher) admitRequest(body []byte) *event.Error {
 	return event.Errorf(event.CodeNoResponder, "no subscription receives a request of type %s", h.Type)
 }
 
-// notFound returns that there is no such subscription, or that this is not known yet.
+// notFound returns the error for an unknown subscription. The error is unavailable if the dispatcher has changes left
+// to load, because the subscription may be new.
 func (d *dispatcher) notFound(name string) *event.Error {
 	if d.inbox.behind() {
 		return errBehind()

@@ -13,16 +13,16 @@ import (
 // answerType is the type of a response that says that its request was given up.
 const answerType = "edri.request.given_up"
 
-// answering are the open requests that were given up, on the leader. Each is answered only
-// once no other subscription may answer it: else its caller would hear of a failure while
-// another subscription does the work.
+// answering tracks the open requests on which a subscription has given up. The leader sends an error response only
+// when no other subscription can answer. Otherwise the caller would see a failure while another subscription does the
+// work.
 type answering struct {
 	open map[event.Position]bool
-	// look are those to be looked at with the next steps.
+	// look lists the requests that the next steps must check.
 	look []event.Position
 }
 
-// lookAt has a request looked at with the next step.
+// lookAt schedules a check of a request for the next step.
 func (a *answering) lookAt(p event.Position) {
 	if a.open == nil {
 		a.open = map[event.Position]bool{}
@@ -31,14 +31,15 @@ func (a *answering) lookAt(p event.Position) {
 	a.look = append(a.look, p)
 }
 
-// settled notes that an event is done or dead somewhere.
+// settled schedules another check of a tracked request, after some subscription has finished with it.
 func (a *answering) settled(p event.Position) {
 	if a.open[p] {
 		a.look = append(a.look, p)
 	}
 }
 
-// lookAtAll has all looked at: a subscription may have been deleted, sought or changed.
+// lookAtAll schedules a check of all tracked requests, because a subscription may have been deleted, moved or
+// changed.
 func (a *answering) lookAtAll() {
 	a.look = a.look[:0]
 	for p := range a.open {
@@ -46,7 +47,7 @@ func (a *answering) lookAtAll() {
 	}
 }
 
-// loadUnanswered takes over the given-up requests that the leader before did not answer.
+// loadUnanswered loads the given-up requests that the previous leader did not answer.
 func (d *dispatcher) loadUnanswered(v *core.View) error {
 	it := v.Scan(machineName, []byte{kindUnanswered}, []byte{kindUnanswered + 1}, false)
 	defer it.Close()
@@ -78,7 +79,7 @@ func (d *dispatcher) answerSome() (more bool, err error) {
 	return len(a.look) > 0, nil
 }
 
-// answer proposes the answer to a request that was given up, unless another may come.
+// answer proposes the error response to a given-up request, unless another subscription may still answer it.
 func (d *dispatcher) answer(v *core.View, p event.Position) error {
 	row, err := v.Get(machineName, unansweredKey(p))
 	if err != nil {
@@ -101,7 +102,8 @@ func (d *dispatcher) answer(v *core.View, p event.Position) error {
 	}
 	rec, err := v.Journal().Get(p)
 	if event.CodeOf(err) == event.CodeCompacted {
-		// A purge ended it. A member that has it may answer; who else would is not known any more.
+		// The request was purged. A member that has it may still answer, but the leader can no longer tell which
+		// subscriptions match it.
 		delete(d.answering.open, p)
 		return nil
 	}
@@ -114,7 +116,7 @@ func (d *dispatcher) answer(v *core.View, p event.Position) error {
 	}
 	r, _, err := RequestOf(v, p)
 	if err != nil || r.Deadline <= d.node.Now() {
-		return err // its timer ends it
+		return err // The deadline's timer ends the request.
 	}
 	for q := range d.matcher.matching(&h, rec.Stream, rec.Stamp) {
 		if q.Linked && q.ID != u.id && d.linksAreDone(u.id, &rec, &h, &r.claims) {
@@ -140,7 +142,7 @@ func (d *dispatcher) proposeAnswer(p event.Position, op uint32, body []byte) {
 	})
 }
 
-// supersede takes the other attempts of an answered call from their members.
+// supersede revokes and skips the other delivered attempts of a call that has been answered.
 func (d *dispatcher) supersede(n noteSuperseded) {
 	q := d.byGeneration[n.generation]
 	if q == nil {
@@ -160,7 +162,7 @@ func (d *dispatcher) givenUpEvent(v *core.View, id uint64, p event.Position, h *
 	if err != nil {
 		return event.Event{}, err
 	}
-	var letter dead // none: its subscription is deleted
+	var letter dead // It stays zero if the dead letter was deleted, for example with its subscription.
 	if row != nil {
 		if letter, err = parseDead(row); err != nil {
 			return event.Event{}, err

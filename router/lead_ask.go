@@ -10,16 +10,16 @@ import (
 )
 
 const (
-	// maxWaiting is how many requests of a type that is not recorded wait for a member.
+	// maxWaiting is how many unrecorded requests of one type may wait for a member.
 	maxWaiting = 1000
-	// maxAsked is how many members are asked for one answer: a request may kill those that have it.
+	// maxAsked limits the attempts for an unrecorded request, because a request may crash each member that gets it.
 	maxAsked = 3
-	// returnTime is how long requests wait for a member that has gone, or lost its leader.
+	// returnTime is how long requests wait for a member to reconnect, after it has left or the leader has changed.
 	returnTime = 5 * time.Second
 )
 
-// question is a request that is not recorded. Only the leader has it, in memory; who sent it sends it
-// again if that is lost.
+// question is an unrecorded request. It exists only in the leader's memory. If the leader fails, the caller sends the
+// request again.
 //
 //	        a member has a credit          its response
 //	waiting ─────────────────────▶ asked ─────────────────▶ over
@@ -29,47 +29,48 @@ const (
 //
 // The dispatcher's mu guards the fields that change.
 type question struct {
-	record   log.Record // its position is a number from event.FirstUnrecorded on
+	record   log.Record // Its position is synthetic, and at least event.FirstUnrecorded.
 	header   event.Header
 	typ      string
 	deadline int64
-	done     chan Response // has room for one
+	done     chan Response // buffered for one response
 
-	member   *Member // nil: it waits
+	member   *Member // nil while the request waits for a member
 	lease    uint32
-	until    int64 // when another member is asked
+	until    int64 // when the lease expires, and another member is asked
 	attempts int
 	claims   claims // has only the clusters that declined
 }
 
 // Response answers a request that is not recorded.
 type Response struct {
-	Event []byte // nil: none came before the deadline
+	Event []byte // nil if no response arrived before the deadline
 	// Deadline is by the cluster's time, in nanoseconds since 1970.
 	Deadline int64
 
 	err error
 }
 
-// questions are those that have no response yet.
+// questions holds the unrecorded requests that have no response yet.
 type questions struct {
-	last    event.Position // the number that was given last
+	last    event.Position // the last synthetic position that was assigned
 	open    map[event.Position]*question
-	waiting map[string][]*question // by type, oldest first
-	// until has, for a type whose member went, when that is expected back at the latest. Members of
-	// all types are expected until all.
+	waiting map[string][]*question // the requests without a member, by type, oldest first
+	// until maps a request type whose member has left to the time by which the member should be back. all is the same
+	// deadline for every type, after a leader change.
 	until map[string]int64
 	all   int64
 }
 
-// begin is called by a new leader, whose members come soon.
+// begin initializes s on a new leader, and gives the members time to reconnect.
 func (s *questions) begin(now int64) {
-	s.last = event.FirstUnrecorded + event.Position(now/int64(time.Microsecond)) // no leader repeats a number
+	// Start from the clock, so that no leader reuses a position.
+	s.last = event.FirstUnrecorded + event.Position(now/int64(time.Microsecond))
 	s.open, s.waiting, s.until = map[event.Position]*question{}, map[string][]*question{}, map[string]int64{}
 	s.all = now + int64(returnTime)
 }
 
-// close tells those who wait that this node no longer leads.
+// close tells the waiting callers that this node is no longer the leader.
 func (s *questions) close() {
 	for _, a := range s.open {
 		a.done <- Response{err: event.Errorf(event.CodeUnavailable, "the leader has changed before the request was answered; ask again")}
@@ -77,8 +78,8 @@ func (s *questions) close() {
 	s.open = nil
 }
 
-// Ask has a member answer a request that is not recorded, an edri.v1.SendRequest of a principal. Errors
-// are *event.Error.
+// Ask delivers an unrecorded request to a member, and waits for the response. request is an encoded
+// edri.v1.SendRequest, and principal is its sender. Errors are *event.Error.
 func (r *Router) Ask(ctx context.Context, principal string, request []byte) (Response, error) {
 	o, err := decodeSend(request)
 	if err != nil {
@@ -90,7 +91,8 @@ func (r *Router) Ask(ctx context.Context, principal string, request []byte) (Res
 	if o.gather != 1 {
 		return Response{}, event.Errorf(event.CodeInvalid, "a request that is not recorded has one response, and %d are awaited", o.gather)
 	}
-	if o.once != nil && !o.once.forwarded { // the other cluster may record the type
+	// Only a forwarded request may have a key, because the other cluster may record this type.
+	if o.once != nil && !o.once.forwarded {
 		return Response{}, event.Errorf(event.CodeInvalid, "a request that is not recorded has no idempotency key: nothing says later that it was made")
 	}
 	d, err := r.leader()
@@ -111,7 +113,7 @@ func (r *Router) Ask(ctx context.Context, principal string, request []byte) (Res
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		if d.questions.open[a.record.Position] == a && a.member != nil {
-			a.member.lose(d.heldOf(a)) // its handler need not go on
+			a.member.lose(d.heldOf(a)) // Tell the handler that it can stop.
 		}
 		d.questions.drop(a)
 		return Response{Deadline: a.deadline}, nil
@@ -161,8 +163,8 @@ func noAnswerer(typ string) *event.Error {
 // expects reports whether a member that answers a type may come back yet.
 func (s *questions) expects(typ string, now int64) bool { return now < max(s.all, s.until[typ]) }
 
-// answerer returns the next member that may be asked. there: a member answers the type, though it may
-// have no credit now. Links are asked only if no member here answers the type.
+// answerer returns the next member that can take the request now, or nil. there is true if some member answers the
+// type, even if it has no credits now. Links are used only if no local member answers the type.
 func (d *dispatcher) answerer(a *question) (m *Member, there bool) {
 	linked := false
 	for q := range d.matcher.matching(&a.header, a.record.Stream, a.record.Stamp) {
@@ -188,10 +190,11 @@ func (d *dispatcher) answerer(a *question) (m *Member, there bool) {
 	return nil, there
 }
 
-// hasPassedLinks reports whether some links may not take the request, though they take others of its type.
+// hasPassedLinks reports whether the request came over a link or was declined by one. Some links then cannot take it,
+// although they take other requests of its type.
 func (a *question) hasPassedLinks() bool { return a.record.Origin != "" || len(a.claims.declined) > 0 }
 
-// askMember takes a member's credit for a request.
+// askMember delivers an unrecorded request to a member, which uses one of the member's credits.
 func (d *dispatcher) askMember(a *question, m *Member) {
 	q := m.queue
 	d.leases++
@@ -208,7 +211,7 @@ func (d *dispatcher) askMember(a *question, m *Member) {
 	m.deliver(out)
 }
 
-// heldOf returns a request as the member that was asked knows it.
+// heldOf returns the position and token by which the member refers to a request.
 func (d *dispatcher) heldOf(a *question) Held {
 	t := token{a.member.queue.Generation, a.attempts, a.record.Position, d.term, a.lease}
 	return Held{a.record.Position, d.encodeToken(t)}

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Answer ends a request that is not recorded, by an edri.v1.Settle. response is the encoded event of an
-// acknowledgement, nil if it has none.
+// Answer settles an unrecorded request with an encoded edri.v1.Settle. For an acknowledgement, response is the
+// encoded response event, or nil if the handler gave none.
 func (m *Member) Answer(settle, response []byte) *event.Error {
 	s, err := decodeSettle(settle)
 	if err != nil {
@@ -37,7 +37,7 @@ func (m *Member) Answer(settle, response []byte) *event.Error {
 	return nil
 }
 
-// end gives the response to who asked.
+// end removes a request, and passes the response to its caller.
 func (s *questions) end(a *question, response []byte) {
 	s.drop(a)
 	a.done <- Response{Event: bytes.Clone(response), Deadline: a.deadline}
@@ -54,7 +54,7 @@ func (s *questions) drop(a *question) {
 	}
 }
 
-// unline takes a request out of the line of its type.
+// unline removes a request from the waiting list of its type.
 func (s *questions) unline(a *question) {
 	s.waiting[a.typ] = slices.DeleteFunc(s.waiting[a.typ], func(other *question) bool { return other == a })
 	if len(s.waiting[a.typ]) == 0 {
@@ -62,15 +62,15 @@ func (s *questions) unline(a *question) {
 	}
 }
 
-// refuse answers a request with the problem that it was given up.
+// refuse answers a request with a "given up" error response.
 func (d *dispatcher) refuse(a *question, reason string) {
 	q := a.member.queue
 	e := problemOf(&a.header, answerID(q.ID, q.Generation, a.record.Position), q.Config.Name, fmt.Sprintf("attempt %d: %s", a.attempts, reason))
 	d.questions.end(a, event.AppendEvent(nil, &e))
 }
 
-// askAgain asks the next member, or the first that is free. Without a reason the last attempt does not
-// count.
+// askAgain delivers a request to the next member, or puts it first in the waiting list. If reason is empty, the last
+// attempt does not count.
 func (d *dispatcher) askAgain(a *question, reason string) {
 	if reason == "" {
 		a.attempts--
@@ -86,7 +86,7 @@ func (d *dispatcher) askAgain(a *question, reason string) {
 	d.questions.waiting[a.typ] = slices.Insert(d.questions.waiting[a.typ], 0, a)
 }
 
-// askOthers takes its requests from a member that goes.
+// askOthers passes the unrecorded requests of a leaving member to other members.
 func (d *dispatcher) askOthers(m *Member, graceful bool) {
 	if len(m.answers) == 0 && m.cluster.IsZero() {
 		return
@@ -100,7 +100,7 @@ func (d *dispatcher) askOthers(m *Member, graceful bool) {
 		d.questions.until[typ] = now + int64(returnTime)
 	}
 	m.queue.expectedUntil = now + int64(returnTime)
-	m.answers, m.cluster = nil, event.Epoch{} // it is not asked again
+	m.answers, m.cluster = nil, event.Epoch{} // This keeps askAgain from choosing the same member.
 	for _, a := range d.questions.open {
 		if a.member == m {
 			d.askAgain(a, reason)
@@ -128,7 +128,8 @@ func (d *dispatcher) askMembers() {
 	}
 }
 
-// tickQuestions asks another member where one is silent, and gives up where no member comes back.
+// tickQuestions redelivers the unrecorded requests whose leases have expired. It fails the waiting requests for which
+// no member has reconnected in time.
 func (d *dispatcher) tickQuestions(now int64) {
 	s := &d.questions
 	for _, a := range s.open {

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// waiting are the callers that await requests on this node. The end of a request wakes
-// them when it is applied here, whichever node leads.
+// waiting holds the callers on this node that wait for requests to end. They wake when this node applies the end,
+// whichever node is the leader.
 type waiting struct {
 	mu sync.Mutex
 	at map[event.Position][]chan struct{}
@@ -75,8 +75,8 @@ func (w *waiting) forget(p event.Position, c chan struct{}) {
 // Viewer shows the applied state of a node.
 type Viewer interface{ View() *core.View }
 
-// Await returns a request as soon as it is answered or its deadline has passed, or
-// as it stands when ctx ends. An *event.Error not_found says that there is none.
+// Await waits until a request is answered or expires, and returns it. If ctx ends first, it returns the open request.
+// It returns an *event.Error not_found if there is no such request.
 func (r *Router) Await(ctx context.Context, node Viewer, p event.Position) (Request, error) {
 	for {
 		changed, stop := r.waiting.watch(p)
@@ -104,7 +104,7 @@ func requestAt(node Viewer, p event.Position) (Request, error) {
 	return q, err
 }
 
-// NoRequest is the error of a position whose outcome is not known, or not for the caller to know.
+// NoRequest returns the error for a request that is unknown, or that the caller may not see.
 func NoRequest(p event.Position) error {
 	return event.Errorf(event.CodeNotFound, "there is no request at position %d, or its outcome is no longer known", p)
 }

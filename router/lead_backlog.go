@@ -9,30 +9,30 @@ import (
 const (
 	// MaxPendingListed is how many pending events a Backlog has at most.
 	MaxPendingListed = 1000
-	// A Backlog counts so many matching events, and looks at so many events for them.
+	// A Backlog counts at most maxMatching matching events, and examines at most maxMatchingLooked events to find
+	// them.
 	maxMatching       = 10_000
 	maxMatchingLooked = 100_000
-	// maxMatchingExamined bounds the bytes that the subscription's where examines meanwhile.
+	// maxMatchingExamined limits the bytes that the where condition examines during the count.
 	maxMatchingExamined = 64 << 20
 )
 
-// Backlog is what a subscription has not done.
+// Backlog describes the unfinished events of a subscription.
 type Backlog struct {
-	// Matching counts the events beyond the cursor that match. More: there may be others.
+	// Matching counts the matching events beyond the cursor. More is true if the count stopped at a limit.
 	Matching int
 	More     bool
-	Pending  []PendingEvent // the oldest, by position
+	Pending  []PendingEvent // the oldest pending events, sorted by position
 }
 
 // PendingEvent is an event at or below the cursor that is not done.
 type PendingEvent struct {
 	Position event.Position
-	Attempts int     // that have failed
-	Last     Attempt // of them; zero: none has
-	Due      int64   // when the next may be made, in nanoseconds since 1970; 0: now
-	// Only the leader knows the next fields. InFlight: a member has it. Behind is the event of
-	// the same ordering key that has to be done before it; 0: none.
-	// Held: that is a dead letter.
+	Attempts int     // the number of failed attempts
+	Last     Attempt // the last failed attempt, if any
+	Due      int64   // the time of the next attempt, in nanoseconds since 1970; 0 means now
+	// Only the leader sets the next fields. InFlight is true if a member has the event. Behind is the event with the
+	// same ordering key that must finish first, or 0. Held is true if Behind is a dead letter.
 	InFlight bool
 	Behind   event.Position
 	Held     bool
@@ -57,8 +57,8 @@ func (r *Router) BacklogOf(v *core.View, name string, limit int) (Backlog, error
 	return b, err
 }
 
-// countMatching counts the events beyond the cursor that match, up to a number and among so
-// many events.
+// countMatching counts the matching events beyond the cursor. It stops after `most` matches or `look` examined
+// events.
 func countMatching(v *core.View, s *Subscription, most, look int) (count int, more bool, err error) {
 	query := queryOf(&s.Config)
 	query.From = max(s.Cursor+1, v.Journal().Begin(query))
@@ -100,7 +100,7 @@ func firstPending(v *core.View, generation uint64, limit int) (list []PendingEve
 	return list, it.Err()
 }
 
-// whereabouts adds what only the leader knows.
+// whereabouts sets InFlight, Behind and Held from the leader's memory. It does nothing on a follower.
 func (r *Router) whereabouts(generation uint64, list []PendingEvent) {
 	d, err := r.leader()
 	if err != nil {

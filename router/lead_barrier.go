@@ -8,13 +8,12 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// heldAlarm begins the subjects of alarms about events that are held back behind dead letters,
-// before the subscription's name. An alarm comes when they have used half of max_pending, or of
-// the time or the bytes for which retention waits.
+// heldAlarm, followed by a subscription's name, is the subject of the alarm about events that wait behind dead
+// letters. The alarm is raised when these events reach half of max_pending, max_hold_age or max_hold_bytes.
 const heldAlarm = "events held back of "
 
-// loadBarriers takes over the barriers from the state, or lets all of them go where the
-// subscription has none any more. Notes that are on their way may repeat it.
+// loadBarriers loads the queue's barriers from the state. If on_dead is no longer hold, it removes all barriers
+// instead. Notes that arrive later may report the same barriers again.
 func (q *queue) loadBarriers(v *core.View) error {
 	if q.Config.OnDead != event.OnDeadHold {
 		for p := range q.barriers {
@@ -48,7 +47,8 @@ func (q *queue) bar(p event.Position, key uint64) {
 	l.barriers = append(l.barriers, p)
 }
 
-// unbar ends a barrier. If its event is open again, that comes first of its key.
+// unbar removes a barrier. If its dead letter was redriven, that event comes first among the events of its ordering
+// key.
 func (q *queue) unbar(p event.Position) {
 	key, known := q.barriers[p]
 	if !known {
@@ -82,7 +82,7 @@ func (q *queue) held() (count int, first event.Position) {
 		}
 		l := q.keys[key]
 		if l.holder != p {
-			continue // they are counted with that one
+			continue // The key's events are counted only once, at the barrier that holds the key.
 		}
 		for _, w := range l.waiting {
 			if q.open[w] != nil {
@@ -93,8 +93,8 @@ func (q *queue) held() (count int, first event.Position) {
 	return count, first
 }
 
-// judgeHeld raises an alarm for each subscription that holds much back, well before it stops or
-// loses events.
+// judgeHeld raises an alarm for each subscription with many or old events behind dead letters. The alarm comes well
+// before the subscription stops or loses events.
 func (d *dispatcher) judgeHeld(now int64) error {
 	var told []string
 	for _, q := range d.queues {

@@ -7,15 +7,15 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-// advance proposes the pending events up to the position where the queue has looked.
-// Operations that are enqueued after it may settle them.
+// advance proposes to move the cursor to the position that the queue has scanned, and to store the matched events as
+// pending. Operations that are enqueued after it may settle these events.
 //
-// The rows are there once its note says so. If it is refused, the advances after it have
-// no effect either, and all are proposed anew.
+// The rows exist once noteAdvanced arrives. If an advance is rejected, the later advances have no effect either, and
+// all are proposed again.
 func (d *dispatcher) advance(q *queue) {
 	to := q.position(d.live)
 	if n := len(q.fresh); n > 0 {
-		// While an event is looked at, as when it is skipped, it is not yet passed.
+		// The queue's position does not yet include the event that is being processed, which may need a skip now.
 		to = max(to, q.fresh[n-1].position)
 	}
 	if to <= q.proposed {
@@ -30,7 +30,7 @@ func (d *dispatcher) advance(q *queue) {
 	})
 }
 
-// encodeFresh writes the advance of the fresh events.
+// encodeFresh encodes the advance for the matched events that have not been proposed yet.
 func (q *queue) encodeFresh(to event.Position) []byte {
 	list := make([]event.Position, len(q.fresh))
 	var keys []uint64
@@ -61,7 +61,7 @@ func (d *dispatcher) advanced(q *queue, to event.Position) {
 	}
 	q.committed = to
 	if q.proposed < to {
-		d.rewind(q) // one that was given up has arrived after all
+		d.rewind(q) // An advance that was considered lost has been applied after all.
 	}
 	for len(q.uncovered) > 0 && q.uncovered[0].position <= to {
 		it := q.uncovered[0]
@@ -96,10 +96,9 @@ func (d *dispatcher) rewind(q *queue) {
 	}
 }
 
-// checkpoint writes how far queues have looked, if no advance did: so that a new leader
-// does not look again, and retention may go on. It writes some at each tick, as many as it
-// takes to write all in time: the cursors of ten thousand queues in one entry would delay
-// deliveries.
+// checkpoint commits how far the queues have scanned, if no advance has done so. A new leader then need not scan
+// again, and retention can proceed. The work is spread over the ticks of one checkpoint interval, because ten
+// thousand cursors in one entry would delay deliveries.
 func (d *dispatcher) checkpoint() {
 	n := min(len(d.unwritten), max(maxMoves, len(d.queues)/int(checkpointTick/leaseTick)+1))
 	some := d.unwritten[:n]
@@ -127,7 +126,7 @@ func (d *dispatcher) checkpoint() {
 	}
 }
 
-// maxMoves is how many cursors one operation moves, and a tick at least.
+// maxMoves is the most cursors that one operation moves. It is also the smallest batch of queues that a tick checks.
 const maxMoves = 200
 
 func (d *dispatcher) moveCursors(moves []move) {

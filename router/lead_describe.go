@@ -5,11 +5,11 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Info is how a subscription is.
+// Info is the status of a subscription.
 type Info struct {
 	Subscription
 	Pending, Dead int
-	// Oldest is the first event that is pending, 0 for none, and its stamp.
+	// Oldest is the position of the first pending event, or 0 if there is none. OldestStamp is its commit time.
 	Oldest      event.Position
 	OldestStamp int64
 	// Live is zero unless this node leads.
@@ -24,19 +24,19 @@ type Info struct {
 	findings findings
 }
 
-// Live is how a subscription is in the leader's memory.
+// Live is the part of a subscription's status that exists only in the leader's memory.
 type Live struct {
 	Members, InFlight int
-	// Matched is up to where the leader has looked for events to hand out.
+	// Matched is the position up to which the leader has searched for matching events.
 	Matched event.Position
-	// Blocked: nothing new is handed out, since so much is pending.
+	// Blocked is true if no new events are delivered, because max_pending is reached.
 	Blocked bool
 }
 
-// maxDeadCount is up to how many dead letters are counted.
+// maxDeadCount is the number at which counting dead letters stops.
 const maxDeadCount = 100_000
 
-// Describe returns how a subscription is, or *event.Error not_found.
+// Describe returns the status of a subscription, or an *event.Error not_found.
 func (r *Router) Describe(v *core.View, name string) (Info, error) {
 	s, found, err := SubscriptionOf(v, name)
 	if err != nil {
@@ -84,7 +84,7 @@ func (r *Router) describe(v *core.View, s Subscription) (Info, error) {
 	}
 	rec, err := v.Journal().Get(info.Oldest)
 	if event.CodeOf(err) == event.CodeCompacted {
-		return info, nil // retention or a purge ended it; the leader skips it
+		return info, nil // Retention or a purge has deleted the event, so the leader will skip it.
 	}
 	if err != nil {
 		return info, err

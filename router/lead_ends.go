@@ -6,14 +6,14 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// leaseEnd is when a lease is to be looked at.
+// leaseEnd is the time at which a lease must be checked for expiry.
 type leaseEnd struct {
 	position event.Position
 	until    int64
 }
 
-// leaseEnds is a heap, the soonest first. As a rule a lease that is made ends after all
-// others, and then to push it costs one comparison.
+// leaseEnds is a min-heap, ordered by time. A new lease usually expires after all others, so a push usually costs one
+// comparison.
 type leaseEnds []leaseEnd
 
 func (l *leaseEnds) push(e leaseEnd) {
@@ -57,11 +57,11 @@ func (l leaseEnds) down(i int) {
 	}
 }
 
-// minLeaseEnds is from how many on it is worth looking for those that are settled.
+// minLeaseEnds is the heap size from which it pays to remove the entries of settled leases.
 const minLeaseEnds = 1024
 
-// endAt has a lease looked at when it ends. An end that it had and that comes first
-// serves as well: when it comes, the lease is looked at, and has another.
+// endAt schedules the expiry check of a lease. If an earlier check is already scheduled, nothing is added, because
+// that check will schedule the next one.
 func (q *queue) endAt(it *item) {
 	if l := &it.lease; l.looked == 0 || l.until < l.looked {
 		l.looked = l.until
@@ -75,7 +75,7 @@ func (q *queue) endAt(it *item) {
 	}
 }
 
-// passed reports that an end is that of no lease any more.
+// passed reports whether a heap entry is stale, because its lease has ended or has another entry.
 func (q *queue) passed(end leaseEnd) bool {
 	it := q.open[end.position]
 	return it == nil || it.state != stateLeased || it.lease.looked != end.until
@@ -92,7 +92,7 @@ func (q *queue) ended(now int64) []*item {
 		it := q.open[end.position]
 		it.lease.looked = 0
 		if it.lease.until > now {
-			q.endAt(it) // extended
+			q.endAt(it) // The lease was extended.
 		} else {
 			over = append(over, it)
 		}

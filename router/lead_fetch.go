@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	// maxFetchBytes ends the answer to a fetch with the delivery that reaches them.
-	// With the largest event after them, the answer stays within the 4 MiB that gRPC's clients accept.
+	// maxFetchBytes is the response size at which a fetch gets no more deliveries. Even if the last event has the
+	// maximum size, the response stays within the 4 MiB that gRPC clients accept.
 	maxFetchBytes = 4<<20 - 1280<<10
-	// maxFetches is how many fetches may be under way; one more is overloaded.
+	// maxFetches limits concurrent fetches. Further fetches fail with overloaded.
 	maxFetches = 10_000
-	// lookTime is how long a fetch with a shorter wait may take to get events that are there already. A
-	// new leader first waits for members, and then commits the attempts.
+	// lookTime is how long a fetch may take to get existing events, even if its Wait is shorter. A new leader needs
+	// this time: it first waits for members to reconnect, and then commits the interrupted attempts.
 	lookTime = adoptionTime + time.Second
 )
 
@@ -29,32 +29,33 @@ type Fetch struct {
 	Encode      func(dst []byte, d *Delivery) []byte
 	// Limit is the most deliveries to return, at least 1.
 	Limit int
-	// Wait is how long to wait for the first.
+	// Wait is how long to wait for the first delivery.
 	Wait time.Duration
 }
 
-// fetch is the state of a member that stays for one answer. It then leaves its queue and keeps its
-// leases, which end by time alone. The dispatcher's mu guards the fields.
+// fetch is the state of a temporary member that receives one batch of deliveries. The member then leaves its queue,
+// but its leases continue until they expire. The dispatcher's mu guards the fields.
 //
 //	         a delivery, or               a step brings no more,
 //	         its wait is over             and none is on its way
 //	waiting ─────────────────▶ closing ─────────────────────────▶ answered
 type fetch struct {
-	upTo     event.Position // the journal's end when it came
-	got      bool           // a delivery
+	upTo     event.Position // the journal's last position when the fetch began
+	got      bool           // true once the fetch has a delivery
 	closing  bool
-	changed  bool // during the present step
+	changed  bool // true if a delivery came or the wait ended during the current step
 	answered chan struct{}
 }
 
-// fetches are those of all subscriptions. A waiting one costs the dispatcher's steps nothing.
+// fetches tracks the fetches of all subscriptions. A waiting fetch adds no work to the dispatcher's steps.
 type fetches struct {
 	open    int
 	closing []*Member
 }
 
-// Fetch returns encoded deliveries, none if no event was ready in time. If ctx ends first, its events go
-// to others, uncounted, and the error is the cause. Other errors are those of Join, and overloaded.
+// Fetch returns encoded deliveries, or none if no event was ready in time. If ctx ends first, Fetch returns the
+// context's cause, and its events go to other members without counting an attempt. It can also fail with overloaded,
+// or with the errors of Join.
 func (r *Router) Fetch(ctx context.Context, f Fetch) ([]byte, error) {
 	m, err := r.beginFetch(f)
 	if err != nil {
@@ -98,7 +99,7 @@ func (r *Router) beginFetch(f Fetch) (*Member, error) {
 	return m, nil
 }
 
-// stopWaiting has a fetch answered even without a delivery.
+// stopWaiting lets a fetch return even if it has no delivery.
 func (m *Member) stopWaiting() {
 	d := m.dispatcher
 	d.mu.Lock()
@@ -124,15 +125,17 @@ func (d *dispatcher) closeFetch(m *Member) {
 	}
 }
 
-// answerFetches ends a step, and reports whether a fetch needs another. Each sees one whole step after
-// its last change: so it gets the events of a commit together, and those that a settlement has just freed.
+// answerFetches runs at the end of a step, and completes the fetches that are ready. It reports whether a fetch needs
+// another step. Each fetch stays for one whole step after its last change. So it gets the events of a commit
+// together, and also the events that a settlement has just unblocked.
 func (d *dispatcher) answerFetches() (more bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.fetches.closing = slices.DeleteFunc(d.fetches.closing, func(m *Member) bool {
 		switch f := m.fetch; {
 		case m.credits == 0:
-		case d.inbox.behind(): // this step may have served nobody
+		case d.inbox.behind():
+			// This step may have delivered nothing, because a subscription change is not loaded yet.
 			more = true
 			return false
 		case f.changed:
@@ -148,7 +151,7 @@ func (d *dispatcher) answerFetches() (more bool) {
 	return more
 }
 
-// prepares reports whether the leader's own work may still make an event up to a position ready.
+// prepares reports whether the leader still has work in progress that may make an event at or below `to` deliverable.
 func (q *queue) prepares(to, live event.Position) bool {
 	if q.room() == 0 {
 		return q.ids.setting
@@ -156,7 +159,8 @@ func (q *queue) prepares(to, live event.Position) bool {
 	return q.adopting() || q.in[stateUncovered]+q.in[stateCounting] > 0 || !q.full() && q.position(live) < to
 }
 
-// endFetch takes the member out of its queue and returns its deliveries. gone is why the caller takes none.
+// endFetch removes the member from its queue, and returns its deliveries. If gone is not nil, the caller has left:
+// endFetch then releases the deliveries and returns gone.
 func (m *Member) endFetch(gone error) ([]byte, error) {
 	d := m.dispatcher
 	d.mu.Lock()
@@ -176,7 +180,7 @@ func (m *Member) endFetch(gone error) ([]byte, error) {
 	return nil, gone
 }
 
-// expectFetch has callers that fetch count as a member for the time of a lease.
+// expectFetch makes fetching clients count as one member for the next ack_wait.
 func (d *dispatcher) expectFetch(q *queue) { q.fetchedUntil = d.node.Now() + int64(q.Config.AckWait) }
 
 // memberCount is the number of members that operators see. It is not 0 between two fetches.
@@ -187,9 +191,9 @@ func (q *queue) memberCount() int {
 	return len(q.members)
 }
 
-// Extend renews the leases of fetched deliveries, also those of an earlier leader, and gives others back
-// uncounted. It returns those of held that are lost, and how long the other leases last. Errors are
-// those of Join.
+// Extend renews the leases of the fetched deliveries in held, even if an earlier leader granted them. It releases the
+// deliveries in giveBack without counting an attempt. It returns the deliveries that it could not renew, and the
+// duration of the renewed leases. It has the same errors as Join.
 func (r *Router) Extend(subscription string, held, giveBack []Held) (lost []Held, lease time.Duration, err error) {
 	d, err := r.leader()
 	if err != nil {
@@ -200,7 +204,7 @@ func (r *Router) Extend(subscription string, held, giveBack []Held) (lost []Held
 	if q == nil {
 		return nil, 0, d.notFound(subscription)
 	}
-	m := &Member{dispatcher: d, queue: q, fetch: &fetch{}} // as after its answer
+	m := &Member{dispatcher: d, queue: q, fetch: &fetch{}} // This member acts like a fetch that has already returned.
 	for _, h := range held {
 		if d.renew(m, h) {
 			d.expectFetch(q)
@@ -217,7 +221,7 @@ func (r *Router) Extend(subscription string, held, giveBack []Held) (lost []Held
 	return lost, q.Config.AckWait, nil
 }
 
-// renew is adopt, but a lease that has ended stays so: calls may overtake each other.
+// renew is like adopt, but it does not revive a lease that has ended, because calls may arrive out of order.
 func (d *dispatcher) renew(m *Member, h Held) bool {
 	t, err := tokenOf(h.Token, h.Position)
 	if it := m.queue.open[h.Position]; err != nil || it != nil && it.state != stateLeased && d.counted(it, t) {

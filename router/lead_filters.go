@@ -13,12 +13,14 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// The leader counts the events that an old filter selects and the subscription skips: those that waited at
-// the change, and later ones while a member wants the old filter (lead_filters_wanted.go).
+// After a filter change, the leader counts the events that the old filter selects and the new filter skips. It counts
+// the backlog at the time of the change. It also counts later events, as long as a member expects the old filter
+// (lead_filters_wanted.go).
 const (
 	// tallyEvery is the least time between two announcements of one change.
 	tallyEvery = time.Minute
-	// The count of an old filter is kept for skippedFor after its last event, and for wantedFor after its last member.
+	// An old filter's count is kept for skippedFor after the last skipped event, and for wantedFor after the last
+	// member that expected the filter.
 	skippedFor = 24 * time.Hour
 	wantedFor  = time.Hour
 	// maxUnwritten is how many positions the next leader may have to count again.
@@ -30,20 +32,20 @@ type filterChange struct {
 	oldFilter
 	was Subscription
 
-	wantedBy *Member // nil: by no member at present
-	wanted   int64   // when it was last wanted, or loaded
+	wantedBy *Member // a member that expects the old filter, or nil
+	wanted   int64   // when a member last expected the filter, or when it was loaded
 
-	written   skipTally      // as it was last proposed
-	writing   bool           // the outcome of that is not known yet
-	untold    event.Position // the first event that written lacks; 0: none
-	announced int64          // when events were last proposed
+	written   skipTally      // the tally that was last proposed
+	writing   bool           // true while that proposal is in flight
+	untold    event.Position // the first skipped event that is not in written, or 0
+	announced int64          // when a tally with new skipped events was last proposed
 }
 
 func viewOldFilters(v *core.View, generation uint64) ([]oldFilter, error) {
 	return readOldFilters(v.Scan(machineName, numberKey(kindOldFilter, generation), eventsEnd(kindOldFilter, generation), false))
 }
 
-// loadChanges takes over the old filters of a queue, and returns those that are new to this leader.
+// loadChanges loads the old filters of a queue, and returns the filters that this leader did not know yet.
 func (d *dispatcher) loadChanges(v *core.View, q *queue) (added []*filterChange, _ error) {
 	rows, err := viewOldFilters(v, q.Generation)
 	if err != nil {
@@ -71,7 +73,8 @@ func (d *dispatcher) loadChanges(v *core.View, q *queue) (added []*filterChange,
 func (d *dispatcher) reloadChanges(v *core.View, q *queue) error {
 	added, err := d.loadChanges(v, q)
 	for _, c := range added {
-		d.advance(q) // else the next leader would judge delivered events by the new filter
+		// Commit the cursor, or the next leader would apply the new filter to events that are already delivered.
+		d.advance(q)
 		c.passed = max(c.passed, q.matched)
 		c.counted = c.passed
 		earlier := d.changes[q][:slices.Index(d.changes[q], c)]
@@ -89,7 +92,8 @@ func (d *dispatcher) reloadChanges(v *core.View, q *queue) error {
 	return err
 }
 
-// tickChanges extends the counts of the filters that are still wanted, and commits those that are due.
+// tickChanges extends the range to count for each old filter that a member still expects. It commits the counts that
+// are due.
 func (d *dispatcher) tickChanges(now int64) {
 	d.counting = d.counting[:0]
 	if len(d.changes) == 0 {
@@ -107,7 +111,8 @@ func (d *dispatcher) tickChanges(now int64) {
 			case c.writing:
 			case c.isDue(now):
 				d.writeTally(q, c, false)
-			case i == 0 && c.isOver(now): // the count of a change needs the later ones
+			case i == 0 && c.isOver(now):
+				// Only the oldest change may be deleted, because counting for a change uses the later changes.
 				d.writeTally(q, c, true)
 			}
 		}
@@ -118,7 +123,7 @@ func (d *dispatcher) tickChanges(now int64) {
 func (c *filterChange) isDue(now int64) bool {
 	switch {
 	case c.counted < c.end:
-		return false // the waiting events are told as one number
+		return false // Count the whole backlog first, so that it is announced as one number.
 	case c.untold != 0:
 		return c.announced == 0 || c.wantedBy == nil && c.counted >= c.through || now-c.announced >= int64(tallyEvery)
 	}
@@ -153,7 +158,8 @@ func (d *dispatcher) proposeTally(c *filterChange, body []byte) {
 	})
 }
 
-// countSkipped counts a batch for the next queue, and reports whether there is more. It needs no lock.
+// countSkipped counts one batch of skipped events for the next queue, and reports whether work remains. It needs no
+// lock.
 func (d *dispatcher) countSkipped() (more bool, err error) {
 	if len(d.counting) == 0 {
 		return false, nil
@@ -161,7 +167,8 @@ func (d *dispatcher) countSkipped() (more bool, err error) {
 	q := d.counting[0]
 	d.counting = d.counting[1:]
 	for i, c := range d.changes[q] {
-		// A later event counts once the queue has passed it. Until then the old filter may come back.
+		// An event from after the change counts only once the queue has passed it. Until then, the old filter may be
+		// restored.
 		to := min(c.through, max(c.end, q.position(d.live)))
 		if c.counted < to {
 			d.counting = append(d.counting, q)
@@ -205,7 +212,8 @@ func (d *dispatcher) countBatch(q *queue, c *filterChange, later []*filterChange
 	return passing(r.Err())
 }
 
-// skips reports whether an event counts for a change. An event that a later change counts does not.
+// skips reports whether the filter change c made the subscription skip an event. It returns false if a later change
+// counts the event.
 func (q *queue) skips(c *filterChange, later []*filterChange, rec *log.Record, cache *filter.Cache) (bool, error) {
 	cache.Reset()
 	h, err := event.ScanHeader(rec.Event)
@@ -215,7 +223,8 @@ func (q *queue) skips(c *filterChange, later []*filterChange, rec *log.Record, c
 	for _, next := range later {
 		selected := matches(&next.was, &h, rec.Stream, rec.Stamp, cache)
 		switch {
-		case rec.Position <= next.passed: // that filter has judged it
+		case rec.Position <= next.passed:
+			// This filter was in effect when the queue passed the event.
 			return !selected, nil
 		case rec.Position <= next.through && selected:
 			return false, nil

@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/internal/base/shell"
 )
 
-const filterAlarm = "filter of " // and the subscription's name
+const filterAlarm = "filter of " // The subscription's name follows this prefix.
 
 func (c *filterChange) alarms(now int64) bool {
 	return c.events > 0 && now-c.found < int64(skippedFor)
@@ -32,7 +32,7 @@ func (d *dispatcher) judgeChanges(now int64) {
 		}
 	}
 	if others > 0 {
-		told = append(told, filterAlarm) // no subscription has an empty name
+		told = append(told, filterAlarm) // The bare prefix is unique, because no subscription has an empty name.
 		d.node.Alarm(filterAlarm, event.FormatCount(others, "more subscription skips", "more subscriptions skip")+" events after a change of filter")
 	}
 	d.node.ClearAlarms(filterAlarm, told)
@@ -42,10 +42,11 @@ func (d *dispatcher) judgeChanges(now int64) {
 type skipSum struct {
 	events      uint64
 	first, last event.Position
-	atMost      bool // a filter came back in time for some of the events
+	atMost      bool // events is an upper bound, because a restored filter delivered some of them.
 }
 
-// skipped sums up the changes of a queue. wanter is a member whose filter is still not in force, or nil.
+// skipped adds up the events that a queue's filter changes have skipped. wanter is a member that expects a filter
+// which has not been restored, or nil.
 func (q *queue) skipped(changes []*filterChange, now int64) (sum skipSum, wanter *Member) {
 	for _, c := range changes {
 		back, last := q.isBackAt(c), c.last

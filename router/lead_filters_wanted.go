@@ -9,12 +9,14 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Members do not say which filter they want. The leader concludes that one wants the filter from before
-// another program's start if it was a member then or had lost its connection, or if it handles a type that only the
-// old filter names. If such a program may not have joined yet, each member counts for a while.
+// Members do not say which filter they expect, so the leader infers it. Suppose that another program changed the
+// filter at startup. A member expects the old filter if it was connected then, or had only lost its connection. It
+// also expects the old filter if it handles a type that only this filter names. If such a program may not have joined
+// yet, the leader assumes for a while that every member expects the old filter.
 
 const (
-	// fetchers stands for all programs that fetch. They have no names, so they count only for wantedFor.
+	// fetchers is the program number that all fetching clients share. They cannot be told apart, so they are ignored
+	// once wantedFor has passed since the filter changed.
 	fetchers = 0
 	// maxPrograms is how many programs the row of an old filter names.
 	maxPrograms = 1000
@@ -22,7 +24,8 @@ const (
 	maxAbsent = 64
 )
 
-// absentProgram may connect again without a start, and then still has its filter.
+// absentProgram is a program that lost its connection. It may reconnect without restarting, and then still expects
+// the same filter.
 type absentProgram struct {
 	program     uint64
 	joinedAfter int64
@@ -57,9 +60,11 @@ func (d *dispatcher) unseenChange(q *queue) (int64, error) {
 	return rows[len(rows)-1].stamp, nil
 }
 
-// programsBefore returns the programs that were members before a start changed the filter, and how many still are.
+// programsBefore returns the programs that were members before another program changed the filter at startup. It also
+// returns how many of these members are still connected.
 func (q *queue) programsBefore(c *filterChange, earlier []*filterChange) (programs []uint64, connected int) {
-	if !c.byStart || !q.Config.Target.IsZero() { // the nodes follow each definition
+	if !c.byStart || !q.Config.Target.IsZero() {
+		// The members of a target are the nodes, which always use the current definition.
 		return nil, 0
 	}
 	for m := range q.consumers {
@@ -91,8 +96,9 @@ func (q *queue) hasFilterOf(program uint64, earlier []*filterChange) bool {
 	return false
 }
 
-// mayLackPrograms reports whether a program with the old filter may have been about to join at a change.
-// That is so after an election, and if nobody has joined since another start just before.
+// mayLackPrograms reports whether a program with the old filter may have been about to join when the filter changed.
+// This is possible just after an election. It is also possible if another program had just changed the filter at
+// startup, and no member has joined since.
 func (q *queue) mayLackPrograms(c *filterChange, earlier []*filterChange) bool {
 	if c.stamp < q.rejoinUntil {
 		return true
@@ -133,7 +139,8 @@ func (q *queue) consumers(yield func(*Member) bool) {
 	}
 }
 
-// wanter returns a member that wants an old filter, or nil. It has no name if it may be any of them.
+// wanter returns a member that expects an old filter, or nil. If it cannot tell which member, it returns an unnamed
+// placeholder.
 func (q *queue) wanter(c *filterChange, now int64) *Member {
 	if !c.byStart {
 		return nil

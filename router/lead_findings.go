@@ -14,7 +14,8 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// The leader collects the findings of each where while it matches, and saves them for the next leader.
+// Findings are the statistics behind the warnings about a where condition, such as paths that no event had. The
+// leader collects them while it matches events, and saves them for the next leader.
 const (
 	// saveEvery is the least time between two saves of one subscription.
 	saveEvery = time.Second
@@ -22,7 +23,8 @@ const (
 	maxSaves = 20
 )
 
-// findings are about the events that have passed a subscription's filter in one generation.
+// findings holds the statistics of a where condition, over the events that passed the subscription's filter in one
+// generation.
 type findings struct {
 	filter.Findings
 	where     string
@@ -30,16 +32,17 @@ type findings struct {
 	through   event.Position // the last counted event; a queue may look at an event several times
 }
 
-// haveSelectionOf does not rely on the hash for the where, since findings have indexes of its fields.
+// haveSelectionOf reports whether both findings were collected with the same settings. It compares the where
+// condition itself and not only the hash, because findings contain indexes of the condition's fields.
 func (f *findings) haveSelectionOf(other *findings) bool {
 	return f.selection == other.selection && f.where == other.where
 }
 
-// savedFindings were proposed last.
+// savedFindings holds the findings that the leader last proposed to save.
 type savedFindings struct {
 	filter.Findings
 	failed bool
-	next   int64 // the time before which there is no other save
+	next   int64 // the earliest time of the next save
 }
 
 // selectionOf returns a hash of the settings that select events. Findings begin anew when it changes.
@@ -66,7 +69,7 @@ func viewFindings(v *core.View, s *Subscription) (findings, error) {
 	return f, err
 }
 
-// loadFindings keeps the queue's findings if its selection is still the same.
+// loadFindings loads the saved findings, unless the queue already has findings for the same settings.
 func (q *queue) loadFindings(v *core.View) error {
 	f, err := viewFindings(v, &q.Subscription)
 	if !f.haveSelectionOf(&q.findings) {
@@ -76,7 +79,7 @@ func (q *queue) loadFindings(v *core.View) error {
 	return err
 }
 
-// matches is the function matches, and counts the event.
+// matches works like the function matches, but also adds the event to the findings.
 func (f *findings) matches(s *Subscription, rec *log.Record, h *event.Header, cache *filter.Cache) bool {
 	if !passesFilter(s, h, rec.Stream) {
 		return false
@@ -89,9 +92,10 @@ func (f *findings) matches(s *Subscription, rec *log.Record, h *event.Header, ca
 	return selected
 }
 
-// selects is the function selects, and counts the event.
+// selects works like the function selects, but also adds the event to the findings.
 func (f *findings) selects(s *Subscription, rec *log.Record, cache *filter.Cache) (bool, error) {
-	// The warning of a path counts only events that pass the filter, which Skips does not know.
+	// Do not use the shortcut while a path is missing. That warning counts only events that pass the filter, and
+	// Skips does not check the filter.
 	if !f.LacksPaths() && f.Skips(s.where, rec.Event, cache) {
 		return false, nil
 	}
@@ -146,7 +150,7 @@ func (r *Router) findingsOf(v *core.View, s *Subscription) (findings, error) {
 	return f, err
 }
 
-// WhereWarnings names the paths of the where that no event had, and the values that it could not compare.
+// WhereWarnings names the paths of the where condition that no event had, and the values that it could not compare.
 // example returns the encoded event at a position, or nil if a warning must not quote it.
 func (i *Info) WhereWarnings(example func(event.Position) (encoded []byte, stream string, stamp int64)) []string {
 	return i.where.Warnings(&i.findings.Findings, true, example)

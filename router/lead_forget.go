@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-// forgetDead has dead letters forgotten where there are too many without their events. It
-// looks at some subscriptions, and the next time at others.
+// forgetDead proposes to delete dead letters whose events are gone, if a subscription has too many of them. Each call
+// checks some subscriptions, and the next call continues with the others.
 func (d *dispatcher) forgetDead() error {
 	if d.forgetting > 0 {
 		return nil
@@ -31,7 +31,8 @@ func (d *dispatcher) forgetDead() error {
 		looked += 1 + count
 		for count -= d.keepGone; count > 0; count -= maxForget {
 			d.forgetting++
-			d.node.Enqueue(ops.Forget, encodeForget(id, through), func(*event.Error) { // refused, it is found again
+			// If the operation fails, a later check finds the dead letters again.
+			d.node.Enqueue(ops.Forget, encodeForget(id, through), func(*event.Error) {
 				d.inbox.add(outcome{then: func() { d.forgetting-- }})
 			})
 		}
@@ -39,8 +40,8 @@ func (d *dispatcher) forgetDead() error {
 	return nil
 }
 
-// countGone counts the dead letters without their events, the newest first, and stops at
-// maxForgetAtOnce more than stay. through is the first that does not stay.
+// countGone counts the dead letters whose events retention has deleted, up to stay+maxForgetAtOnce. The newest `stay`
+// of them are to be kept. through is the position of the newest dead letter to delete.
 func countGone(v *core.View, id uint64, stay int) (through event.Position, count int, err error) {
 	it := v.Scan(machineName, eventKey(kindDead, id, 0), eventKey(kindDead, id, v.Mark.First), true)
 	defer it.Close()
@@ -52,7 +53,7 @@ func countGone(v *core.View, id uint64, stay int) (through event.Position, count
 	return through, count, it.Err()
 }
 
-// forgotten tells what the cluster has forgotten.
+// forgotten counts and logs the dead letters that a forget operation has deleted.
 func (d *dispatcher) forgotten(n noteForgotten) {
 	d.counts.forgotten.Add(uint64(n.count))
 	name := ""

@@ -13,17 +13,17 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// Each member of a link's subscription takes requests to one cluster. The leader chooses members
-// by the request's route and claims. It sets a request aside while no member may have it, so that the
-// requests behind it go on. That costs no attempt.
+// Each member of a link's subscription forwards requests to one cluster. The leader chooses the member from the
+// request's route and claims. While no member is eligible, the leader sets the request aside, so that later requests
+// can proceed. This does not count as an attempt.
 
-// asideTime is how long a request stays aside, unless something happens to it.
+// asideTime is how long a request is set aside, unless its state changes earlier.
 const asideTime = time.Second
 
-// aside is a request that waits in some queues.
+// aside lists the queues that have postponed a request.
 type aside struct {
 	queues []*queue
-	until  int64 // cluster time
+	until  int64 // the cluster time at which the request is tried again
 }
 
 // ClustersOf returns the cluster of each member of a link's subscription. Only the leader knows them.
@@ -49,8 +49,8 @@ func mayGo(rec *log.Record, c *claims, m *Member) bool {
 		!origin.Passed(rec.Origin, m.cluster) && origin.Links(rec.Origin) < origin.MaxLinks
 }
 
-// nextCarrier returns the next member of a link's queue that may have a request and has credits.
-// there: a member may have the request, though it has no credits now.
+// nextCarrier returns the next member of a link's queue that may forward the request and has credits, or nil. there
+// is true if some member may forward it, even if that member has no credits now.
 func (q *queue) nextCarrier(rec *log.Record, c *claims) (m *Member, there bool) {
 	for range q.members {
 		q.turn++
@@ -71,7 +71,7 @@ func (q *queue) hasCarrier(rec *log.Record, c *claims) bool {
 	return slices.ContainsFunc(q.members, func(m *Member) bool { return mayGo(rec, c, m) })
 }
 
-// handles reports whether the queue is taken for the handler of a type: its filter names the type exactly.
+// handles reports whether the queue counts as the local handler of a type. Its filter must name the type exactly.
 func (q *queue) handles(typ []byte) bool {
 	return !q.Linked && slices.Contains(forward.Types(&q.Config.Filter), string(typ))
 }
@@ -119,7 +119,8 @@ func (d *dispatcher) mayBeAnswered(rec *log.Record, h *event.Header, c *claims) 
 	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
 		switch {
 		case !q.Linked && rec.Origin != "":
-			// It may have committed effects without a response. No other cluster may get the request then.
+			// This local subscription may have committed effects without a response. So no other cluster may get the
+			// request.
 			return true
 		case q.open[rec.Position] == nil && rec.Position <= q.position(d.live):
 		case !q.Linked || len(q.members) == 0 || q.hasCarrier(rec, c):
@@ -129,8 +130,8 @@ func (d *dispatcher) mayBeAnswered(rec *log.Record, h *event.Header, c *claims) 
 	return d.inbox.behind()
 }
 
-// answerNoResponder proposes the response to a request that no cluster has a handler for. If the
-// proposal is lost, the request comes back from aside and the leader proposes it again.
+// answerNoResponder proposes the response to a request that no cluster has a handler for. If the proposal is lost,
+// the leader proposes it again when it next tries the request.
 func (d *dispatcher) answerNoResponder(p event.Position, h *event.Header) {
 	data := []byte(`{"type":"` + event.ProblemNoResponder + `","title":"the request has no responder","status":503,"detail":`)
 	data = append(event.AppendQuoted(data, "no linked cluster receives a request of type "+string(h.Type)), '}')
@@ -165,7 +166,7 @@ func (d *dispatcher) takeUp(p event.Position) {
 	delete(d.aside, p)
 }
 
-// tickAside takes up the requests whose time aside is over.
+// tickAside makes postponed requests ready again when their delay has passed.
 func (d *dispatcher) tickAside(now int64) {
 	for p, a := range d.aside {
 		if a.until <= now {
@@ -187,8 +188,8 @@ func (d *dispatcher) linksAreDone(id uint64, rec *log.Record, h *event.Header, c
 	return false
 }
 
-// admitClaim refuses the claim of a request that the subscription does not have, or that a handler
-// here has got meanwhile.
+// admitClaim rejects a link's claim if the request is not pending in the link's subscription, or if a local handler
+// has got the request meanwhile.
 func (d *dispatcher) admitClaim(body []byte) *event.Error {
 	o, err := decodeClaim(body)
 	if err != nil {
@@ -235,8 +236,8 @@ func (d *dispatcher) staysHomeAt(p event.Position) (bool, error) {
 	return err == nil && (d.staysHome(&rec, &h, &r.claims) || d.waitsForHome(v, &rec, &h, &r)), err
 }
 
-// carrierOf returns the next member of a link that may be asked for an unrecorded request. there: a member
-// may be asked later.
+// carrierOf returns the next member of a link that may be asked for an unrecorded request. there is true if a member
+// is available now or may be later.
 func (d *dispatcher) carrierOf(a *question) (m *Member, there bool) {
 	for q := range d.matcher.matching(&a.header, a.record.Stream, a.record.Stamp) {
 		if !q.Linked || q.Paused {

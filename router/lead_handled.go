@@ -9,17 +9,17 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// Handled says how a subscription stands to the events up to a position.
+// Handled describes a subscription's progress on the events up to a position.
 type Handled struct {
-	// Done: each of them that matches is done, a dead letter, or held back behind one.
+	// Done is true if each matching event is done, is a dead letter, or is held back behind a dead letter.
 	Done bool
-	// Dead are the dead letters among them, and Held those held back, the last first, at most
-	// maxMissing of each.
+	// Dead lists the dead letters, and Held lists the events that are held back. Each list has at most maxMissing
+	// positions, newest first.
 	Dead, Held []event.Position
 }
 
 const (
-	// maxMissing is how many events of a sort a Handled names.
+	// maxMissing is the maximum length of Handled.Dead and Handled.Held.
 	maxMissing = 100
 	// maxWatches is how many callers may wait for subscriptions at a time.
 	maxWatches = 10_000
@@ -29,15 +29,15 @@ const (
 type watch struct {
 	name string
 	to   event.Position
-	// open is an event at or below `to` that was unfinished at the last look; 0: the queue had
-	// not looked that far.
+	// open is an event at or below `to` that was unfinished at the last check. It is 0 if the queue had not reached
+	// `to`.
 	open event.Position
 	over chan struct{} // closed when the caller should look again
 }
 
-// AwaitHandled returns as soon as a subscription has handled all events up to a position, or
-// says how it stands when ctx ends. Errors are *event.Error: not_found, overloaded, and
-// not_leader or unavailable where another node is to be asked.
+// AwaitHandled waits until a subscription has handled all events up to a position. If ctx ends first, Done is false
+// in the result. Errors are *event.Error: not_found, overloaded, and not_leader or unavailable if the caller should
+// try another node.
 func (r *Router) AwaitHandled(ctx context.Context, node Viewer, name string, to event.Position) (Handled, error) {
 	for {
 		w, held, err := r.watch(name, to)
@@ -58,8 +58,8 @@ func (r *Router) AwaitHandled(ctx context.Context, node Viewer, name string, to 
 	}
 }
 
-// watch returns a watch, nil if the subscription has handled the events but for those that it
-// holds back.
+// watch registers a waiting caller. If the subscription has already handled the events, it returns a nil watch and
+// the events that are held back.
 func (r *Router) watch(name string, to event.Position) (w *watch, held []event.Position, err error) {
 	d, err := r.leader()
 	if err != nil {
@@ -71,14 +71,15 @@ func (r *Router) watch(name string, to event.Position) (w *watch, held []event.P
 		return nil, nil, d.notFound(name)
 	}
 	w = &watch{name: name, to: to, over: make(chan struct{})}
-	if !d.inbox.behind() && w.handledBy(q, d.live) { // behind: it may be another generation's
+	// The check of the inbox ensures that the queue is not from an earlier generation.
+	if !d.inbox.behind() && w.handledBy(q, d.live) {
 		return nil, q.heldUpTo(to), nil
 	}
 	if len(d.watches) >= maxWatches {
 		return nil, nil, event.Errorf(event.CodeOverloaded, "%d callers wait for subscriptions, as many as may", maxWatches)
 	}
 	d.watches = append(d.watches, w)
-	wakeup.Send(d.inbox.wake) // what it waits for may have come since the last step
+	wakeup.Send(d.inbox.wake) // Wake the dispatcher, because the condition may have become true since its last step.
 	return w, nil, nil
 }
 
@@ -89,9 +90,8 @@ func (r *Router) unwatch(w *watch) {
 	}
 }
 
-// handledBy reports whether a queue has looked at all events up to the watch's position, and
-// none of those that match is unfinished, but for those that are held back. It goes through the open events only when the one
-// that it found last is finished.
+// handledBy reports whether a queue has scanned up to the watch's position, and each matching event is finished or
+// held back. It remembers one unfinished event, and searches the open events again only when that event is finished.
 func (w *watch) handledBy(q *queue, live event.Position) bool {
 	if q.position(live) < w.to {
 		return false
@@ -123,7 +123,7 @@ func (q *queue) heldUpTo(to event.Position) (list []event.Position) {
 	return list[:min(len(list), maxMissing)]
 }
 
-// wakeWatches wakes the callers whose subscriptions have got there, or are gone.
+// wakeWatches wakes the callers whose subscriptions have handled the awaited position, or were deleted.
 func (d *dispatcher) wakeWatches() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -140,7 +140,7 @@ func (d *dispatcher) wakeWatches() {
 	})
 }
 
-// handled returns how a subscription stands that has handled all events up to a position.
+// handled builds the result for a subscription that has handled all events up to a position.
 func handled(node Viewer, name string, to event.Position) (Handled, error) {
 	v := node.View()
 	defer v.Close()

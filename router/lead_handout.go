@@ -8,8 +8,7 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// take makes an item of a matching event that was not handed out before, as far as
-// this leader knows, and hands it out if it can.
+// take adds a newly matched event to the queue, and delivers it at once if possible.
 func (d *dispatcher) take(v *core.View, q *queue, rec *log.Record, h *event.Header) error {
 	it := &item{position: rec.Position, key: q.order.hash(rec, h)}
 	q.add(it)
@@ -20,10 +19,10 @@ func (d *dispatcher) take(v *core.View, q *queue, rec *log.Record, h *event.Head
 		q.takeKey(it)
 		d.hold(q, it, claimed)
 	case it.position <= q.start:
-		// The leader before may have handed it out and crashed by it. Its pending row is
-		// committed first, so that the next leader counts this attempt.
+		// The previous leader may have delivered this event and crashed because of it. Commit its pending row first,
+		// so that the next leader counts this attempt.
 		q.put(it, stateUncovered)
-		q.place(it) // those of its key behind it wait from now on
+		q.place(it) // Later events with the same ordering key now wait for this event.
 		q.uncovered = append(q.uncovered, it)
 	case q.room() > 0 && q.takeKey(it):
 		return d.handOut(v, q, it, rec, h)
@@ -33,7 +32,7 @@ func (d *dispatcher) take(v *core.View, q *queue, rec *log.Record, h *event.Head
 	return nil
 }
 
-// handOut gives an event to the next member that has credits. There is one.
+// handOut delivers an event to the next member that has credits. The caller ensures that there is such a member.
 func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, h *event.Header) error {
 	var request Request
 	if string(h.Kind) == event.KindRequest {
@@ -45,7 +44,7 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 		}
 		if known && (request.State != RequestOpen || request.Deadline <= d.node.Now()) {
 			if !q.awaitsLate(v, &request) {
-				d.skip(q, it) // nobody takes a response any more
+				d.skip(q, it) // The request no longer accepts responses.
 				return nil
 			}
 			if d.restsBeforeLook(q, it, &request) {
@@ -57,7 +56,7 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 			return nil
 		}
 		if !request.claims.holder.IsZero() && q.handles(h.Type) {
-			d.skip(q, it) // another cluster began it before this handler came
+			d.skip(q, it) // Another cluster claimed the request before this handler existed.
 			return nil
 		}
 		if !q.Linked && (d.waitsForLinks(v, rec, h, &request) || q.waitsForEarlierAttempt(v, request.call)) {
@@ -101,7 +100,7 @@ func (q *queue) nextMember() *Member {
 	}
 }
 
-// hold makes a lease, or gives the one that there is to another member or more time.
+// hold creates or replaces the lease of an event.
 func (d *dispatcher) hold(q *queue, it *item, l lease) {
 	if it.state == stateLeased {
 		l.looked = it.lease.looked
@@ -137,10 +136,9 @@ func encodeSettle(name string, t token, verb uint64) []byte {
 	return wire.AppendUint(b, 4, verb)
 }
 
-// countSuspects counts an attempt for pending events that the leader before may have
-// handed out, so that an event that kills nodes or members is given up in the end. From
-// the third attempt on it counts one event at a time: no other is to be counted for the
-// one that kills.
+// countSuspects counts a failed attempt for pending events that the previous leader may have delivered. So an event
+// that crashes nodes or members finally becomes a dead letter. From the third attempt on, it handles one event at a
+// time, so that harmless events do not use up their attempts in these crashes.
 func (d *dispatcher) countSuspects(q *queue) {
 	var batch []event.Position
 	for len(q.suspects) > 0 && q.free() > 0 && len(batch) < batchEvents && q.lone == 0 {
@@ -164,16 +162,16 @@ func (d *dispatcher) countSuspects(q *queue) {
 	}
 }
 
-// loneAttempts is the number of failures after which a suspect, or an event whose member
-// is gone, is handed out alone.
+// loneAttempts is the number of failures after which events that may cause crashes are delivered one at a time. It
+// applies to events whose leader or member disappeared during the delivery.
 const loneAttempts = 2
 
-// loneFrom is loneAttempts, or less if max_deliver is so low that the last two attempts
-// would not be alone. An event that failed beside the one that kills nodes is counted once
-// more when its own turn comes, and has one attempt left then.
+// loneFrom returns loneAttempts, reduced if necessary so that the last two attempts are made one event at a time. Two
+// are needed for a harmless event that failed together with an event that crashes nodes. It is counted once more when
+// its turn comes, and must then have one attempt left.
 func (q *queue) loneFrom() int {
 	if q.Linked {
-		return q.Config.MaxDeliver // its members are lost with their lines, whatever they carry
+		return q.Config.MaxDeliver // A link's members are lost through network failures, not because of an event.
 	}
 	return max(0, min(loneAttempts, q.Config.MaxDeliver-2))
 }
@@ -189,14 +187,15 @@ func (d *dispatcher) fail(q *queue, batch []event.Position, how int, reason stri
 			if err != nil {
 				again()
 			} else if len(q.failing(batch)) > 0 {
-				d.retries = append(d.retries, again) // the advance before it had no effect
+				// The events had no rows, because the preceding advance had no effect.
+				d.retries = append(d.retries, again)
 			}
 		}})
 	})
 }
 
-// failAgain repeats a failure that was refused or lost sight of, or found no row. If it
-// was applied after all the events are not failing any more.
+// failAgain repeats a fail operation that was rejected, had an unknown outcome, or found no row. It leaves out the
+// events whose failures were applied after all.
 func (d *dispatcher) failAgain(q *queue, batch []event.Position, how int, reason string) {
 	if d.byGeneration[q.Generation] != q {
 		return
@@ -206,7 +205,7 @@ func (d *dispatcher) failAgain(q *queue, batch []event.Position, how int, reason
 	}
 }
 
-// failing returns those whose failure has not been applied.
+// failing returns the events of batch whose failures have not been applied yet.
 func (q *queue) failing(batch []event.Position) []event.Position {
 	var left []event.Position
 	for _, p := range batch {
@@ -217,7 +216,7 @@ func (q *queue) failing(batch []event.Position) []event.Position {
 	return left
 }
 
-// ready makes an event one that may be handed out.
+// ready marks an event as ready for delivery, and schedules its queue.
 func (d *dispatcher) ready(q *queue, it *item) {
 	q.put(it, stateReady)
 	q.place(it)

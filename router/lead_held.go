@@ -12,22 +12,21 @@ import (
 )
 
 const (
-	// Each checkpoint looks at so many pins at most, and tells so many generations to
-	// release their events.
+	// Each checkpoint examines at most maxHeldLooked pins, and releases events of at most maxHeldReleases
+	// generations.
 	maxHeldLooked   = 10_000
 	maxHeldReleases = 100
-	// A generation is told again only after 1/holdStep of its max_hold_age: each release
-	// appends an event.
+	// Two releases of one generation are at least max_hold_age/holdStep apart, because each release appends an event.
 	holdStep = 100
 )
 
-// hold is up to when an event is kept from retention.
+// hold has the age and size limits up to which a pin protects events from retention.
 type hold struct {
 	age   time.Duration
 	bytes uint64
 }
 
-// holdOf returns the hold of a subscription. Requests belong to none and have the default.
+// holdOf returns the limits of a subscription. q is nil for a request, which gets the default limits.
 func holdOf(q *queue) hold {
 	if q == nil {
 		return hold{event.DefaultMaxHoldAge, event.DefaultMaxHoldBytes}
@@ -35,23 +34,22 @@ func holdOf(q *queue) hold {
 	return hold{q.Config.MaxHoldAge, uint64(q.Config.MaxHoldBytes)}
 }
 
-// held is one look at the pins, with its findings.
+// held is the state and the result of one scan of the retention pins.
 type held struct {
 	d      *dispatcher
 	v      *core.View
 	now    int64
-	wanted event.Position // the first that retention would leave
-	ruled  event.Position // the first that neither retention nor a rule of it would end
-	// until is the position before which each hold has passed.
+	wanted event.Position // the first position that retention would keep if there were no pins
+	ruled  event.Position // like wanted, but with the retention rules applied too
+	// until caches, for each pair of limits, the position before which events exceed the limits.
 	until map[hold]event.Position
 	byID  map[uint64]*queue
-	// To be released.
+	// These are the generations and the pins to release.
 	generations []*queue
 	unpinned    []pinned
 }
 
-// releaseHeld proposes to release the pins that have held retention back for longer than
-// they may.
+// releaseHeld proposes to release the pins that have blocked retention beyond their limits.
 func (d *dispatcher) releaseHeld(now int64) error {
 	if d.releasing > 0 {
 		return nil
@@ -79,7 +77,7 @@ func (d *dispatcher) releaseHeld(now int64) error {
 	return nil
 }
 
-// propose enqueues a release. One that is refused is found again.
+// propose enqueues a release operation. If the operation fails, a later scan finds the pins again.
 func (d *dispatcher) propose(body []byte) {
 	d.releasing++
 	d.node.Enqueue(ops.Release, body, func(*event.Error) {
@@ -87,7 +85,7 @@ func (d *dispatcher) propose(body []byte) {
 	})
 }
 
-// look goes on through the pins in retention's way, from where it stopped last.
+// look examines the pins that block retention. It continues where the previous scan stopped.
 func (h *held) look() error {
 	looked := 0
 	for p, err := range h.v.Pins(machineName, h.d.looked, h.ruled) {
@@ -107,14 +105,15 @@ func (h *held) look() error {
 	return nil
 }
 
-// judge decides about one pin.
+// judge decides whether to release one pin.
 func (h *held) judge(p core.Pin) error {
 	switch {
 	case len(p.Name) == 1 && p.Name[0] == kindRequest:
 		return h.unpin(p.Position, nil, 0)
 	case len(p.Name) == 9 && p.Name[0] == kindDead:
 		id := binary.BigEndian.Uint64(p.Name[1:])
-		if q := h.queueOf(id); q != nil { // else it is garbage
+		// Without a queue, the subscription is deleted, and the sweep removes the pin.
+		if q := h.queueOf(id); q != nil {
 			return h.unpin(p.Position, q, id)
 		}
 	case len(p.Name) == 9 && p.Name[0] == kindProgress:
@@ -125,8 +124,8 @@ func (h *held) judge(p core.Pin) error {
 	return nil
 }
 
-// unpin ends the pin of a dead letter or of requests, of which only the event at that position
-// may go then: so a rule is reason enough.
+// unpin marks the pin of a dead letter or a request for removal, if it has exceeded its limits. Such a pin is for a
+// single event, so it is enough that a retention rule may delete the event.
 func (h *held) unpin(at event.Position, q *queue, id uint64) error {
 	until, err := h.passed(holdOf(q))
 	if err == nil && at < min(until, h.ruled) {
@@ -151,7 +150,7 @@ func (h *held) release(at event.Position, q *queue) error {
 	return nil
 }
 
-// passed returns before which position a hold has passed.
+// passed returns the position before which events exceed the given limits.
 func (h *held) passed(of hold) (event.Position, error) {
 	until, known := h.until[of]
 	if known {
@@ -175,8 +174,8 @@ func (h *held) queueOf(id uint64) *queue {
 	return h.byID[id]
 }
 
-// lost takes over that a generation released its events from one position to another:
-// those that were not done, and those that were not looked at.
+// lost updates the queue after its generation has released the positions [from, to] to retention. It drops the
+// unfinished events in that range, and skips the positions that it has not scanned yet.
 func (d *dispatcher) lost(q *queue, from, to event.Position) {
 	d.logger.Warn("a subscription held retention back for as long as it may and lost events",
 		"subscription", q.Config.Name, "generation", q.Generation, "from", uint64(from), "to", uint64(to))
@@ -197,8 +196,7 @@ func (d *dispatcher) lost(q *queue, from, to event.Position) {
 		}
 	}
 	if to > q.committed {
-		// No advance that is on its way has an effect any more. The remaining events are
-		// proposed anew.
+		// The cursor has moved, so the advances in flight will have no effect. Propose the remaining events again.
 		q.committed = to
 		d.rewind(q)
 	}

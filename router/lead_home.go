@@ -10,20 +10,21 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// A subscription that selects a request by a prefix, or without a type, may be its handler or only an observer.
-// So it and the links get the request one after the other, and the subscription comes first.
+// A subscription that selects a request by a type prefix, or without a type, may be its handler or only an observer.
+// So the local subscription gets the request first, and the links get it afterwards.
 
 // homeFirst is how long links wait for a subscription whose members are too busy to take a request.
 const homeFirst = time.Second
 
-// homeRetries is how long links wait for a subscription that fails at a request, and at most half of the
-// request's time. A handler can try again meanwhile, but a broken observer does not keep the request at home.
+// homeRetries is how long links wait while a local subscription retries a request. They never wait for more than half
+// of the request's timeout. So a handler has time to retry, but a broken observer cannot prevent forwarding.
 const homeRetries = 10 * time.Second
 
 // takesTurns reports whether links and subscriptions must not have a request at the same time.
 func takesTurns(v *core.View, r *Request) bool { return v.Feature >= feature.Calls && r.Gather == 1 }
 
-// waitsForHome reports whether a subscription here has begun an unclaimed request, or is about to.
+// waitsForHome reports whether links must wait, because a local subscription has begun an unclaimed request or is
+// about to.
 func (d *dispatcher) waitsForHome(v *core.View, rec *log.Record, h *event.Header, r *Request) bool {
 	if !takesTurns(v, r) || !r.claims.holder.IsZero() {
 		return false
@@ -52,7 +53,8 @@ func (q *queue) hasEarlierAttempt(v *core.View, c *call) bool {
 		return false
 	}
 	attempts, err := c.attempts(getterOf(v), recentAttempts)
-	return err != nil || slices.ContainsFunc(attempts[1:], func(p event.Position) bool { // in doubt, wait
+	return err != nil || slices.ContainsFunc(attempts[1:], func(p event.Position) bool {
+		// After a read error, assume that there is such an attempt.
 		it := q.open[p]
 		return it != nil && it.state == stateLeased
 	})

@@ -13,20 +13,21 @@ import (
 )
 
 const (
-	// countedFor is how long the counted form outlasts the last member that computes ids.
+	// countedFor is how long a subscription keeps formCounted after the last member that computes its own ids has
+	// left.
 	countedFor = 24 * time.Hour
 	// confirmEvery is how often the leader commits that such members are still there, for the next leader.
 	confirmEvery = time.Hour
-	// An event that may have had two effect ids is an alarm for changedFor.
+	// changedFor is how long the alarm lasts after an event may have had two different effect ids.
 	changedFor   = 24 * time.Hour
-	changedAlarm = "effect ids of " // and the subscription's name
+	changedAlarm = "effect ids of " // The subscription's name follows this prefix.
 )
 
 // queueIDs is what the leader knows about the effect ids of a queue. Times are the cluster's.
 type queueIDs struct {
-	// forms are as committed. They have no spans below feature.DeliveryIDs, nor in the queue of a link.
+	// forms holds the committed id formats. It has no spans below feature.DeliveryIDs, or in the queue of a link.
 	forms idForms
-	// setting: another form is on its way into the log, and nothing is handed out meanwhile.
+	// setting is true while a change of the id format is being committed. Nothing is delivered meanwhile.
 	setting bool
 	// handed is the highest position that this leader has handed out.
 	handed event.Position
@@ -38,8 +39,8 @@ type queueIDs struct {
 
 func (q *queue) hasForms() bool { return len(q.ids.forms.spans) > 0 }
 
-// noticeLevel begins to make ids once the cluster has the level. The dispatcher calls it with each view
-// before it hands out events of that view.
+// noticeLevel enables effect keys once the cluster has reached feature.DeliveryIDs. The dispatcher calls it with each
+// view before it delivers events from that view.
 func (d *dispatcher) noticeLevel(v *core.View) (err error) {
 	if d.effectKeys != nil || v.Feature < feature.DeliveryIDs {
 		return nil
@@ -63,7 +64,8 @@ func (d *dispatcher) loadForms(v *core.View, q *queue) (err error) {
 	return err
 }
 
-// chooseForm commits the form that the queue's members need, for the events that nobody has had yet.
+// chooseForm commits the effect id format that the queue's members need. The format applies only to events that have
+// never been delivered.
 func (d *dispatcher) chooseForm(q *queue) {
 	if !q.hasForms() || q.ids.setting || len(q.members) == 0 {
 		return
@@ -114,14 +116,16 @@ func (d *dispatcher) proposeForm(q *queue, next span) {
 // identify gives the delivery of a stored event its effect id. c is its call, or nil.
 func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.Header, c *call) (err error) {
 	q, p := m.queue, out.Record.Position
-	if q.Linked && c != nil && !m.computesIDs { // for a link, the call is the key of the work
+	if q.Linked && c != nil && !m.computesIDs {
+		// A link receives the identity of the call as its effect key.
 		out.EffectKey = forward.Call(c.hash, time.Duration(c.keep))
 	}
 	if !q.hasForms() {
 		return nil
 	}
 	r := q.ids.forms.at(q.Generation, p)
-	if p <= q.committed { // else it cannot have been a dead letter
+	// Only an event at or below the cursor can be a redriven dead letter.
+	if p <= q.committed {
 		if r, err = keptRecipe(v, r, p); err != nil {
 			return err
 		}
@@ -152,7 +156,7 @@ func (d *dispatcher) identify(v *core.View, m *Member, out *Delivery, h *event.H
 	return nil
 }
 
-// identifyUnrecorded is identify for a request that is not recorded. Such a request waits for no commit.
+// identifyUnrecorded sets the effect id of an unrecorded request. It does not wait until an id format is committed.
 func (d *dispatcher) identifyUnrecorded(m *Member, out *Delivery) {
 	q, p := m.queue, out.Record.Position
 	if !q.hasForms() {
@@ -160,7 +164,7 @@ func (d *dispatcher) identifyUnrecorded(m *Member, out *Delivery) {
 	}
 	r := q.ids.forms.at(q.Generation, p)
 	if r.form == formOpen && q.ids.computed == 0 {
-		r.form = formHashed // as it is about to be
+		r.form = formHashed // chooseForm is about to commit this format.
 	}
 	if m.computesIDs {
 		out.Generation = d.effectKeys.number(r, p)
@@ -169,7 +173,7 @@ func (d *dispatcher) identifyUnrecorded(m *Member, out *Delivery) {
 	}
 }
 
-// alarmChanged says that an event with a hashed id has gone to a member that computes another.
+// alarmChanged raises an alarm when an event with a hashed effect id goes to a member that computes a different id.
 func (d *dispatcher) alarmChanged(q *queue, p event.Position) {
 	d.logger.Warn("an event may have had two effect ids", "subscription", q.Config.Name, "position", uint64(p))
 	if q.ids.alarmUntil == 0 {
@@ -180,7 +184,7 @@ func (d *dispatcher) alarmChanged(q *queue, p event.Position) {
 	q.ids.alarmUntil = d.node.Now() + int64(changedFor)
 }
 
-// tickIDs ends the counted forms and the alarms whose time is over.
+// tickIDs switches queues away from formCounted when they no longer need it, and clears expired alarms.
 func (d *dispatcher) tickIDs(now int64) {
 	var lasting []string
 	for name, q := range d.queues {

@@ -8,11 +8,11 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// inbox takes the notes of the goroutine that applies, and the outcomes of operations,
-// without making anybody wait. It holds all that came since the dispatcher looked last.
+// inbox buffers the notes from the apply goroutine and the outcomes of operations, until the dispatcher takes them.
+// It is unbounded, so senders never wait.
 type inbox struct {
 	wake     chan struct{}
-	changing *atomic.Bool // the router's
+	changing *atomic.Bool // points to Router.changing
 
 	mu    sync.Mutex
 	notes []any
@@ -20,7 +20,7 @@ type inbox struct {
 	early []batch
 	begun bool
 	after uint64 // notes up to this index are known already
-	// changes are the changes of subscriptions that the dispatcher has not taken over.
+	// changes counts the subscription changes that the dispatcher has not loaded yet.
 	changes int
 }
 
@@ -46,7 +46,7 @@ func (b *inbox) put(index uint64, notes []any) {
 	case index > b.after:
 		b.append(notes)
 	}
-	b.changing.Store(false) // changes counts it now
+	b.changing.Store(false) // From now on, b.changes counts the change.
 	b.mu.Unlock()
 	wakeup.Send(b.wake)
 }
@@ -58,8 +58,8 @@ func (b *inbox) add(o outcome) {
 	wakeup.Send(b.wake)
 }
 
-// begin drops the notes up to this index, which the caller's view shows. It keeps later
-// ones, which may be here already.
+// begin drops the notes up to index, because the caller's view already includes these entries. It keeps later notes,
+// which may have arrived already.
 func (b *inbox) begin(index uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -80,15 +80,15 @@ func (b *inbox) append(notes []any) {
 	}
 }
 
-// changed notes that a change of a subscription was taken over.
+// changed records that the dispatcher has loaded one subscription change.
 func (b *inbox) changed() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.changes--
 }
 
-// behind reports whether changes of subscriptions are not taken over yet. The client that
-// has just created one may have its answer already.
+// behind reports whether the dispatcher has subscription changes left to load. A client may already know that its
+// change is committed.
 func (b *inbox) behind() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -5,13 +5,13 @@ import "github.com/edri-io/edri/event"
 type state uint8
 
 const (
-	stateReady     state = iota // may be handed out
-	stateUncovered              // may be once its advance is applied
-	stateSuspect                // may be once the attempt that a former leader made is counted
-	stateCounting               // that is on its way
-	stateFailing                // the failure of its lease, or its skip, is on its way
-	stateWaiting                // its backoff lasts
-	stateAside                  // a request that no member may have now
+	stateReady     state = iota // The event can be delivered.
+	stateUncovered              // The event can be delivered once its advance is applied.
+	stateSuspect                // A previous leader's attempt must be counted first.
+	stateCounting               // The operation that counts that attempt is in flight.
+	stateFailing                // The operation that fails or skips the event is in flight.
+	stateWaiting                // The event waits for its backoff to end.
+	stateAside                  // The event is a request that no member may take now.
 	stateLeased
 
 	states = iota
@@ -21,36 +21,36 @@ const (
 type item struct {
 	position event.Position
 	key      uint64
-	attempts int   // that failed
+	attempts int   // the number of failed attempts
 	state    state // set by queue.put
 	blocked  bool  // another event of its key comes first
-	settling bool  // a settlement of its lease was let pass
-	crashed  bool  // its last attempt ended with its member's connection
+	settling bool  // the leader has admitted a settlement for the current lease
+	crashed  bool  // the member was lost during the last attempt
 	rested   bool  // see restsBeforeLook
 	lease    lease
-	// delivered is when this leader began the current attempt, in cluster time; 0: it did not.
+	// delivered is the cluster time at which this leader began the current attempt. It is 0 if this leader did not
+	// begin it.
 	delivered int64
 }
 
 // lease is a member's hold on an event. Term, number and attempt are in its token.
 type lease struct {
-	member  *Member // nil: who had it is not connected
+	member  *Member // nil if the member has disconnected
 	term    uint64
 	number  uint32
 	attempt int
-	until   int64 // cluster time
-	looked  int64 // when the queue's ends come to it; 0: they do not have it
-	memory  int64 // bytes that it counts in its member's memory
+	until   int64 // the expiry, in cluster time
+	looked  int64 // the time of the lease's entry in queue.ends, or 0 if it has none
+	memory  int64 // the bytes that the lease adds to Member.memory
 }
 
-// add makes an item one of the queue's.
 func (q *queue) add(it *item) {
 	q.open[it.position] = it
 	q.in[it.state]++
 	q.oldest = min(q.oldest, it.position)
 }
 
-// put gives an item of the queue another state. Whoever had it on lease has it no more.
+// put changes the state of an item. Any state other than stateLeased ends the item's lease.
 func (q *queue) put(it *item, s state) {
 	it.lease.refund()
 	q.in[it.state]--
@@ -72,7 +72,7 @@ func (q *queue) revoke(it *item) {
 	}
 }
 
-// done forgets an event.
+// done removes a finished event from the queue.
 func (q *queue) done(p event.Position) {
 	it := q.open[p]
 	if it == nil {
@@ -88,18 +88,17 @@ func (q *queue) done(p event.Position) {
 	q.leaveKey(it)
 }
 
-// room is how many more events may be out.
+// room returns how many more events may be delivered now.
 func (q *queue) room() int {
 	if q.Paused || q.ids.setting {
-		return 0 // the next match is still looked for: retention asks for it
+		return 0 // The queue still searches for its next match, so that retention can proceed up to it.
 	}
 	return max(min(q.credits, q.Config.MaxInFlight-q.in[stateLeased]), 0)
 }
 
-// free is the part of the room that no event is on its way to. Only so many events are
-// counted as suspects, or covered because a former leader may have handed them out. An event
-// that got an attempt or a row, and then waits for a member, would be a suspect of each later
-// leader, and end in the dead letters without ever having been out.
+// free returns room minus the events that are ready or being prepared for delivery. It limits how many events from a
+// previous leader get a counted attempt or a pending row. Without the limit, such events could wait for a member
+// while each new leader counts another attempt. They would become dead letters without ever being delivered.
 func (q *queue) free() int {
 	return max(q.room()-len(q.again)-q.in[stateUncovered]-q.in[stateCounting], 0)
 }

@@ -15,7 +15,7 @@ type Lag struct {
 	Name          string
 	Members       int
 	Paused, Stuck bool
-	// Blocked: max_pending events are pending.
+	// Blocked is true if the subscription has reached max_pending.
 	Blocked bool
 
 	// Oldest is the first unfinished event, delivered or not; 0: none. While the leader
@@ -48,9 +48,9 @@ func (c *AttemptCounts) finish(dead bool) {
 	}
 }
 
-// Lags returns at most limit subscriptions, in the order of byUrgency; none on a follower.
-// It leaves out the names that hides reports; nil hides none. It walks all subscriptions
-// once, but its memory and its reads of the journal grow only with limit.
+// Lags returns at most limit subscriptions, in the order of byUrgency; none on a follower. It leaves out each name
+// for which hides returns true; hides may be nil. It walks all subscriptions once, but its memory and its reads of
+// the journal grow only with limit.
 func (r *Router) Lags(limit int, hides func(name string) bool) ([]Lag, error) {
 	d := r.leading.Load()
 	if d == nil || limit <= 0 {
@@ -70,7 +70,7 @@ func (r *Router) Lags(limit int, hides func(name string) bool) ([]Lag, error) {
 
 func (d *dispatcher) mostUrgent(limit int, hides func(string) bool, last event.Position) []Lag {
 	var list []Lag
-	cut := false // list[:limit] is sorted, and a newcomer must beat the last of these
+	cut := false // Once cut is true, list[:limit] is sorted, and a new entry must be more urgent than list[limit-1].
 	d.mu.Lock()
 	for name, q := range d.queues {
 		l := q.lag(last)
@@ -87,7 +87,8 @@ func (d *dispatcher) mostUrgent(limit int, hides func(string) bool, last event.P
 	return list[:min(len(list), limit)]
 }
 
-// lag must not use ahead or more: the dispatcher's read changes them without mu.
+// lag returns the queue's Lag. It must not use q.ahead or q.more, because dispatcher.read changes them without
+// holding mu.
 func (q *queue) lag(last event.Position) Lag {
 	l := Lag{
 		Name: q.Config.Name, Members: q.memberCount(), Paused: q.Paused, Stuck: q.pace.since != 0, Blocked: q.full(),
@@ -117,8 +118,8 @@ func (l *Lag) rank() int {
 	return 0
 }
 
-// measure sets Positions and Age. If retention or a purge has ended the oldest event, the
-// next event of the journal gives the age.
+// measure sets Positions and Age. If retention or a purge has deleted the oldest event, the next event of the journal
+// gives the age.
 func (l *Lag) measure(v *core.View, now int64) error {
 	from := max(l.Oldest, v.Journal().First())
 	if l.Oldest == 0 || from > v.Mark.Last {

@@ -10,7 +10,7 @@ import (
 // A cluster that has claimed a request may answer it after its deadline. So the request stays in the link's
 // queue while its outcome is known. The link gets it from time to time, looks for the response, and gives it back.
 
-// The waits between two looks grow with the time since the deadline, within these bounds.
+// The interval between two checks for a late response grows with the time since the deadline, within these bounds.
 const (
 	firstLateLook = 500 * time.Millisecond
 	lastLateLook  = 5 * time.Minute
@@ -21,13 +21,15 @@ func (q *queue) awaitsLate(v *core.View, r *Request) bool {
 	switch {
 	case !q.Linked || v.Feature < feature.Calls || r.State == RequestAnswered || r.claims.holder.IsZero():
 		return false
-	case r.call != nil && r.call.owner == ownerRun: // its next attempt gets the response
+	case r.call != nil && r.call.owner == ownerRun:
+		// The run's next attempt gets the response.
 		return false
 	}
 	return q.in[stateAside] < q.Config.MaxPending/2 // new requests must have room
 }
 
-// restsBeforeLook sets such a request aside, unless it has just been aside.
+// restsBeforeLook postpones an expired request until the next check for a late response, and returns true. It returns
+// false if the request has just finished such a delay.
 func (d *dispatcher) restsBeforeLook(q *queue, it *item, r *Request) bool {
 	it.rested = !it.rested
 	if it.rested {

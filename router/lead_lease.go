@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// tickQueue ends the leases, and the wait for members, that are over by the cluster's time.
+// tickQueue fails the expired leases of a queue. It also ends a new leader's wait for members when the time is up.
 func (d *dispatcher) tickQueue(q *queue, now int64) {
 	if q.adopting() && (now >= q.adoptUntil || q.needsNoAdoption()) {
 		q.adoptUntil = 0
@@ -19,15 +19,16 @@ func (d *dispatcher) tickQueue(q *queue, now int64) {
 	for _, it := range q.ended(now) {
 		switch {
 		case it.settling:
-			// One delivery would count as two attempts if its nak came before the failure in
-			// the log and without a delay, or after the failure.
+			// A settlement is in flight, so extend the lease. Otherwise one delivery could count as two attempts: if
+			// its nak came after the fail operation in the log, or before it and without a delay.
 			it.settling = false
 			it.lease.until = now + int64(adoptionTime)
 			q.endAt(it)
 			continue
 		case it.lease.member != nil:
 			late = append(late, it.position)
-			it.crashed = it.crashed || it.lease.member.fetch != nil // no connection tells whether it lives
+			// A fetching client has no connection that shows whether it is alive, so assume a crash.
+			it.crashed = it.crashed || it.lease.member.fetch != nil
 		default:
 			orphaned = append(orphaned, it.position)
 			it.crashed = true
@@ -46,7 +47,7 @@ func (d *dispatcher) lose(q *queue, list []event.Position, reason string) {
 	}
 }
 
-// orphan shortens the leases of a member that is gone: it may come back for them.
+// orphan shortens the leases of a disconnected member. The member can resume them if it reconnects in time.
 func (d *dispatcher) orphan(q *queue, m *Member) {
 	until := d.node.Now() + int64(adoptionTime)
 	for _, it := range q.open {
@@ -63,8 +64,8 @@ func (d *dispatcher) holdBriefly(q *queue, it *item, t token) {
 	d.hold(q, it, lease{term: t.term, number: t.lease, attempt: t.attempt, until: d.node.Now() + int64(adoptionTime)})
 }
 
-// release gives the events of a member that leaves to others, uncounted. Those that it has
-// just settled stay leased for the time that takes.
+// release makes the events of a leaving member ready for other members, without counting an attempt. Events whose
+// settlements are in flight stay leased for a short time.
 func (d *dispatcher) release(q *queue, m *Member) {
 	for _, it := range q.open {
 		if it.state != stateLeased || it.lease.member != m {
@@ -79,7 +80,7 @@ func (d *dispatcher) release(q *queue, m *Member) {
 	d.enqueue(q)
 }
 
-// adopt renews the lease that a member shows, and reports whether it has it.
+// adopt renews the lease for a token that a member presents. It reports whether the member now holds the lease.
 func (d *dispatcher) adopt(q *queue, m *Member, h Held) bool {
 	t, err := tokenOf(h.Token, h.Position)
 	if err != nil || t.generation != q.Generation || !d.ofThisEpoch(h) {
@@ -89,14 +90,13 @@ func (d *dispatcher) adopt(q *queue, m *Member, h Held) bool {
 	it := q.open[h.Position]
 	switch {
 	case it == nil && t.term < d.term && h.Position > q.position(d.live) && h.Position <= q.start:
-		// The leader before handed it out; this one has not come to it yet.
+		// The previous leader delivered the event, and this leader has not scanned that far yet.
 		q.claim(h.Position, l)
 		return true
 	case it == nil:
 		return false
 	case it.state == stateLeased:
-		// The member that shows its token has it, even if its old connection is not known to
-		// be broken yet.
+		// The member that presents the token gets the lease, even if its old connection still appears to be open.
 		if !it.lease.is(t) {
 			return false
 		}
@@ -107,8 +107,8 @@ func (d *dispatcher) adopt(q *queue, m *Member, h Held) bool {
 	return true
 }
 
-// claim has the queue look up to an event that the leader before handed out. The lease is
-// for the member that goes on with the event; without a member it is only settled.
+// claim makes the queue scan up to an event that the previous leader delivered. l is the lease for the member that is
+// still handling the event. l has no member if the event only needs to be settled.
 func (q *queue) claim(p event.Position, l lease) {
 	if q.claims == nil {
 		q.claims = map[event.Position]lease{}

@@ -7,17 +7,18 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// line are the events of one key: one that is out or next, and those behind it.
+// line holds the unfinished events of one ordering key. holder is in flight or is delivered next, and the others
+// wait.
 type line struct {
 	holder  event.Position
 	waiting []event.Position // ascending
-	// barriers are dead letters of the key. None of the waiting is handed out before they are
-	// gone; then the holder is one of them, which is not open.
+	// barriers are the dead letters of the key. No waiting event is delivered until they are removed. While they
+	// block the key, holder is one of these dead letters, and is not in queue.open.
 	barriers []event.Position
 }
 
-// takeKey reports whether the event is the one of its key whose turn it is; else it
-// waits in line.
+// takeKey reports whether the event is first in line for its ordering key. If not, it adds the event to the key's
+// waiting list.
 func (q *queue) takeKey(it *item) bool {
 	if it.key == 0 {
 		return true
@@ -33,23 +34,23 @@ func (q *queue) takeKey(it *item) bool {
 		it.blocked = true
 		i := len(l.waiting)
 		for i > 0 && l.waiting[i-1] > it.position {
-			i-- // a dead letter that was redriven
+			i-- // A redriven dead letter may be older than the waiting events.
 		}
 		l.waiting = slices.Insert(l.waiting, i, it.position)
 	}
 	return false
 }
 
-// leaveKey lets the next event of a key go on.
+// leaveKey releases the ordering key of a finished event, so that the key's next event can be delivered.
 func (q *queue) leaveKey(it *item) {
 	l := q.keys[it.key]
 	if it.key == 0 || l == nil || l.holder != it.position {
-		return // one that waits in line is passed when its turn comes
+		return // If the event is in the waiting list, passKey skips it later.
 	}
 	q.passKey(it.key, l)
 }
 
-// passKey gives the turn of a key to the next event.
+// passKey makes the next event of an ordering key its holder.
 func (q *queue) passKey(key uint64, l *line) {
 	if len(l.barriers) > 0 {
 		l.holder = l.barriers[0]
@@ -67,7 +68,8 @@ func (q *queue) passKey(key uint64, l *line) {
 	delete(q.keys, key)
 }
 
-// place puts an item into the line of its key or, if it is its turn, the heap of its state.
+// place adds an item to the heap for its state. If another event holds its ordering key, the item joins the key's
+// waiting list instead.
 func (q *queue) place(it *item) {
 	if !q.takeKey(it) {
 		return

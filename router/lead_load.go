@@ -37,8 +37,8 @@ func (d *dispatcher) load() error {
 	return d.loadUnanswered(v)
 }
 
-// open adds the queue of a subscription. Pending events may be out, with members that got
-// them from the leader before.
+// open creates the queue of a subscription. Members may still be handling pending events that they got from the
+// previous leader.
 func (d *dispatcher) open(v *core.View, s Subscription, now int64) error {
 	q := newQueue(s)
 	q.start, q.expectedUntil = d.start, now+int64(returnTime)
@@ -59,7 +59,9 @@ func (d *dispatcher) open(v *core.View, s Subscription, now int64) error {
 	}
 	pending := stateSuspect
 	if t := s.Config.Target; t != nil && t.Push != "" {
-		pending = stateReady // they may wait for their receiver through many leaders, and an outage must make no dead letters
+		// Count no attempt for a push. Its receiver may be down during many leader changes, and an outage must not
+		// create dead letters.
+		pending = stateReady
 	}
 	for p, err := range PendingOf(v, s.Generation) {
 		if err != nil {
@@ -72,7 +74,8 @@ func (d *dispatcher) open(v *core.View, s Subscription, now int64) error {
 		q.add(it)
 		q.place(it)
 		if it.blocked && it.state == stateSuspect {
-			q.put(it, stateReady) // nobody had it: the one before it is not done
+			// The event cannot have been delivered, because an earlier event of its key is unfinished.
+			q.put(it, stateReady)
 		}
 	}
 	if len(q.open) > 0 || q.committed < d.start {
@@ -85,7 +88,7 @@ func (d *dispatcher) open(v *core.View, s Subscription, now int64) error {
 	return nil
 }
 
-// remove forgets a queue; its members are the caller's.
+// remove deletes a queue from the dispatcher. The caller must deal with the queue's members.
 func (d *dispatcher) remove(q *queue) {
 	d.setLive(q, false)
 	delete(d.queues, q.Config.Name)
@@ -97,14 +100,14 @@ func (d *dispatcher) remove(q *queue) {
 	}
 }
 
-// deletedUnderMember ends a member's program, which a service manager is likely to restart.
+// deletedUnderMember returns the error for the members of a deleted subscription. It warns about a restart, because
+// the program exits and a service manager is likely to start it again.
 func deletedUnderMember(name string) *event.Error {
 	return event.Errorf(event.CodeNotFound, "subscription %q does not exist any more: it was deleted with its progress; "+
 		"a program that creates it again from the first event handles all events again, with new effect ids", name)
 }
 
-// reload takes over a change of a subscription: of its config, pause or generation, or its
-// deletion.
+// reload updates the dispatcher after a subscription was created, changed, paused, resumed, moved or deleted.
 func (d *dispatcher) reload(v *core.View, name string) error {
 	d.garbage = true
 	old := d.queues[name]
@@ -153,7 +156,7 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 		return err
 	}
 	q := d.queues[name]
-	q.adoptUntil, q.start = 0, 0 // nobody has anything of a new generation
+	q.adoptUntil, q.start = 0, 0 // No member can have a delivery from a new generation.
 	for _, m := range members {
 		m.loseAll(old)
 		m.queue = q
@@ -165,7 +168,7 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 	return nil
 }
 
-// refilter drops the events that were read ahead by another filter: they are read again.
+// refilter drops the events that were read ahead with the old filter, so that their positions are read again.
 func (d *dispatcher) refilter(q *queue) {
 	q.matched = q.position(d.live)
 	d.setLive(q, false)

@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/internal/base/filter"
 )
 
-// matcher finds the queues that want an event: those whose filter asks for one exact
-// type by that type, the others one by one.
+// matcher finds the queues that select an event. Queues whose filter requires one exact type are indexed by that
+// type. All other queues are tested one by one.
 type matcher struct {
 	byType map[string][]*queue
 	others []*queue

@@ -15,20 +15,19 @@ import (
 type Delivery struct {
 	// Record is valid while Join.Encode runs.
 	Record     *log.Record
-	Attempt    int // from 1
+	Attempt    int // counted from 1
 	Token      []byte
 	Generation uint64
 	Lease      int64 // nanoseconds
-	// RequestDeadline is by the cluster's time, in nanoseconds since 1970; 0: it is
-	// no request.
+	// RequestDeadline is in cluster time, in nanoseconds since 1970. It is 0 if the event is not a request.
 	RequestDeadline int64
-	// Last: after a failure of this attempt the event is a dead letter.
+	// Last is true if the event becomes a dead letter when this attempt fails.
 	Last bool
-	// EffectKey follows the subscription's name in the effect id. If it is empty, Generation and the
-	// position do. Generation may then differ from the subscription's.
+	// EffectKey is the part of the effect id after the subscription's name. If it is empty, the member uses
+	// Generation and the position instead. Generation may then differ from the subscription's generation.
 	EffectKey string
-	// EventKey begins the default ids of the handler's events; empty: EffectKey does. All requests of one
-	// call have one EffectKey, but each has its own EventKey.
+	// EventKey is the prefix of the default ids of the handler's events. If it is empty, EffectKey is the prefix. All
+	// requests of one call have one EffectKey, but each has its own EventKey.
 	EventKey string
 }
 
@@ -38,18 +37,18 @@ type Held struct {
 	Token    []byte
 }
 
-// Join is how a member comes.
+// Join holds the parameters with which a member joins a subscription.
 type Join struct {
 	Subscription string
 	Name         string
-	// Instance tells the starts of a program with one name apart. It may be empty.
+	// Instance distinguishes processes that have the same Name, such as before and after a restart. It may be empty.
 	Instance string
-	// Version of the definition that it runs; 0: of none. It is a member only while the
-	// subscription's is not newer.
+	// Version is the version of the subscription's definition that the member uses. The membership ends if the
+	// subscription gets a newer version. 0 disables this check.
 	Version uint32
-	// Held are the events of an earlier connection that it goes on with.
+	// Held lists the deliveries from an earlier connection that the member is still handling.
 	Held []Held
-	// Answers are the types of requests that it answers though they are not recorded.
+	// Answers lists the types of unrecorded requests that the member answers.
 	Answers []string
 	// ComputesIDs says that the member makes effect ids of generation and position, and reads no EffectKey.
 	ComputesIDs bool
@@ -66,19 +65,19 @@ type Member struct {
 	computesIDs bool
 	encode      func(dst []byte, d *Delivery) []byte
 	ready       chan struct{}
-	answers     map[string]bool // types of requests that are not recorded
-	fetch       *fetch          // nil: it has a stream
-	streams     forward.Streams // whose requests it forwards
-	cluster     event.Epoch     // to which it takes requests, if its queue forwards them
+	answers     map[string]bool // the types of unrecorded requests that the member answers
+	fetch       *fetch          // nil for a streaming member
+	streams     forward.Streams // the streams whose requests a link's member forwards
+	cluster     event.Epoch     // the cluster to which a link's member forwards requests
 	program     uint64          // see programOf
 	joinedAfter int64           // see unseenChange
-	hasInstance bool            // so its program gets another number at a restart
+	hasInstance bool            // true if Join.Instance was set, so that program changes at a restart
 
 	// Guarded by the dispatcher's mu, which is locked before mu.
 	queue    *queue
 	credits  int
-	memory   int64 // bytes of its pushes, see pushMemory
-	withheld int   // credits that wait for memory
+	memory   int64 // the bytes that the member's pushes use; see pushMemory
+	withheld int   // credits that are suspended until memory is free
 
 	mu   sync.Mutex
 	out  []byte
@@ -153,7 +152,7 @@ func (r *Router) leader() (*dispatcher, error) {
 	return d, nil
 }
 
-// superseded returns why the member may not be one of this queue any more.
+// superseded returns an error if the subscription's definition is newer than the member's version.
 func (m *Member) superseded(q *queue) error {
 	if m.version != 0 && m.version < q.Config.Version {
 		return event.Errorf(event.CodeExists, "subscription %q has version %d of its definition, which is newer than the member's, %d",
@@ -169,7 +168,7 @@ func noSubscription(name string) *event.Error {
 // maxCredits is how many deliveries a member may ask for at a time.
 const maxCredits = 100_000
 
-// AddCredits lets so many more deliveries come.
+// AddCredits allows n more deliveries to the member.
 func (m *Member) AddCredits(n int) error {
 	d := m.dispatcher
 	d.mu.Lock()
@@ -194,8 +193,7 @@ func (m *Member) setCredits(n int) {
 // here reports whether the member has not left.
 func (m *Member) here() bool { return slices.Contains(m.queue.members, m) }
 
-// Extend lets leases last for a whole ack_wait from now. Take reports those that are not the
-// member's any more as lost.
+// Extend renews leases for a whole ack_wait from now. If the member no longer holds a lease, Take reports it as lost.
 func (m *Member) Extend(held []Held) {
 	d := m.dispatcher
 	d.mu.Lock()
@@ -212,7 +210,7 @@ func (m *Member) Extend(held []Held) {
 	}
 }
 
-// GiveBack gives deliveries to others, uncounted.
+// GiveBack returns deliveries to the queue without counting an attempt.
 func (m *Member) GiveBack(held []Held) {
 	d := m.dispatcher
 	d.mu.Lock()
@@ -234,8 +232,8 @@ func (m *Member) giveBack(h Held) {
 	}
 }
 
-// Leave ends the membership. If it is graceful, the member's events go to others, uncounted;
-// else it may come back for them, for a while.
+// Leave ends the membership. If graceful is true, the member's events go to other members without counting an
+// attempt. Otherwise the member has a short time to reconnect and resume them.
 func (m *Member) Leave(graceful bool) {
 	m.dispatcher.mu.Lock()
 	defer m.dispatcher.mu.Unlock()
@@ -270,11 +268,11 @@ func (m *Member) unlist() {
 	m.setCredits(0)
 }
 
-// Ready has a token when there is something to take.
+// Ready returns a channel that receives a value when Take has something to return.
 func (m *Member) Ready() <-chan struct{} { return m.ready }
 
-// Take returns the deliveries that were encoded since the last call, and the events that
-// the member lost. spare is memory for the next ones. An error is the membership's end.
+// Take returns the deliveries that were encoded since the last call, and the events that the member lost. spare
+// becomes the buffer for the next deliveries. An error means that the membership has ended.
 func (m *Member) Take(spare []byte) (deliveries []byte, lost []Held, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -305,7 +303,7 @@ func (m *Member) lose(h Held) {
 	wakeup.Send(m.ready)
 }
 
-// loseAll tells the member that it has nothing of a queue any more.
+// loseAll tells the member that it has lost all its leases in q.
 func (m *Member) loseAll(q *queue) {
 	for p, it := range q.open {
 		if it.state == stateLeased && it.lease.member == m {

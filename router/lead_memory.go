@@ -1,10 +1,12 @@
 package router
 
-// A node keeps each event that it pushes in memory until the receiver answers. Only the leader knows an event's
-// size before it is sent. So the leader counts that memory, and withholds the credits of a push that has its share.
+// A node keeps each event that it pushes in memory until the receiver answers. Only the leader knows an event's size
+// before it is sent. So the leader counts that memory, and withholds the credits of a push that has used up its
+// share.
 //
-// A push has its share if it uses as much as its node has free. So one push gets half of the budget, n silent
-// receivers get 1/(n+1) each, and some memory stays free for the others.
+// A push has used up its share if it uses as much memory as its node has left in the budget. So a single push gets
+// half of the budget, and n pushes with unresponsive receivers get 1/(n+1) each. Some memory stays free for other
+// pushes.
 
 const (
 	defaultPushMemory = 32 << 20
@@ -19,15 +21,16 @@ const (
 // SetPushMemory sets the bytes that the pushes of each node may use; 0: 32 MiB. Call it before Lead.
 func (r *Router) SetPushMemory(bytes int64) { r.pushMemory = bytes }
 
-// pushMemory is the leader's account of the nodes' pushes.
+// pushMemory tracks, on the leader, how much memory each node uses for pushes.
 type pushMemory struct {
 	budget int64
-	used   map[string]int64 // by the members' name, which is their node's
+	used   map[string]int64 // the bytes in use, by member name, which is the node's name
 }
 
 func (q *queue) pushes() bool { return q.Config.Target != nil && q.Config.Target.Push != "" }
 
-// charge counts the event of a new lease. The node keeps it twice: decoded, and as the request's body.
+// charge adds the memory of a new push to its member's total. The node keeps the event twice: decoded, and as the
+// request's body.
 func (l *lease) charge(eventBytes int) {
 	if m := l.member; m.queue.pushes() && m.fetch == nil {
 		l.memory = requestBytes + 2*int64(eventBytes)
@@ -43,7 +46,7 @@ func (l *lease) refund() {
 	l.memory = 0
 }
 
-// refundAll is for a member that leaves.
+// refundAll releases all memory that is charged to a leaving member.
 func (m *Member) refundAll() {
 	if m.memory > 0 {
 		m.withheld = 0
@@ -61,7 +64,7 @@ func (m *Member) addMemory(bytes int64) {
 	m.throttle()
 }
 
-// throttle withholds the credits of a member that has its share, or gives them back.
+// throttle suspends a member's credits when it has used up its share of memory, and restores them afterwards.
 func (m *Member) throttle() {
 	account := &m.dispatcher.pushMemory
 	switch {
@@ -71,7 +74,8 @@ func (m *Member) throttle() {
 	case m.withheld > 0:
 		m.setCredits(m.credits + m.withheld)
 		m.withheld = 0
-		if d := m.dispatcher; d.byGeneration[m.queue.Generation] == m.queue { // else the queue was removed
+		// Do not schedule a queue that was removed.
+		if d := m.dispatcher; d.byGeneration[m.queue.Generation] == m.queue {
 			d.enqueue(m.queue)
 		}
 	}

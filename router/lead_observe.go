@@ -2,7 +2,7 @@ package router
 
 import "fmt"
 
-// note takes over the notes of applied entries and the outcomes of operations.
+// note processes the notes of applied entries and the outcomes of operations.
 func (d *dispatcher) note(notes []any) error {
 	if len(notes) == 0 {
 		return nil
@@ -74,14 +74,16 @@ func (d *dispatcher) note(notes []any) error {
 			}
 		case noteUnanswered:
 			d.answering.lookAt(n.position)
-		case noteRequest: // see waiting too
+		case noteRequest:
+			// waiting.wake also handles this note.
 			delete(d.answering.open, n.position)
 			d.takeUp(n.position)
 		case noteSuperseded:
 			d.supersede(n)
 		case noteDeclined:
 			d.takeUp(n.position)
-		case noteTarget: // for the members in the nodes
+		case noteTarget:
+			// Router.observe handles this note.
 		default:
 			panic(fmt.Sprintf("router: note %T", n))
 		}
@@ -105,15 +107,15 @@ func (d *dispatcher) failed(q *queue, n noteWaiting) {
 	if n.due != 0 {
 		q.put(it, stateWaiting)
 		if q.lone == n.position {
-			q.lone = 0 // its member lives, and said no
+			q.lone = 0 // The event now waits for its backoff, so another event can be tried alone.
 		}
-		d.enqueue(q) // there is room
+		d.enqueue(q) // The ended lease makes room for another delivery.
 		return
 	}
 	d.ready(q, it)
 }
 
-// waited notes that an event's backoff is over, or that it came back from the dead.
+// waited makes an event ready after its backoff has ended, or after it was redriven.
 func (d *dispatcher) waited(q *queue, n noteReady) {
 	it := q.open[n.position]
 	switch {

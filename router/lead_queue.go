@@ -14,8 +14,8 @@ import (
 //	done, or in │ rows on   │ in fresh │ not looked
 //	  `open`    │ their way │          │ at yet
 //
-// An unfinished event at or below committed has a row. One beyond it gets its row by an
-// advance, which is in the log before the first settlement that it covers.
+// An unfinished event at or below committed has a row. A later event gets its row from an advance, which enters the
+// log before any settlement of that event.
 //
 // All fields are guarded by the dispatcher's mu. live, matched, ahead and the keys of open
 // are changed by the dispatcher's goroutine alone.
@@ -25,41 +25,42 @@ type queue struct {
 	ids      queueIDs
 	findings findings
 	saved    savedFindings
-	// expectedUntil: a link's queue is new or a member has gone, and a member may come before this time.
+	// expectedUntil is the time until which a link's queue expects a member to connect. It is set when the queue is
+	// created and when a member leaves.
 	expectedUntil int64
 	// Members of the previous leader may come back until rejoinUntil. lastJoin is when a member last
 	// joined while no change of filter was under way. See mayLackPrograms.
 	rejoinUntil, lastJoin int64
-	absent                []absentProgram // the oldest first
+	absent                []absentProgram // programs that lost their connections, oldest first
 
 	committed, proposed, matched event.Position
-	// live: everything up to the dispatcher's live was looked at. Then matched is
-	// where it was when that began.
+	// live is true if the queue has caught up: it has seen all events up to dispatcher.live. matched is not updated
+	// while the queue is live.
 	live bool
-	// more: there is a matching event beyond matched, for which there were no credits.
+	// more is true if a matching event beyond matched was found, but there were no credits for it.
 	more bool
-	// ahead was read beyond matched, up to aheadTo, and not handed out yet.
+	// ahead holds the matching events in (matched, aheadTo] that were read but not yet delivered.
 	ahead   []log.Record
 	aheadTo event.Position
 
-	// start: up to here a former leader may have handed out events that have no row yet.
+	// start is the last position that a previous leader may have delivered without committing a pending row.
 	start event.Position
 
 	open map[event.Position]*item
-	// oldest of open, if it is there still; else unknown, see oldestOpen.
+	// oldest caches the lowest position in open. It is valid only while open has that position; see oldestOpen.
 	oldest event.Position
-	in     [states]int // how many of them are in each state
-	fresh  []*item     // beyond proposed, ascending
+	in     [states]int // the number of open events in each state
+	fresh  []*item     // the open events beyond proposed, in ascending order
 	// chain counts the rewinds. The outcome of an advance that was proposed before the last
 	// rewind is ignored.
 	chain uint64
 
-	again     positions // to be handed out, those whose state is ready
-	loners    positions // as again, each when lone is free
+	again     positions // the events that are ready for delivery
+	loners    positions // ready events that must be delivered one at a time; see lone
 	suspects  positions
-	uncovered []*item // ascending; handed out when an advance covers them
-	// lone: a suspect or a loner that failed repeatedly is out, and no other until it is
-	// settled: the others are not to be counted for the one that kills its member.
+	uncovered []*item // events that wait for their advance to be applied, in ascending order
+	// lone is the event in flight that is suspected of causing crashes, or 0. Only one such event is delivered at a
+	// time, so that a crash does not count against the others.
 	lone event.Position
 	keys map[uint64]*line
 	// barriers are the dead letters behind which events are held back, with the hashes of their
@@ -67,22 +68,23 @@ type queue struct {
 	barriers map[event.Position]uint64
 
 	members  []*Member
-	turn     int // the next of members
-	credits  int // of all members
+	turn     int // the round-robin index into members
+	credits  int // the sum of all members' credits
 	ends     leaseEnds
-	claims   map[event.Position]lease // shown by members for events that are not matched yet
+	claims   map[event.Position]lease // leases that members presented for events that are not matched yet
 	claimsTo event.Position
-	// fetchedUntil: before this time another fetch is expected; 0: it has passed.
+	// fetchedUntil is the time until which another fetch is expected. It is 0 once that time has passed.
 	fetchedUntil int64
 
-	// adoptUntil: before this time nothing is handed out; 0: it has passed, or see needsNoAdoption.
+	// adoptUntil is the time until which a new leader delivers nothing, and waits for members to reconnect. It is 0
+	// once that time has passed, or if there is no need to wait (see needsNoAdoption).
 	adoptUntil int64
-	queued     bool // stands in the dispatcher's work
+	queued     bool // true if the queue is in dispatcher.work
 	pace       pace
 	attempts   AttemptCounts
 	pinned     event.Position
-	// letGo is the position before which it was last told to release its events, and
-	// nextLetGo, in cluster time, when it may be told of another.
+	// letGo is the position before which the last proposed release drops events. nextLetGo is the earliest cluster
+	// time for a release up to a new position.
 	letGo     event.Position
 	nextLetGo int64
 }
@@ -95,10 +97,10 @@ func newQueue(s Subscription) *queue {
 	}
 }
 
-// adopting reports that members are waited for.
+// adopting reports whether the queue is waiting for the previous leader's members to reconnect.
 func (q *queue) adopting() bool { return q.adoptUntil != 0 }
 
-// allBack reports that members have shown all open events that the leader before may have handed out.
+// allBack reports whether members have presented all open events that the previous leader may have delivered.
 func (q *queue) allBack() bool {
 	return q.in[stateSuspect]+q.in[stateReady]+q.in[stateUncovered]+q.in[stateAside] == 0
 }
@@ -106,11 +108,11 @@ func (q *queue) allBack() bool {
 // needsNoAdoption reports that no member can come back with an event that this leader might hand out.
 func (q *queue) needsNoAdoption() bool { return q.allBack() && (q.live || q.matched >= q.start) }
 
-// full reports that too much is pending to match more. Barriers count too, so that their number
-// has a bound.
+// full reports whether the queue has reached max_pending. Barriers count too, so that their number is limited.
 func (q *queue) full() bool { return len(q.open)+len(q.barriers) >= q.Config.MaxPending }
 
-// position is up to where the queue has looked. It may begin beyond the journal's end.
+// position returns how far the queue has scanned. For a subscription that starts at a future position, this is beyond
+// the journal's end.
 func (q *queue) position(live event.Position) event.Position {
 	if q.live {
 		return max(live, q.matched)
@@ -118,16 +120,16 @@ func (q *queue) position(live event.Position) event.Position {
 	return q.matched
 }
 
-// hasWork reports whether serving the queue gets it further.
+// hasWork reports whether a call of serve would make progress.
 func (q *queue) hasWork() bool {
 	fresh := !q.live && !q.full()
 	switch {
 	case fresh && q.claimsTo > q.matched:
-		return true // members wait for their events to be known
+		return true // Members hold events that the queue has not scanned yet.
 	case q.adopting():
 		return q.needsNoAdoption() || q.allBack() && fresh && !q.more && len(q.ahead) == 0
 	case fresh && !q.more && len(q.ahead) == 0:
-		return true // to look for the next match costs no credits
+		return true // Searching for the next match needs no credits.
 	case q.room() == 0:
 		return false
 	}

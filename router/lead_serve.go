@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// feed gives new events to the queues that are live.
+// feed reads new events once, and passes them to all queues that have caught up.
 func (d *dispatcher) feed() (more bool, err error) {
 	v := d.node.View()
 	defer v.Close()
@@ -20,10 +20,10 @@ func (d *dispatcher) feed() (more bool, err error) {
 		return false, err
 	}
 	if v.Mark.Last <= d.live || d.liveQueues == 0 {
-		return false, nil // those that are behind read for themselves
+		return false, nil // Queues that are behind read the journal themselves.
 	}
 	if d.inbox.behind() {
-		return true, nil // the view may have events that must meet a changed filter
+		return true, nil // Load the subscription changes first, because a new filter may apply to events in this view.
 	}
 	from := max(d.live+1, v.Journal().First())
 	r := v.Journal().Read(log.Query{From: from, To: from + batchFed - 1})
@@ -52,11 +52,12 @@ func (d *dispatcher) feed() (more bool, err error) {
 	if err := r.Err(); err != nil {
 		return false, passing(err)
 	}
-	d.live = min(from+batchFed-1, v.Mark.Last) // purged events are passed too
+	d.live = min(from+batchFed-1, v.Mark.Last) // This also moves past purged events.
 	return d.live < v.Mark.Last, nil
 }
 
-// give hands a live queue its next event, or leaves it where it is.
+// give passes the next event to a live queue. If the queue cannot deliver it now, the queue stops being live, and
+// reads the event itself later.
 func (d *dispatcher) give(v *core.View, q *queue, rec *log.Record, h *event.Header) error {
 	if q.Paused || q.free() == 0 || q.full() || len(q.again) > 0 {
 		d.setLive(q, false)
@@ -67,7 +68,7 @@ func (d *dispatcher) give(v *core.View, q *queue, rec *log.Record, h *event.Head
 	return d.take(v, q, rec, h)
 }
 
-// setLive notes whether a queue follows the live end.
+// setLive records whether a queue has caught up with the journal.
 func (d *dispatcher) setLive(q *queue, live bool) {
 	if q.live != live {
 		q.live = live
@@ -94,7 +95,8 @@ func (d *dispatcher) serveAll() (more bool, err error) {
 	}
 	v := d.node.View()
 	defer v.Close()
-	if d.inbox.behind() { // as in feed
+	if d.inbox.behind() {
+		// Load the subscription changes first, because a new filter may apply to events in this view.
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		for _, q := range work {
@@ -120,7 +122,7 @@ func (d *dispatcher) serve(v *core.View, q *queue) error {
 		return err
 	}
 	if d.byGeneration[q.Generation] != q || !q.hasWork() {
-		return nil // gone, or it comes again when that changes
+		return nil // The queue was removed, or it will be scheduled again when it has work.
 	}
 	if q.adopting() && q.needsNoAdoption() {
 		q.adoptUntil = 0
@@ -151,7 +153,7 @@ func (d *dispatcher) serveAgain(v *core.View, q *queue) error {
 		switch event.CodeOf(err) {
 		case "":
 		case event.CodeCompacted:
-			d.counts.ended.Add(1) // by a purge, or by retention
+			d.counts.ended.Add(1) // A purge or retention has deleted the event.
 			d.skip(q, it)
 			continue
 		default:
@@ -168,7 +170,7 @@ func (d *dispatcher) serveAgain(v *core.View, q *queue) error {
 	return nil
 }
 
-// serveFresh hands out the next events beyond matched.
+// serveFresh delivers the next events after the position q.matched.
 func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 	if q.live || q.full() {
 		return nil
@@ -197,7 +199,7 @@ func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 		d.setLive(q, q.matched >= d.live && !q.more)
 	}
 	if q.claimsTo <= q.matched {
-		q.claims, q.claimsTo = nil, 0 // the rest of them does not match
+		q.claims, q.claimsTo = nil, 0 // The remaining claims are for events that do not match.
 	}
 	if len(q.uncovered) > 0 {
 		d.advance(q)
@@ -205,17 +207,17 @@ func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 	return nil
 }
 
-// read reads matching events beyond matched into ahead, as many as there are credits for.
-// Without credits it looks up to the next match.
+// read fills q.ahead with the matching events after q.matched, as many as there are credits for. Without credits, it
+// only scans up to the next match.
 func (d *dispatcher) read(v *core.View, q *queue) error {
 	if q.more && q.free() == 0 && q.claimsTo <= q.matched {
 		return nil
 	}
 	if d.liveQueues == 0 {
-		d.live = v.Mark.Last // nobody else says how far the live queues are
+		d.live = v.Mark.Last // feed does not update d.live while no queue is live.
 	}
 	query := queryOf(&q.Config)
-	// Retention and purges may have ended the next events: then it goes on after them.
+	// Retention or a purge may have deleted the next events. The read then starts after them.
 	query.From, query.To = max(q.matched+1, v.Journal().Begin(query)), d.live
 	want := min(q.free(), batchEvents)
 	if q.claimsTo > q.matched {
@@ -225,7 +227,7 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 	if query.From > query.To {
 		return nil
 	}
-	findings := q.findings // others read the original under the lock
+	findings := q.findings // Work on a copy, because other goroutines read q.findings while the lock is released here.
 	defer func() { q.findings = findings }()
 	d.mu.Unlock()
 	defer d.mu.Lock()
@@ -263,8 +265,8 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 	return nil
 }
 
-// passing hides that retention ended events while they were read: the next look begins
-// where the journal begins then.
+// passing ignores the error that retention deleted events during a read. The next read starts at the journal's new
+// beginning.
 func passing(err error) error {
 	if event.CodeOf(err) == event.CodeCompacted {
 		return nil

@@ -7,48 +7,46 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Stats has the deliveries of a node and, if it leads, its backlog. The counts are of the
-// node's life, and grow only while it leads.
+// Stats holds the delivery counters of a node and, on the leader, the backlog. The counters start when the node
+// starts, and grow only while it is the leader.
 type Stats struct {
-	// Deliveries counts the deliveries that were handed out, Redeliveries those of them
-	// that were not the first attempt.
+	// Deliveries counts all deliveries. Redeliveries counts the deliveries that were not a first attempt.
 	Deliveries, Redeliveries uint64
-	// Settled counts by Verbs how attempts ended; those that gave an event up are
-	// counted in Dead too.
+	// Settled counts the ended attempts for each entry of Verbs. Attempts that made a dead letter also count in Dead.
 	Settled [len(Verbs)]uint64
 	Dead    uint64
-	// Ended counts those that were skipped since retention or a purge had ended them.
+	// Ended counts the events that were skipped because retention or a purge had deleted them.
 	Ended uint64
-	// Forgotten counts dead letters that were deleted, since a subscription had too many
-	// whose events retention has ended.
+	// Forgotten counts the dead letters that were deleted because a subscription had too many dead letters without
+	// events.
 	Forgotten uint64
 
-	// Of all subscriptions; 0 where the node does not lead.
+	// These are totals over all subscriptions. They are 0 on a follower.
 	Subscriptions, Members, InFlight, Pending int
-	// Blocked counts subscriptions that hand out nothing new, since so much is pending.
+	// Blocked counts the subscriptions that deliver no new events, because they have reached max_pending.
 	Blocked int
-	// Stuck counts those that have finished nothing for long, though events wait; each
-	// is an alarm.
+	// Stuck counts the subscriptions that have waiting events but have finished none for a long time. Each raises an
+	// alarm.
 	Stuck int
-	// Oldest is the age of the oldest event that is pending, or out; 0: none is.
+	// Oldest is the age of the oldest event that is pending or in flight, or 0 if there is none.
 	Oldest time.Duration
 }
 
-// Verbs are how an attempt ends, in the order of Stats.Settled. lost: the lease was over,
-// the member's connection broke, or the leader changed.
+// Verbs lists the ways in which an attempt can end, in the order of Stats.Settled. "lost" means that the lease
+// expired, the member's connection broke, or the leader changed.
 var Verbs = [...]string{"ack", "nak", "park", "skip", "lost"}
 
-// counts are the counting part of Stats.
+// counts holds the counters behind Stats.
 type counts struct {
 	deliveries, redeliveries atomic.Uint64
 	verbs                    [len(Verbs)]atomic.Uint64
 	dead, ended, forgotten   atomic.Uint64
 	timers                   Timers
-	// Of the whole cluster, see Finished.
+	// These counters cover the whole cluster; see Finished.
 	attempts, failed, givenUp atomic.Uint64
 }
 
-// Timers take the durations of deliveries on the leader. Each may be nil; none may block.
+// Timers are callbacks that receive the durations of deliveries on the leader. They may be nil, and must not block.
 type Timers struct {
 	// Waited takes the time from an event's commit to its first attempt.
 	Waited func(time.Duration)
@@ -94,8 +92,8 @@ func (c *counts) observe(notes []any) {
 	c.givenUp.Add(dead)
 }
 
-// Finished counts the attempts whose ends this node has applied since its start, whichever node led.
-// failed are among the attempts, and dead among the failed.
+// Finished counts the ended attempts that this node has applied since it started, under any leader. attempts includes
+// failed, and failed includes dead.
 func (r *Router) Finished() (attempts, failed, dead uint64) {
 	return r.counts.attempts.Load(), r.counts.failed.Load(), r.counts.givenUp.Load()
 }
@@ -157,7 +155,7 @@ func (d *dispatcher) stats(s *Stats) error {
 	defer v.Close()
 	rec, err := v.Journal().Get(oldest)
 	if event.CodeOf(err) == event.CodeCompacted {
-		return nil // retention or a purge ended it; it is skipped
+		return nil // Retention or a purge has deleted the event, so the leader will skip it.
 	}
 	if err != nil {
 		return err
@@ -166,8 +164,8 @@ func (d *dispatcher) stats(s *Stats) error {
 	return nil
 }
 
-// oldestOpen returns the first event of open, 0 if there is none. A stuck one is known
-// from the last time, so that it costs nothing how many are behind it.
+// oldestOpen returns the position of the oldest open event, or 0. The result is cached, so a stuck event with a long
+// backlog does not cause repeated searches.
 func (q *queue) oldestOpen() event.Position {
 	if _, ok := q.open[q.oldest]; !ok {
 		q.oldest = 0

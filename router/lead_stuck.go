@@ -10,28 +10,28 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// A subscription whose events wait and of which none is finished for stuckAfter is an
-// alarm. It ends when no event waits any more, or when events were finished for calmAfter without a
-// gap of that length. A paused subscription is not stuck. A first attempt under way delays the alarm by
-// ack_wait, and no longer: a handler that hangs may extend its lease for ever.
+// A subscription raises an alarm if it has waiting events and finishes none for stuckAfter. The alarm ends when no
+// event waits, or after calmAfter of progress without a pause of that length. A paused subscription is not stuck. A
+// first attempt in progress delays the alarm by ack_wait, but no longer, because a hanging handler may extend its
+// lease forever.
 const (
 	stuckAfter = 5 * time.Minute
 	calmAfter  = 1 * time.Minute
-	// maxStuckTold is how many alarms there are at most; one more counts the others.
+	// maxStuckTold limits how many subscriptions get their own alarm. One additional alarm counts the rest.
 	maxStuckTold = 20
-	stuckAlarm   = "backlog of " // and the subscription's name
+	stuckAlarm   = "backlog of " // The subscription's name follows this prefix.
 )
 
-// pace is the progress of a queue, look by look. Times are the cluster's.
+// pace tracks the progress of a queue between periodic checks. Times are in cluster time.
 type pace struct {
-	finished uint64 // events that are done; the queue counts them
-	seen     uint64 // finished at the last look
-	last     int64  // the last look that saw more, or that nothing waits; 0: none did
-	steady   int64  // since when the looks that saw more have come without a gap
-	since    int64  // 0: not stuck
+	finished uint64 // the number of finished events, which the queue increments
+	seen     uint64 // the value of finished at the last check
+	last     int64  // when a check last found progress or no waiting events; 0 before the first check
+	steady   int64  // when the current period of uninterrupted progress began
+	since    int64  // when the queue got stuck, or 0 if it is not stuck
 }
 
-// look judges the progress of a queue.
+// look checks the progress of a queue, and updates whether it is stuck.
 func (p *pace) look(now int64, waits bool, grace func() time.Duration) {
 	switch {
 	case !waits || p.last == 0:
@@ -50,9 +50,9 @@ func (p *pace) look(now int64, waits bool, grace func() time.Duration) {
 	p.seen = p.finished
 }
 
-// waits reports whether events wait that could be finished.
+// waits reports whether the queue has unfinished events that members could handle.
 func (q *queue) waits() bool {
-	held, _ := q.held() // they wait for a person, see judgeHeld
+	held, _ := q.held() // Events behind dead letters wait for an operator; see judgeHeld.
 	return !q.Paused && (len(q.open) > held+q.in[stateAside] || q.more || len(q.ahead) > 0)
 }
 
@@ -98,7 +98,7 @@ func (d *dispatcher) judge(now int64) error {
 		}
 	}
 	if others := len(stuck) - len(told); others > 0 {
-		told = append(told, stuckAlarm) // no subscription has an empty name
+		told = append(told, stuckAlarm) // The bare prefix is unique, because no subscription has an empty name.
 		d.node.Alarm(stuckAlarm, event.FormatCount(others, "more subscription is", "more subscriptions are")+" stuck")
 	}
 	d.node.ClearAlarms(stuckAlarm, told)
@@ -112,7 +112,8 @@ func (q *queue) stuckSince() string {
 
 func (q *queue) tellMembers() string {
 	members := fmt.Sprintf("%s %d of %d pending events", event.FormatCount(q.memberCount(), "member has", "members have"), q.in[stateLeased], len(q.open))
-	switch target := !q.Config.Target.IsZero(); { // its members are the nodes, not workers
+	// The members of a target are the nodes, not workers.
+	switch target := !q.Config.Target.IsZero(); {
 	case target && q.memberCount() == 0:
 		members = "its target takes no events"
 	case target:
@@ -126,7 +127,7 @@ func (q *queue) tellMembers() string {
 	return members
 }
 
-// tellOldest continues stuckSince with the oldest event and its key.
+// tellOldest returns the part of the alarm's message that names the oldest event and its ordering key.
 func (q *queue) tellOldest(v *core.View) (string, error) {
 	oldest := q.oldestOpen()
 	if oldest == 0 {
@@ -136,7 +137,7 @@ func (q *queue) tellOldest(v *core.View) (string, error) {
 	rec, err := v.Journal().Get(oldest)
 	if err != nil {
 		if event.CodeOf(err) == event.CodeCompacted {
-			err = nil // retention or a purge ended it; it is skipped
+			err = nil // Retention or a purge has deleted the event, so the leader will skip it.
 		}
 		return what, err
 	}

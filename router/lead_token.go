@@ -37,14 +37,15 @@ func (d *dispatcher) ofThisEpoch(h Held) bool {
 		return len(shown) == 0
 	}
 	current := k.lineage[len(k.lineage)-1]
-	if len(shown) == 0 { // made before the level rose, which must have been in this epoch
+	if len(shown) == 0 {
+		// The token predates feature.DeliveryIDs. It is valid only if the cluster reached that level in this epoch.
 		return h.Position <= k.lastBefore && current.After < k.lastBefore
 	}
 	return bytes.HasSuffix(current.Epoch[:], shown)
 }
 
-// tokenOf is parseToken for the token of an event: stale_token where an earlier binary
-// made it, invalid where it is another event's.
+// tokenOf parses the token for the event at p. It returns stale_token if an older binary made the token, and invalid
+// if the token belongs to another event.
 func tokenOf(b []byte, p event.Position) (token, *event.Error) {
 	t, err := parseToken(b)
 	switch {
@@ -63,5 +64,5 @@ func (q *queue) tokenOf(it *item) token {
 	return token{q.Generation, it.lease.attempt, it.position, it.lease.term, it.lease.number}
 }
 
-// is reports whether the lease is the token's.
+// is reports whether the token belongs to this lease.
 func (l *lease) is(t token) bool { return l.term == t.term && l.number == t.lease }

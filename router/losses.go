@@ -12,7 +12,8 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// The key of a loss is the name of the reader's pins (pin.go), and then the subscription's name.
+// pinNameBytes is the length of a pin's name (pin.go). The key of a core.Loss is the pin's name followed by the
+// subscription's name.
 const pinNameBytes = 9
 
 // losses implements core.StateMachine.Losses.
@@ -86,7 +87,7 @@ func countUndelivered(s *core.Search, sub *Subscription, l *core.Loss) error {
 	return s.Count(l, ahead, func(r *log.Record) (bool, error) { return selects(sub, *r, &cache) })
 }
 
-// lostDeadLetters counts the dead letters that nobody can redrive afterwards.
+// lostDeadLetters counts the dead letters that cannot be redriven after the deletion.
 func lostDeadLetters(s *core.Search) (list []core.Loss, _ error) {
 	counts, err := countDeadLetters(s)
 	if len(counts) == 0 || err != nil {
@@ -135,7 +136,7 @@ func countDeadOf(s *core.Search, id uint64) (l core.Loss, _ error) {
 	return l, it.Err()
 }
 
-// lostRequests finds the open requests. Their callers get errors.
+// lostRequests finds the open requests that the deletion would remove. Their callers get errors.
 func lostRequests(s *core.Search) (list []core.Loss, _ error) {
 	it := s.View.Scan(machineName, numberKey(kindRequest, uint64(s.From)), numberKey(kindRequest, uint64(s.To)+1), false)
 	defer it.Close()
@@ -184,7 +185,7 @@ func tellLoss(tx *core.Tx, d core.Deletion, l core.Loss) error {
 	if !letters {
 		list, end, err := pendingBetween(tx, sub.generation, l.From, l.To+1, maxRelease)
 		if err != nil || len(list) == 0 && end > l.To && g.cursor >= l.To {
-			return err // it has handled the events meanwhile
+			return err // The subscription has handled the events meanwhile.
 		}
 		counted, pending = "events", min(uint64(len(list)), l.Events)
 	}

@@ -16,14 +16,13 @@ type Machine struct {
 	// event.DefaultLimits. They are set before the node is opened.
 	Limits event.Limits
 	enders []Ender
-	// maxUsed is maxUsed but in tests.
+	// maxUsed limits the number of idempotency keys. Only tests change it.
 	maxUsed int
 }
 
 var _ timers.Owner = (*Machine)(nil)
 
-// NewMachine returns a machine whose waits and deadlines are timers of a table, where it
-// registers itself.
+// NewMachine returns a machine that keeps its retry delays and deadlines in t. It registers the machine with t.
 func NewMachine(t *timers.Table) *Machine {
 	m := &Machine{timers: t, Limits: event.DefaultLimits(), maxUsed: maxUsed}
 	t.Register(m)
@@ -80,10 +79,16 @@ func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
 
 // The payload of a timer begins with its kind.
 const (
-	timerWait     = 'w' // BE8 generation, BE8 position: the wait of an event is over
-	timerDeadline = 'd' // BE8 position: the deadline of a request; BE8 until when its outcome is kept, if it is for longer
-	timerForget   = 'f' // BE8 position: a request's outcome is no longer kept
-	timerCall     = 'l' // BE8 position: a call may be forgotten
-	timerPurge    = 'p' // BE8 position: an event follows its request, which is purged
-	timerUsed     = 'k' // rest of the row's key: an idempotency key is no longer kept
+	// An event's backoff ends. Payload: BE8 generation, BE8 position.
+	timerWait = 'w'
+	// A request expires. Payload: BE8 position, and a BE8 end time if the outcome is kept longer than usual.
+	timerDeadline = 'd'
+	// A request's outcome is deleted. Payload: BE8 position.
+	timerForget = 'f'
+	// A call's rows may be deleted. Payload: BE8 position.
+	timerCall = 'l'
+	// An event is purged because its request was purged. Payload: BE8 position.
+	timerPurge = 'p'
+	// An idempotency key expires. Payload: the row's key without its kind.
+	timerUsed = 'k'
 )

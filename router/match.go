@@ -15,8 +15,8 @@ func matches(s *Subscription, h *event.Header, stream string, stamp int64, cache
 	return passesFilter(s, h, stream) && s.where.Matches(h, stream, stamp, cache)
 }
 
-// passesFilter is matches without the where. Events that edri makes itself, such as dead letters, pass
-// only if the filter names their type: else a handler could cause its own events without end.
+// passesFilter is like matches, but ignores the where condition. Events that edri creates, such as dead letters, pass
+// only if the filter names their type. Otherwise a handler could trigger itself in an endless loop.
 func passesFilter(s *Subscription, h *event.Header, stream string) bool {
 	if prefix := reserved(h.Type); prefix != "" && !names(&s.Config.Filter, prefix) {
 		return false
@@ -24,14 +24,15 @@ func passesFilter(s *Subscription, h *event.Header, stream string) bool {
 	return s.Config.Selects(h, stream)
 }
 
-// parseWhere gives relative times no "now", which each leader would fix differently.
+// parseWhere parses the where condition without a current time for relative times, because each leader would use a
+// different time.
 func parseWhere(s *event.Subscription) (*filter.Where, error) {
 	return filter.ParseWhere(s.Where, time.Time{})
 }
 
 var reservedPrefixes = [...]string{"edri.", "io.serverlessworkflow."}
 
-// reserved returns the prefix of a type that edri itself gives to events.
+// reserved returns the reserved prefix with which an event type begins, or "" if there is none.
 func reserved(typ []byte) string {
 	for _, prefix := range reservedPrefixes {
 		if bytes.HasPrefix(typ, []byte(prefix)) {
@@ -68,7 +69,7 @@ func narrow(q *log.Query, f *event.Filter) {
 	}
 }
 
-// selects is matches for the next record of a read.
+// selects reports whether a subscription selects a journal record. Unlike matches, it resets the cache itself.
 func selects(s *Subscription, rec log.Record, cache *filter.Cache) (bool, error) {
 	if s.where.Excludes(rec.Event, cache) {
 		return false, nil

@@ -33,7 +33,8 @@ func needs(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 	return firstAhead(v, &s, q)
 }
 
-// firstSelected returns the first of the positions whose event is there and selected by q, else 0.
+// firstSelected returns the first of the positions whose event still exists and matches q. It returns 0 if there is
+// none.
 func firstSelected(v *core.View, q log.Query, positions ...event.Position) (event.Position, error) {
 	for _, p := range positions {
 		if p < q.From || p > q.To {
@@ -50,8 +51,8 @@ func firstSelected(v *core.View, q log.Query, positions ...event.Position) (even
 	return 0, nil
 }
 
-// firstUnsettled returns the first pending event of a generation that q selects, else 0. It does not go by
-// the filter, which may have been another when the event matched.
+// firstUnsettled returns the first pending event of a generation that q selects, or 0. It ignores the subscription's
+// filter, which may have changed since the event matched.
 func firstUnsettled(v *core.View, generation uint64, q log.Query) (event.Position, error) {
 	it := viewEvents(v, generation, q.From, q.To+1)
 	defer it.Close()
@@ -108,7 +109,8 @@ func owner(v *core.View, p core.Pin) (core.Owner, error) {
 	return core.Owner{Kind: kind, Name: s.Config.Name, Read: core.Right{Verb: core.Read, Object: core.Subscriptions, Name: s.Config.Name}}, err
 }
 
-// requestOwner names a request by its position, which whoever asks for holders may know.
+// requestOwner describes a request as the owner of a pin. It reveals only the position, which any caller with the
+// right to read the retention status may see.
 func requestOwner(p event.Position) core.Owner {
 	return core.Owner{Kind: "request", Name: p.String(), Read: core.Right{Verb: core.Read, Object: core.Cluster, Name: core.PartRetention}}
 }

@@ -2,10 +2,10 @@ package router
 
 import "github.com/edri-io/edri/event"
 
-// The notes of the machine (core.Tx.Note), for the leader that delivers.
+// Apply emits these notes (core.Tx.Note) to tell the leader's dispatcher what has changed.
 
-// noteSubscription says that a subscription was created, updated, paused or let go on,
-// sought, or deleted: its row is to be read again.
+// noteSubscription says that a subscription was created, updated, paused, resumed, moved by a seek, or deleted. The
+// dispatcher must read its row again.
 type noteSubscription struct {
 	name  string
 	stamp int64
@@ -17,15 +17,15 @@ type noteAdvanced struct {
 	to         event.Position
 }
 
-// noteLost says that a generation released its unfinished events between two positions,
-// both included, and that its cursor is at the second or beyond.
+// noteLost says that a generation has dropped its unfinished events in [from, to], so that retention can delete them.
+// Its cursor is now at `to` or beyond.
 type noteLost struct {
 	generation uint64
 	from, to   event.Position
 }
 
-// noteForgotten says that so many dead letters of a subscription, by its id, are forgotten,
-// the last of them at a position.
+// noteForgotten says that forget has deleted count dead letters of the subscription with this id. `to` is the
+// position of the last of them.
 type noteForgotten struct {
 	id    uint64
 	count int
@@ -36,7 +36,7 @@ type noteForgotten struct {
 type noteDone struct {
 	generation uint64
 	position   event.Position
-	verb       int // of the settlement; verbLost: of none
+	verb       int // the settlement's verb, or verbLost if there was no settlement
 	dead       bool
 	barrier    uint64 // hash of the key whose later events the dead letter holds back, 0: none
 }
@@ -47,11 +47,11 @@ type noteSkipped struct {
 	position   event.Position
 }
 
-// noteWaiting says that an attempt failed, and when the next may be made; due 0: now.
+// noteWaiting says that an attempt has failed. due is the time of the retry, or 0 for an immediate retry.
 type noteWaiting struct {
 	generation uint64
 	position   event.Position
-	attempts   int // that have failed
+	attempts   int // the number of failed attempts
 	due        int64
 	verb       int // verbNak, or verbLost
 }
@@ -63,20 +63,20 @@ type noteReady struct {
 	key        uint64 // hash of the key that a redriven event had held back, 0: none
 }
 
-// noteReturned says that another machine has handed an event back, after so many failed attempts.
+// noteReturned says that another machine has handed an event back. attempts is the number of failed attempts.
 type noteReturned struct {
 	generation uint64
 	position   event.Position
 	attempts   int
 }
 
-// noteDismissed says that a dead letter holds the events of its key back no more.
+// noteDismissed says that a dead letter no longer holds back the events of its ordering key.
 type noteDismissed struct {
 	generation uint64
 	position   event.Position
 }
 
-// noteUnanswered says that a subscription gave a request up whose caller waits.
+// noteUnanswered says that a subscription has given up on a request whose caller is still waiting.
 type noteUnanswered struct{ position event.Position }
 
 // noteSuperseded says that a generation has answered a call, so its other attempts need no more work.

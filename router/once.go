@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// maxUsed is how many idempotency keys are known at a time.
+	// maxUsed is the maximum number of stored idempotency keys.
 	maxUsed = 10_000_000
 
 	maxDigestBytes = 64
@@ -25,7 +25,7 @@ type onceOp struct {
 	key    []byte
 	digest []byte
 	keep   int64
-	// forwarded: the key is of a request from another cluster. It has no digest.
+	// forwarded is true if the key belongs to a request from another cluster. Such a key has no digest.
 	forwarded bool
 }
 
@@ -44,7 +44,7 @@ func decodeOnce(b []byte) (onceOp, error) {
 			f.Unknown()
 		}
 	}
-	// Entries depend on this default: it never changes.
+	// This default must never change, because the results of log entries depend on it.
 	if o.keep == 0 {
 		o.keep = int64(defaultKeep)
 	}
@@ -65,7 +65,7 @@ func checkOnce(o onceOp) error {
 //
 //	version | uvarint position | digest
 //
-// It has one timer, by which it goes. Its key is made of the caller and the idempotency key.
+// One timer deletes the row when it expires. The row's key is derived from the caller and the idempotency key.
 type usedRow struct {
 	first  event.Position
 	digest []byte
@@ -83,8 +83,8 @@ func parseUsed(row []byte) (usedRow, error) {
 	return u, r.Done(errRow, "idempotency key")
 }
 
-// usedKey is the key of the row. It is short, however long the names are.
-// All nodes share their keys, because a browser may retry at the gateway of another node.
+// usedKey returns the row key for an idempotency key. It is a hash, so its length is fixed. All nodes count as one
+// principal, because a browser may retry at the gateway of another node.
 func (o *onceOp) usedKey(principal string) []byte {
 	const nodes = "node/"
 	switch {
@@ -97,7 +97,8 @@ func (o *onceOp) usedKey(principal string) []byte {
 	return append([]byte{kindUsed}, sum[:16]...)
 }
 
-// firstUse returns where the commit stands that used a key first, by the row of the key.
+// firstUse parses the row of an idempotency key, and returns the position of the commit that first used the key. It
+// fails if that commit had a different digest.
 func (o *onceOp) firstUse(row []byte) (event.Position, error) {
 	u, err := parseUsed(row)
 	if err != nil {
@@ -111,8 +112,8 @@ func (o *onceOp) firstUse(row []byte) (event.Position, error) {
 	return u.first, nil
 }
 
-// claim returns where the commit stands that used a key first. If there is none, used is false, and the key
-// counts from now on: the caller has to keep it.
+// claim returns the position of the commit that first used an idempotency key. If the key is new, used is false and
+// the key counts against the limit. The caller must then store it with keep.
 func (m *Machine) claim(tx *core.Tx, o *onceOp) (first event.Position, used bool, err error) {
 	row, err := tx.Get(o.usedKey(tx.Principal()))
 	if err != nil {
@@ -125,20 +126,20 @@ func (m *Machine) claim(tx *core.Tx, o *onceOp) (first event.Position, used bool
 	return first, true, err
 }
 
-// keep has a claimed key stand for a commit until a time.
+// keep stores a claimed idempotency key with the position of its commit, and sets the timer that deletes it.
 func (m *Machine) keep(tx *core.Tx, o *onceOp, first event.Position, until int64) {
 	key := o.usedKey(tx.Principal())
 	tx.Put(key, usedRow{first, o.digest}.append(nil))
 	m.timers.Set(tx, m, until, append([]byte{timerUsed}, key[1:]...))
 }
 
-// endUse forgets a key.
+// endUse deletes an expired idempotency key.
 func endUse(tx *core.Tx, sum []byte) error {
 	tx.Delete(append([]byte{kindUsed}, sum...))
 	return countRows(tx, usedCountKey, "idempotency keys", -1, maxUsed)
 }
 
-// once executes once, which guards the operations after it.
+// once fails if the idempotency key was used before, so that the commit's later operations are not repeated.
 func (m *Machine) once(tx *core.Tx, o onceOp) ([]byte, error) {
 	first, used, err := m.claim(tx, &o)
 	if !used || err != nil {
@@ -149,7 +150,7 @@ func (m *Machine) once(tx *core.Tx, o onceOp) ([]byte, error) {
 	return nil, e
 }
 
-// passed is called when the operations after once took effect.
+// passed stores the idempotency key after the operations that it guards have succeeded.
 func (m *Machine) passed(tx *core.Tx, o onceOp, first event.Position) error {
 	m.keep(tx, &o, first, max(tx.Now(), 0)+o.keep)
 	return nil

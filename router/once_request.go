@@ -10,10 +10,10 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// A request may come with an idempotency key. Then the key, and the outcome, are known for as long as the
-// key asks, and for an hour after the deadline at least.
+// A request may have an idempotency key. The key and the request's outcome are then kept for the key's keep time, and
+// at least until one hour after the deadline.
 
-// setOnce takes a field that holds an edri.v1.Once.
+// setOnce decodes a field that holds an edri.v1.Once.
 func setOnce(f *wire.Fields, dst **onceOp) {
 	var b []byte
 	f.SetBytes(&b)
@@ -34,7 +34,7 @@ func levelOfSend(o sendOp) uint32 {
 	return feature.First
 }
 
-// keptUntil is until when the outcome of a request is known.
+// keptUntil returns the time until which the outcome of a request is kept.
 func (o *sendOp) keptUntil(now, deadline int64) int64 {
 	until := deadline + int64(outcomeKept)
 	if o.once != nil {
@@ -43,8 +43,8 @@ func (o *sendOp) keptUntil(now, deadline int64) int64 {
 	return until
 }
 
-// setDigest sets the digest by which two requests with one key are compared, if the caller gave none. Events
-// of two programs differ in their ids, sources and times.
+// setDigest computes a digest if the caller gave none. Two requests with the same key must have the same digest. It
+// leaves out id, source and time, which differ if another program repeats the request.
 func (o *sendOp) setDigest() error {
 	if len(o.once.digest) > 0 || o.once.forwarded {
 		return nil

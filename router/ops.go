@@ -11,7 +11,7 @@ import (
 type startKind byte
 
 const (
-	startNow startKind = iota // after the commit
+	startNow startKind = iota // start with the first event after this commit
 	startFirst
 	startPosition
 	startTime
@@ -19,7 +19,7 @@ const (
 
 // start is an edri.v1.Start.
 type start struct {
-	given    bool // clients must give one; else it is now
+	given    bool // Clients must give a start. Apply treats a missing start as "now".
 	kind     startKind
 	position event.Position
 }
@@ -36,7 +36,7 @@ type createOp struct {
 // updateOp is an edri.v1.UpdateSubscription.
 type updateOp struct {
 	name, config []byte
-	force        bool // the version may be lower
+	force        bool // force allows a config with a lower version.
 }
 
 // pauseOp is an edri.v1.PauseSubscription.
@@ -55,7 +55,7 @@ type seekOp struct {
 // redriveOp is an edri.v1.Redrive.
 type redriveOp struct {
 	name      []byte
-	positions []event.Position // none: all
+	positions []event.Position // An empty list means all dead letters.
 }
 
 func decodeCreate(b []byte) (createOp, error) {
@@ -145,7 +145,7 @@ func decodeSeek(b []byte) (seekOp, error) {
 	return o, f.Err()
 }
 
-// addDead takes a repeated number: positions of dead letters.
+// addDead decodes a repeated field with positions of dead letters, and appends them to dst.
 func addDead(f *wire.Fields, what string, dst *[]event.Position) {
 	f.Each(func(v uint64) error {
 		if len(*dst) == maxRedrive {
@@ -172,7 +172,7 @@ func decodeRedrive(b []byte) (redriveOp, error) {
 	return o, f.Err()
 }
 
-// setStart takes a field that holds an edri.v1.Start, of whose fields one is set.
+// setStart decodes a field that holds an edri.v1.Start.
 func setStart(f *wire.Fields, dst *start) {
 	var b []byte
 	f.SetBytes(&b)

@@ -16,40 +16,39 @@ import (
 //	26 advance     1 generation, 2 from, 3 to,
 //	               4 packed: how far each new pending event is beyond the one before it,
 //	                 the first beyond from,
-//	               5 of each the hash of its ordering key, 8 bytes big-endian, 0 for none;
-//	                 absent where nothing is ordered
+//	               5 the hash of each event's ordering key, 8 bytes big-endian, 0 for none;
+//	                 absent if the subscription has no ordering key
 //	27 fail        1 generation, 2 packed as above, the first beyond 0, 3 reason,
 //	               4 how: failLost or failSuspect
 //	28 checkpoint  1 packed: generation, from, to, generation, …
 //	29 sweep       1 generation or id, 2 at most how many rows
-//	30 release     1 generation, 2 the position before which it lets go, 3 at most how many rows,
-//	               4 packed: id, position, id, position, …: dead letters that let go of
+//	30 release     1 generation, 2 the position before which events are released, 3 at most how many rows,
+//	               4 packed: id, position, id, position, …: dead letters that unpin
 //	                 their events; id 0: requests
 //	31 answer      1 position of a request, 2 id of the subscription that gave it up, 3 the
-//	                 event that says so
-//	32 forget      1 id, 2 position: up to there the oldest dead letters whose events
-//	                 retention has ended go; from feature level 2 on
+//	                 error response
+//	32 forget      1 id, 2 position: deletes the oldest dead letters up to it whose events
+//	                 retention has deleted; from feature level 2 on
 
-// How an attempt failed that ended without a settlement.
+// These constants say why an attempt ended without a settlement.
 const (
-	// failLost: its lease ended, or its member did. The first time it is ready at once,
-	// for members come and go; then after the backoff.
+	// failLost means that the lease expired or the member disconnected. After the first attempt the event is retried
+	// at once, because members often come and go. Later retries wait for the backoff.
 	failLost = 1
-	// failSuspect: it was out, or may have been, when the leader changed. It is ready at
-	// once.
+	// failSuspect means that a member may have had the event when the leader changed. The event is retried at once.
 	failSuspect = 2
 )
 
 type advanceOp struct {
 	generation uint64
 	from, to   event.Position
-	positions  []byte // packed
+	positions  []byte // encoded by packPositions
 	keys       []byte
 }
 
 type failOp struct {
 	generation uint64
-	positions  []byte // packed
+	positions  []byte // encoded by packPositions
 	reason     []byte
 	how        int
 }
@@ -60,7 +59,7 @@ type sweepOp struct {
 }
 
 type releaseOp struct {
-	generation uint64 // 0: none
+	generation uint64 // 0 if the operation only removes the pins in pinned
 	before     event.Position
 	limit      int
 	pinned     []pinned
@@ -77,21 +76,21 @@ type forgetOp struct {
 	through event.Position
 }
 
-// pinned is an event that a dead letter, by the id of its subscription, or a request,
-// id 0, pins.
+// pinned identifies the retention pin of a dead letter or a request. id is the dead letter's subscription, or 0 for a
+// request.
 type pinned struct {
 	id       uint64
 	position event.Position
 }
 
-// move is one cursor of a checkpoint.
+// move describes how a checkpoint moves one cursor.
 type move struct {
 	generation uint64
 	from, to   event.Position
 }
 
-// encodeAdvance writes the new pending events between two positions, in ascending order,
-// with their keys, of which there may be none.
+// encodeAdvance encodes an advance. positions are the new pending events in (from, to], in ascending order. keys are
+// the hashes of their ordering keys, and may be empty.
 func encodeAdvance(generation uint64, from, to event.Position, positions []event.Position, keys []uint64) []byte {
 	b := make([]byte, 0, 40+3*len(positions)+8*len(keys))
 	b = wire.AppendUint(b, 1, generation)
@@ -108,7 +107,7 @@ func encodeAdvance(generation uint64, from, to event.Position, positions []event
 	return b
 }
 
-// encodeFail writes that attempts of these events failed, in ascending order.
+// encodeFail encodes the operation that counts a failed attempt for each position. The positions must be ascending.
 func encodeFail(generation uint64, positions []event.Position, reason string, how int) []byte {
 	b := wire.AppendUint(nil, 1, generation)
 	b = wire.AppendBytes(b, 2, packPositions(0, positions))
@@ -116,7 +115,7 @@ func encodeFail(generation uint64, positions []event.Position, reason string, ho
 	return wire.AppendUint(b, 4, uint64(how))
 }
 
-// encodeCheckpoint writes where cursors are that met nothing, or whose pins may move.
+// encodeCheckpoint encodes the operation that moves cursors over positions without a match, and updates their pins.
 func encodeCheckpoint(moves []move) []byte {
 	var packed []byte
 	for _, m := range moves {
@@ -131,12 +130,12 @@ func encodeSweep(number uint64, limit int) []byte {
 	return wire.AppendUint(wire.AppendUint(nil, 1, number), 2, uint64(limit))
 }
 
-// encodeRelease writes that a generation releases its events before a position.
+// encodeRelease encodes the operation by which a generation stops holding the events before a position.
 func encodeRelease(generation uint64, before event.Position, limit int) []byte {
 	return wire.AppendUint(wire.AppendUint(wire.AppendUint(nil, 1, generation), 2, uint64(before)), 3, uint64(limit))
 }
 
-// encodeUnpin writes that dead letters and requests let go of their events.
+// encodeUnpin encodes a release operation that removes the retention pins of dead letters and requests.
 func encodeUnpin(list []pinned) []byte {
 	var packed []byte
 	for _, p := range list {
@@ -151,7 +150,7 @@ func encodeAnswer(request event.Position, id uint64, encoded []byte) []byte {
 	return wire.AppendBytes(wire.AppendUint(wire.AppendUint(nil, 1, uint64(request)), 2, id), 3, encoded)
 }
 
-// encodeForget writes that the dead letters of an id up to a position are forgotten.
+// encodeForget encodes the operation that deletes a subscription's dead letters up to a position.
 func encodeForget(id uint64, through event.Position) []byte {
 	return wire.AppendUint(wire.AppendUint(nil, 1, id), 2, uint64(through))
 }

@@ -15,7 +15,7 @@ const (
 	verbSkip = 3
 )
 
-// verbLost stands beside the verbs for attempts that ended without a settlement.
+// verbLost is an internal verb for attempts that ended without a settlement.
 const verbLost = 4
 
 const (
@@ -38,10 +38,10 @@ type settleOp struct {
 	delayed  bool // the delay is given
 }
 
-// fails reports whether it is one of a failed attempt, which apply counts.
+// fails reports whether the settlement reports a failed attempt, which apply counts.
 func (o *settleOp) fails() bool { return o.verb == verbNak || o.verb == verbPark }
 
-// sendOp is an edri.v1.SendRequest. call is held by the leader, before the log.
+// sendOp is an edri.v1.SendRequest. Only the leader uses the field call, before it appends the operation to the log.
 type sendOp struct {
 	stream  []byte
 	event   []byte
@@ -117,7 +117,7 @@ func decodeSend(b []byte) (sendOp, error) {
 	if o.once != nil {
 		o.once.forwarded = o.origin != ""
 	}
-	// Entries depend on these defaults: they never change.
+	// These defaults must never change, because the results of log entries depend on them.
 	if o.timeout == 0 {
 		o.timeout = int64(defaultTimeout)
 	}

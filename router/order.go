@@ -11,8 +11,9 @@ import (
 
 // orderKey reads an event's ordering key.
 type orderKey struct {
-	attribute string   // partitionkey, stream or subject
-	pointer   []string // into the data, where attribute is empty; nil: there is no order
+	attribute string // partitionkey, stream or subject
+	// pointer is a JSON pointer into the data, used if attribute is empty. If both are empty, events are unordered.
+	pointer []string
 }
 
 func parseOrderKey(s string) orderKey {
@@ -22,8 +23,8 @@ func parseOrderKey(s string) orderKey {
 	return orderKey{pointer: pointer.Parse(s)}
 }
 
-// hash returns 8 bytes for the event's key, 0 if it has none. Two keys with the same
-// hash wait for each other, which is harmless.
+// hash returns the hash of the event's ordering key, or 0 if it has no key. If two keys collide, their events wait
+// for each other, which is harmless.
 func (k orderKey) hash(r *log.Record, h *event.Header) uint64 {
 	key := k.of(r, h)
 	if len(key) == 0 {

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// maxPinSteps is how many rows of events that are done one checkpoint passes on the way
-// to the oldest that is pending. The next checkpoint passes the rest.
+// maxPinSteps limits how many done events one checkpoint skips while it searches for the oldest pending event. The
+// next checkpoint continues the search.
 const maxPinSteps = 1000
 
 func generationPin(generation uint64) []byte {
@@ -18,11 +18,12 @@ func generationPin(generation uint64) []byte {
 
 func deadPin(id uint64) []byte { return binary.BigEndian.AppendUint64([]byte{kindDead}, id) }
 
-// requestPin lasts as long as the row, for the responses too: they come after it.
+// requestPin returns the name of a request's retention pin. The pin lasts as long as the request's row. It also
+// protects the responses, because they have later positions.
 func requestPin() []byte { return []byte{kindRequest} }
 
-// pin pins a position, unless retention has passed it: then nothing can bring the event
-// back, and its owner goes on without. It returns the pinned position, 0 for none.
+// pin protects a position from retention, and returns the position. If retention has already deleted the event, pin
+// returns 0, and the caller continues without the event.
 func pin(tx *core.Tx, position event.Position, name []byte) (event.Position, error) {
 	if position < tx.First() {
 		return 0, nil
@@ -30,9 +31,9 @@ func pin(tx *core.Tx, position event.Position, name []byte) (event.Position, err
 	return position, tx.Pin(position, name)
 }
 
-// holds says for how long a pin keeps an event from rules of retention. They pass the pin of a generation
-// then, and leave it: retention still needs it for events that no rule ends. The leader ends the
-// other pins (lead_held.go).
+// holds returns the age and size limits up to which a generation's pin protects events from retention rules. Beyond
+// the limits, rules ignore the pin. The pin stays, because it still protects events that no rule covers. The leader
+// removes the other kinds of pins itself (lead_held.go).
 func holds(v *core.View, p core.Pin) (age time.Duration, bytes uint64, err error) {
 	if len(p.Name) != 9 || p.Name[0] != kindProgress {
 		return 0, 0, nil
@@ -70,13 +71,12 @@ func lowerPin(tx *core.Tx, generation uint64, g *progress, position event.Positi
 	return nil
 }
 
-// oldestNeeded returns a position below which a generation needs no event: that of the
-// oldest that is pending, else of the first beyond the cursor; or an earlier one if too
-// many that are done stand before it. Events that retention has ended are not needed any
-// more.
+// oldestNeeded returns a position below which a generation needs no event. This is the oldest pending event or, if
+// none is pending, the first position beyond the cursor. The result is lower if the search stops at maxPinSteps.
+// Events that retention has deleted do not count.
 func oldestNeeded(tx *core.Tx, generation uint64, g *progress) (event.Position, error) {
 	first := tx.First()
-	// Rows below trimmed are all pending, those from there to the pin all done.
+	// All rows below g.trimmed are pending. All rows from g.trimmed up to the pin are done.
 	begin := max(g.trimmed, g.pin, first)
 	it := scanEvents(tx, generation, first, begin)
 	if it.Next() && it.position < g.trimmed {

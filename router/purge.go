@@ -14,9 +14,9 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// The responses of a request, and the events that announce its dead letters, stand in shared streams. The
-// purge of the request takes them along, one by one. Apply does not read the journal, so the node where
-// the purge enters looks for them.
+// The responses of a request, and the events that announce its dead letters, are stored in shared streams. Purging
+// the request also purges each of these events. Apply cannot read the journal, so the node that receives the purge
+// searches for them.
 
 // maxPurged is how many positions one operation purges.
 const maxPurged = 1000
@@ -33,7 +33,7 @@ func dependents(v *core.View, stream string, through event.Position) (list []cor
 	if err := s.each(log.Query{Types: []string{deadType}, From: s.first}, s.addDeadLetter); err != nil {
 		return nil, err
 	}
-	// The requests come last: if the node stops in between, the next purge finds the rest by them.
+	// Purge the requests last. If the node stops halfway, the next purge uses them to find the remaining events.
 	slices.Sort(s.found)
 	positions := slices.Compact(s.found)
 	for _, p := range slices.Sorted(maps.Keys(s.requests)) {
@@ -56,13 +56,15 @@ func dependents(v *core.View, stream string, through event.Position) (list []cor
 
 // answerSearch finds the events that tell the outcomes of some requests.
 type answerSearch struct {
-	view          *core.View
-	journal       *log.View // also has the requests that a rule or an earlier purge hides
-	first         event.Position
-	requests      map[event.Position]bool              // true: a response may still come
+	view    *core.View
+	journal *log.View // journal includes requests that a retention rule or an earlier purge has hidden.
+	first   event.Position
+	// The value in requests is true if the request may still get a response.
+	requests      map[event.Position]bool
 	byCorrelation map[string]map[string]event.Position // the requests, by correlation and id
-	unfound       map[event.Position]string            // the types of forgotten requests for which no response was found
-	found         []event.Position
+	// unfound has the type of each request that has no row any more, and for which no response was found.
+	unfound map[event.Position]string
+	found   []event.Position
 }
 
 // searchAnswers finds the responses to the requests that q selects.
@@ -106,7 +108,7 @@ func (s *answerSearch) each(q log.Query, f func(*log.Record, *event.Header) erro
 		rec := r.Record()
 		h, err := event.ScanHeader(rec.Event)
 		if err != nil && s.view.Journal().CheckShown(&rec) != nil {
-			continue // it is erased
+			continue // The event has been erased.
 		}
 		if err == nil {
 			err = f(&rec, &h)
@@ -147,7 +149,8 @@ func (s *answerSearch) addResponse(rec *log.Record, h *event.Header) error {
 		return nil
 	}
 	request := rec.Cause
-	if request == 0 { // it was committed without a settlement
+	if request == 0 {
+		// The response was committed without a settlement, so it has no cause.
 		e, err := event.DecodeEvent(rec.Event)
 		if err != nil {
 			return err
@@ -165,7 +168,8 @@ func (s *answerSearch) addDeadLetter(rec *log.Record, h *event.Header) error {
 	var letter struct {
 		Position uint64 `json:",string"`
 	}
-	_ = json.Unmarshal(h.Data, &letter) // else it is an old event of a client, and names no request
+	// If decoding fails, this is an old event from a client, and it refers to no request.
+	_ = json.Unmarshal(h.Data, &letter)
 	if _, ok := s.requests[event.Position(letter.Position)]; ok {
 		s.add(rec)
 	}
@@ -192,8 +196,8 @@ func decodePurgeAnswers(b []byte) (o purgeAnswersOp, _ error) {
 	return o, f.Err()
 }
 
-// purgeAnswers executes purge_answers. Some positions are of requests that had no answer yet. It purges
-// the responses that these have got meanwhile, and purgeWith purges later ones.
+// purgeAnswers purges single events. Some of them are requests that had no response at the time of the search. It
+// also purges the responses that have arrived since then. purgeWith handles responses that arrive later.
 func purgeAnswers(tx *core.Tx, o purgeAnswersOp) ([]byte, error) {
 	for _, p := range o.positions {
 		r, _, err := getRequest(tx, p)

@@ -23,7 +23,8 @@ func unreached(v *core.View, purge *core.Deletion) (list []core.Unreached, _ err
 	}
 	var unfound, orphans []event.Position
 	for p := range s.unfound {
-		if _, err := v.Journal().Get(p); err == nil && p <= purge.To { // else its responses may have gone with it
+		if _, err := v.Journal().Get(p); err == nil && p <= purge.To {
+			// If the request is already deleted, its responses may have been deleted with it.
 			unfound = append(unfound, p)
 		}
 	}
@@ -40,7 +41,7 @@ func unreachedAt(kind string, positions []event.Position) []core.Unreached {
 	return []core.Unreached{{Owner: core.Owner{Kind: kind, Name: slices.Min(positions).String()}, Count: uint64(len(positions))}}
 }
 
-// orphans returns responses whose requests are gone for good, so that nothing tells their streams.
+// orphans returns the responses whose requests are permanently deleted. The streams of these requests are unknown.
 func (s *answerSearch) orphans() (list []event.Position, _ error) {
 	q := log.Query{To: min(s.journal.First()+orphanSearch, s.journal.Last())}
 	err := s.each(q, func(rec *log.Record, h *event.Header) error {

@@ -13,9 +13,8 @@ import (
 // dead letters and requests it ends.
 const maxRelease = 1000
 
-// release executes release: it ends pins that have held retention back for longer than they
-// may. An event announces the events that a subscription loses. Dead letters and requests
-// stay: only their events may go.
+// release removes pins that have blocked retention beyond their limits. If a subscription loses events, it appends an
+// event that says so. The rows of dead letters and requests are kept, but retention may delete their events.
 func (m *Machine) release(tx *core.Tx, o releaseOp) ([]byte, error) {
 	for _, p := range o.pinned {
 		if p.id == 0 {
@@ -28,9 +27,9 @@ func (m *Machine) release(tx *core.Tx, o releaseOp) ([]byte, error) {
 	if !ok || err != nil {
 		return nil, err
 	}
-	g.name = bytes.Clone(g.name) // the row changes
+	g.name = bytes.Clone(g.name) // Copy the name, because it points into a row that is about to change.
 	was := g
-	// It may need less than it has pinned.
+	// Update the pin first, because it may protect events that are already done.
 	if err := movePin(tx, o.generation, &g); err != nil {
 		return nil, err
 	}
@@ -44,8 +43,8 @@ func (m *Machine) release(tx *core.Tx, o releaseOp) ([]byte, error) {
 	return nil, err
 }
 
-// lose moves the pin of a generation up to a position, and ends the pending events before
-// it. It looks at no more than limit rows: then it may be asked again.
+// lose moves a generation's pin forward to a position, and drops the pending events before it. It examines at most
+// limit rows, so another release may be needed.
 func (m *Machine) lose(tx *core.Tx, generation uint64, g *progress, before event.Position, limit int) error {
 	from := g.pin
 	list, end, err := pendingBetween(tx, generation, from, before, limit)
@@ -66,7 +65,7 @@ func (m *Machine) lose(tx *core.Tx, generation uint64, g *progress, before event
 	if g.cursor = max(g.cursor, end-1); g.cursor >= g.relics {
 		g.relics = 0
 	}
-	// Up to here nothing is needed any more.
+	// The generation no longer needs any event before end.
 	tx.Unpin(from, generationPin(generation))
 	if g.pin, err = pin(tx, end, generationPin(generation)); err != nil {
 		return err
@@ -74,8 +73,8 @@ func (m *Machine) lose(tx *core.Tx, generation uint64, g *progress, before event
 	return movePin(tx, generation, g)
 }
 
-// pendingBetween returns the events in [from, before) that are pending, looking at no
-// more rows than it is told, and where it stopped.
+// pendingBetween returns the pending events in [from, before), and the position at which it stopped. It examines at
+// most the given number of rows.
 func pendingBetween(tx *core.Tx, generation uint64, from, before event.Position, rows int) (list []event.Position, end event.Position, err error) {
 	it := scanEvents(tx, generation, from, before)
 	defer it.Close()
@@ -91,7 +90,7 @@ func pendingBetween(tx *core.Tx, generation uint64, from, before event.Position,
 	return list, end, nil
 }
 
-// loseOne ends an event as if it were done by the event that says that it is lost.
+// loseOne marks a lost event as done. The announcement of the loss counts as the commit that settled it.
 func (m *Machine) loseOne(tx *core.Tx, generation uint64, g *progress, position event.Position) error {
 	p, ok, err := getPending(tx, generation, position)
 	if !ok || err != nil {
@@ -115,8 +114,7 @@ func (m *Machine) announceLost(tx *core.Tx, generation uint64, g *progress, to e
 	return announce(tx, &config, lostType, lostData(config.Name, generation, g, to, count))
 }
 
-// lostData is the data of the event, written to the byte for the same reason as that of
-// a dead letter.
+// lostData returns the JSON data of the event that announces a loss. The JSON is written by hand; see deadData.
 func lostData(name string, generation uint64, g *progress, to event.Position, count int) []byte {
 	b := append([]byte(nil), `{"subscription":`...)
 	b = event.AppendQuoted(b, name)

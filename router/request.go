@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/timers"
 )
 
-// outcomeKept is how long after its deadline the outcome of a request is known.
+// outcomeKept is how long the outcome of a request is kept after its deadline.
 const outcomeKept = time.Hour
 
 // send executes send_request.
@@ -32,7 +32,8 @@ func (m *Machine) sendRequest(tx *core.Tx, o sendOp) (position event.Position, d
 	if err != nil {
 		return 0, false, err
 	}
-	if revision == 0 { // the event was there
+	if revision == 0 {
+		// The event is a duplicate.
 		_, ok, err := getRequest(tx, position)
 		if err == nil && !ok {
 			err = event.Errorf(event.CodeExists, "the event is at position %d and no request that is still known", position)
@@ -53,10 +54,10 @@ func (m *Machine) sendRequest(tx *core.Tx, o sendOp) (position event.Position, d
 	return position, false, nil
 }
 
-// respond executes respond. A call takes its first successful response at any time, and any known request
-// takes one that comes with a settlement. That holds for a problem too, except in the call of a run, whose next
-// attempt asks again. Any other response that comes too late is not appended, and is no
-// failure: the rest of its commit takes effect.
+// respond appends a response. A call accepts its first successful response at any time. Any request that is still
+// stored also accepts a late response that is committed with a settlement. The exception is a late error response to
+// a run's call, because the run's next attempt asks again. Other late responses are dropped without an error, so the
+// rest of their commit takes effect.
 func (m *Machine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
 	c, err := getCall(tx, o.request)
 	switch {
@@ -78,9 +79,11 @@ func (m *Machine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
 		return responded(0, event.CodeNotFound), nil
 	case r.state == requestAnswered:
 		return responded(0, event.CodeAlreadyAnswered), nil
-	case tx.Feature() >= feature.Calls && tx.Beside(ops.Settle) != nil && succeeds(o.event): // the handler's effects count
+	case tx.Feature() >= feature.Calls && tx.Beside(ops.Settle) != nil && succeeds(o.event):
+		// Accept the response even if it is late, because the handler's effects are committed.
 	case tx.Feature() >= feature.LateProblems && tx.Beside(ops.Settle) != nil && (c == nil || c.owner != ownerRun):
-	case r.state == requestExpired || tx.Now() >= r.deadline: // its timer may fire later
+	case r.state == requestExpired || tx.Now() >= r.deadline:
+		// The deadline's timer may not have fired yet.
 		return responded(0, event.CodeDeadlineExceeded), nil
 	}
 	position, err := m.take(tx, o.request, &r, o.stream, o.event)
@@ -90,7 +93,7 @@ func (m *Machine) respond(tx *core.Tx, o respondOp) ([]byte, error) {
 	return responded(position, ""), nil
 }
 
-// take appends a response to a request, which is answered with the last.
+// take appends a response to a request. The request is answered once it has all expected responses.
 func (m *Machine) take(tx *core.Tx, p event.Position, r *request, stream, response []byte) (event.Position, error) {
 	position, _, err := tx.Append(string(stream), event.ExpectAny, response)
 	if err != nil || slices.Contains(r.responses, position) { // the same response again
@@ -106,12 +109,12 @@ func (m *Machine) take(tx *core.Tx, p event.Position, r *request, stream, respon
 	r.state = requestAnswered
 	putRequest(tx, p, r)
 	if late {
-		return position, nil // it has ended before
+		return position, nil // The request already ended when it expired.
 	}
 	return position, m.ended(tx, p, RequestEnd{Response: position, Event: response})
 }
 
-// expire is called at the deadline of a request. until is how long its outcome is known at least.
+// expire is called at the deadline of a request. The outcome is kept at least up to the time until.
 func (m *Machine) expire(tx *core.Tx, t timers.Timer, position event.Position, until int64) error {
 	r, ok, err := getRequest(tx, position)
 	if err != nil {

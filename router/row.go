@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// rowVersion begins the rows that may get another layout one day.
+// rowVersion is the first byte of each row whose layout may change in the future.
 const rowVersion = 1
 
 var errRow = fmt.Errorf("%w: row of the router", store.ErrCorrupt)

@@ -27,7 +27,8 @@ const (
 type block struct {
 	first     event.Position // a multiple of blockPositions
 	has, done uint32
-	values    [8 * blockPositions]byte // as in the row, since most operations change only one
+	// values stays encoded as in the row, because most operations change only one value.
+	values [8 * blockPositions]byte
 }
 
 // blockOf returns the first position of the block that covers p.
@@ -35,7 +36,7 @@ func blockOf(p event.Position) event.Position { return p - p%blockPositions }
 
 func bitOf(p event.Position) uint32 { return 1 << (p % blockPositions) }
 
-// from returns the values of the events from p on, and the room after them.
+// from returns the part of b.values that starts at the value for position p, including the unused space at the end.
 func (b *block) from(p event.Position) []byte {
 	return b.values[8*bits.OnesCount32(b.has&(bitOf(p)-1)):]
 }
@@ -76,7 +77,7 @@ func (b *block) set(p event.Position, e *pending) {
 	}
 }
 
-// remove reports whether the block had the event.
+// remove deletes an event from the block, and reports whether the block had it.
 func (b *block) remove(p event.Position) bool {
 	if b.has&bitOf(p) == 0 {
 		return false
@@ -88,7 +89,7 @@ func (b *block) remove(p event.Position) bool {
 	return true
 }
 
-// fitsBlock reports whether a block has room for all that is known about the event.
+// fitsBlock reports whether the event can be stored in a block. A block cannot store failures or a retry time.
 func (p *pending) fitsBlock() bool { return p.done || p.failures.count == 0 && p.due == 0 }
 
 func (b *block) append(dst []byte) []byte {
@@ -124,7 +125,7 @@ func (b *block) load(tx *core.Tx, generation uint64, p event.Position) error {
 	return b.parse(blockOf(p), row)
 }
 
-// store writes the block's row, or deletes it after the last event.
+// store writes the block's row, or deletes the row if the block is empty.
 func (b *block) store(tx *core.Tx, generation uint64) {
 	key := eventKey(kindBlock, generation, b.first)
 	if b.has == 0 {

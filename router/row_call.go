@@ -11,34 +11,35 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// call is the row of a call. It stands at the position of the first attempt, so new rows lie side by side.
+// call is the row of a call. Its key is the position of the first attempt, so new rows are adjacent in the table.
 //
 //	version | uvarints: 0, last, answered, response, keep, until, claimedBy, claimedAt | owner | texts: hash, holder, index
 //
-// The row of each later attempt leads to it:
+// Each later attempt has a row that points to the call's row:
 //
 //	version | uvarint first attempt | uvarint previous attempt
 type call struct {
-	first, last event.Position // attempts
+	first, last event.Position // the positions of the first and the last attempt
 	// answered is the attempt that got the successful response; 0: none has.
 	answered, response event.Position
 	hash               ids.Hash
 	owner              byte
 	keep               int64 // how long other clusters must know the call after an attempt, in nanoseconds
-	until              int64 // the rows stay until then at least
+	until              int64 // the earliest time at which the rows may be deleted
 
 	holder    event.Epoch    // the cluster that may have begun an attempt; zero: none
 	claimedBy event.Position // the first attempt that the holder has claimed
-	claimedAt int64          // time of its last claim
+	claimedAt int64          // the time of the holder's last claim
 
-	index string // key of the row by which links find the call; empty: it began here
+	// index is the key of the row by which links find the call. It is empty if the call began in this cluster.
+	index string
 }
 
-// Who deletes the rows of a call.
+// The owner of a call decides when its rows are deleted.
 const (
 	ownerTimer = iota
 	ownerRun
-	ownerSingle // a timer too; for a gather, and see NameIn
+	ownerSingle // like ownerTimer, for a call with only one attempt: a gather, or a request from NameIn
 )
 
 func callKey(attempt event.Position) []byte { return numberKey(kindCall, uint64(attempt)) }
@@ -103,10 +104,10 @@ func readCall(get func(key []byte) ([]byte, error), attempt event.Position) (*ca
 	return c, r.Done(errRow, "call")
 }
 
-// recentAttempts is how many attempts of a call the leader looks at to find those that members have.
+// recentAttempts is how many of a call's newest attempts the leader checks for deliveries in progress.
 const recentAttempts = 100
 
-// attempts returns the positions of a call's newest requests, up to a limit, and then that of its first.
+// attempts returns the positions of at most limit attempts, newest first, followed by the call's first attempt.
 func (c *call) attempts(get func(key []byte) ([]byte, error), limit int) (list []event.Position, _ error) {
 	for p := c.last; p != c.first && len(list) < limit; {
 		list = append(list, p)

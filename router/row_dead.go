@@ -15,10 +15,10 @@ const deadWithRecipe = 2
 //
 //	version | recipe, from version 2 on | uvarint generation | uvarint stamp | failures
 type dead struct {
-	generation uint64 // in which it was given up
-	stamp      int64  // when, in nanoseconds since 1970
+	generation uint64 // the generation in which the event became a dead letter
+	stamp      int64  // when the event became a dead letter, in nanoseconds since 1970
 	failures   failures
-	recipe     recipe // of its effect id; zero: it was given up before feature.DeliveryIDs
+	recipe     recipe // recipe determines the effect id. It is zero for dead letters from before feature.DeliveryIDs.
 }
 
 func (d *dead) append(dst []byte) []byte {
@@ -32,7 +32,7 @@ func (d *dead) append(dst []byte) []byte {
 	return d.failures.append(dst)
 }
 
-// parseDead reads a row, which the failures alias.
+// parseDead decodes a row. The failures in the result share memory with the row.
 func parseDead(row []byte) (dead, error) {
 	r := wire.ReadRow(row)
 	var kept recipe

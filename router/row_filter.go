@@ -9,13 +9,14 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// oldFilter is the row of a filter that was replaced. Here a filter includes the streams and the where.
+// oldFilter is the row of a filter that was replaced. Here "filter" includes the streams and the where condition.
 //
 //	version | byStart | uvarint end | tally | config
 type oldFilter struct {
 	// stamp is the time of the change, made unique within the generation. It ends the row's key.
 	stamp int64
-	// byStart: a program's start has replaced it, and no person has updated the subscription since.
+	// byStart is true if a program replaced the filter at startup, and no operator has updated the subscription
+	// since.
 	byStart bool
 	// end was the journal's last position at the change.
 	end event.Position
@@ -27,14 +28,14 @@ type oldFilter struct {
 //
 //	uvarints: passed, counted, through, events, first, last, found, number of programs | BE8 for each program
 type skipTally struct {
-	// The old filter has judged the positions up to passed. The leader counts in (passed, through], and has
-	// come to counted.
+	// The old filter was in effect for the positions up to passed. The leader counts the skipped events in (passed,
+	// through], and has reached the position counted.
 	passed, counted, through event.Position
 
 	events      uint64
-	first, last event.Position // of these events
-	found       int64          // when the last one was counted, by the cluster's time
-	// programs were members at the change; see programOf.
+	first, last event.Position // the first and the last skipped event
+	found       int64          // the cluster time at which the last skipped event was counted
+	// programs identifies the programs that were members when the filter changed; see programOf.
 	programs []uint64
 }
 

@@ -9,7 +9,8 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// idForm says what follows the subscription's name in an effect id. The numbers stand in rows.
+// idForm is the format of the part of an effect id that follows the subscription's name. Its values are stored in
+// rows.
 type idForm byte
 
 const (
@@ -19,7 +20,7 @@ const (
 	formHashed                // HASH
 )
 
-// recipe makes the effect id of a delivery:
+// recipe holds the inputs from which the effect id of a delivery is computed. Its encoding is:
 //
 //	form | uvarint generation | uvarint 16, key
 type recipe struct {
@@ -59,16 +60,16 @@ func readIDKey(r *wire.Row) (key ids.Hash) {
 	return key
 }
 
-// idForms is the row that has the key of a generation, and the form of each position:
+// idForms is the row with a generation's effect id key, and the id format for each range of positions:
 //
 //	version | uvarint 16, key | uvarint set | for each span: uvarint from | form
 type idForms struct {
 	key   ids.Hash
 	set   int64  // when the leader last set or confirmed a form, in nanoseconds since 1970
-	spans []span // ascending; the first is from 0
+	spans []span // sorted by position; the first span starts at 0
 }
 
-// span is a form that holds from a position up to the next span.
+// span sets the id format for the positions from its start up to the next span.
 type span struct {
 	from event.Position
 	form idForm
@@ -106,7 +107,7 @@ func (f *idForms) at(generation uint64, p event.Position) recipe {
 	return recipe{f.spans[i].form, generation, f.key}
 }
 
-// add makes a form hold for all positions from one on.
+// add sets the id format for all positions from s.from on.
 func (f *idForms) add(s span) {
 	f.spans = slices.DeleteFunc(f.spans, func(old span) bool { return old.from >= s.from })
 	if len(f.spans) == 0 || f.last().form != s.form {

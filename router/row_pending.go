@@ -13,8 +13,8 @@ const (
 	stateDone    = 2
 )
 
-// pending is a matching event at or below the cursor, until it is dead or trimmed. Outside
-// a block, its row is:
+// pending is the state of a matching event at or below the cursor. It is kept until the event becomes a dead letter
+// or is trimmed. Outside a block, its row is:
 //
 //	done     stateDone | uvarint position of the commit that settled it
 //	pending  statePending | BE8 key | uvarint due | uvarint timer | failures
@@ -24,7 +24,7 @@ type pending struct {
 	settled event.Position
 	// key is the hash of its ordering key, 0: none.
 	key uint64
-	// due is when it is ready, in nanoseconds since 1970, by the timer; 0: it is.
+	// due is when the retry timer fires, in nanoseconds since 1970. It is 0 if the event is ready now.
 	due   int64
 	timer uint64
 	// failures are the attempts so far, all of which failed.
@@ -41,7 +41,7 @@ func (p *pending) append(dst []byte) []byte {
 	return p.failures.append(dst)
 }
 
-// parsePending reads a row, which the failures alias.
+// parsePending decodes a row. The failures in the result share memory with the row.
 func parsePending(row []byte) (pending, error) {
 	r := wire.ReadRow(row)
 	var p pending

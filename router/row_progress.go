@@ -8,21 +8,21 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// progress is the row of a generation, small since each advance writes it:
+// progress is the row of a generation. It is kept small, because each advance writes it:
 //
 //	version | BE8 cursor | BE8 trimmed | BE8 pin | BE8 relics | name
 type progress struct {
 	// name of the subscription; it aliases the row.
 	name []byte
-	// cursor: every event at or below it that matches is done, pending or dead.
+	// Every matching event at or below cursor is done, pending or dead.
 	cursor event.Position
-	// trimmed: below it there are no rows of events that are done.
+	// The rows of done events below trimmed have been deleted.
 	trimmed event.Position
-	// pin is the position that keeps retention back, 0: none. No event below it is
-	// pending, unless retention had passed that before.
+	// pin is the first position that the generation protects from retention, or 0. An event below it can be pending
+	// only if retention has already deleted the event.
 	pin event.Position
-	// relics is the last dead letter beyond the cursor of when the generation began,
-	// after a seek backwards; 0: there was none, or the cursor has passed it.
+	// relics is the position of the last dead letter that a backward seek left beyond the cursor. It is 0 if there
+	// was none, or if the cursor has passed it.
 	relics event.Position
 }
 

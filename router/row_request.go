@@ -21,13 +21,13 @@ const (
 //	version | state | BE8 deadline | uvarint gather | uvarint count | uvarint positions …
 //	text sender | 16 bytes holder | 16 bytes for each cluster that has declined
 //
-// The row ends before the holder if no cluster has claimed it, and before an empty sender too.
+// The holder is omitted if no cluster has claimed or declined the request. An empty sender is then omitted too.
 type request struct {
 	state     byte
 	deadline  int64 // until when responses are taken, in nanoseconds since 1970
-	gather    int   // how many are awaited
+	gather    int   // the number of expected responses
 	responses []event.Position
-	sender    string // principal
+	sender    string // the principal that sent the request
 	claims
 }
 

@@ -22,15 +22,15 @@ const (
 //	version | uvarint generation | uvarint id | flags | uvarint length, note | with flagPausedBy: uvarint length, principal |
 //	with flagConverts: uvarint length, strict where | config
 //
-// The actor stands before it, see wire.AppendActor.
-// The config is the edri.v1.SubscriptionConfig as it came.
+// The actor precedes these fields; see wire.AppendActor. The config is the encoded edri.v1.SubscriptionConfig,
+// without defaults.
 type subscription struct {
-	actor      []byte // principal who has given it its config; empty: nobody with a name
+	actor      []byte // the principal that set the config; empty if anonymous
 	generation uint64
-	id         uint64 // the incarnation at its creation, under which its dead letters are
+	id         uint64 // the first generation; dead letters are stored under this id
 	paused     bool
 	pausedBy   string
-	linked     bool // a link has made it
+	linked     bool // true if a link created the subscription
 	meaning    whereMeaning
 	note       []byte
 	config     []byte
@@ -63,7 +63,7 @@ func (s *subscription) append(dst []byte) []byte {
 	return append(dst, s.config...)
 }
 
-// parseSubscription reads a row, which note and config alias.
+// parseSubscription decodes a row. The note and the config in the result share memory with the row.
 func parseSubscription(row []byte) (subscription, error) {
 	actor, row := wire.CutActor(row)
 	r := wire.ReadRow(row)
@@ -97,7 +97,7 @@ func putSubscription(tx *core.Tx, name []byte, s *subscription) {
 	tx.Put(subscriptionKey(name), s.append(nil))
 }
 
-// mustSubscription is getSubscription for one that an operation names, or not_found.
+// mustSubscription is like getSubscription, but returns not_found if the subscription does not exist.
 func mustSubscription(tx *core.Tx, name []byte) (subscription, error) {
 	s, ok, err := getSubscription(tx, name)
 	if err == nil && !ok {
@@ -106,8 +106,7 @@ func mustSubscription(tx *core.Tx, name []byte) (subscription, error) {
 	return s, err
 }
 
-// ownSubscription is getSubscription for the name that a progress row gives, where it
-// must be.
+// ownSubscription reads a subscription that another row refers to. A missing subscription means data corruption.
 func ownSubscription(tx *core.Tx, name []byte) (subscription, error) {
 	s, ok, err := getSubscription(tx, name)
 	if err == nil && !ok {

@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/timers"
 )
 
-// settle executes settle. Only one thing decides: whether the event is still pending in
-// the generation of the token.
+// settle applies an ack, nak, park or skip. The event must still be pending in the token's generation; apply does not
+// know about leases.
 func (m *Machine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
 	t, bad := parseToken(o.token)
 	if bad != nil {
@@ -31,7 +31,8 @@ func (m *Machine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case !ok && o.position > g.cursor:
-		// The leader let it pass: the advance before it was lost, and comes again.
+		// The leader admitted this settlement, but the advance before it was lost. The leader will propose the
+		// advance again.
 		return nil, event.Errorf(event.CodeUnavailable, "the cursor of subscription %q has not come to position %d yet; ask it again", o.name, o.position)
 	case !ok:
 		return nil, alreadyAcked(o.position, 0)
@@ -70,23 +71,23 @@ func alreadyAcked(position, by event.Position) *event.Error {
 	return e
 }
 
-// claim is a pending event in the hands of an operation that changes it.
+// claim is a pending event that an operation is changing.
 type claim struct {
 	*Machine
 	tx         *core.Tx
 	generation uint64
 	position   event.Position
 	pending    pending
-	verb       int // of the settlement; verbLost: no member told of the attempt
+	verb       int // the settlement's verb, or verbLost if there was no settlement
 }
 
-// done ends an event and says so.
+// done marks the event as done, and notifies the dispatcher.
 func (c *claim) done(trimmed event.Position) error {
 	c.tx.Note(noteDone{c.generation, c.position, c.verb, false, 0})
 	return c.end(trimmed)
 }
 
-// end ends an event. Below trimmed nothing stays behind.
+// end marks the event as done. If its position is below trimmed, it deletes the event's row instead.
 func (c *claim) end(trimmed event.Position) error {
 	c.cancel()
 	if c.position < trimmed {
@@ -95,8 +96,8 @@ func (c *claim) end(trimmed event.Position) error {
 	return putPending(c.tx, c.generation, c.position, &pending{done: true, settled: c.tx.Position()})
 }
 
-// nak counts an attempt. It lets the event wait, or gives it up and returns true. An event
-// that waits already was counted when its delivery was taken for lost.
+// nak counts a failed attempt. It schedules a retry, or makes the event a dead letter and returns true. If a retry is
+// already scheduled, nak does nothing: the attempt was counted when its lease was lost.
 func (c *claim) nak(o *settleOp) (gone bool, err error) {
 	if c.pending.due != 0 {
 		return false, nil
@@ -120,7 +121,7 @@ func (c *claim) nak(o *settleOp) (gone bool, err error) {
 	return false, c.wait(delay)
 }
 
-// backoff is how long to wait after so many failed attempts.
+// backoff returns the retry delay after the given number of failed attempts.
 func backoff(config *event.Subscription, attempts int) time.Duration {
 	return config.Backoff[min(attempts, len(config.Backoff))-1]
 }
@@ -130,7 +131,7 @@ func (c *claim) addFailure(reason []byte) {
 	c.pending.failures = c.pending.failures.with(c.tx.Stamp(), reason)
 }
 
-// wait writes the event back, to be ready after a delay.
+// wait stores the event, and schedules its retry after a delay.
 func (c *claim) wait(delay time.Duration) error {
 	c.pending.due, c.pending.timer = 0, 0
 	if delay > 0 {
@@ -142,15 +143,14 @@ func (c *claim) wait(delay time.Duration) error {
 	return putPending(c.tx, c.generation, c.position, &c.pending)
 }
 
-// cancel takes back the timer of an event that waits.
+// cancel cancels the timer of an event that waits for a retry.
 func (c *claim) cancel() {
 	if c.pending.due != 0 {
 		c.timers.Cancel(c.tx, timers.Timer{Due: c.pending.due, Number: c.pending.timer})
 	}
 }
 
-// endWait is called when the wait of an event is over. The event may be done by then, or
-// wait by another timer.
+// endWait makes an event ready when its retry timer fires. It does nothing if the event is done or has another timer.
 func (m *Machine) endWait(tx *core.Tx, t timers.Timer, generation uint64, position event.Position) error {
 	_, ok, err := getProgress(tx, generation)
 	if !ok || err != nil {

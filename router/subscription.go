@@ -25,7 +25,7 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 	case ok && (!o.ensure || s.linked && !o.linked):
 		return nil, event.Errorf(event.CodeExists, "subscription %q exists", o.name)
 	case ok:
-		// Of those that run beside each other the newest wins, in whichever order they come.
+		// If several versions of a program run together, the newest definition wins, whichever starts first.
 		if err := notOlder(event.CodeExists, o.name, s.config, o.config); err != nil {
 			return nil, err
 		}
@@ -54,7 +54,7 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 	return changed(id, true), keyCreated(tx, o.name, id)
 }
 
-// notOlder refuses a definition that is older than the one that is there.
+// notOlder returns an error if the new config has a lower version than the stored config.
 func notOlder(code event.Code, name, was, is []byte) error {
 	old, _, err := decodeConfig(was)
 	if err != nil {
@@ -87,7 +87,7 @@ func (m *Machine) update(tx *core.Tx, o updateOp) ([]byte, error) {
 	return m.configure(tx, o.name, s, o.config, false)
 }
 
-// configure gives a subscription another config. byStart: it is the definition that a program sends when it starts.
+// configure replaces a subscription's config. byStart is true if a program sent the config at startup.
 func (m *Machine) configure(tx *core.Tx, name []byte, s subscription, config []byte, byStart bool) ([]byte, error) {
 	config, err := retarget(tx, name, s.config, config)
 	if err != nil {
@@ -129,7 +129,7 @@ func (m *Machine) configure(tx *core.Tx, name []byte, s subscription, config []b
 	return changed(s.generation, false), auditConfig(tx, "changed", name, config)
 }
 
-// auditConfig audits a subscription's new config, with the host of its push.
+// auditConfig writes the audit record for a new config. For a push, the record includes the URL's host.
 func auditConfig(tx *core.Tx, done string, name, config []byte) error {
 	if tx.Feature() < feature.FullAudit {
 		return nil
@@ -195,7 +195,8 @@ func (m *Machine) seek(tx *core.Tx, o seekOp) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.actor, s.note, s.config = bytes.Clone(s.actor), bytes.Clone(s.note), bytes.Clone(s.config) // the row changes
+	// Copy the fields, because they point into a row that is about to change.
+	s.actor, s.note, s.config = bytes.Clone(s.actor), bytes.Clone(s.note), bytes.Clone(s.config)
 	if err := end(tx, s.generation); err != nil {
 		return nil, err
 	}
@@ -210,7 +211,7 @@ func (m *Machine) seek(tx *core.Tx, o seekOp) ([]byte, error) {
 	return changed(s.generation, false), err
 }
 
-// begin begins the generation of a subscription.
+// begin stores a subscription with a new generation that starts at cursor.
 func begin(tx *core.Tx, name []byte, s *subscription, cursor event.Position) error {
 	putSubscription(tx, name, s)
 	relics, err := lastDead(tx, s.id, cursor)
@@ -248,7 +249,7 @@ func end(tx *core.Tx, generation uint64) error {
 	return discard(tx, generation, garbagePending)
 }
 
-// startCursor returns the cursor with which a start begins.
+// startCursor returns the initial cursor for a start setting.
 func startCursor(tx *core.Tx, s start) (event.Position, error) {
 	first := tx.First()
 	switch s.kind {
@@ -270,7 +271,7 @@ func count(tx *core.Tx, by int) error {
 	return countRows(tx, countKey, "subscriptions", by, maxSubscriptions)
 }
 
-// countRows changes the number of some rows, which stands under a key, up to most.
+// countRows adds by to the counter that is stored under key. It fails if the counter would exceed most.
 func countRows(tx *core.Tx, key []byte, what string, by, most int) error {
 	row, err := tx.Get(key)
 	if err != nil {

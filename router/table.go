@@ -47,7 +47,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 		core.Op(ops.WithdrawRequest, "withdraw_request", decodeWithdraw, checkWithdraw, m.withdraw).Since(feature.ForwardedRequests).
 			Needs(func(o withdrawOp) []core.Right { return []core.Right{connects(o.link)} }),
 
-		// The leader's own, see ops_leader.go.
+		// Only the leader proposes these operations; see ops_leader.go.
 		core.Op(ops.Advance, "advance", decodeAdvance, nil, m.advance),
 		core.Op(ops.Fail, "fail", decodeFail, nil, m.fail),
 		core.Op(ops.Checkpoint, "checkpoint", decodeCheckpoint, nil, m.checkpoint).Spares(),
@@ -60,7 +60,7 @@ func (m *Machine) StateMachine() core.StateMachine {
 		core.Op(ops.CloseAttempt, "close_attempt", decodeAnswer, nil, m.closeAttempt).Since(feature.Calls),
 		core.Op(ops.Forget, "forget", decodeForget, nil, m.forget).Spares().Since(feature.ForgetDeadLetters),
 
-		// Any node's own, see erase.go and purge.go.
+		// Any node may propose these internal operations; see erase.go and purge.go.
 		core.Op(ops.PurgeAnswers, "purge_answers", decodePurgeAnswers, nil, purgeAnswers).Spares().Since(feature.PurgeResponses),
 		core.Op(ops.EraseReasons, "erase_reasons", decodeEraseReasons, nil, eraseReasons).Spares().Since(feature.EraseReasons),
 	}}
@@ -71,23 +71,25 @@ func on(verb core.Verb, name []byte) []core.Right {
 	return []core.Right{{Verb: verb, Object: core.Subscriptions, Name: string(name)}}
 }
 
-// defines returns the rights of a subscription's maker. Its members need no right to the events: so
-// the maker must be allowed to read all streams that it selects, whatever the filter leaves of them.
+// defines returns the rights that a caller needs to define a subscription. Members need no right to read the events.
+// So the caller must be allowed to read all selected streams, however narrow the filter is.
 func defines(name, config []byte) []core.Right {
 	rights := on(core.Define, name)
 	s, err := parseConfig(name, config)
 	if err != nil {
-		return rights // refused by check
+		return rights // The operation's check rejects the invalid config.
 	}
 	rights = append(rights, core.Selects(s.Stream, s.StreamPrefix, names(&s.Filter, event.OwnTypePrefix)))
 	if s.DeadLetterStream != "" {
 		rights = append(rights, core.Right{Verb: core.Append, Object: core.Streams, Name: s.DeadLetterStream})
 	}
-	// The other side of a link defines such subscriptions. With any hold it could fill this side's disks.
+	// The other cluster of a link defines such subscriptions. Holding events beyond the default limits needs an extra
+	// right, because it could fill this cluster's disks.
 	if forward.IsSubscription(string(name)) && (s.MaxHoldAge > event.DefaultMaxHoldAge || s.MaxHoldBytes > event.DefaultMaxHoldBytes) {
 		rights = append(rights, on(core.Control, name)...)
 	}
-	if !s.Target.IsZero() { // the nodes are its members on the maker's behalf
+	if !s.Target.IsZero() {
+		// The nodes consume the subscription on behalf of the caller.
 		rights = append(append(rights, on(core.Consume, name)...), targetRights(s.Target)...)
 	}
 	return rights
@@ -97,8 +99,9 @@ func settles(o settleOp) []core.Right {
 	return []core.Right{{Verb: core.Consume, Object: core.Subscriptions, Name: string(o.name), Delivered: o.position}}
 }
 
-// responds returns the rights of a response: to its own stream and source, and to the request's stream,
-// since positions can be guessed. A commit that settles the request's delivery needs no right to that stream.
+// responds returns the rights that a caller needs to respond. They cover the response's stream and source. They also
+// cover the request's stream, because positions can be guessed. A commit that settles the request's delivery needs no
+// right to the request's stream.
 func responds(v *core.View, o respondOp) ([]core.Right, error) {
 	rights := core.Appends(o.stream, o.event)
 	for i := range rights {
@@ -127,8 +130,8 @@ func checkUpdate(o updateOp) error { return checkConfig(o.name, o.config) }
 
 func checkRedrive(o redriveOp) error { return checkName(o.name) }
 
-// settlesAlone: only an ack has effects in its commit. After a nak the event comes again, and
-// its effects would too.
+// settlesAlone returns the error for a settlement that shares its commit with effects. Only an ack may do that. After
+// a nak the event is delivered again, so its effects would be repeated.
 func settlesAlone(o settleOp) *event.Error {
 	if o.verb == verbAck {
 		return nil

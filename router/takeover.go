@@ -21,13 +21,13 @@ type Taken []byte
 // Return says why a Taken goes back to its subscription.
 type Return int
 
-// The reasons.
+// These are the reasons for handing a delivery back.
 const (
 	Unfinished Return = iota // the attempt does not count
-	Failed                   // as by a nak
-	Lost                     // as when a member's lease ends
-	Rejected                 // to the dead letters now
-	Afresh                   // no attempt so far counts
+	Failed                   // the attempt failed, as with a nak
+	Lost                     // the attempt failed, as if its lease had expired
+	Rejected                 // the event becomes a dead letter at once
+	Afresh                   // the count of failed attempts is reset
 )
 
 func (t Taken) parse() (generation uint64, position event.Position, f failures, err error) {
@@ -71,7 +71,7 @@ func (m *Machine) HandBack(tx *core.Tx, t Taken, why Return, reason string, dela
 	if !ok || err != nil {
 		return false, err
 	}
-	g.name = bytes.Clone(g.name) // the row changes
+	g.name = bytes.Clone(g.name) // Copy the name, because it points into a row that is about to change.
 	if err := lowerPin(tx, generation, &g, position); err != nil {
 		return false, err
 	}

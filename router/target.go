@@ -18,9 +18,9 @@ import (
 // server). The router only keeps the target, lists such subscriptions, and says when one has changed.
 // One rule differs: a new leader counts no attempt for the pending events of a push (lead_load.go).
 //
-// A config without the field target keeps the stored target, so that older clients do not drop it.
-// An empty target removes it. Whoever sends a target becomes its maker, unless it is the stored target
-// with its maker: clients send back what they have read.
+// A config without the field target keeps the stored target, so that older clients do not drop it. An empty target
+// removes the stored target. The caller that sends a target becomes its maker. The exception is a target that equals
+// the stored target, including the maker, because clients send back the config that they have read.
 
 const (
 	// fieldTarget is the number of the target in an edri.v1.SubscriptionConfig.
@@ -29,7 +29,7 @@ const (
 	maxTargets = 1000
 )
 
-// noteTarget says that a subscription has changed that has a target, or had one.
+// noteTarget reports a change to a subscription that has or had a target.
 type noteTarget struct{}
 
 // decodeTarget reads an edri.v1.SubscriptionTarget.
@@ -54,7 +54,9 @@ func decodeTarget(b []byte) (*event.Target, error) {
 			f.SetString(&t.Maker)
 		case 8:
 			f.SetString(&t.Headers)
-			if t.Headers == "" { // levelOfConfig would not see the field, and older nodes cannot read it
+			if t.Headers == "" {
+				// Reject an explicit empty value. levelOfConfig would miss the field, and older nodes cannot decode
+				// it.
 				f.Unknown()
 			}
 		default:
@@ -70,7 +72,7 @@ func withTarget(config []byte, t *event.Target) []byte {
 	for len(config) > 0 {
 		number, _, size := protowire.ConsumeField(config)
 		if size < 0 {
-			break // decodeConfig has read the config
+			break // This cannot happen, because decodeConfig has accepted the config.
 		}
 		if number != fieldTarget {
 			out = append(out, config[:size]...)
@@ -169,8 +171,8 @@ func checkSecret(t *event.Target) error {
 	return nil
 }
 
-// targetRights returns the rights that it takes to choose the events of a target. The right to signal
-// a run without starting it is checked with each signal, since the workflow is not known before.
+// targetRights returns the rights that a caller needs to choose which events go to a target. The right to signal a
+// run without starting it is checked for each signal, because the run's workflow is not known earlier.
 func targetRights(t *event.Target) (rights []core.Right) {
 	need := func(verb core.Verb, object core.Object, name string) {
 		if name != "" {
@@ -187,10 +189,12 @@ func targetRights(t *event.Target) (rights []core.Right) {
 	return rights
 }
 
-// redefines returns the rights of a config that may replace a stored one, and keep its target.
+// redefines returns the rights that a caller needs to store a config. If the config keeps the stored target, they
+// include the rights for that target.
 func redefines(v *core.View, name, config []byte) ([]core.Right, error) {
 	rights := defines(name, config)
-	if given, _ := targetOf(name, config); given != nil || v == nil { // check refuses a config that cannot be read
+	// The error can be ignored, because the operation's check rejects a malformed config.
+	if given, _ := targetOf(name, config); given != nil || v == nil {
 		return rights, nil
 	}
 	s, _, err := SubscriptionOf(v, string(name))
@@ -237,7 +241,7 @@ func pausePushes(tx *core.Tx) error {
 	return nil
 }
 
-// Targets yields the subscriptions that have a target. The sequence ends with an error.
+// Targets yields the subscriptions that have a target. The sequence stops after the first error.
 func Targets(v *core.View) iter.Seq2[Subscription, error] {
 	return func(yield func(Subscription, error) bool) {
 		it := v.Scan(machineName, []byte{kindTarget}, []byte{kindTarget + 1}, false)

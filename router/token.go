@@ -13,9 +13,9 @@ import (
 //	│ generation │a│   position   │ term │ lease │   big-endian
 //	└────────────┴─┴──────────────┴──────┴───────┘
 //
-// a is a bit that is 1, and the attempt in 7 bits, 0 where it is not known. The bit is 0 in
-// tokens of binaries that put term and lease into 8 bytes each, and no position: terms are
-// below 2^32. Such a token settles nothing any more, but entries with it are in logs.
+// The byte a has its highest bit set. Its other 7 bits hold the attempt, or 0 if that is unknown. Older binaries
+// wrote term and lease as 8 bytes each, and no position. In their tokens the bit is 0, because terms are below 2^32.
+// The leader rejects such tokens, but existing log entries still contain them.
 //
 // From feature.DeliveryIDs on, the last tokenEpochBytes of the epoch follow. Only the leader checks them.
 const (
@@ -24,23 +24,23 @@ const (
 )
 
 const (
-	// tokenOfEvent is set where a token has a position.
+	// tokenOfEvent is the bit that is set if a token contains a position.
 	tokenOfEvent = 1 << 63
-	// Where the attempt is in the same 8 bytes, and the most that it can be.
+	// The attempt shares 8 bytes with the position. These are its bit offset and its maximum value.
 	attemptShift = 56
 	maxAttempt   = 1<<7 - 1
 )
 
-// token names one hand-out of an event to a member. It has no signature: who makes one up
-// could ask for the event as well. Apply checks the generation of every settlement, and the
-// attempt of a nak or park, since it may be sent to one leader after the other. The leader
-// checks the rest against its leases.
+// token identifies one delivery of an event to a member. It is not signed, because a caller that could use a forged
+// token could also consume the event. Apply checks the generation of every settlement. For a nak or park it also
+// checks the attempt, because a member may resend the settlement to the next leader. The leader checks the other
+// fields against its leases.
 type token struct {
 	generation uint64
-	attempt    int            // from 1; 0: not known
-	position   event.Position // 0: of an earlier binary
-	term       uint64         // of the leader that handed out
-	lease      uint32         // counts the leader's hand-outs; it may begin again
+	attempt    int            // counted from 1; 0 if unknown
+	position   event.Position // 0 if an older binary made the token
+	term       uint64         // the term of the leader that made the delivery
+	lease      uint32         // the leader's sequence number for the delivery; it may wrap around
 }
 
 // parseToken returns *event.Error invalid if b is no token.
@@ -60,8 +60,7 @@ func parseToken(b []byte) (token, *event.Error) {
 	return t, nil
 }
 
-// over reports that the attempt of a token, one with its position, is not the one that is
-// next after so many that failed: it is counted already.
+// over reports whether the token's attempt has already been counted, given the event's number of failed attempts.
 func (t token) over(failed int) bool { return t.attempt != 0 && t.attempt != failed+1 }
 
 func staleToken(format string, args ...any) *event.Error {

@@ -8,13 +8,13 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// unanswered is the row of a request that is open and was given up:
+// unanswered is the row that marks an open request on which a subscription has given up:
 //
 //	version | uvarint id of the subscription that gave it up last
 //
-// It is written in the commit that gives the event up. Whether another subscription may
-// still answer only the leader knows; once none may it proposes the answer, and the row
-// goes. So no crash and no change of the leader loses it. The id is 0 for an attempt that no handler may get (call.go).
+// The row is written in the same commit as the dead letter, so it survives crashes and leader changes. Only the
+// leader knows whether another subscription may still answer. Once none can, the leader proposes an error response,
+// which deletes the row. The id is 0 for an attempt that must not reach a handler (call.go).
 type unanswered struct{ id uint64 }
 
 func (u unanswered) append(dst []byte) []byte {
@@ -30,9 +30,9 @@ func parseUnanswered(row []byte) (unanswered, error) {
 
 func unansweredKey(p event.Position) []byte { return numberKey(kindUnanswered, uint64(p)) }
 
-// givenUp keeps that a subscription gave an event up, if that is a request whose caller
-// waits. exhausted: a link has used up its attempts. If a cluster has claimed the request, it may have had
-// its effect there, so the caller hears of no failure.
+// givenUp records that a subscription has given up on an event, if the event is an open request. exhausted is true if
+// a link has used up its attempts. In that case no failure is recorded for a claimed request, because it may have
+// taken effect in the other cluster.
 func givenUp(tx *core.Tx, id uint64, p event.Position, exhausted bool) error {
 	r, ok, err := getRequest(tx, p)
 	if !ok || err != nil || r.state != requestOpen || exhausted && !r.holder.IsZero() {
@@ -43,7 +43,7 @@ func givenUp(tx *core.Tx, id uint64, p event.Position, exhausted bool) error {
 	return nil
 }
 
-// isUnanswered reports whether a subscription gave a request up, and none after it.
+// isUnanswered reports whether this subscription was the last to give up on a request.
 func isUnanswered(tx *core.Tx, id uint64, p event.Position) (bool, error) {
 	row, err := tx.Get(unansweredKey(p))
 	if row == nil || err != nil {
@@ -53,7 +53,7 @@ func isUnanswered(tx *core.Tx, id uint64, p event.Position) (bool, error) {
 	return u.id == id, err
 }
 
-// takenUp forgets that a subscription gave a request up: its dead letter is pending again.
+// takenUp deletes the record that a subscription gave up on a request. It is called when the event is pending again.
 func takenUp(tx *core.Tx, id uint64, p event.Position) error {
 	is, err := isUnanswered(tx, id, p)
 	if is {
@@ -62,9 +62,8 @@ func takenUp(tx *core.Tx, id uint64, p event.Position) error {
 	return err
 }
 
-// answer executes answer: the leader's response to a request that was given up. It has no
-// effect where the request is over by now or the dead letter was redriven, so that it may
-// be proposed again.
+// answer appends the leader's error response to a request that was given up. It has no effect if the request has
+// ended or the dead letter was redriven, so the leader can safely propose it again.
 func (m *Machine) answer(tx *core.Tx, o answerOp) ([]byte, error) {
 	if o.id == 0 {
 		return nil, m.answerUnclaimed(tx, o)
@@ -78,7 +77,7 @@ func (m *Machine) answer(tx *core.Tx, o answerOp) ([]byte, error) {
 		return nil, err
 	}
 	tx.Delete(unansweredKey(o.request))
-	// A client may have taken the event's id: that must not stop the node.
+	// A client may already have used the response's id. That conflict must not stop the node.
 	if _, err := m.take(tx, o.request, &r, nil, o.event); err != nil && event.CodeOf(err) != event.CodeIDConflict {
 		return nil, proposed("answer", err)
 	}

@@ -12,27 +12,27 @@ import (
 	"github.com/edri-io/edri/internal/base/filter"
 )
 
-// Subscription is a subscription as the state has it.
+// Subscription is the stored state of a subscription.
 type Subscription struct {
 	// Config has defaults for missing fields.
 	Config     event.Subscription
 	Generation uint64 // identifies its progress; a seek starts a new generation
-	// ID is the first generation, under which the dead letters are.
+	// ID is the number of the first generation. Dead letters are stored under it.
 	ID     uint64
 	Paused bool   // whether deliveries are paused
 	Note   string // the operator's note about a pause
-	// Actor is the principal who has given it its config; empty: nobody with a name.
+	// Actor is the principal that set the config. It is empty for an anonymous caller.
 	Actor string
-	// Cursor: every event at or below it that matches is done, pending or dead.
+	// Every matching event at or below Cursor is done, pending or dead.
 	Cursor event.Position
-	// Wire is the edri.v1.SubscriptionConfig as it came.
+	// Wire is the encoded edri.v1.SubscriptionConfig, without defaults.
 	Wire []byte
-	// Linked says that a link has made it. Only links get its events.
+	// Linked is true if a link created the subscription. Only links get its events.
 	Linked bool
-	// PausedBy is the principal who has paused it; empty: nobody with a name.
+	// PausedBy is the principal that paused the subscription. It is empty for an anonymous caller.
 	PausedBy string
 
-	where   *filter.Where // of Config.Where
+	where   *filter.Where // the parsed Config.Where
 	meaning whereMeaning
 }
 
@@ -46,8 +46,8 @@ func SubscriptionOf(v *core.View, name string) (Subscription, bool, error) {
 	return s, err == nil, err
 }
 
-// Subscriptions yields the subscriptions whose names begin with prefix and come after
-// the name after, in the order of their bytes. The sequence ends with an error.
+// Subscriptions yields the subscriptions whose names begin with prefix and come after the name after, in the order of
+// their bytes. The sequence stops after the first error.
 func Subscriptions(v *core.View, prefix, after string) iter.Seq2[Subscription, error] {
 	lo := subscriptionKey(prefix)
 	if after >= prefix && after != "" {
@@ -112,13 +112,12 @@ func (s *Subscription) configure(name string, config []byte, meaning whereMeanin
 // Pending is an event of a generation that is not done.
 type Pending struct {
 	Position event.Position
-	Attempts int    // that have failed
-	Due      int64  // when it is ready, in nanoseconds since 1970; 0: it is
+	Attempts int    // the number of failed attempts
+	Due      int64  // the time of the next attempt, in nanoseconds since 1970; 0 means now
 	Key      uint64 // hash of its ordering key, 0: none
 }
 
-// PendingOf yields the pending events of a generation, oldest first. The sequence ends
-// with an error.
+// PendingOf yields the pending events of a generation, oldest first. The sequence stops after the first error.
 func PendingOf(v *core.View, generation uint64) iter.Seq2[Pending, error] {
 	return func(yield func(Pending, error) bool) {
 		it := viewEvents(v, generation, 0, noEnd)

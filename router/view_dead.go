@@ -9,19 +9,19 @@ import (
 // DeadLetter is an event that was given up.
 type DeadLetter struct {
 	Position   event.Position
-	Generation uint64 // in which it was given up
-	Stamp      int64  // when, in nanoseconds since 1970
+	Generation uint64 // the generation in which the event became a dead letter
+	Stamp      int64  // when the event became a dead letter, in nanoseconds since 1970
 	Attempts   []Attempt
 }
 
-// Attempt is one that failed.
+// Attempt is a failed attempt to handle an event.
 type Attempt struct {
-	Stamp  int64 // when, in nanoseconds since 1970
+	Stamp  int64 // the time of the failure, in nanoseconds since 1970
 	Reason string
 }
 
-// DeadOf returns up to limit dead letters of a subscription, by its ID, at positions
-// after one, in their order, and whether there are more.
+// DeadOf returns up to limit dead letters of the subscription with this ID, in ascending order, starting after the
+// given position. It also reports whether there are more.
 func DeadOf(v *core.View, id uint64, after event.Position, limit int) (list []DeadLetter, more bool, err error) {
 	it := v.Scan(machineName, eventKey(kindDead, id, after+1), eventsEnd(kindDead, id), false)
 	defer it.Close()
@@ -42,8 +42,7 @@ func DeadOf(v *core.View, id uint64, after event.Position, limit int) (list []De
 	return list, false, it.Err()
 }
 
-// DeadCount returns how many dead letters a subscription has, counting no further than
-// to most.
+// DeadCount returns the number of a subscription's dead letters. It stops counting when it reaches most.
 func DeadCount(v *core.View, id uint64, most int) (int, error) {
 	it := v.Scan(machineName, eventKey(kindDead, id, 0), eventsEnd(kindDead, id), false)
 	defer it.Close()
@@ -57,20 +56,22 @@ func DeadCount(v *core.View, id uint64, most int) (int, error) {
 // RequestState says whether a request is open, answered or expired.
 type RequestState byte
 
-// The numbers are those of edri.v1.RequestOutcome.State.
+// These values match edri.v1.RequestOutcome.State.
 const (
 	RequestOpen     RequestState = requestOpen
 	RequestAnswered RequestState = requestAnswered // all responses are there
-	RequestExpired  RequestState = requestExpired  // the deadline passed before
+	RequestExpired  RequestState = requestExpired  // the deadline passed before all responses arrived
 )
 
-// Request is a request as the state has it.
+// Request is the stored state of a request.
 type Request struct {
 	State     RequestState
 	Deadline  int64 // by the cluster's time, in nanoseconds since 1970
-	Gather    int   // how many responses are awaited
+	Gather    int   // the number of expected responses
 	Responses []event.Position
-	Sender    string // principal; empty: anonymous, or from before there were rights
+	// Sender is the principal that sent the request. It is empty for anonymous callers, and in rows that predate
+	// permissions.
+	Sender string
 	// Call is the hash that all attempts of one call share; zero: the request belongs to no call.
 	Call ids.Hash
 
@@ -78,8 +79,8 @@ type Request struct {
 	call   *call // may be nil
 }
 
-// RequestOf returns the request at a position, false if there is none or its outcome is
-// no longer known. Call may be set even then. One that is open may be past its deadline.
+// RequestOf returns the request at a position. known is false if there is none, or if its outcome is no longer kept;
+// Call may be set even then. An open request may already be past its deadline.
 func RequestOf(v *core.View, position event.Position) (q Request, known bool, err error) {
 	if q.call, err = viewCall(v, position); err != nil {
 		return q, false, err

@@ -7,19 +7,19 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// Standing is how one event stands with a subscription.
+// Standing is the delivery status of one event in one subscription.
 type Standing struct {
 	Subscription *Subscription
-	// Owed: the event is pending, or beyond the cursor. Dead: it is a dead letter.
+	// Owed is true if the event is pending or beyond the cursor. Dead is true if it is a dead letter.
 	Owed, Dead bool
-	Attempts   int     // that have failed
-	Last       Attempt // of them
+	Attempts   int     // the number of failed attempts
+	Last       Attempt // the last failed attempt, if any
 	// Settled is the last position before the effects of the commit that settled the event. It is 0 if the
 	// event is not done, and may be 0 from 10,000 positions behind the cursor on.
 	Settled event.Position
 }
 
-// Standings returns how an event stands with those of the subscriptions that select it.
+// Standings returns the delivery status of an event for each of the subscriptions that selects it.
 func Standings(v *core.View, subscriptions []Subscription, r *log.Record) (list []Standing, err error) {
 	h, err := event.ScanHeader(r.Event)
 	if err != nil {
@@ -47,7 +47,8 @@ func standingOf(v *core.View, s *Subscription, p event.Position) (Standing, erro
 		standing.Owed, standing.Settled, failed = !pending.done, pending.settled, pending.failures
 	} else if row, err := v.Get(machineName, eventKey(kindDead, s.ID, p)); err != nil {
 		return standing, err
-	} else if row != nil && !standing.Owed { // after a seek, the event comes again
+	} else if row != nil && !standing.Owed {
+		// A dead letter beyond the cursor does not count, because the event is delivered again after a seek.
 		d, err := parseDead(row)
 		if err != nil {
 			return standing, err

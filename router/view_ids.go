@@ -39,7 +39,7 @@ func (k *effectKeys) forms(v *core.View, generation uint64) (idForms, error) {
 	return parseIDForms(row)
 }
 
-// keptRecipe returns the recipe that a redriven event has brought along, else the usual one.
+// keptRecipe returns the recipe that was stored for a redriven dead letter. If there is none, it returns usual.
 func keptRecipe(v *core.View, usual recipe, p event.Position) (recipe, error) {
 	row, err := v.Get(machineName, eventKey(kindRecipe, usual.generation, p))
 	if row == nil || err != nil {
@@ -48,7 +48,7 @@ func keptRecipe(v *core.View, usual recipe, p event.Position) (recipe, error) {
 	return parseRecipe(row)
 }
 
-// number returns what stands before the position in a key that is not hashed.
+// number returns the NUMBER of an unhashed effect key, which has the format NUMBER/POSITION.
 func (k *effectKeys) number(r recipe, p event.Position) uint64 {
 	if r.form == formPlain {
 		return r.generation
@@ -56,7 +56,7 @@ func (k *effectKeys) number(r recipe, p event.Position) uint64 {
 	return ids.Counted(k.lineage.Cluster(), r.key, k.lineage.At(p))
 }
 
-// at returns a key that depends on the position, and not on the event.
+// at returns an effect key that depends on the position, and not on the event's content.
 func (k *effectKeys) at(r recipe, p event.Position) string {
 	if r.form == formHashed {
 		return ids.DeliveryAt(k.lineage.Cluster(), r.key, k.lineage.At(p), p).String()
@@ -68,7 +68,7 @@ func countedKey(number uint64, p event.Position) string {
 	return strconv.FormatUint(number, 10) + "/" + p.String()
 }
 
-// of returns the key of a stored event.
+// of returns the effect key of a stored event.
 func (k *effectKeys) of(v *core.View, r recipe, rec *log.Record, h *event.Header) (string, error) {
 	if r.form != formHashed || strings.HasPrefix(string(h.Type), event.OwnTypePrefix) {
 		return k.at(r, rec.Position), nil
@@ -82,8 +82,8 @@ func (k *effectKeys) of(v *core.View, r recipe, rec *log.Record, h *event.Header
 	return ids.Delivery(k.lineage.Cluster(), r.key, &e).String(), nil
 }
 
-// Maker returns the subscription whose handler of the event at cause gives its events such an id by
-// default. It returns nil if none of the list does.
+// Maker finds the subscription whose handler appended an event, given the event's id and the position of its cause.
+// It recognizes only default ids, and returns nil if no subscription in the list fits.
 func Maker(v *core.View, list []Subscription, cause event.Position, id string) (*Subscription, error) {
 	for i := range list {
 		if strings.HasPrefix(id, countedKey(list[i].Generation, cause)+"/") {

@@ -10,17 +10,18 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// The requests of one call may have different ids, which pass to all later events as correlation and causation.
-// Those events are still the same work. So a handler's events get the ids OWN-WORK/INDEX. OWN comes from the
-// single event, and keeps the ids from conflicts. WORK is the handler's effect key, and only it goes into later
-// effect keys. The id of a step's event is WORK/INDEX. For a response over a link, see forward.ResponseID.
+// The requests of one call may have different ids, which later events inherit as correlation and causation. These
+// later events are still the same work, and must lead to the same effect keys. So a handler's events get ids of the
+// form OWN-WORK/INDEX. OWN is derived from the delivered event, and prevents id conflicts. WORK is the handler's
+// effect key. Later effect keys use WORK and ignore OWN. The id of a step's event is WORK/INDEX. For a response over
+// a link, see forward.ResponseID.
 const (
 	workMark   = "-"
 	hashDigits = 2 * len(ids.Hash{})
-	stepSource = "/workflows/" // and the workflow's name
+	stepSource = "/workflows/" // The workflow's name follows this prefix.
 )
 
-// workID returns WORK/INDEX of an event that may descend from a call, else nil.
+// workID returns the WORK/INDEX part of an event's id, if a call may have caused the event. Otherwise it returns nil.
 func workID(h *event.Header) []byte {
 	if string(h.Kind) == event.KindResponse {
 		if work := forward.WorkOf(h.ID); work != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// whereMeaning says which wheres of a subscription are strict (filter.Where.Strict). The where that it had
-// below feature.WhereConverts stays strict, also if a rollback brings it back after a change.
+// whereMeaning decides whether a subscription's where condition is evaluated in strict mode (filter.Where.Strict). A
+// condition from before feature.WhereConverts stays strict, even if it is replaced and a rollback later restores it.
 type whereMeaning struct {
 	converts bool
 	except   string

@@ -9,11 +9,11 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// A link that cannot go on must be created again. A new link begins now unless it is told otherwise, which
-// would drop the backlog. So the reason of the stopped link names the start that keeps it.
+// A link that cannot continue must be created again. By default a new link starts at the current position, which
+// would drop the backlog. So the error of a stopped link names the --from value that keeps the backlog.
 
-// checkCluster stops a link that finds another cluster at its address. The old link should go last,
-// since it keeps its backlog from retention.
+// checkCluster stops a link that finds a different cluster at its address. The error advises to remove the old link
+// last, because that link protects the backlog from retention.
 func (s *dialedLink) checkCluster(l *links.Link, found event.Epoch) error {
 	if len(l.Peer) == 0 || found == l.Peer.Cluster() {
 		return nil
@@ -24,13 +24,14 @@ func (s *dialedLink) checkCluster(l *links.Link, found event.Epoch) error {
 		found, l.Peer.Cluster(), backlogStart(v, l, l.Held))
 }
 
-// backlogStart returns the value of --from with which a new link misses nothing that l owes. The other
-// side has this side's events up to sent. If in doubt it begins earlier: destinations drop duplicates.
+// backlogStart returns the --from value with which a new link copies all events that l has not copied yet. The other
+// side has this side's events up to sent. If in doubt, it returns an earlier start, because destinations drop
+// duplicates.
 func backlogStart(v *core.View, l *links.Link, sent event.Position) string {
 	if len(l.Config.Receive)+len(l.Config.Share) == 0 {
 		return fmt.Sprint(min(sent, v.Journal().Last()) + 1)
 	}
-	stamp := l.Stamp // a position belongs to one journal, and a time to both
+	stamp := l.Stamp // Use a time, because a position is valid in only one of the two journals.
 	if len(l.Config.Sends()) > 0 && sent < v.Journal().Last() {
 		oldest, err := v.Journal().Get(sent + 1)
 		if err != nil {

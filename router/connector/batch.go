@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// maxBatchEvents leaves one operation of a commit for receive.
+	// maxBatchEvents is one less than a commit's limit of operations, because the commit also has a receive
+	// operation.
 	maxBatchEvents = 999
 	// fullBatchBytes ends a batch. Its last event may take it beyond that, but not beyond maxBatchBytes.
 	fullBatchBytes = 256 << 10
@@ -25,14 +26,14 @@ const (
 type batch struct {
 	from, to event.Position
 	end      event.Position // the source's last position
-	stamp    int64          // of the event at end
-	gap      event.Position // up to here retention has ended events; 0: none
+	stamp    int64          // the commit time of the event at end
+	gap      event.Position // the position up to which retention deleted uncopied events, or 0
 	skipped  *edriv1.LinkRefusal
 	count    int
 	// rows has for each event: uvarint position | uvarint stamp | stream | origin | event, the last
 	// three with their lengths. The origin is the one that the event has at the destination.
 	rows []byte
-	// sent is the compressed size of the rows, once they have crossed the line.
+	// sent is the compressed size of the rows. It is set when the batch is sent or received.
 	sent int
 }
 
@@ -66,7 +67,7 @@ func (b *batch) first() entry {
 	return readEntry(&r)
 }
 
-// catchesUp reports whether the source has more than the batch.
+// catchesUp reports whether the batch has events, and the source has more positions after it.
 func (b *batch) catchesUp() bool { return b.count > 0 && b.to < b.end }
 
 // split returns a batch that ends before the event with index n, and the rest. The rest is nil if there is
@@ -86,7 +87,7 @@ func (b *batch) split(n int) (head, rest *batch) {
 		&batch{from: at, to: b.to, end: b.end, stamp: b.stamp, count: b.count - n, rows: b.rows[size:], sent: b.sent - sent}
 }
 
-// message compresses the batch. If the line is narrow, it takes more time for a smaller result.
+// message compresses the batch into a message. narrow selects a slower but stronger compression, for slow networks.
 func (b *batch) message(narrow bool) *edriv1.LinkBatch {
 	m := &edriv1.LinkBatch{From: uint64(b.from), To: uint64(b.to), End: uint64(b.end), Stamp: b.stamp, Gap: uint64(b.gap), Skipped: b.skipped}
 	switch {
@@ -102,7 +103,7 @@ func (b *batch) message(narrow bool) *edriv1.LinkBatch {
 
 var errBatch = event.Errorf(event.CodeInvalid, "a batch of the link is malformed")
 
-// parseBatch is the inverse of message. It trusts nothing.
+// parseBatch is the inverse of message. It validates the input, which comes from another cluster.
 func parseBatch(m *edriv1.LinkBatch) (*batch, error) {
 	b := &batch{
 		from: event.Position(m.GetFrom()), to: event.Position(m.GetTo()), end: event.Position(m.GetEnd()),

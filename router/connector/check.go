@@ -21,7 +21,8 @@ import (
 const (
 	defaultPort  = "7420"
 	maxAddresses = 16
-	// maxPatterns is for each of a link's lists, maxWants for all that it receives by demand.
+	// maxPatterns limits each of a link's pattern lists. maxWants limits all patterns that the link receives,
+	// including the patterns that subscriptions ask for.
 	maxPatterns  = 100
 	maxWants     = 10_000
 	maxNoteBytes = 1000
@@ -110,8 +111,8 @@ func checkPattern(p string) error {
 	return nil
 }
 
-// baseURL completes an address. Without a scheme it is https, unless it is this machine's and the link
-// has no certificates.
+// baseURL turns an address into a URL. The default scheme is https, but http for a loopback address if the link has
+// no certificates.
 func baseURL(address string, c *links.Config) (*url.URL, error) {
 	if redact.HasToken(address) || strings.Contains(address, "@") {
 		return nil, invalid("to: an address has a credential; write the token into a file in the secrets directory")
@@ -152,7 +153,8 @@ func usesSecrets(c *links.Config) (rights []core.Right) {
 	return rights
 }
 
-// defines returns the rights of a link's maker. The right to append is asked for each event.
+// defines returns the rights that a caller needs to define a link. The right to append is checked later, for each
+// event.
 func defines(name string, c *links.Config) []core.Right {
 	rights := append([]core.Right{links.Right(core.Define, name), links.Right(core.Connect, name)}, usesSecrets(c)...)
 	if len(c.Sends()) > 0 {

@@ -17,7 +17,7 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// lookEvery is how often the leader looks after alarms and holds, if the cluster has links.
+// lookEvery is how often the leader checks the alarms and the retention pins of links, if there are links.
 const lookEvery = time.Second
 
 // Node is the part of consensus.Node that the connector uses.
@@ -58,8 +58,8 @@ type Connector struct {
 	cfg          Config
 	watcher      *wake.Watcher
 	gate         *gate
-	joining      sync.Map // by cluster id; see claim
-	subscribed   sync.Map // revisions by link; see hasSubscribed
+	joining      sync.Map // keyed by the ids of the clusters that are joining; see claim
+	subscribed   sync.Map // maps a link's name to a revision; see hasSubscribed
 	newTransport func(*line) transport
 
 	mu      sync.Mutex
@@ -76,7 +76,8 @@ func New(cfg Config) *Connector {
 	}
 }
 
-// Lead runs the copies until ctx ends. Call it while the node leads. An error is one of storage.
+// Lead copies the events of all links until ctx ends. Call it while the node is the leader. Only a storage error
+// makes it return earlier.
 func (c *Connector) Lead(ctx context.Context) error {
 	c.reset(true)
 	defer c.reset(false)
@@ -102,8 +103,8 @@ func (c *Connector) reset(leads bool) {
 	}
 }
 
-// each calls run in a goroutine for each link that it wants. If a link gets a new revision, each ends the
-// context of its run, waits for it, and calls run again. It returns when ctx and all runs have ended.
+// each calls run in a goroutine for every link for which wants returns true. If a link gets a new revision, the
+// goroutine is canceled, awaited and started again. The function returns when ctx and all goroutines have ended.
 func (c *Connector) each(ctx context.Context, wants func(*links.Link) bool, run func(context.Context, *links.Link)) error {
 	type task struct {
 		revision uint64
@@ -150,7 +151,7 @@ func (c *Connector) all() ([]*links.Link, error) {
 	return links.All(v)
 }
 
-// maintain raises alarms and ends holds that have passed.
+// maintain raises alarms, and releases the retention pins that have exceeded their limits.
 func (c *Connector) maintain(ctx context.Context) error {
 	for {
 		changed := c.cfg.Links.Changed()
@@ -175,15 +176,15 @@ func (c *Connector) maintain(ctx context.Context) error {
 	}
 }
 
-// release moves the pins that have held retention back for longer than they may.
+// release moves the pins that have blocked retention beyond their limits.
 func (c *Connector) release(ctx context.Context, list []*links.Link) error {
 	holds, err := c.passedHolds(list)
 	if event.CodeOf(err) == event.CodeCompacted {
-		return nil // a file went while it was looked at
+		return nil // Retention deleted a file during the check.
 	}
 	for _, h := range holds {
 		if c.propose(ctx, h) != nil {
-			break // it is found again
+			break // The next check tries again.
 		}
 	}
 	return err
@@ -217,12 +218,12 @@ func (c *Connector) propose(ctx context.Context, o links.Op) error {
 	return c.cfg.Node.Propose(ctx, number, body)
 }
 
-// maker returns the caller as whom a link acts at this side.
+// maker returns the identity with which a link acts in this cluster.
 func (c *Connector) maker(l *links.Link) consensus.Caller {
 	return consensus.Caller{Principal: l.Actor, Grants: func() (consensus.Grants, uint64) { return c.cfg.Grants(l.Actor) }}
 }
 
-// needs returns why a caller may not do something.
+// needs returns an error if the caller lacks one of the rights.
 func needs(caller consensus.Caller, rights ...core.Right) error {
 	if caller.Grants == nil {
 		return nil

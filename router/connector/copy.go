@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// maxUnderWay bounds the batches that wait for their results. A batch counts once more for each slotBytes.
+	// maxUnderWay is the number of slots for batches in flight. A batch uses one slot, plus one for every slotBytes
+	// of its size.
 	maxUnderWay = 64
 	slotBytes   = 32 << 10
 	// conflictWait lets the batches of an earlier try end before the cursor is asked for again.
@@ -37,7 +38,7 @@ type destination interface {
 // writer commits batches in their order. send and result may run at the same time.
 type writer interface {
 	send(*batch)
-	// result waits for the outcome of the oldest batch that has none. After an error the writer is useless.
+	// result waits for the outcome of the oldest batch in flight. After an error, the writer cannot be used again.
 	result() error
 }
 
@@ -106,7 +107,8 @@ func (c *copier) stream(ctx context.Context, after event.Position) (failed *batc
 	for b := range underWay {
 		if err := w.result(); err != nil {
 			cancel()
-			for range underWay { // until the reader has ended
+			// Drain the channel until the reader has stopped.
+			for range underWay {
 			}
 			return b, err
 		}
@@ -120,7 +122,7 @@ func (c *copier) stream(ctx context.Context, after event.Position) (failed *batc
 
 func slotsOf(b *batch) int { return min(1+len(b.rows)/slotBytes, maxUnderWay) }
 
-// isRefusal reports whether the destination would answer the same to the same batch.
+// isRefusal reports whether the destination rejected the batch, so that a retry would get the same error.
 func isRefusal(err error) bool {
 	switch event.CodeOf(err) {
 	case event.CodeCheckFailed, event.CodeInvalid, event.CodeTooLarge, event.CodeDenied, event.CodeQuotaExceeded:
@@ -129,7 +131,8 @@ func isRefusal(err error) bool {
 	return false
 }
 
-// narrow commits a refused batch in ever smaller parts, and stands at each event that is refused alone.
+// narrow splits a rejected batch into ever smaller parts and commits them, to find the events at fault. At each such
+// event, it waits until the event is accepted or skipped.
 func (c *copier) narrow(ctx context.Context, b *batch, why error) error {
 	if b.count == 0 {
 		return why
@@ -175,7 +178,7 @@ func (c *copier) commit(ctx context.Context, b *batch) error {
 	return err
 }
 
-// stand waits until the destination takes the only event of a batch, or somebody skips the event.
+// stand retries a rejected batch of one event until the destination accepts it, or an operator skips the event.
 func (c *copier) stand(ctx context.Context, b *batch, why error) error {
 	defer c.flow.refuse(nil)
 	for isRefusal(why) {
@@ -209,14 +212,14 @@ func refusalOf(e entry, why error) *edriv1.LinkRefusal {
 	if len(cause.Violations) > 0 {
 		cause = cause.Violations[0].Err
 	}
-	h, _ := event.ScanHeader(e.event) // if it fails, the position must do
+	h, _ := event.ScanHeader(e.event) // If the header is malformed, the position alone identifies the event.
 	return &edriv1.LinkRefusal{
 		Position: uint64(e.position), Source: printable(string(h.Source)), Id: printable(string(h.ID)),
 		Type: printable(string(h.Type)), Reason: printable(cause.Error()),
 	}
 }
 
-// printable returns a text of the other side that fits into a status and an event.
+// printable truncates and sanitizes a string from the other cluster, for use in a status or an event.
 func printable(text string) string {
 	text = strings.ToValidUTF8(text[:min(len(text), links.MaxReasonBytes)], "")
 	return strings.Map(func(r rune) rune {

@@ -18,10 +18,10 @@ import (
 // demandPause is the shortest time between two looks at the subscriptions.
 const demandPause = 100 * time.Millisecond
 
-// demand is what the subscriptions of this cluster want of a link's shared types. Both lists are sorted.
+// demand lists which of a link's shared types this cluster's subscriptions select. Both lists are sorted.
 type demand struct {
-	receive []string // patterns
-	answer  []string // whole types
+	receive []string // the type patterns of the events to receive
+	answer  []string // the exact types of the requests to answer
 }
 
 // demandIn returns the demand for the types that match the patterns in share. kindOf is Config.KindOf.
@@ -36,7 +36,8 @@ func demandIn(v *core.View, share []string, kindOf func(string) string) (demand,
 		}
 		named := forward.Types(&s.Config.Filter)
 		for _, pattern := range forward.Intersect(named, share) {
-			// A site's subscription counts too, so that a request passes several switches.
+			// The subscriptions of linked clusters count too, so that a request can be forwarded through several
+			// clusters.
 			if slices.Contains(named, pattern) && !strings.HasSuffix(pattern, "*") && kindOf(pattern) != event.KindNotification {
 				d.answer = append(d.answer, pattern)
 			}
@@ -69,7 +70,7 @@ func (c *Connector) follow(ctx context.Context, l *links.Link, take func(d deman
 }
 
 func (c *Connector) currentDemand(ctx context.Context, l *links.Link) (demand, error) {
-	// An old state has the wrong subscriptions.
+	// Catch up first, because a stale state may have outdated subscriptions.
 	if err := c.fresh(ctx); err != nil {
 		return demand{}, err
 	}
@@ -102,7 +103,8 @@ type demandedSource struct {
 
 func (s demandedSource) read(ctx context.Context, after event.Position, yield func(*batch) error) error {
 	return s.source.read(ctx, after, func(b *batch) error {
-		// The second look began after the batch came. Later changes must not hold the batch for ever.
+		// Wait for at most two updates of the demand. The second update began after the batch arrived, so it is
+		// recent enough. Later changes must not delay the batch forever.
 		for range 2 {
 			for change := s.demand.untaken.Load(); change.Applied() != 0 && change == s.demand.untaken.Load(); {
 				if err := timing.Sleep(ctx, settleLook); err != nil {
@@ -114,7 +116,8 @@ func (s demandedSource) read(ctx context.Context, after event.Position, yield fu
 	})
 }
 
-// renew returns the wants of the patterns. A pattern that an old want covers keeps that want's time.
+// renew returns a want for each pattern, starting at since. If an old want covers the pattern, its start time is
+// kept.
 func renew(old []want, patterns []string, since int64) (wants []want) {
 	for _, p := range patterns {
 		w, covered := want{p, since}, false
@@ -128,8 +131,8 @@ func renew(old []want, patterns []string, since int64) (wants []want) {
 	return wants
 }
 
-// inTimeOf returns the wants with times by the other side's clock, if that clock is far behind.
-// Otherwise the link would miss the first events of a new demand.
+// inTimeOf converts the start times of wants to the other side's clock, if that clock is far behind. Otherwise the
+// link would miss the first events of a newly wanted type.
 func inTimeOf(wants []want, behind time.Duration) []want {
 	wants = slices.Clone(wants)
 	for i, w := range wants {

@@ -19,13 +19,14 @@ import (
 
 const (
 	greetEvery = 5 * time.Second
-	// contactWithin bounds the greetings before the copy, and greetWithin those that share the line with batches.
+	// contactWithin is the timeout for the handshake before copying starts. greetWithin is the timeout for later
+	// greetings, which compete with batches for bandwidth.
 	contactWithin = 30 * time.Second
 	greetWithin   = 2 * time.Minute
-	// A stream that breaks after steadyAfter begins again by itself.
+	// A stream that breaks after it has run for steadyAfter is restarted without reconnecting the whole link.
 	steadyAfter = 20 * time.Second
 	provenAfter = time.Second // see dialedLink.copied
-	// The wait between two contacts doubles from the first to the last.
+	// The delay between two connection attempts doubles from firstRetry up to lastRetry.
 	firstRetry = 50 * time.Millisecond
 	lastRetry  = 2 * time.Second
 )
@@ -39,13 +40,13 @@ var (
 // dialedLink runs one revision of a link that this side dials.
 type dialedLink struct {
 	*Connector
-	link  *links.Link // its positions are old
+	link  *links.Link // a snapshot of the row; its positions are not kept up to date
 	line  *line
 	state *state
-	// copied says that the last contact failed after the join. The next counts as connected only when it
-	// has lasted: otherwise a lasting fault would end its own alarm with each try.
+	// copied is true if the last connection failed after the handshake. The next connection then counts as connected
+	// only after provenAfter. Otherwise each retry would clear the alarm of a persistent fault.
 	copied bool
-	// behind is by how much the other side's clock was behind at the last contact, with the line's delay.
+	// behind is how far the other side's clock was behind at the last handshake, including the network delay.
 	behind time.Duration
 }
 
@@ -57,7 +58,7 @@ func (c *Connector) keep(ctx context.Context, l *links.Link) {
 	if restored := l.Epoch != c.cfg.Node.Epoch(); restored || l.Paused {
 		s.state.enter(statePaused, nil, l.Revision)
 		for !restored && len(l.Peer) > 0 {
-			// The other side raises no alarm once it knows.
+			// Tell the other side about the pause, so that it raises no alarm.
 			if _, err := s.greet(ctx); err == nil || timing.Sleep(ctx, greetEvery) != nil {
 				break
 			}
@@ -84,7 +85,7 @@ func (c *Connector) keep(ctx context.Context, l *links.Link) {
 	}
 }
 
-// contact joins the other side if need be, and then copies until something fails.
+// contact performs the handshake with the other side, and then copies events until something fails.
 func (s *dialedLink) contact(ctx context.Context) error {
 	doubted := s.copied
 	s.copied = false
@@ -108,8 +109,8 @@ func (s *dialedLink) contact(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// persist copies one direction. A proxy ends a stream that is quiet for a minute. That must not end the
-// contact, because the other direction may need longer for one event.
+// persist copies one direction, and restarts its stream if it breaks. Proxies close a stream that is idle for a
+// minute. That must not interrupt the other direction, which may need longer than a minute for one event.
 func (s *dialedLink) persist(ctx context.Context, direction func(context.Context) error) error {
 	for {
 		began := time.Now()
@@ -117,7 +118,8 @@ func (s *dialedLink) persist(ctx context.Context, direction func(context.Context
 		if ctx.Err() != nil || event.CodeOf(err) != event.CodeUnavailable || time.Since(began) < steadyAfter {
 			return err
 		}
-		if _, err := s.greet(ctx); err != nil { // the other side's journal may be another by now
+		// The greeting checks that the other side's journal has not been replaced meanwhile.
+		if _, err := s.greet(ctx); err != nil {
 			return err
 		}
 	}
@@ -212,7 +214,8 @@ func prepareJoin(g *edriv1.LinkGreeting, l *links.Link, own, peer origin.Lineage
 	g.Cursor = proto.Uint64(uint64(min(l.Cursor, l.Peer.Shared(peer))))
 	g.Start = uint64(l.Held)
 	if restored {
-		g.Start = uint64(l.Start) // if its backup is older than the link, it has none of the copies
+		// If the other side's backup is older than the link, it has none of the copied events.
+		g.Start = uint64(l.Start)
 	}
 	return nil
 }
@@ -262,7 +265,7 @@ func (s *dialedLink) greeting(l *links.Link, own origin.Lineage) (*edriv1.LinkGr
 	return g, nil
 }
 
-// greet tells the other side this side's cursor, and lets retention go on up to the other side's.
+// greet exchanges cursors with the other side. It then lets retention proceed up to the other side's cursor.
 func (s *dialedLink) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
 	l, own, err := s.current()
 	if err != nil {
@@ -285,8 +288,8 @@ func (s *dialedLink) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
 	return welcome, s.hold(ctx, l, event.Position(welcome.Cursor))
 }
 
-// checkJournals stops a link if a side has lost events without a new epoch. The link would pass that side's
-// next events in silence.
+// checkJournals stops a link if one side has lost events without starting a new epoch. Otherwise the link would
+// silently skip that side's next events.
 func (s *dialedLink) checkJournals(l *links.Link, welcome *edriv1.LinkWelcome) error {
 	v := s.cfg.Node.View()
 	defer v.Close()
@@ -302,7 +305,7 @@ func (s *dialedLink) checkJournals(l *links.Link, welcome *edriv1.LinkWelcome) e
 		side, backlogStart(v, l, min(l.Held, event.Position(welcome.Cursor))))
 }
 
-// hold notes the other side's cursor, if the link keeps events for it.
+// hold commits the other side's cursor, if the link protects events from retention for that side.
 func (c *Connector) hold(ctx context.Context, l *links.Link, held event.Position) error {
 	if held == l.Held || l.Pin == 0 {
 		return nil
@@ -336,7 +339,7 @@ func sends(l *links.Link) selection {
 	return selection{wantsOf(l.Config.Sends()), l.Config.StreamPrefix, l.Peer.Cluster()}
 }
 
-// receive copies from the other side, and begins anew whenever the demand changes.
+// receive copies events from the other side. It restarts whenever the set of wanted types changes.
 func (s *dialedLink) receive(ctx context.Context) error {
 	l := s.link
 	to := &receiver{node: s.cfg.Node, gate: s.gate, link: l.Name, prefix: l.Config.Prefix, caller: s.maker(l), peer: l.Peer.Current()}
@@ -351,7 +354,7 @@ func (s *dialedLink) receive(ctx context.Context) error {
 			end = func() { stop(); cancel() }
 			wants = slices.Concat(wants, inTimeOf(d.wants, s.behind))
 			if !d.known {
-				<-until.Done() // without the demand, the cursor would pass events that are wanted
+				<-until.Done() // Wait until the wanted types are known, or the cursor would move past wanted events.
 			}
 		}
 		err := until.Err()

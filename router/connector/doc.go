@@ -10,20 +10,20 @@
 //	send     journal ─▶ copier ─▶ Push ═══▶ receiver ─▶ commit
 //	receive  commit ◀─ receiver ◀─ copier ◀═══ Pull ◀─ journal
 //
-// A batch has the chosen events of a range of positions, as the bytes that the journal has. The
-// destination commits it only if its cursor stands where the batch begins. So the copier keeps nothing
-// that matters: after any error it asks for the cursor and goes on from there.
+// A batch holds the selected events of a range of positions, encoded as in the journal. The destination commits it
+// only if its cursor is at the start of the batch. So the copier needs no durable state: after any error, it asks for
+// the cursor and continues from there.
 //
-// # A contact
+// # Connecting
 //
 // The dialling side first asks who is at the address, and compares the answer with its row
 // (dialed.go). If the link is new or was resumed, both sides commit a join, the accepting side
 // first. Then the copiers run, and a greeting every 5 s exchanges cursors and status.
 //
-// # Slow lines
+// # Slow networks
 //
-// Greetings, Pull and Push each have a connection. Any byte counts as life (package silence). A source
-// begins with small batches, and fits them to the rate at which the line takes them (fit.go).
+// Greetings, Pull and Push each have their own connection. Any byte shows that the other side is alive (package
+// silence). A source starts with small batches, and adapts their size to the network's throughput (fit.go).
 //
 // # Requests
 //

@@ -6,27 +6,27 @@ import (
 )
 
 const (
-	// minBatchBytes is the size of a stream's first batches, and of batches on the slowest lines.
+	// minBatchBytes is the size of a stream's first batches, and of batches on the slowest networks.
 	minBatchBytes = 4 << 10
-	// fitSeconds is the time over which a line's rate is averaged. Socket buffers take a megabyte at once,
-	// so over a short time every line looks fast.
+	// fitSeconds is the time over which throughput is averaged. Socket buffers accept a megabyte at once, so every
+	// network looks fast over a short time.
 	fitSeconds = 16
 )
 
-// fit sizes batches to about a second of their line. So events arrive steadily on a slow line, and a
-// broken connection wastes little. The zero value is for a new stream.
+// fit sizes batches so that each takes about one second to send. So events arrive steadily on a slow network, and a
+// broken connection wastes little. The zero value is ready for a new stream.
 type fit struct {
-	rate float64 // bytes of rows a second
+	rate float64 // uncompressed bytes per second
 	at   time.Time
 }
 
-// taken notes that the line has taken a batch.
+// taken records that a batch of this size was sent.
 func (f *fit) taken(bytes int) {
 	f.rate = f.presentRate() + float64(bytes)/fitSeconds
 	f.at = time.Now()
 }
 
-// full returns the size that ends the next batch.
+// full returns the size at which the next batch is full.
 func (f *fit) full() int { return int(min(max(f.presentRate(), minBatchBytes), fullBatchBytes)) }
 
 func (f *fit) presentRate() float64 { return f.rate * math.Exp(-time.Since(f.at).Seconds()/fitSeconds) }

@@ -10,17 +10,18 @@ import (
 )
 
 const (
-	// rateSpan is the shortest time over which the rate is taken. It is at most twice as long.
+	// The event rate is measured over a window of between rateSpan and twice rateSpan.
 	rateSpan = 2 * time.Second
-	// A source moves the cursor within moveEvery, also without a chosen event. After overdueAfter, events wait.
+	// A source moves the cursor every moveEvery, even without selected events. If the cursor stays behind for
+	// overdueAfter, events must be waiting.
 	overdueAfter = moveEvery + 3*time.Second
-	// byteTime is how long a byte may take before its batch counts as stalled: 24 kbit/s.
+	// byteTime is the extra time per byte that a batch gets before it counts as stalled. It corresponds to 24 kbit/s.
 	byteTime = time.Second / 3000
 )
 
-// flow is what a copier tells people about its direction, and how they tell it to skip an event.
+// flow holds the status of one direction of a link. It also passes an operator's skip requests to the copier.
 type flow struct {
-	skips chan skip // read only while an event is refused
+	skips chan skip // The copier reads skips only while an event is refused.
 
 	mu          sync.Mutex
 	begun       bool
@@ -28,9 +29,10 @@ type flow struct {
 	waiting     entry     // position and stamp of the oldest event that is not committed; zero: none
 	moved       time.Time // when the cursor moved last, or an event began to wait
 	offers      []offer   // the batches with events that wait for their results, oldest first
-	// unreached is an end of the other side's journal beyond the cursor, and when this side heard of it.
+	// unreached is a last position that the other side reported and that the cursor had not reached. Its stamp is the
+	// time of the report.
 	unreached entry
-	// arriving counts the bytes of the next batch from the other side. furthest is the most of any try.
+	// arriving counts the bytes received so far of the next batch. furthest is the highest such count over all tries.
 	arriving, furthest int
 	events, bytes      uint64
 	older, newer       count
@@ -39,8 +41,8 @@ type flow struct {
 }
 
 type offer struct {
-	first entry // position and stamp
-	bytes int   // that must still cross the line
+	first entry // the position and stamp of the batch's first event
+	bytes int   // the bytes that must still be sent over the network
 }
 
 type count struct {
@@ -48,7 +50,7 @@ type count struct {
 	events uint64
 }
 
-// skip asks a copier to pass the refused event at a position.
+// skip asks a copier to skip the refused event at a position.
 type skip struct {
 	position uint64
 	done     chan error
@@ -65,7 +67,7 @@ func (f *flow) begin(cursor event.Position) {
 	}
 }
 
-// reaches notes the last position of the other side's journal, at a time of this cluster.
+// reaches records the last position of the other side's journal. now is this cluster's time.
 func (f *flow) reaches(end event.Position, now int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -75,7 +77,7 @@ func (f *flow) reaches(end event.Position, now int64) {
 	}
 }
 
-// arrives notes bytes of a batch from the other side.
+// arrives counts received bytes of an incoming batch.
 func (f *flow) arrives(bytes int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -83,7 +85,7 @@ func (f *flow) arrives(bytes int) {
 	f.furthest = max(f.furthest, f.arriving)
 }
 
-// arrived notes that the batch is whole.
+// arrived records that the incoming batch is complete.
 func (f *flow) arrived() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -94,7 +96,8 @@ func (f *flow) offered(b *batch) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.end = max(f.end, b.end)
-	for len(f.offers) > 0 && f.offers[len(f.offers)-1].first.position > b.from { // refused, and offered again
+	for len(f.offers) > 0 && f.offers[len(f.offers)-1].first.position > b.from {
+		// This batch replaces an earlier batch that was refused.
 		f.offers = f.offers[:len(f.offers)-1]
 	}
 	if b.count == 0 {
@@ -145,14 +148,14 @@ func (f *flow) refuse(r *edriv1.LinkRefusal) {
 	f.refused = r
 }
 
-// refusal returns the event that is refused, nil for none, and when that began or ended.
+// refusal returns the currently refused event, or nil. It also returns when the refusal began or ended.
 func (f *flow) refusal() (*edriv1.LinkRefusal, time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.refused, f.refusedAt
 }
 
-// skip passes the refused event at a position.
+// skip asks the copier to skip the refused event at a position, and waits for the result.
 func (f *flow) skip(ctx context.Context, position uint64) error {
 	s := skip{position, make(chan error, 1)}
 	select {
@@ -173,8 +176,8 @@ func (f *flow) skip(ctx context.Context, position uint64) error {
 	}
 }
 
-// oldestLocked returns the oldest event that waits, and for how long it has waited while the cursor stood.
-// Before a batch from the other side is whole, it returns the least that is known.
+// oldestLocked returns the oldest waiting event, and how long it has waited without the cursor moving. Until an
+// incoming batch is complete, the event is an estimate and the duration is a lower bound.
 func (f *flow) oldestLocked(now int64) (entry, time.Duration) {
 	stood, known := time.Since(f.moved), time.Duration(now-f.unreached.stamp)
 	switch {
@@ -186,8 +189,8 @@ func (f *flow) oldestLocked(now int64) (entry, time.Duration) {
 	return entry{}, 0
 }
 
-// stalled returns for how long an event has waited while the cursor stood, or 0 if that is no alarm yet.
-// A large batch has more time. A batch that begins again and again gains none.
+// stalled returns how long an event has waited without the cursor moving, or 0 if that is too short for an alarm. A
+// large batch gets more time. Restarting the transfer of a batch adds no time.
 func (f *flow) stalled(now int64) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -201,7 +204,7 @@ func (f *flow) stalled(now int64) time.Duration {
 	return 0
 }
 
-// message returns the flow at a time of the cluster. begun is false if no copier has run.
+// message returns the flow's status at the cluster time now. begun is false if no copier has run.
 func (f *flow) message(now int64) (m *edriv1.LinkFlow, begun bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -214,7 +217,7 @@ func (f *flow) message(now int64) (m *edriv1.LinkFlow, begun bool) {
 	return m, f.begun
 }
 
-// setBehind notes the oldest event that waits; a zero entry says that none does.
+// setBehind sets m.Behind and m.Lag from the oldest waiting event. A zero entry means that no event waits.
 func setBehind(m *edriv1.LinkFlow, oldest entry, now int64) {
 	m.Behind, m.Lag = 0, 0
 	if oldest.position != 0 && uint64(oldest.position) <= m.End {

@@ -20,9 +20,10 @@ import (
 )
 
 const (
-	// forwardPause is the wait before a request is sent again after an error that may pass.
+	// forwardPause is the wait before a request is sent again after a temporary error.
 	forwardPause = 500 * time.Millisecond
-	// slowClaim is how long a claim may take. After that, the time left in its answer is outdated.
+	// slowClaim is how long a claim may take. A slower claim is repeated, because the remaining time that it returned
+	// is outdated.
 	slowClaim = time.Second
 
 	givenUpType = "edri.request.given_up"
@@ -57,7 +58,8 @@ type forwarder struct {
 
 // handle implements managers.Consumer.Handle.
 func (f *forwarder) handle(ctx context.Context, d managers.Delivery) managers.Settlement {
-	if !strings.HasPrefix(d.Stream, f.streamPrefix) { // a leader of an earlier release hands it out
+	if !strings.HasPrefix(d.Stream, f.streamPrefix) {
+		// Leaders of earlier releases deliver requests without checking the stream prefix.
 		return f.decline(ctx, &d)
 	}
 	r, left, err := f.begin(ctx, &d)
@@ -67,7 +69,8 @@ func (f *forwarder) handle(ctx context.Context, d managers.Delivery) managers.Se
 	if err != nil {
 		return f.abandon(ctx, err)
 	}
-	responseID := forward.ResponseID(d.Generation, d.Position, r) // before send renames the request
+	// Compute the id now, because send may change the request's id.
+	responseID := forward.ResponseID(d.Generation, d.Position, r)
 	timed, cancel := context.WithTimeout(ctx, left)
 	defer cancel()
 	response, err := f.send(timed, r)
@@ -82,7 +85,7 @@ func (f *forwarder) handle(ctx context.Context, d managers.Delivery) managers.Se
 		return managers.Settlement{Verb: managers.Park, Reason: fmt.Sprintf("cluster %s refuses the request: %v", f.to.id, err)}
 	case response.Type == givenUpType:
 		var problem struct{ Subscription, Detail string }
-		_ = json.Unmarshal(response.Data, &problem) // the router has written it
+		_ = json.Unmarshal(response.Data, &problem) // The router wrote this JSON, so it is valid.
 		return managers.Settlement{Verb: managers.Park,
 			Reason: fmt.Sprintf("subscription %q of cluster %s gave it up: %s", problem.Subscription, f.to.id, problem.Detail)}
 	}
@@ -90,7 +93,7 @@ func (f *forwarder) handle(ctx context.Context, d managers.Delivery) managers.Se
 	return managers.Settlement{Verb: managers.Ack, Effects: managers.Effects{Response: &response.Event}}
 }
 
-// lookLate looks for the response to a request whose deadline has passed. It never makes the request.
+// lookLate looks for the response to a request whose deadline has passed. It never sends the request.
 func (f *forwarder) lookLate(ctx context.Context, d *managers.Delivery, r *forward.Request) managers.Settlement {
 	ctx, cancel := context.WithTimeout(ctx, probeWithin)
 	defer cancel()
@@ -142,7 +145,7 @@ func (f *forwarder) begin(ctx context.Context, d *managers.Delivery) (*forward.R
 	r := &forward.Request{Stream: f.prefix + d.Stream, Event: d.Event, Link: f.to.link, Origin: string(origin.Extend(nil, passed, f.from.id, d.Position))}
 	spans.Current(ctx).Set(&r.Event)
 	if !d.IsRecorded() {
-		// Both times are the asking side's. It ends the delivery at the deadline.
+		// Both times come from the asking cluster's clock. That cluster ends the delivery at the deadline.
 		return r, d.Deadline.Sub(d.Stamp), nil
 	}
 	for tries := 1; ; tries++ {
@@ -155,7 +158,7 @@ func (f *forwarder) begin(ctx context.Context, d *managers.Delivery) (*forward.R
 	}
 }
 
-// abandon gives a request back that could not be claimed or declined.
+// abandon gives a request back after a failed claim or decline. After an unexpected error, the member also leaves.
 func (f *forwarder) abandon(ctx context.Context, err error) managers.Settlement {
 	switch event.CodeOf(err) {
 	case event.CodeExists, event.CodeAlreadyAnswered, event.CodeStaleToken:
@@ -194,7 +197,7 @@ func (f *forwarder) send(ctx context.Context, r *forward.Request) (event.Recorde
 		case r.Key == "":
 			return response, err
 		default:
-			// An earlier copy may have got through, or may still be on the line.
+			// An earlier copy of the request may have arrived, or may still be in transit.
 			made, failed := f.to.Withdraw(ctx, r)
 			if failed == nil && made == 0 {
 				return response, err
@@ -224,7 +227,7 @@ func refusesRequest(code event.Code) bool {
 // The same workflow or schedule at two sites makes such requests.
 func rename(e event.Event, from string) event.Event {
 	if _, ok := e.Extensions[event.AttrCorrelation]; !ok {
-		e.Extensions = maps.Clone(e.Extensions) // a request has its kind there
+		e.Extensions = maps.Clone(e.Extensions) // The map is never nil, because it holds the request's kind.
 		e.Extensions[event.AttrCorrelation] = event.String(e.ID)
 	}
 	e.ID = from

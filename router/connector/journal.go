@@ -14,10 +14,11 @@ import (
 )
 
 const (
-	// A stretch without a chosen event moves the cursor after this time, or this many positions.
+	// If no event is selected, an empty batch still moves the cursor after moveEvery, or after movePositions
+	// positions.
 	moveEvery     = 5 * time.Second
 	movePositions = 100_000
-	// gatherTime lets the events of a busy journal come together in one batch.
+	// gatherTime is a short delay that lets the events of a busy journal accumulate into one batch.
 	gatherTime = 2 * time.Millisecond
 )
 
@@ -69,8 +70,8 @@ func (j *journal) read(ctx context.Context, after event.Position, yield func(*ba
 	}
 }
 
-// scan returns the next batch after a position. No chosen event stands between there and looked. size is
-// the likely size of the rows, and full the size that ends the batch.
+// scan returns the next batch after a position. The range (after, looked] is known to have no selected event. size is
+// the expected size of the rows, and full is the size at which the batch ends.
 func (j *journal) scan(after, looked event.Position, size, full int) (*batch, error) {
 	v := j.node.View()
 	defer v.Close()
@@ -84,7 +85,8 @@ func (j *journal) scan(after, looked event.Position, size, full int) (*batch, er
 	}
 	records := v.Journal()
 	b := &batch{from: after, to: max(looked, records.Last()), end: records.Last(), stamp: records.Stamp()}
-	if len(j.wants) > 0 && l.Purged > after { // the watcher may have passed the purged events
+	// Compare with after, not looked, because the watcher may already have moved past the purged events.
+	if len(j.wants) > 0 && l.Purged > after {
 		b.gap = l.Purged
 	}
 	if len(j.wants) == 0 || looked >= b.end {
@@ -145,8 +147,8 @@ func (j *journal) allowed(v *core.View) (*links.Link, error) {
 	return l, needs(j.caller, rights...)
 }
 
-// wasPutBack reports whether the journal lacks events that the other side's cursor has passed, although the
-// epoch is the same. stamp came with the cursor; see links.Link.
+// wasPutBack reports whether the journal was rolled back without a new epoch, so that it lacks events before the
+// other side's cursor. stamp was sent with the cursor; see links.Link.Stamp.
 func wasPutBack(v *core.View, cursor event.Position, stamp int64) (bool, error) {
 	if beyond := cursor > v.Journal().Last(); beyond || stamp == 0 {
 		return beyond, nil
@@ -155,8 +157,8 @@ func wasPutBack(v *core.View, cursor event.Position, stamp int64) (bool, error) 
 	return newer <= cursor && err == nil, err
 }
 
-// lostAfter returns up to where retention has ended events that the link may send, if that is after a
-// position. Otherwise it returns 0.
+// lostAfter returns the position up to which retention has deleted events that the link may send. It returns 0 if
+// that position is not greater than after.
 func lostAfter(v *core.View, l *links.Link, after event.Position) (event.Position, error) {
 	lost := v.Journal().First() - 1
 	if v.Journal().Ruled() > max(after, l.Ruled) {
@@ -176,8 +178,8 @@ func lostAfter(v *core.View, l *links.Link, after event.Position) (event.Positio
 	return lost, nil
 }
 
-// oldest returns position and stamp of the first chosen event after a position, a zero entry if there is
-// none. After so many positions it takes the next event for a chosen one.
+// oldest returns the position and stamp of the first selected event after a position, or a zero entry. The search is
+// limited to the given number of positions. Beyond that, it assumes that the next event is selected.
 func (s *selection) oldest(v *core.View, after, positions event.Position) (entry, error) {
 	records, q := v.Journal(), s.query()
 	if q.From = max(after+1, records.Begin(q)); len(s.wants) == 0 || q.From > records.Last() {

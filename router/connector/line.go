@@ -23,45 +23,48 @@ import (
 )
 
 const (
-	// The times are longer than a client's, because a line may be far and narrow.
+	// These timeouts are longer than a client's, because a link may have high latency and low bandwidth.
 	dialWithin = 10 * time.Second
 	pingAfter  = 3 * time.Second
-	// deadAfter ends a line on which no connection gets a byte.
+	// deadAfter is how long all connections of a link may receive nothing before they are closed.
 	deadAfter = 13 * time.Second
-	// frameBytes keeps frames short. A receiver confirms only whole frames, and its sender hears nothing else.
+	// frameBytes keeps HTTP/2 frames short. A receiver confirms only whole frames, and the sender has no other sign
+	// that the receiver is alive.
 	frameBytes = 16 << 10
 
-	// epochHeader is as in package api: a node of another cluster or epoch refuses the call.
+	// epochHeader must match the header in package api. It makes a node of another cluster or epoch reject the call.
 	epochHeader = "Edri-Link-Epoch"
 	// anyServer stands in for the link's addresses. No real host has such a name (RFC 6761).
 	anyServer = "http://link.invalid"
 )
 
-// line carries the calls of one revision of a link. It sends each to one of the link's addresses, whatever
-// the URL says: the addresses that the other side advertises may be out of reach, or somebody else's.
+// line is the HTTP transport for one revision of a link. It sends each call to one of the link's configured
+// addresses, and ignores the URL's host. The addresses that the other side advertises may be unreachable, or may
+// belong to another host here.
 type line struct {
 	link    *links.Link
 	maker   consensus.Caller
 	secrets secrets.Dir
-	token   func() (string, error) // nil: none
+	token   func() (string, error) // nil if the link has no token
 	// Each direction has its own connection, so that neither greetings nor results wait behind batches.
 	calls, pulls, pushes transport
 	dialer               func(ctx context.Context, network, address string) (net.Conn, error)
 	conns                *silence.Group
-	// copies says that the line is a dialedLink's. The other side must miss the members of subscriptions sooner.
+	// copies is true if these connections copy events. The other side then tolerates a longer silence than for
+	// members of subscriptions, whose loss it must detect sooner.
 	copies bool
 	http   *http.Client
-	at     atomic.Uint32 // counts through the addresses
+	at     atomic.Uint32 // the index of the current address, modulo the number of addresses
 	cfg    *Config
 }
 
-// transport is an *http.Transport, but in tests.
+// transport is an *http.Transport, except in tests.
 type transport interface {
 	http.RoundTripper
 	CloseIdleConnections()
 }
 
-// dial returns the line of a link. It connects when it is used. close must follow.
+// dial returns the transport for a link. It connects on first use. The caller must close it.
 func (c *Connector) dial(l *links.Link) *line {
 	n := &line{link: l, maker: c.maker(l), secrets: secrets.Dir(c.cfg.Secrets), cfg: &c.cfg}
 	if l.Config.Token != "" {
@@ -147,7 +150,7 @@ func (n *line) RoundTrip(r *http.Request) (*http.Response, error) {
 	out, err := n.prepare(r, at)
 	if err != nil {
 		if r.Body != nil {
-			_ = r.Body.Close() // as a RoundTripper must
+			_ = r.Body.Close() // A RoundTripper must close the body, even on errors.
 		}
 		return nil, err
 	}
@@ -158,7 +161,7 @@ func (n *line) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-// passOver makes the next address the one in use, unless another call has done so.
+// passOver switches to the next address, unless another call has already done so.
 func (n *line) passOver(at uint32) { n.at.CompareAndSwap(at, at+1) }
 
 func (n *line) prepare(r *http.Request, at uint32) (*http.Request, error) {

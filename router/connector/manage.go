@@ -17,11 +17,11 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// The methods of this file are the procedures of edri.v1.Links for people. They run on the leader, and
-// their ctx names the caller (consensus.AskedBy). A method that is given the caller checks its rights.
+// The methods in this file implement the operators' procedures of edri.v1.Links. They run on the leader, and ctx
+// identifies the caller (consensus.AskedBy). Each method that has a caller parameter checks that caller's rights.
 
 const (
-	// settleWithin is how long a change waits for the link's next contact.
+	// settleWithin is how long a call that changes a link waits for the link to reconnect.
 	settleWithin = 5 * time.Second
 	settleLook   = 5 * time.Millisecond
 	// leaveWithin is how long a deleted link tries to tell the other side.
@@ -71,7 +71,7 @@ func (c *Connector) newSet(caller consensus.Caller, name string, m *edriv1.LinkC
 	return &links.Set{Name: name, Config: config}, needs(caller, defines(name, &config)...)
 }
 
-// begin says where the copies of a new link begin.
+// begin sets the positions at which a new link starts to copy.
 func (c *Connector) begin(set *links.Set, from *edriv1.Start) error {
 	sends, receives := len(set.Config.Sends()) > 0, len(set.Config.Receive)+len(set.Config.Share) > 0
 	own, other := from, from
@@ -187,7 +187,7 @@ func (c *Connector) Resume(ctx context.Context, name string) (*edriv1.Link, erro
 	return c.change(ctx, name, &links.Control{Name: name, Resume: true})
 }
 
-// Skip passes the refused event at a position; 0: whichever event is refused.
+// Skip skips the refused event at a position. If position is 0, it skips whichever event is refused.
 func (c *Connector) Skip(ctx context.Context, name string, position uint64) (*edriv1.Link, error) {
 	if err := c.fresh(ctx); err != nil {
 		return nil, err
@@ -265,7 +265,7 @@ func (c *Connector) leave(ctx context.Context, l *links.Link) {
 	c.cfg.Logger.Warn("the other side still has the deleted link; remove it there", "link", l.Name, "name_there", l.PeerName, "error", err)
 }
 
-// fresh returns when the node knows all acknowledged changes.
+// fresh waits until the node has applied all acknowledged writes.
 func (c *Connector) fresh(ctx context.Context) error { return c.cfg.Node.Await(ctx, true, 0) }
 
 func (c *Connector) row(name string) (*links.Link, error) {
@@ -284,7 +284,7 @@ func (c *Connector) status(name string) (*edriv1.Link, error) {
 	return c.describe(v, l)
 }
 
-// change commits an operation, and returns the link when it runs by the change.
+// change commits an operation, waits briefly for the link to use it, and returns the link's status.
 func (c *Connector) change(ctx context.Context, name string, o links.Op) (*edriv1.Link, error) {
 	if err := c.propose(ctx, o); err != nil {
 		return nil, err
@@ -293,7 +293,7 @@ func (c *Connector) change(ctx context.Context, name string, o links.Op) (*edriv
 	return c.changed(name)
 }
 
-// changed is status after a change that took effect.
+// changed returns a link's status after a committed change. Its error says that the change took effect.
 func (c *Connector) changed(name string) (*edriv1.Link, error) {
 	m, err := c.status(name)
 	if err != nil {
@@ -302,8 +302,8 @@ func (c *Connector) changed(name string) (*edriv1.Link, error) {
 	return m, nil
 }
 
-// settle waits a few seconds until a link's newest revision is connected, paused or has failed. It returns
-// the link and why it has failed, or nil and nil if the wait was in vain.
+// settle waits a few seconds until a link's newest revision is connected, paused or has failed. It returns the link
+// and why it has failed, or nil and nil if no result is available in time.
 func (c *Connector) settle(ctx context.Context, name string) (*links.Link, error) {
 	ctx, cancel := context.WithTimeout(ctx, settleWithin)
 	defer cancel()

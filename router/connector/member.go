@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	// A node has so many requests of a link's subscription under way at most.
+	// These limit how many requests of one link's subscription a node forwards concurrently.
 	askConcurrency    = 1024
 	answerConcurrency = 256
 	// memberGrace is how long a member that leaves waits for its responses.
 	memberGrace = 300 * time.Millisecond
 	// longestRequest is more than the longest timeout of a request.
 	longestRequest = 31 * 24 * time.Hour
-	// probeEvery is for how long a good probe counts, and probeWithin how long a probe may take.
+	// probeEvery is how long a successful probe stays valid. probeWithin is the timeout of a probe.
 	probeEvery  = time.Second
 	probeWithin = 10 * time.Second
 
@@ -32,16 +32,16 @@ const (
 	answerDescription = "Linked clusters answer these requests."
 )
 
-// errAway wraps why a probe has failed. The link's own state and alarm tell of that.
+// errAway marks the error of a failed probe. Members raise no alarm for it, because the link has its own alarm.
 var errAway = errors.New("the link takes no requests")
 
 // subscription returns the subscription of a link.
 func subscription(name string, patterns []string, description string) event.Subscription {
 	return event.Subscription{
 		Name: name, Filter: forward.Requests(patterns...), Description: description, MaxInFlight: 100_000,
-		// A request that a silent site has not claimed goes to another site after this time.
+		// If a site does not claim a request within this time, another site gets it.
 		AckWait: 10 * time.Second,
-		// Broken connections count as attempts. After the last, a claimed request waits for its deadline.
+		// Broken connections count as attempts. After the last attempt, a claimed request waits for its deadline.
 		MaxDeliver: 100, Backoff: []time.Duration{200 * time.Millisecond, time.Second},
 	}
 }
@@ -52,8 +52,8 @@ type member struct {
 	subscription event.Subscription
 	from, to     requestSide
 	concurrency  int
-	made         bool   // the subscription is taken to exist
-	tried        func() // tells requests.starting of the first try to make it
+	made         bool   // true while the subscription is assumed to exist
+	tried        func() // decrements requests.starting after the first attempt to create the subscription
 }
 
 func (r *requests) member(s event.Subscription, from, to requestSide, concurrency int) *member {
@@ -61,7 +61,7 @@ func (r *requests) member(s event.Subscription, from, to requestSide, concurrenc
 	return &member{requests: r, subscription: s, from: from, to: to, concurrency: concurrency, tried: sync.OnceFunc(r.started)}
 }
 
-// run is a member whenever the link can take requests, until ctx ends.
+// run keeps this node joined to the subscription whenever the link can forward requests, until ctx ends.
 func (m *member) run(ctx context.Context) {
 	older := m.newOlderSide()
 	defer older.clear()
@@ -92,13 +92,13 @@ func (m *member) run(ctx context.Context) {
 	}
 }
 
-// serve is a member until something fails.
+// serve joins the subscription, and forwards requests until something fails.
 func (m *member) serve(ctx context.Context, older *olderSide) error {
 	if err := m.subscribe(ctx); err != nil {
 		return err
 	}
 	if !m.open {
-		<-ctx.Done() // requests wait for the next revision
+		<-ctx.Done() // The link is not open, so requests wait for its next revision.
 		return nil
 	}
 	if err := m.prober.reach(ctx); err != nil {
@@ -117,7 +117,7 @@ func (m *member) serve(ctx context.Context, older *olderSide) error {
 	return context.Cause(ctx)
 }
 
-// subscribe makes the subscription. Requests from before it began have had their no_responder.
+// subscribe creates the subscription. It does not need earlier requests, which have already failed with no_responder.
 func (m *member) subscribe(ctx context.Context) error {
 	defer m.tried()
 	if m.made {
@@ -161,7 +161,7 @@ func (c *Connector) probe(ctx context.Context, line *line, own origin.Lineage) e
 // when a member joins or has a request.
 type prober struct {
 	probe func(context.Context) error
-	turn  chan struct{} // has a token while somebody uses the fields below
+	turn  chan struct{} // a lock for the fields below, which can be awaited with a context
 	at    time.Time     // when the last probe ended
 	err   error
 }

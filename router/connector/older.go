@@ -11,7 +11,8 @@ import (
 	"github.com/edri-io/edri/internal/forward"
 )
 
-// olderSide raises an alarm while calls go to a cluster that takes each attempt for new work.
+// olderSide raises an alarm while calls are forwarded to a cluster below feature.Calls. Such a cluster treats each
+// attempt as new work.
 type olderSide struct {
 	link   string
 	status func(context.Context) (client.Status, error)
@@ -20,7 +21,7 @@ type olderSide struct {
 
 	mu         sync.Mutex
 	knowsCalls bool
-	next       time.Time // of the next look at the level
+	next       time.Time // the earliest time of the next check of the feature level
 }
 
 func (m *member) newOlderSide() *olderSide {
@@ -32,7 +33,7 @@ func (m *member) newOlderSide() *olderSide {
 	}
 }
 
-// notice is called before a request with an idempotency key crosses.
+// notice checks the other cluster's feature level before a request with an idempotency key is forwarded.
 func (o *olderSide) notice(ctx context.Context, key string) {
 	if _, _, ok := forward.CallOf(key); !ok {
 		return
@@ -47,7 +48,8 @@ func (o *olderSide) notice(ctx context.Context, key string) {
 	status, err := o.status(ctx)
 	o.next = time.Now().Add(probeEvery)
 	switch {
-	case err != nil: // a later request looks again
+	case err != nil:
+		// A later request checks again.
 	case status.FeatureLevel >= feature.Calls:
 		o.knowsCalls = true
 		o.clear()

@@ -23,9 +23,9 @@ type pusher struct {
 	pace    *pace.Pace
 	wake    chan struct{}
 	next    chan *edriv1.LinkPush
-	writing bool          // belongs to take: it has returned a frame
-	written chan struct{} // has a token when that frame is written
-	results chan struct{} // a token for each committed batch; closed when the stream has ended
+	writing bool          // true after take has returned a frame; only take uses it
+	written chan struct{} // signals that the frame has been written
+	results chan struct{} // results gets one value for each committed batch, and is closed when the stream ends.
 }
 
 func (d *remoteDestination) open(ctx context.Context) writer {
@@ -48,15 +48,16 @@ func (p *pusher) run() {
 	stream := connect.NewClient[wire.Frame[edriv1.LinkPush], wire.Frame[edriv1.LinkPushed]](
 		abort.Client{Next: p.line.http}, anyServer+edriv1connect.LinksPushProcedure, callOptions).CallBidiStream(p.ctx)
 	stream.RequestHeader().Set(abort.Header, "true")
-	_ = duplex.Run(p.ctx, p.end, stream, duplex.User{Take: p.take, Wake: p.wake, Accept: p.accept}) // result tells why
+	// The method result reports the error.
+	_ = duplex.Run(p.ctx, p.end, stream, duplex.User{Take: p.take, Wake: p.wake, Accept: p.accept})
 }
 
-// send returns when the batch is written, so that the reader can fit the next one to the line.
+// send blocks until the batch is written, so that the source can adapt the batch size to the network's speed.
 func (p *pusher) send(b *batch) {
 	l := p.line.link
 	m := b.message(l.Config.Rate > 0)
 	if p.pace.Wait(b.sent) != nil || p.ctx.Err() != nil {
-		return // result tells why
+		return // The method result reports the error.
 	}
 	p.next <- &edriv1.LinkPush{Name: l.PeerName, Epoch: p.epoch[:], Batches: []*edriv1.LinkBatch{m}}
 	wakeup.Send(p.wake)

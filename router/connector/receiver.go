@@ -85,29 +85,32 @@ func (s *submitter) result() error {
 }
 
 const (
-	// maxCatchingUp is how many batches that catch up are in the cluster at a time.
+	// maxCatchingUp limits how many backlog batches are being committed at the same time.
 	maxCatchingUp = 3
-	// maxYield is how many times as long as a batch the others get. So the batches keep a tenth of the time.
+	// maxYield limits the pause after a batch, as a multiple of the batch's duration. So batches get at least a tenth
+	// of the time.
 	maxYield = 9
 	// maxPause bounds the pause after a batch that has waited for an election.
 	maxPause = time.Second
-	// roundTime is within which the batches of one round of apply get their results.
+	// Batches whose results arrive within roundTime are assumed to have been applied in the same round.
 	roundTime = time.Millisecond
 )
 
-// gate makes the links that catch up yield to the cluster's other commits. After a batch, each commit that
-// waits gets as much time as the batch took, up to maxYield. All links of a node share the gate.
+// gate throttles links that copy a backlog, so that the cluster's other commits are not delayed. After a batch, it
+// pauses for the batch's duration times the number of waiting commits, counting at most maxYield. All links of a node
+// share the gate.
 type gate struct {
-	waiting func() int // commits that the leader has not answered
+	waiting func() int // returns the number of commits that the leader has not answered
 	turns   chan struct{}
 
 	mu     sync.Mutex
-	inside int // batches that have no result
-	// The batches that got their results since a round began. The leader still counts them for a moment.
+	inside int // the number of batches in flight
+	// answered counts the batches that got their results since the time round. waiting still includes them for a
+	// moment.
 	answered int
 	round    time.Time
-	left     time.Time // when the last batch that catches up had its result
-	until    time.Time // no such batch enters before
+	left     time.Time // when the last backlog batch finished
+	until    time.Time // the earliest time at which the next backlog batch may start
 }
 
 func newGate(waiting func() int) *gate {
@@ -140,7 +143,7 @@ func (g *gate) enter(ctx context.Context, catchesUp bool) (leave func(), err err
 		}
 		took := min(now.Sub(began), now.Sub(g.left))
 		if others > 0 {
-			// The part of an earlier pause in which this batch ran is still owed.
+			// This batch ran during an earlier pause, so add that time to the new pause.
 			owed := max(g.until.Sub(now)+took, 0)
 			g.until = now.Add(min(owed+took*time.Duration(others), maxPause))
 		}

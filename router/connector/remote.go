@@ -17,7 +17,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// The events are compressed already.
+// callOptions disables gzip, because the events are already compressed.
 var callOptions = connect.WithClientOptions(
 	connect.WithCodec(wire.Binary{}), connect.WithReadMaxBytes(2*maxBatchBytes), connect.WithAcceptCompression("gzip", nil, nil))
 
@@ -33,7 +33,7 @@ func (n *line) greet(ctx context.Context, g *edriv1.LinkGreeting) (*edriv1.LinkW
 // remoteSource is the other side's journal.
 type remoteSource struct {
 	line  *line
-	epoch event.Epoch // of this side
+	epoch event.Epoch // this cluster's epoch
 	flow  *flow
 	selection
 }
@@ -53,7 +53,7 @@ func (s *remoteSource) read(ctx context.Context, after event.Position, yield fun
 		return fromCall(err)
 	}
 	defer func() {
-		cancel() // or Close would read on
+		cancel() // Cancel first, or Close would read the rest of the stream.
 		_ = stream.Close()
 	}()
 	for stream.Receive() {
@@ -72,7 +72,8 @@ func (s *remoteSource) read(ctx context.Context, after event.Position, yield fun
 	return fromCall(stream.Err())
 }
 
-// Do implements connect.HTTPClient. It tells the flow of each byte, long before a slow batch is whole.
+// Do implements connect.HTTPClient. It counts the bytes as they arrive, so that the status shows progress during a
+// slow batch.
 func (s *remoteSource) Do(r *http.Request) (*http.Response, error) {
 	response, err := s.line.http.Do(r)
 	if err == nil {
@@ -92,7 +93,8 @@ func (b countedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// check refuses a batch with an event that this side has not asked for. The maker's rights may allow much more.
+// check refuses a batch with an event that this side has not asked for. The permission check is not enough, because
+// the link's maker may be allowed to append other events.
 func (s *remoteSource) check(b *batch) error {
 	if b.skipped != nil {
 		return errBatch
@@ -109,7 +111,7 @@ func (s *remoteSource) check(b *batch) error {
 // remoteDestination is the other cluster as a destination.
 type remoteDestination struct {
 	line  *line
-	epoch event.Epoch // of this side
+	epoch event.Epoch // this cluster's epoch
 	greet func(context.Context) (*edriv1.LinkWelcome, error)
 }
 

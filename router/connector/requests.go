@@ -18,8 +18,8 @@ import (
 // retireWithin is how long a changed or deleted link tries to delete its subscriptions at the other side.
 const retireWithin = 5 * time.Second
 
-// Run makes this node a member of the subscriptions of all links that this side dials, until ctx ends. Call
-// it on every node. An error is one of storage.
+// Run makes this node a member of the subscriptions of all links that this side dials, until ctx ends. Call it on
+// every node. It returns only storage errors.
 func (c *Connector) Run(ctx context.Context) error {
 	return c.each(ctx, forwards, func(revision context.Context, l *links.Link) {
 		if err := c.forward(ctx, revision, l); err != nil {
@@ -30,8 +30,8 @@ func (c *Connector) Run(ctx context.Context) error {
 
 func forwards(l *links.Link) bool { return !l.Accepted && len(asks(l))+len(l.Config.Answer) > 0 }
 
-// asks returns the patterns of the requests that a link takes to the other side. The router keeps a request
-// at home if a subscription here names its type.
+// asks returns the patterns of the requests that a link takes to the other side. The router does not forward a
+// request if a local subscription names its type.
 func asks(l *links.Link) []string { return slices.Concat(l.Config.Ask, l.Config.Share) }
 
 // requests forwards the requests of one revision of a link, on one node.
@@ -41,11 +41,12 @@ type requests struct {
 	open        bool
 	here, there requestSide
 	prober      *prober
-	// starting counts the members that have not tried to make their subscriptions, and 1 while more may come.
+	// starting counts the members that have not yet tried to create their subscriptions, plus 1 while more members
+	// may be added.
 	starting atomic.Int32
 }
 
-// started counts starting down.
+// started decrements r.starting. At 0, it marks the link's revision as subscribed.
 func (r *requests) started() {
 	if r.starting.Add(-1) == 0 {
 		r.subscribed.Store(r.link.Name, r.link.Revision)
@@ -58,7 +59,7 @@ func (c *Connector) hasSubscribed(l *links.Link) bool {
 	return !forwards(l) || l.Paused || revision == l.Revision
 }
 
-// forward runs the members of a link until revision ends. life is the node's.
+// forward runs the members of a link until the context revision ends. The context life lasts as long as the node.
 func (c *Connector) forward(life, revision context.Context, l *links.Link) error {
 	if c.awaitFresh(revision) != nil {
 		return nil
@@ -86,7 +87,7 @@ func (c *Connector) forward(life, revision context.Context, l *links.Link) error
 	return nil
 }
 
-// newRequests makes the clients of both sides. run must follow.
+// newRequests creates the clients for both clusters. The caller must call run, which closes them.
 func (c *Connector) newRequests(line *line) (*requests, error) {
 	l, v := line.link, c.cfg.Node.View()
 	own, err := v.Lineage()
@@ -124,7 +125,8 @@ func (r *requests) run(ctx context.Context) (answered []string) {
 		members.Go(func() { answered = r.answer(ctx) })
 	}
 	<-ctx.Done()
-	// A member whose cluster is away would go on trying to settle, and hold up the next revision.
+	// Close the clients after a grace period. A member whose cluster is unreachable would keep trying to settle, and
+	// delay the next revision.
 	patience, over := context.WithTimeout(context.WithoutCancel(ctx), 2*memberGrace)
 	for _, side := range []requestSide{r.here, r.there} {
 		closing.Go(func() {
@@ -153,8 +155,8 @@ func sideOf(c *client.Client, id event.Epoch, link string) requestSide {
 	return requestSide{id: id, link: link, Calls: c.Forwarding(), client: c}
 }
 
-// answer is a member of a subscription at the other side for each pattern that this side answers. It returns
-// the last patterns when ctx has ended and all members have left.
+// answer joins a subscription at the other side for each pattern that this side answers. It returns the last patterns
+// when ctx has ended and all members have left.
 func (r *requests) answer(ctx context.Context) (patterns []string) {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -211,7 +213,8 @@ func (r *requests) retire(ctx context.Context, there *client.Client, pattern str
 	}
 	name := forward.Answer(pattern)
 	info, err := there.Subscription(ctx, name, client.Linearizable)
-	if err == nil && info.Members == 0 && info.Description == answerDescription { // else a program may own it
+	// The description shows that a link created the subscription, and not a user's program.
+	if err == nil && info.Members == 0 && info.Description == answerDescription {
 		err = there.DeleteSubscription(ctx, name)
 	}
 	if err != nil && event.CodeOf(err) != event.CodeNotFound && !errors.Is(ctx.Err(), context.Canceled) {

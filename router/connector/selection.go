@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// want chooses the events of a pattern that have at least a stamp; 0: any.
+// want selects the events whose type matches pattern, and whose stamp is at least since.
 type want struct {
 	pattern string
 	since   int64
@@ -33,7 +33,7 @@ func (s *selection) chooses(r *log.Record, h *event.Header) bool {
 	return s.admits(r.Stream, h) && s.wantsType(h.Type, r.Stamp) && links.MayReach(r.Origin, s.destination)
 }
 
-// admits reports whether an event is a notification of users, in one of the chosen streams.
+// admits reports whether an event is a user's notification in one of the selected streams.
 func (s *selection) admits(stream string, h *event.Header) bool {
 	return links.IsCopied(stream, h) && strings.HasPrefix(stream, s.streamPrefix)
 }

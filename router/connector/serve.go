@@ -103,7 +103,8 @@ func (c *Connector) answer(caller consensus.Caller, g *edriv1.LinkGreeting, peer
 	if err != nil {
 		return nil, err
 	}
-	// The other side names its cursor and the hold. Without a limit it could fill this side's disk.
+	// The other side chooses its cursor and how long events are held for it. Without a limit, it could fill this
+	// side's disk.
 	if needs(caller, links.Right(core.Define, name)) != nil {
 		join.Config.MaxHoldAge = min(join.Config.MaxHoldAge, event.DefaultMaxHoldAge)
 		join.Config.MaxHoldBytes = min(join.Config.MaxHoldBytes, event.DefaultMaxHoldBytes)
@@ -140,11 +141,11 @@ func nameFor(v *core.View, l *links.Link, caller consensus.Caller, g *edriv1.Lin
 	case err != nil:
 		return "", err
 	}
-	id := cluster.String() // it begins with a time, and ends at random
+	id := cluster.String() // Use the end of the id, which is random. Its beginning is a timestamp.
 	return name[:min(len(name), maxBase)] + "-" + id[len(id)-idDigits:], nil
 }
 
-// newJoin returns the operation that gives this side the link of a greeting.
+// newJoin returns the operation that creates or updates this side's link from a greeting.
 func newJoin(v *core.View, name string, g *edriv1.LinkGreeting, peer origin.Lineage) (*links.Join, error) {
 	config, err := configOf(g.GetLink().GetConfig())
 	if err != nil {
@@ -183,7 +184,7 @@ func (c *Connector) accepted(caller consensus.Caller, name string, epoch []byte)
 	return l, peer, err
 }
 
-// Pull gives send the batches that the caller's cluster receives, until ctx ends or something fails.
+// Pull calls send with each batch for the caller's cluster, until ctx ends or something fails.
 func (c *Connector) Pull(ctx context.Context, caller consensus.Caller, r *edriv1.LinkPull, send func(*edriv1.LinkBatch) error) error {
 	if len(r.Wants) > maxWants {
 		return event.TooLarge("wanted patterns", int64(len(r.Wants)), maxWants)

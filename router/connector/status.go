@@ -28,19 +28,20 @@ const (
 
 const (
 	alarmKind = "link "
-	// silentAfter is when the accepting side takes a link for down.
+	// silentAfter is how long the accepting side waits for a greeting before it considers a link down.
 	silentAfter = 3 * greetEvery
-	// A link raises an alarm if it is down for so long, at the dialling and at the accepting side, and if
-	// its events wait for so long.
+	// A link that is down raises an alarm after alarmDown at the dialling side, and after alarmSilent at the
+	// accepting side. A link whose events do not move raises an alarm after alarmStalled.
 	alarmDown    = 15 * time.Second
 	alarmSilent  = time.Minute
 	alarmStalled = time.Minute
-	// The status looks at so many positions for an event that waits. A switch has many links.
+	// These limit how many positions the status searches for a waiting event. The accepting side has the lower limit,
+	// because it may have many links.
 	lookDialled  = 2 * movePositions
 	lookAccepted = 10_000
 )
 
-// state is what the leader knows of a link beyond its row.
+// state is the part of a link's status that exists only in the leader's memory.
 type state struct {
 	id             uint64
 	sent, received *flow
@@ -49,13 +50,13 @@ type state struct {
 	name    string
 	since   time.Time
 	err     error
-	stalls  bool   // when it was connected last
+	stalls  bool   // true if the link was stalled when it was last connected
 	settled uint64 // the revision that the state is about
-	// Of a link that the other side dials.
+	// The remaining fields are used only for a link that the other side dials.
 	heard  time.Time
 	report *edriv1.Link
-	well   time.Time // when it last reported no trouble, or began to call
-	paused bool      // at the last look
+	well   time.Time // when the other side last reported no problem, or reconnected
+	paused bool      // true if the link was paused at the last check
 	turned time.Time // when paused last changed
 }
 
@@ -101,7 +102,7 @@ func (s *state) enter(name string, err error, revision uint64) {
 	s.name, s.err, s.settled = name, err, revision
 }
 
-// fail notes why a contact at an address has ended.
+// fail records why the connection to an address has ended.
 func (s *state) fail(err error, address string, revision uint64) {
 	switch event.CodeOf(err) {
 	case event.CodeDenied, event.CodeUnauthenticated, event.CodeExists, event.CodeEpochChanged, event.CodeNotFound, event.CodeInvalid:
@@ -133,7 +134,7 @@ func (s *state) hear(report *edriv1.Link) {
 	s.report.Reason = printable(report.GetReason())
 }
 
-// heardFlow returns a flow of the other side with short, printable texts.
+// heardFlow copies a status that the other side reported, and truncates and sanitizes its strings.
 func heardFlow(reported *edriv1.LinkFlow) *edriv1.LinkFlow {
 	f := copyOf(reported)
 	if r := f.Refused; r != nil {
@@ -142,13 +143,13 @@ func heardFlow(reported *edriv1.LinkFlow) *edriv1.LinkFlow {
 	return f
 }
 
-// condition is a link's state for people.
+// condition is a link's state as operators see it.
 type condition struct {
 	state  string
 	since  time.Time
 	reason string
 	alarms bool
-	// report is the other side's status, if it dials and is heard.
+	// report is the status that the other side sent, if that side dials and has called recently.
 	report *edriv1.Link
 }
 
@@ -202,8 +203,8 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 	return k
 }
 
-// datePauseLocked dates the beginning and the end of a pause of a link that the other side dials.
-// Nothing runs for such a link that could enter a state.
+// datePauseLocked records when a pause began or ended, for a link that the other side dials. Such a link has no
+// goroutine here that could record the change.
 func (s *state) datePauseLocked(k *condition) {
 	if paused := k.state == statePaused; paused != s.paused {
 		s.paused, s.turned = paused, time.Now()
@@ -213,7 +214,7 @@ func (s *state) datePauseLocked(k *condition) {
 	}
 }
 
-// refused stops the link if an event is refused on its way out or in.
+// refused marks the link as stopped if an outgoing or incoming event is refused.
 func (k *condition) refused(sent, received *edriv1.LinkRefusal, how string) {
 	r, who := sent, "the other side"
 	if r == nil {
@@ -230,7 +231,7 @@ func (c *Connector) alarm(list []*links.Link) {
 	var subjects []string
 	for _, l := range list {
 		if l.Conflicts > 0 {
-			subject := alarmKind + l.Name + " conflicts" // no name has a space
+			subject := alarmKind + l.Name + " conflicts" // The subject is unique, because link names have no spaces.
 			subjects = append(subjects, subject)
 			c.cfg.Node.Alarm(subject, fmt.Sprintf("link %[1]s has skipped %[2]s whose source and id another event has here; "+
 				"see the stream links/%[1]s, give each site its own sources, then pause and resume the link to end this alarm",
@@ -296,7 +297,7 @@ func (c *Connector) describe(v *core.View, l *links.Link) (*edriv1.Link, error) 
 	}
 	oldest, err := selection.oldest(v, event.Position(m.Sent.Cursor), look)
 	if event.CodeOf(err) == event.CodeCompacted {
-		err = nil // a file went while it was looked at
+		err = nil // Retention deleted a file during the search.
 	}
 	setBehind(m.Sent, oldest, now)
 	return m, err

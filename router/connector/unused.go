@@ -14,8 +14,9 @@ import (
 	"github.com/edri-io/edri/router/links"
 )
 
-// A subscription that no link serves would keep its callers waiting, and would hold retention back. So
-// the leader deletes it. A site that still answers makes it again, and claims stay with their requests.
+// A subscription that no link serves would keep its callers waiting, and would hold retention back. So the leader
+// deletes it. This is safe: a site that still answers creates the subscription again, and claims are stored with the
+// requests.
 
 const (
 	// joinWithin is how long a new subscription may be without a member.
@@ -24,10 +25,10 @@ const (
 	rejoinWithin = time.Minute
 )
 
-// answerers is what this leader has seen of the members of a subscription that other clusters answer.
+// answerers records which linked clusters this leader has seen as members of a subscription.
 type answerers struct {
-	clusters []event.Epoch // of the last members; nil: it has seen none
-	seen     time.Time     // when a linked cluster was a member last, or the leader first looked
+	clusters []event.Epoch // the clusters of the most recent members; nil if none was seen
+	seen     time.Time     // when a linked cluster was last a member, or when the leader first checked
 }
 
 // removeUnused deletes the subscriptions that no link serves, until ctx ends. It runs on the leader.
@@ -47,7 +48,8 @@ func (c *Connector) removeUnused(ctx context.Context) error {
 			}
 			next[s.ID] = a
 			if !c.isServed(&s.Config, a, all) {
-				_ = c.cfg.Node.Propose(ctx, ops.DeleteSubscription, wire.AppendBytes(nil, 1, s.Config.Name)) // it is found again
+				// If the deletion fails, the next check tries again.
+				_ = c.cfg.Node.Propose(ctx, ops.DeleteSubscription, wire.AppendBytes(nil, 1, s.Config.Name))
 			}
 		}
 		known = next
@@ -89,12 +91,12 @@ func (c *Connector) isServed(s *event.Subscription, a *answerers, all []*links.L
 	}
 	members, err := c.cfg.Router.ClustersOf(s.Name)
 	if err != nil {
-		return true // the router begins or ends
+		return true // The dispatcher is starting or stopping, so the members are unknown.
 	}
 	if len(members) > 0 {
 		a.clusters = members
 	}
-	// The member of a removed link stays until it gets a request.
+	// Count only members whose link still exists. The member of a removed link stays until it gets a request.
 	if slices.ContainsFunc(all, func(l *links.Link) bool { return slices.Contains(members, l.Peer.Cluster()) }) {
 		a.seen = time.Now()
 	}
@@ -108,8 +110,8 @@ func offers(l *links.Link, s *event.Subscription) bool {
 		slices.ContainsFunc(l.Config.Ask, func(pattern string) bool { return forward.Answer(pattern) == s.Name }))
 }
 
-// awaits reports whether the other side of a link may return as a member. A site is gone for good when its
-// link would no longer keep events for it.
+// awaits reports whether the other side of a link may return as a member. A disconnected site is no longer expected
+// after the link's max_hold_age.
 func (a *answerers) awaits(l *links.Link, k condition) bool {
 	switch hold, _ := l.Config.Hold(); {
 	case a.clusters != nil && !slices.Contains(a.clusters, l.Peer.Cluster()):

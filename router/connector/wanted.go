@@ -8,13 +8,14 @@ import (
 	"github.com/edri-io/edri/internal/forward"
 )
 
-// wanted is the demand for the types that one link shares. Its wants never change; another takes its place.
+// wanted lists the shared types that one link must receive. wants is immutable: a change replaces the whole value.
 type wanted struct {
 	known   bool
 	wants   []want
-	changed context.Context // ends when it is replaced
+	changed context.Context // canceled when this value is replaced
 	replace context.CancelFunc
-	// untaken is the first change of a subscription that the wants may lack. It stays when they are replaced.
+	// untaken is the first subscription change that wants may not include. It is not updated after this value is
+	// replaced.
 	untaken atomic.Pointer[forward.Change]
 }
 
@@ -42,6 +43,7 @@ func (c *Connector) setDemand(name string, wants []want) {
 }
 
 func (c *Connector) putDemandLocked(name string, d *wanted) {
-	d.changed, d.replace = context.WithCancel(context.Background()) // a signal, and nobody's lifetime
+	// This context only signals a change, so it needs no parent.
+	d.changed, d.replace = context.WithCancel(context.Background())
 	c.demands[name] = d
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// lookPause lets several entries come together before the watcher looks again.
+// lookPause is a short delay that lets several entries accumulate before the watcher checks again.
 const lookPause = time.Millisecond
 
 // watchedNode is a node as the links' watcher sees it.
@@ -24,8 +24,8 @@ func (n watchedNode) WaitBeyond(ctx context.Context, position event.Position) er
 	return n.Await(ctx, false, position+1)
 }
 
-// wait returns when a chosen event may stand after a position, when the journal reaches until, or after a
-// time. It returns up to where no chosen event stands.
+// wait blocks until a selected event may exist after a position, the journal reaches until, or the timeout passes. It
+// returns the position up to which there is no selected event.
 func (j *journal) wait(ctx context.Context, after, until event.Position, patience time.Duration) (event.Position, error) {
 	woken := make(chan struct{})
 	s := &wake.Sleeper{Filter: wake.OfPatterns(j.streamPrefix, j.patterns()), Until: until, Wake: func() { close(woken) }}

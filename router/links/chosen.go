@@ -16,12 +16,13 @@ func MatchesType[T string | []byte](pattern string, typ T) bool {
 	return string(typ) == pattern
 }
 
-// IsCopied reports whether an event is a notification of users. Links copy no other events.
+// IsCopied reports whether an event is a notification that a user appended. Links copy no other events.
 func IsCopied(stream string, h *event.Header) bool {
 	return (h.Kind == nil || string(h.Kind) == event.KindNotification) && !MatchesType(event.OwnTypePrefix+"*", h.Type) && !IsReserved(stream)
 }
 
-// MayReach reports whether an event with an origin may go on to a cluster.
+// MayReach reports whether an event with the origin from may be copied to a cluster. It prevents loops and overly
+// long routes.
 func MayReach(from string, cluster event.Epoch) bool {
 	return from == "" || origin.Links(from) < origin.MaxLinks && !origin.Passed(from, cluster)
 }

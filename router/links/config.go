@@ -40,7 +40,7 @@ func DecodeConfig(b []byte) (c Config, err error) {
 // Sends returns the patterns of the events that the other side may get from this side.
 func (c *Config) Sends() []string { return slices.Concat(c.Send, c.Share) }
 
-// Hold returns up to which age and bytes this side keeps events for the other side.
+// Hold returns the age and size limits up to which this side protects unsent events from retention.
 func (c *Config) Hold() (time.Duration, uint64) {
 	return cmp.Or(c.MaxHoldAge, event.DefaultMaxHoldAge), uint64(cmp.Or(c.MaxHoldBytes, event.DefaultMaxHoldBytes))
 }

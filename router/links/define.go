@@ -13,9 +13,9 @@ import (
 type Set struct {
 	Name   string
 	Config Config
-	// Create and Update say whether the link may be absent, and whether it may be there.
+	// Create allows creating a missing link. Update allows changing an existing link.
 	Create, Update bool
-	// Of a new link; see Link.
+	// These fields apply only to a new link; see Link.
 	From         string
 	Start, Ruled event.Position
 }
@@ -54,7 +54,7 @@ func set(tx *core.Tx, o *Set) ([]byte, error) {
 	return nil, revise(tx, l, max(l.Pin, l.Held+1))
 }
 
-// newLink returns the row of a link that is not there yet, if there is room for it.
+// newLink returns the row for a new link. It fails if the cluster already has maxLinks links.
 func newLink(tx *core.Tx, name string) (*Link, error) {
 	it := tx.Scan([]byte{kindLink}, []byte{kindLink + 1}, false)
 	defer it.Close()
@@ -72,7 +72,7 @@ func newLink(tx *core.Tx, name string) (*Link, error) {
 	return &Link{Name: name, Epoch: own.Current()}, err
 }
 
-// revise writes a link as a new revision, which keeps the events from a position on.
+// revise stores a link with a new revision, and protects the events from the position keep on from retention.
 func revise(tx *core.Tx, l *Link, keep event.Position) error {
 	if err := movePin(tx, l, keep); err != nil {
 		return err
@@ -88,9 +88,9 @@ type Control struct {
 	Name                  string
 	Pause, Resume, Delete bool
 	Note                  string
-	// ID is the link's; 0: any.
+	// ID must match the link's ID, unless it is 0.
 	ID uint64
-	// Skipped changes nothing. It leaves the audit event of a skip, from feature.NamedActs on.
+	// Skipped only writes the audit event for a skip, and changes nothing else. It needs feature.NamedActs.
 	Skipped bool
 }
 
@@ -130,7 +130,8 @@ func control(tx *core.Tx, o *Control) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		// The end of a pause must not let any site take another site's link.
+		// Resuming a link that is already open lets another principal take it over. Ending a pause must not do that,
+		// or any site could take another site's link.
 		if l.Accepted && l.Open(own.Current()) {
 			l.Actor = ""
 		}

@@ -9,10 +9,10 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// Hold tells a link where the other side's cursor stands, or gives up events whose hold has passed.
+// Hold records the other side's cursor, or releases events that the link has held beyond its limits.
 type Hold struct {
 	Name string
-	// Revision is the link's.
+	// Revision must match the link's revision, or the operation has no effect.
 	Revision uint64
 	Held     event.Position
 	// Release is the first position to keep; 0: the position after Held.
@@ -39,7 +39,8 @@ func hold(tx *core.Tx, o *Hold) ([]byte, error) {
 	return nil, nil
 }
 
-// movePin keeps the events from a position on, as far as they are there. A link that sends nothing keeps none.
+// movePin protects the events from the position keep on from retention, if they still exist. A link that sends
+// nothing has no pin.
 func movePin(tx *core.Tx, l *Link, keep event.Position) error {
 	if l.Pin != 0 {
 		tx.Unpin(l.Pin, []byte(l.Name))
@@ -61,8 +62,9 @@ func holds(v *core.View, p core.Pin) (age time.Duration, bytes uint64, err error
 	return age, bytes, err
 }
 
-// needs implements core.StateMachine.Needs. It does not look at the events. So a rule that overlaps the
-// link passes the pin only after the hold, and the reader can tell a gap from the rule alone.
+// needs implements core.StateMachine.Needs. It compares only prefixes, and reads no events. So a retention rule that
+// overlaps the link waits until the link's hold limits are exceeded, and the connector can detect a gap from the rule
+// alone.
 func needs(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 	l, err := Get(v, string(p.Name))
 	if err != nil || !l.Config.Overlaps(q.StreamPrefix, q.TypePrefix) {

@@ -21,15 +21,15 @@ type Join struct {
 	// Held is the other side's cursor. At the accepting side of a fresh link, it is where that cursor begins.
 	Held event.Position
 
-	// Of the dialling side: the link's revision when the contact began.
+	// Revision is set only at the dialling side. It is the link's revision when the handshake began.
 	Revision uint64
 
-	// Of the accepting side. Fresh says that the dialling side has never joined. Resume lets the link be
-	// made, or go on in other epochs.
+	// These fields are set only at the accepting side. Fresh is true if the dialling side has never joined. Resume
+	// allows creating the link, or continuing it after an epoch has changed.
 	Config                    Config
 	Fresh, Resume, PeerPaused bool
 	Ruled                     event.Position
-	// Keep is the first position whose hold has not passed.
+	// Keep is the first position that is still within the link's hold limits.
 	Keep event.Position
 }
 
@@ -77,7 +77,7 @@ func join(tx *core.Tx, o *Join) ([]byte, error) {
 	return nil, revise(tx, l, max(l.Held+1, o.Keep))
 }
 
-// ErrSecond is the error of a link with a cluster that has a link already.
+// ErrSecond returns the error for a second link between the same two clusters.
 func ErrSecond(first *Link) error {
 	return event.Errorf(event.CodeExists, "the two clusters have a link already, %q; change that link, or remove it first", first.Name)
 }
@@ -100,7 +100,8 @@ func accept(tx *core.Tx, o *Join, l *Link, own event.Epoch) (_ *Link, err error)
 			return nil, errActor(l)
 		case l.Paused:
 			return nil, errPaused(l)
-		case o.Fresh && o.ID > l.ID && samePeer: // the other side has removed the link while it was away
+		case o.Fresh && o.ID > l.ID && samePeer:
+			// The other side removed the link while it was disconnected, and has created a new link.
 			if err := remove(tx, l); err != nil {
 				return nil, err
 			}

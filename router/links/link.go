@@ -25,7 +25,7 @@ type Link struct {
 	Name string
 	// ID is the link's incarnation at the dialling side.
 	ID uint64
-	// Revision changes with every field but the positions.
+	// Revision changes when the link is reconfigured, paused, resumed or joined, but not when it copies events.
 	Revision uint64
 	Config   Config
 	// Accepted says that the other side dials.
@@ -35,7 +35,7 @@ type Link struct {
 
 	Paused bool
 	Note   string
-	// Resumed lets the next join go on in other epochs.
+	// Resumed allows the next join to continue even if an epoch has changed.
 	Resumed bool
 	// Epoch is this side's epoch in which the link was made, resumed or joined.
 	Epoch event.Epoch
@@ -47,23 +47,24 @@ type Link struct {
 
 	// From is the edri.v1.Start for the other side's journal.
 	From string
-	// Cursor and Gap are positions of the other side: what has arrived, and what was reported as lost.
+	// Cursor and Gap are positions in the other side's journal. Events have been received up to Cursor, and losses
+	// have been reported up to Gap.
 	Cursor, Gap event.Position
-	// Start is where the other side's cursor began, Held where it was last said to be.
+	// Start is the initial value of the other side's cursor. Held is the last value that the other side reported.
 	Start, Held event.Position
 	// Pin is the first position that the link keeps from retention; 0: none.
 	Pin event.Position
-	// Ruled is up to where rules of retention had ended events before the link began.
+	// Ruled is the position up to which retention rules had deleted events before the link was created.
 	Ruled event.Position
 	// Stamp is at least the stamp of the other side's event at Cursor; 0: not known.
 	Stamp int64
-	// Marks counts the link's marks.
+	// Marks counts the link's mark rows, which detect duplicate copies; see marks.go.
 	Marks uint64
 	// Purged is the position of the last event that the link may send and that a purge has deleted.
 	Purged event.Position
 	// Conflicts counts the copies that were skipped for a conflict since the link was last resumed.
 	Conflicts uint64
-	// PausedBy is the principal who has paused it; empty: nobody with a name.
+	// PausedBy is the principal that paused the link. It is empty for an anonymous caller.
 	PausedBy string
 }
 
@@ -78,7 +79,8 @@ func (l *Link) Number() uint64 {
 // Open reports whether events and requests may cross the link in an epoch of this side.
 func (l *Link) Open(epoch event.Epoch) bool { return len(l.Peer) > 0 && !l.Paused && l.Epoch == epoch }
 
-// Admits returns why a principal may not copy over the link, between two epochs.
+// Admits returns an error unless the principal may copy over the link. own and peer are the current epochs of the two
+// sides.
 func (l *Link) Admits(principal string, own, peer event.Epoch) error {
 	switch {
 	case l.Actor != principal && (l.Actor != "" || !l.Accepted):
@@ -107,7 +109,7 @@ func errMissing(name string) error {
 	return event.Errorf(event.CodeNotFound, "link %q does not exist", name)
 }
 
-// CheckName returns why a text is not the name of a link.
+// CheckName returns an error if name is not a valid link name.
 func CheckName(name string) error {
 	odd := func(r rune) bool {
 		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '.' || r == '_' || r == '-')

@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// The other side hears of a loss by the event edri.link.gap, when its cursor comes to the deleted events.
-// The connector finds the gaps of retention and rules in the state. A purge leaves its trace in Link.Purged.
+// The other side learns of a loss from the event edri.link.gap, when its cursor reaches the deleted events. The
+// connector reads from the state what retention and its rules have deleted. A purge is recorded in Link.Purged.
 
 // losses implements core.StateMachine.Losses.
 func losses(s *core.Search) (list []core.Loss, _ error) {
@@ -25,7 +25,8 @@ func losses(s *core.Search) (list []core.Loss, _ error) {
 	for _, l := range all {
 		loss, err := l.count(s, l.Held)
 		if err == nil && loss.Events == 0 && s.By == core.ByPurge {
-			// The other side has the events. If it is restored, it asks for them again.
+			// The other side already has the events. Record the purge anyway, because that side asks for them again
+			// if it is restored.
 			loss, err = l.count(s, max(l.Start, l.Purged))
 			loss.Events, loss.More = 0, false
 		}
@@ -42,12 +43,12 @@ func losses(s *core.Search) (list []core.Loss, _ error) {
 	return list, nil
 }
 
-// Backlog counts the events that wait for the other side, if its cursor is at least at a position.
+// Backlog counts the events that wait for the other side. It starts after cursor or l.Held, whichever is greater.
 func (l *Link) Backlog(v *core.View, cursor event.Position) (core.Loss, error) {
 	return l.count(&core.Search{View: v, Deletion: core.Deletion{To: v.Mark.Last}}, max(l.Held, cursor))
 }
 
-// count counts the events of a search after a position that the link may send.
+// count counts the events after a position that match the search, and that the link may send.
 func (l *Link) count(s *core.Search, after event.Position) (core.Loss, error) {
 	loss := core.Loss{Owner: ownerOf(l.Name)}
 	loss.HoldAge, loss.HoldBytes = l.Config.Hold()

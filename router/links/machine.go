@@ -41,8 +41,8 @@ func Right(verb core.Verb, name string) core.Right {
 	return core.Right{Verb: verb, Object: core.Links, Name: name}
 }
 
-// Changed returns a channel that is closed when a link is made or deleted or gets a new revision, and
-// when the node gets another state. Call it before you take the view.
+// Changed returns a channel that is closed when a link is made or deleted or gets a new revision, and when the node
+// replaces its state with a snapshot. Call it before you take the view.
 func (m *Machine) Changed() <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -12,15 +12,16 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// maxMarks bounds the marks of one link. One more mark makes the link forget all others.
+// maxMarks limits how many marks one link stores to detect duplicates. When it is exceeded, all existing marks are
+// deleted.
 const maxMarks = 4096
 
 func markKey(link, way string) []byte {
 	return append(append(append([]byte{kindMark}, link...), 0), way...)
 }
 
-// mark moves a link's marks over the origins of a batch. It returns the origins, with an empty origin for
-// each event that has arrived before.
+// mark detects duplicates in a batch. For each path between clusters, it stores the highest original position that
+// has arrived. It returns a copy of origins in which each duplicate has an empty origin.
 func mark(tx *core.Tx, l *Link, origins []string) ([]string, error) {
 	origins = slices.Clone(origins)
 	for i := 0; i < len(origins); {
@@ -44,7 +45,8 @@ func mark(tx *core.Tx, l *Link, origins []string) ([]string, error) {
 	return origins, nil
 }
 
-// markOf returns the mark of a way. If there is none, it makes room for one, and returns 0.
+// markOf returns the highest original position that has arrived by a path (origin.Way). For a new path, it reserves a
+// mark and returns 0.
 func markOf(tx *core.Tx, l *Link, way string) (event.Position, error) {
 	switch row, err := tx.Get(markKey(l.Name, way)); {
 	case err != nil:

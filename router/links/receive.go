@@ -11,14 +11,14 @@ import (
 	"github.com/edri-io/edri/internal/origin"
 )
 
-// The events that tell of copies which never arrive. They stand in the stream links/NAME.
+// These event types report copies that will never arrive. The events are appended to the stream links/NAME.
 const (
 	streamPrefix = "links/"
 	typeGap      = "edri.link.gap"
 	typeSkipped  = "edri.link.skipped"
 )
 
-// MaxReasonBytes bounds why an event was skipped.
+// MaxReasonBytes limits the length of the reason for skipping an event.
 const MaxReasonBytes = 2000
 
 // Receive is edri.v1.Receive.
@@ -32,7 +32,7 @@ type Receive struct {
 	Stamp    int64
 }
 
-// Skipped is an event that a link passes; its position is the source's.
+// Skipped describes an event that a link skips. Position refers to the source's journal.
 type Skipped struct {
 	Position           event.Position
 	Source, ID, Reason string
@@ -106,7 +106,7 @@ func receive(tx *core.Tx, o *Receive) ([]byte, error) {
 	return nil, nil
 }
 
-// countConflict keeps that a link has skipped a copy, so that every leader raises the alarm.
+// countConflict records in the state that a link has skipped a copy, so that every leader raises the alarm.
 func countConflict(tx *core.Tx, name string) error {
 	if tx.Feature() < feature.CountedCopies {
 		return nil

@@ -51,7 +51,8 @@ func (m *machine) open(tx *core.Tx, o openOp) ([]byte, error) {
 	return nil, nil
 }
 
-// attachCaller replaces a tunnel's caller. That is possible after the end too, to read the frames and the outcome.
+// attachCaller replaces a tunnel's caller. This also works after the tunnel has ended, so that the caller can read
+// the frames and the outcome.
 func attachCaller(tx *core.Tx, t *Tunnel, o *openOp) error {
 	s := &t.sides[caller]
 	switch {
@@ -71,7 +72,7 @@ func attachCaller(tx *core.Tx, t *Tunnel, o *openOp) error {
 	return nil
 }
 
-// replace gives a side another ticket; empty: nobody is attached.
+// replace gives a side a new ticket. An empty ticket means that nobody is attached.
 func (s *side) replace(ticket string) {
 	if s.ticket != "" {
 		s.former = s.ticket
@@ -87,8 +88,8 @@ func (s *side) attach(tx *core.Tx, ticket []byte) {
 	s.principal, s.epoch = tx.Principal(), string(epoch[:])
 }
 
-// checkTicket returns stale_token unless a ticket has a side. A restore may have lost frames that an end
-// has sent or received, so it ends all attachments.
+// checkTicket returns stale_token unless the ticket is the side's current ticket. A restore may have lost frames that
+// an end has sent or received, so it ends all attachments.
 func (t *Tunnel) checkTicket(side int, ticket []byte, epoch event.Epoch) *event.Error {
 	switch s := &t.sides[side]; {
 	case len(ticket) == 0 || s.ticket != string(ticket):
@@ -139,7 +140,7 @@ func (m *machine) attach(tx *core.Tx, o attachOp) ([]byte, error) {
 		m.wakeAt(tx, t, t.Opened+uint64(maxAge))
 	}
 	s.attach(tx, o.ticket)
-	t.suspended = false // another subscription may come late
+	t.suspended = false // A member of another subscription may attach while the tunnel is suspended.
 	t.State, t.Subscription, t.Member, t.Attempt = stateAttached, o.subscription, cut(o.member, maxMemberBytes), uint64(attempt)
 	save(tx, t)
 	return nil, nil

@@ -57,7 +57,8 @@ func decodeRecord(b []byte) (recordOp, error) {
 	return o, r.Done(wire.ErrMalformed, "joins")
 }
 
-// recordCallers executes record_tunnel_callers. A late record does not replace that of a newer join.
+// recordCallers stores the credential with which callers have joined their tunnels. A delayed operation does not
+// overwrite the credential of a newer join.
 func recordCallers(tx *core.Tx, o recordOp) ([]byte, error) {
 	for _, j := range o.joins {
 		t, err := rows(tx.Get).tunnel(j.id)

@@ -15,9 +15,9 @@
 // If a tunnel finds no slot, the leader suspends idle kept tunnels (lead_slots.go). A suspended tunnel is
 // waiting, but hands its delivery back only when the leader resumes it.
 //
-// Each end attaches with a random ticket. Only the last ticket of a side writes and joins, so a paused
-// handler and a doubled caller get stale_token. The commits of an attachment have rising batch numbers,
-// so a repeated commit has no second effect.
+// Each end attaches with a random ticket. Only the newest ticket of a side may write and join, so a handler or a
+// caller that was replaced gets stale_token. The commits of an attachment have rising batch numbers, so a repeated
+// commit has no second effect.
 //
 //	key             row
 //	't' BE8 id      the tunnel, see row.go
@@ -48,11 +48,11 @@
 // to resume. Whenever a node learns of an end or of a new round, it asks both ends to resume. So a packet
 // that a node has dropped because it was behind is sent again.
 //
-// A state stops an end's frames until the other end resumes. So a node passes a state on only from the node
-// that has the other end: a node which that end has left cannot make it resume.
+// After a state packet, an end sends no frames until the other end resumes. So a node forwards a state packet only if
+// it comes from the node that has the other end. A node that the other end has left cannot make it resume.
 //
-// The leader also proposes the loss of an end that stays away. All of this is memory. A new leader reads
-// the rows, and gives every end its full time to return.
+// The leader also proposes the loss of an end that stays disconnected. The relay keeps all of this in memory only. A
+// new leader reads the rows, and restarts the reconnect timeout of every end.
 //
 // An end whose rights are revoked is lost after 0.3 s. Its node checks the credential of its session, and tells
 // all nodes. That news can be lost, so the leader also checks the principal that has attached.

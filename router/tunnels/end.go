@@ -9,11 +9,11 @@ import (
 	"github.com/edri-io/edri/router"
 )
 
-// givenUp is the problem of a tunnel whose opening event gets no further attempt. The reasons of the
-// attempts are not in it: they are for operators.
+// givenUp is the error document for a tunnel whose opening event gets no further attempt. It omits the failure
+// reasons, which only operators should see.
 const givenUp = `{"type":"` + event.ProblemGivenUp + `","title":"the tunnel was given up","status":500,"detail":"its handlers failed"}`
 
-// finish carries out the end of a write, if it has one, and saves the tunnel.
+// finish applies the outcome that a write reports, if any, and saves the tunnel.
 func (m *machine) finish(tx *core.Tx, t *Tunnel, e frames.Ending) error {
 	switch e.Verb {
 	case frames.Done:
@@ -34,7 +34,7 @@ func (m *machine) finish(tx *core.Tx, t *Tunnel, e frames.Ending) error {
 	return m.end(tx, t)
 }
 
-// release takes the tunnel from its handler. It waits for the next attempt, or ends.
+// release detaches a tunnel's handler. The tunnel then waits for the next attempt, or ends.
 func (m *machine) release(tx *core.Tx, t *Tunnel, why router.Return, reason string, delay time.Duration) error {
 	t.Lost++
 	t.Reason = cut(reason, maxReasonBytes)
@@ -83,7 +83,7 @@ func (m *machine) close(tx *core.Tx, o closeOp) ([]byte, error) {
 	return nil, m.end(tx, t)
 }
 
-// lose executes lose_tunnel_end.
+// lose executes lose_tunnel_end, the leader's report that a caller or handler is gone.
 func (m *machine) lose(tx *core.Tx, o loseOp) ([]byte, error) {
 	t, err := rows(tx.Get).tunnel(o.id)
 	switch {

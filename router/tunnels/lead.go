@@ -11,16 +11,16 @@ import (
 )
 
 const (
-	// How long an end may stay away.
+	// These limit how long a handler or a caller may stay disconnected.
 	handlerTime = 10 * time.Second
 	callerTime  = 60 * time.Second
-	// revokedTime is for an end whose credential was revoked: its client may have a newer one.
+	// revokedTime is how long an end whose credential was revoked has to reconnect with a newer credential.
 	revokedTime = 300 * time.Millisecond
-	// lookTime is the wait between two looks at a delivery that was handed back, and before a loss is
-	// proposed again.
+	// lookTime is the interval between checks of a delivery that was handed back. It is also the delay before the
+	// loss of an end is proposed again.
 	lookTime = time.Second
 	tickTime = 50 * time.Millisecond
-	// rightsTime is the wait between two looks at the rights of the ends, and at the slots.
+	// rightsTime is how often the leader checks the rights of the ends, and the handlers' slots.
 	rightsTime = 200 * time.Millisecond
 	// maxLosses is how many losses a tick proposes.
 	maxLosses = 1000
@@ -36,7 +36,7 @@ type Leader interface {
 type Rights interface {
 	// Edition changes whenever somebody may have lost a right.
 	Edition() uint64
-	// Allows reports whether a principal still has a credential and a right. Empty: anonymous.
+	// Allows reports whether a principal still has a credential and a right. An empty principal is anonymous.
 	Allows(principal string, r core.Right) bool
 }
 
@@ -74,7 +74,7 @@ func (ts *Tunnels) Lead(ctx context.Context, node Leader, rights Rights) error {
 	}
 }
 
-// watchAll reads the open tunnels, and gives each absent end its full time.
+// watchAll loads the open tunnels on a new leader, and restarts the timeout of each absent end.
 func (r *relay) watchAll(node Node) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -126,16 +126,19 @@ func (r *relay) stopWatching() {
 	}
 }
 
-// patience returns how long the end of a side may stay away; 0: it is there, or nobody misses it.
+// patience returns how long the end of a side may stay disconnected. It returns 0 if the end is connected, or if no
+// timeout applies.
 func (t *tunnel) patience(side int) time.Duration {
 	switch {
-	case t.State == stateEnded || t.ends[side].isLocal(): // its session checks a local end
+	case t.State == stateEnded || t.ends[side].isLocal():
+		// The rights of a local end are checked by its session.
 		return 0
 	case t.revoked[side] || t.barred[side]:
 		return revokedTime
 	case t.ends[side] != nil:
 		return 0
-	case side == caller && t.credentialRevoked: // a caller that is there may have a newer one
+	case side == caller && t.credentialRevoked:
+		// This applies only to an absent caller, because a connected caller may have a newer credential.
 		return revokedTime
 	case side == caller && !t.Kept:
 		return callerTime

@@ -19,39 +19,42 @@ import (
 const (
 	// idleTime is how long a tunnel must be without a caller and a commit before it may be suspended.
 	idleTime = 5 * time.Second
-	// suspendedTime ends a suspended tunnel. Otherwise such tunnels would add up to maxOpen.
+	// suspendedTime is how long a tunnel may stay suspended before it is closed. Otherwise suspended tunnels would
+	// accumulate until maxOpen is reached.
 	suspendedTime = time.Hour
-	// A member loses one in spareShare of its idle tunnels at once, so that the next callers find slots.
+	// When slots are needed, 1/spareShare of a member's idle tunnels are suspended at once, so that the next callers
+	// find free slots.
 	spareShare = 10
-	// A tunnel that finds no slot for fullTime is an alarm, which then lasts for alarmTime.
+	// A tunnel that finds no slot for fullTime raises an alarm, which then lasts for alarmTime.
 	fullTime  = 10 * time.Second
 	alarmTime = time.Minute
-	fullAlarm = "tunnels of " // and the subscription's name
-	// maxLooked bounds the waiting tunnels, and the suspended tunnels, that one look deals with.
+	fullAlarm = "tunnels of " // The subscription's name follows this prefix.
+	// maxLooked limits how many waiting tunnels, and how many suspended tunnels, one check handles.
 	maxLooked = 1000
 )
 
-// alarmer is the part of a consensus.Node that tells people. A Leader may lack it.
+// alarmer is the part of a consensus.Node that raises alarms. A Leader need not implement it.
 type alarmer interface {
 	Alarm(subject, what string)
 	ClearAlarms(kind string, keep []string)
 }
 
-// slots gives the slots of idle kept tunnels to tunnels that find none. It belongs to the leader's loop.
+// slots suspends idle kept tunnels when other tunnels find no free slot at a worker. Only the leader's loop uses it.
 type slots struct {
 	relay *relay
 	node  Leader
 	// relieved has, for waiting tunnels, the time of the last refusal for which a slot was freed.
 	relieved map[event.Position]int64
-	// retries wait for the next look. By then the handlers have left their slots.
+	// retries lists the refused tunnels to retry at the next check. By then the suspended handlers have freed their
+	// slots.
 	retries []refusal
-	alarms  map[string]time.Time // when they end, by subject
+	alarms  map[string]time.Time // the end time of each alarm, by subject
 }
 
-// seen is a tunnel at a look.
+// seen is a snapshot of a tunnel, taken during a check of the slots.
 type seen struct {
 	*Tunnel
-	quiet      time.Duration // since its row or its ends have changed
+	quiet      time.Duration // the time since the row or an end last changed
 	callerAway bool
 }
 
@@ -69,10 +72,10 @@ func (t seen) isIdle() bool {
 	return t.State == stateAttached && t.awaitsCaller() && t.quiet >= idleTime
 }
 
-// survey is the work of one look.
+// survey lists the tunnels that one check of the slots must handle.
 type survey struct {
-	waiting []seen          // for a handler
-	due     []seen          // suspended tunnels that must go on, or end
+	waiting []seen          // tunnels that wait for a handler
+	due     []seen          // suspended tunnels that must be resumed or closed
 	served  map[string]bool // the subscriptions with attached tunnels
 	freed   map[string]int  // see relay.freed; only of subscriptions with suspended tunnels
 }
@@ -97,7 +100,7 @@ func (r *relay) survey(now time.Time) survey {
 	return s
 }
 
-// quietest returns the chosen tunnels of a subscription, the longest quiet first.
+// quietest returns the tunnels of a subscription for which chosen is true. The longest-idle tunnel comes first.
 func (r *relay) quietest(subscription string, now time.Time, chosen func(seen) bool) (list []seen) {
 	r.mu.Lock()
 	for _, t := range r.tunnels {
@@ -110,7 +113,7 @@ func (r *relay) quietest(subscription string, now time.Time, chosen func(seen) b
 	return list
 }
 
-// look suspends, resumes and ends tunnels. An error is one of storage.
+// look suspends, resumes and ends tunnels. It returns only storage errors.
 func (s *slots) look(now time.Time) error {
 	for _, r := range s.retries {
 		s.retry(r)
@@ -137,7 +140,7 @@ func (s *slots) look(now time.Time) error {
 			s.makeRoom(subscription, list, before, now)
 		}
 	}
-	// A handler may have had work of its own, so a slot that nobody needs goes to a suspended tunnel.
+	// Give spare slots back to suspended tunnels, because their handlers may have work to do even without a caller.
 	for subscription, freed := range found.freed {
 		if spare := freed - len(refused[subscription]); spare > 0 {
 			list := s.relay.quietest(subscription, now, func(t seen) bool { return t.suspended })
@@ -153,12 +156,15 @@ func (s *slots) look(now time.Time) error {
 // refusal is a tunnel whose last attempt has found no slot.
 type refusal struct {
 	seen
-	by     string // the subscription
-	stamp  int64
-	isDead bool // a short backoff can use up all attempts between two looks
+	by    string // the subscription that refused the tunnel
+	stamp int64
+	// isDead is true if the opening event is a dead letter. A short backoff can use up all attempts between two
+	// checks.
+	isDead bool
 }
 
-// refusals returns them by subscription, and whether the cluster can suspend tunnels.
+// refusals returns the tunnels that found no free slot, by subscription. It also reports whether the feature level
+// allows suspending tunnels.
 func (s *slots) refusals(found *survey) (refused map[string][]refusal, maySuspend bool, _ error) {
 	if len(found.waiting) == 0 {
 		return nil, false, nil
@@ -196,8 +202,8 @@ func refusedBy(v *core.View, name string, waiting []seen) (list []refusal, _ err
 	return list, nil
 }
 
-// makeRoom frees slots for the refusals that were not relieved before. It does so at each member, because
-// any of them may get the next attempt.
+// makeRoom suspends idle tunnels for the refusals that no earlier check has handled. It does so at each member,
+// because any member may get the next attempt.
 func (s *slots) makeRoom(subscription string, list []refusal, before map[event.Position]int64, now time.Time) {
 	var needy []refusal
 	for _, r := range list {
@@ -241,7 +247,7 @@ func (s *slots) resume(t seen) {
 	s.propose(ops.SuspendTunnel, suspendOp{id: t.ID, resume: true}.encode())
 }
 
-// propose ignores the outcome: a later look or attempt finds the same work again.
+// propose enqueues an operation and ignores its outcome. If it fails, a later check or attempt repeats it.
 func (s *slots) propose(op uint32, body []byte) { s.node.Enqueue(op, body, func(*event.Error) {}) }
 
 func (s *slots) raiseAlarm(subscription string, list []refusal, now time.Time) {
@@ -252,7 +258,7 @@ func (s *slots) raiseAlarm(subscription string, list []refusal, now time.Time) {
 	}
 }
 
-// endAlarms ends the alarms whose time is over by then.
+// endAlarms clears the alarms that have expired at the given time.
 func (s *slots) endAlarms(then time.Time) {
 	if node, ok := s.node.(alarmer); ok && len(s.alarms) > 0 {
 		maps.DeleteFunc(s.alarms, func(_ string, end time.Time) bool { return !end.After(then) })

@@ -8,11 +8,11 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// A tunnel belongs to the stream of its opening event. The purge of that event takes the tunnel's frames, its
-// problem and its reasons too. Only a live tunnel with a handler goes on: it stores no frames.
+// A tunnel belongs to the stream of its opening event. Purging that event also deletes the tunnel's frames, its
+// problem and its failure reasons. Only a live tunnel with a handler continues, because it stores no frames.
 
-// losses implements core.StateMachine.Losses. A purge may take any number of tunnels, so one loss with the
-// range of their ids stands for all of them in apply.
+// losses implements core.StateMachine.Losses. A purge may affect any number of tunnels, so apply gets a single loss
+// with the range of their ids.
 func losses(s *core.Search) (list []core.Loss, _ error) {
 	if s.Only != nil {
 		return nil, nil // no tunnel needs requests or their outcomes
@@ -64,8 +64,8 @@ func (t *Tunnel) loss(s *core.Search, hasFrames bool) (l core.Loss, err error) {
 	return l, err
 }
 
-// writtenStreams returns the streams that have frames of the tunnel. A stream with the name of another side
-// may be a user's, from before these names were reserved.
+// writtenStreams returns the streams that have frames of the tunnel. It leaves out a side that wrote nothing, because
+// a user may have created a stream with that name before the name was reserved.
 func (t *Tunnel) writtenStreams() (streams []string) {
 	for side := range t.sides {
 		if t.sides[side].written.Frames > 0 {

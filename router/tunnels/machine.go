@@ -24,11 +24,11 @@ const (
 	maxReasonBytes = 1 << 10
 )
 
-// machine is the part that every node executes alike.
+// machine is the replicated state machine of tunnels, which every node executes.
 type machine struct {
 	timers  *timers.Table
 	router  *router.Router
-	routing core.StateMachine // of router
+	routing core.StateMachine // the router's state machine
 	maxOpen int
 }
 
@@ -116,7 +116,8 @@ func forget(tx *core.Tx, t *Tunnel) error {
 	unneeded := tx.Position()
 	it := tx.Scan([]byte{kindTunnel}, []byte{kindTunnel + 1}, false)
 	if it.Next() {
-		unneeded = event.Position(binary.BigEndian.Uint64(it.Key()[1:])) // all frames follow their opening events
+		// No remaining tunnel has frames before the oldest tunnel's opening event.
+		unneeded = event.Position(binary.BigEndian.Uint64(it.Key()[1:]))
 	}
 	err := it.Err()
 	it.Close()
@@ -154,7 +155,7 @@ func countOpen(tx *core.Tx, change int) (int, error) {
 	return n, nil
 }
 
-// cut returns valid UTF-8 of at most so many bytes.
+// cut truncates text to a maximum number of bytes, and removes invalid UTF-8.
 func cut(text string, most int) string {
 	return strings.ToValidUTF8(text[:min(len(text), most)], "")
 }

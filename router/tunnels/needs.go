@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// pinName is the name of each tunnel's pin, which stands at its opening event.
+// pinName is the name of the retention pin at each tunnel's opening event.
 var pinName = []byte{kindTunnel}
 
 // needs implements core.StateMachine.Needs. A tunnel needs its opening event and its frames.

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// defaultTimeout is part of the entries' meaning: it never changes.
+	// defaultTimeout must never change, because the results of log entries depend on it.
 	defaultTimeout  = 30 * time.Second
 	maxProblemBytes = 8 << 10
 	maxMemberBytes  = 1 << 10

@@ -32,10 +32,10 @@ type Tunnels struct {
 	relay   *relay
 }
 
-// relay is a node's memory of tunnels.
+// relay holds a node's in-memory state of tunnels, and passes packets between their ends.
 type relay struct {
 	logger *slog.Logger
-	wake   chan struct{} // has a token when the leader may have an end to miss
+	wake   chan struct{} // wakes the leader's loop when an end may be absent
 	lost   atomic.Uint64
 
 	// mu guards the fields below, and all sessions, peer streams, tunnels and ends. Apply waits for it.
@@ -44,15 +44,15 @@ type relay struct {
 	tunnels map[event.Position]*tunnel
 	// watched has the tunnels that wait for an end. It is nil unless this node leads.
 	watched map[*tunnel]struct{}
-	// freed counts by subscription the attached tunnels that have ended since the leader's last look.
+	// freed counts, per subscription, the attached tunnels that have ended since the leader last checked the slots.
 	freed map[string]int
 	// local has the ends of this node's own clients, by the numbers under which peer streams announce them.
 	local   map[uint64]*end
 	numbers uint64
-	// early has the announced ends whose attach this node has not applied yet.
+	// early holds the ends that other nodes have announced before this node has applied their attach operation.
 	early       map[event.Position][]*end
 	peerStreams map[*PeerStream]struct{}
-	queued      int // bytes of all sessions
+	queued      int // the total bytes in the queues of all sessions
 
 	relayed, dropped uint64
 }
@@ -77,11 +77,11 @@ func (ts *Tunnels) StateMachine() core.StateMachine {
 	return s
 }
 
-// admit has the router check an opening event like a call, and an attach like its settlement. A registered
-// type decides whether its tunnels are kept.
+// admit runs the router's admission checks. An opening event is checked like a request, and an attach like a
+// settlement. If the event type is registered, the tunnel's kept flag must match the registration.
 func (ts *Tunnels) admit(op uint32, body []byte) *event.Error {
 	if op == ops.AttachTunnel {
-		o, _ := decodeAttach(body) // it was checked
+		o, _ := decodeAttach(body) // The body has already been validated.
 		return ts.machine.routing.Admit(ops.Settle, o.settle())
 	}
 	o, _ := decodeOpen(body)
@@ -135,7 +135,8 @@ func (r *relay) replaced(v *core.View) error {
 
 // Stats are the figures of a node's relay.
 type Stats struct {
-	// Live and Kept count the open tunnels; they are 0 on a follower. QueuedBytes wait for clients and nodes.
+	// Live and Kept count the open tunnels; they are 0 on a follower. QueuedBytes is the data that waits to be sent
+	// to clients and other nodes.
 	Live, Kept, QueuedBytes int
 	// These count from the node's start: the data of live frames, packets that found a queue full, and
 	// ends that stayed away too long.

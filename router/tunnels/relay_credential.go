@@ -16,7 +16,7 @@ const maxRecorded = 1000
 
 // Credentials is an optional part of Rights.
 type Credentials interface {
-	// Revoked reports whether a credential that RecordCallers got was taken away.
+	// Revoked reports whether a credential that was passed to RecordCallers has been revoked.
 	Revoked(credential string) bool
 }
 
@@ -57,7 +57,8 @@ func (s *Session) recordLocked(t *tunnel, e *end) {
 	rec.waiting[t.ID] = callerJoin{id: t.ID, attachment: e.attachment, serial: e.serial}
 	if !rec.running {
 		rec.running = true
-		go rec.run(s.relay) // the session's end must not wait for a node that is cut off
+		// Run in the background, so that closing the session does not block if this node is cut off.
+		go rec.run(s.relay)
 	}
 }
 

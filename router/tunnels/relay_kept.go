@@ -8,17 +8,19 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// reading is how far an end of a kept tunnel has come in the frames of the other side.
+// reading tracks how far one end of a kept tunnel has read the other side's frames.
 type reading struct {
-	// sent is the last frame that the end has, or that is on its way. position is that frame's; 0: not known.
+	// sent is the number of the last frame that the end has or was sent. position is that frame's journal position,
+	// or 0 if unknown.
 	sent     uint64
 	position event.Position
-	// room is the cost of the batch that the end has asked for; 0: it has not asked.
+	// room is the window that the end has requested, in units of Frame.Cost. It is 0 if no batch is requested.
 	room   int
-	listed bool // in Session.readable
+	listed bool // true if the end is in Session.readable
 }
 
-// askLocked takes an end's request for a batch. An end that has not yet got the last batch asks again.
+// askLocked handles an end's request for a batch of frames. It ignores the request if the previous batch has not
+// arrived yet, because the end will ask again.
 func (e *end) askLocked(a *frames.Ack) {
 	if a.Have < e.sent || e.listed {
 		return
@@ -30,7 +32,7 @@ func (e *end) askLocked(a *frames.Ack) {
 	e.offerLocked()
 }
 
-// offerLocked lists the end if it has asked, and the other side has written more.
+// offerLocked adds the end to Session.readable if it has requested frames, and the other side has written new frames.
 func (e *end) offerLocked() {
 	if s := e.session; e.room > 0 && !e.listed && e.tunnel.sides[1-e.side].written.Frames > e.sent && s.err == nil {
 		e.listed, s.readable = true, append(s.readable, e)
@@ -38,7 +40,7 @@ func (e *end) offerLocked() {
 	}
 }
 
-// sendKept sends the batches of some listed ends, in one message.
+// sendKept sends one message with stored frames for some of the ends in s.readable.
 func (s *Session) sendKept(send func([]byte) error) error {
 	e, row, at := s.nextReadable()
 	if e == nil {
@@ -47,7 +49,7 @@ func (s *Session) sendKept(send func([]byte) error) error {
 	m := spareMessages.Get().(*message)
 	defer m.release()
 	for e != nil {
-		v := s.node.View() // at least as new as the row
+		v := s.node.View() // This view is at least as new as row.
 		var err error
 		m.bytes, err = at.read(m.bytes, v, row.stream(1-e.side), e.channel)
 		v.Close()
@@ -59,7 +61,7 @@ func (s *Session) sendKept(send func([]byte) error) error {
 		}
 		e, row, at = s.nextReadable()
 	}
-	wakeup.Send(s.ready) // more ends may be listed
+	wakeup.Send(s.ready) // s.readable may have more ends.
 	if len(m.bytes) == 0 {
 		return nil
 	}
@@ -79,7 +81,7 @@ func (s *Session) nextReadable() (*end, *Tunnel, reading) {
 	return nil, nil, reading{}
 }
 
-// finishRead notes how far a read has come. Frames that an administrator has purged end this end alone.
+// finishRead records how far a read got. If the frames were purged, only this end fails, and the session continues.
 func (s *Session) finishRead(e *end, at reading, err error) error {
 	s.relay.mu.Lock()
 	defer s.relay.mu.Unlock()
@@ -94,7 +96,7 @@ func (s *Session) finishRead(e *end, at reading, err error) error {
 	return nil
 }
 
-// read appends the packets of the next frames, until they fill the room. There is at least one.
+// read appends packets with the next frames until the requested window is full. It fails if it finds no frame.
 func (at *reading) read(dst []byte, v *core.View, stream string, channel uint64) ([]byte, error) {
 	head, err := v.Stream(stream)
 	if err != nil {

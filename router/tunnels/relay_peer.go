@@ -15,13 +15,13 @@ type PeerStream struct {
 	relay  *relay
 	member string // the other node's id; empty: not known
 	ready  chan struct{}
-	// changed has the local ends that have joined or left since the last Take; true: it was revoked. The
-	// relay's mu guards it.
+	// changed holds the local ends that have joined or left since the last Take. The value is true if the end's
+	// rights were revoked. The relay's mu guards the map.
 	changed map[uint64]bool
 }
 
-// PeerStreamTo begins a peer stream to a node, which has the same id in ConnectMember. The stream first
-// announces all local ends.
+// PeerStreamTo begins a peer stream to a node. serverID must be the id that ConnectMember gets for that node. The
+// stream first announces all local ends.
 func (ts *Tunnels) PeerStreamTo(serverID string) *PeerStream {
 	r := ts.relay
 	r.mu.Lock()
@@ -41,7 +41,7 @@ func (k *PeerStream) Close() {
 	delete(k.relay.peerStreams, k)
 }
 
-// Ready has a token when Take may have something.
+// Ready returns a channel that receives a value when Take may have announcements.
 func (k *PeerStream) Ready() <-chan struct{} { return k.ready }
 
 // Take appends an edri.v1.TunnelPackets with announcements to dst, or nothing.
@@ -92,8 +92,8 @@ func (r *relay) announceLocked(number uint64, revoked bool) {
 	}
 }
 
-// announcedLocked takes another node's announcement. The end waits if this node is behind, so that a
-// peer stream never needs the leader.
+// announcedLocked handles another node's announcement of an end. If this node has not applied the attach yet, the end
+// waits in relay.early. So a peer stream never needs to ask the leader.
 func (s *Session) announcedLocked(p *frames.Packet) error {
 	r := s.relay
 	t, err := r.loadLocked(s.node, p.Join.Tunnel)
@@ -109,7 +109,7 @@ func (s *Session) announcedLocked(p *frames.Packet) error {
 	return nil
 }
 
-// seatEarlyLocked seats the announced ends whose attach this node has applied.
+// seatEarlyLocked connects announced ends to their tunnel, once this node has applied their attach operations.
 func (r *relay) seatEarlyLocked(t *tunnel) {
 	if len(r.early[t.ID]) == 0 {
 		return
@@ -130,8 +130,8 @@ func (r *relay) seatEarlyLocked(t *tunnel) {
 	}
 }
 
-// PeerStream is PeerStreamTo without an id. Prefer PeerStreamTo: with more than two nodes, this stream can
-// take a late state for a current one, which stops a live tunnel until an end joins again.
+// PeerStream is PeerStreamTo without an id. Prefer PeerStreamTo: with more than two nodes, this stream can mistake an
+// outdated state packet for a current one, which stops a live tunnel until an end joins again.
 func (ts *Tunnels) PeerStream() *PeerStream { return ts.PeerStreamTo("") }
 
 // Trunk is another name of PeerStream.

@@ -15,9 +15,10 @@ const (
 	// have maxAllQueued, each may have only one window.
 	maxQueued    = 32 << 20
 	maxAllQueued = 256 << 20
-	// resumeTime is how often a session with dropped packets looks for room.
+	// resumeTime is how often a session that has dropped packets checks whether its queue has room again.
 	resumeTime = 20 * time.Millisecond
-	// While heldBackTold bytes of states wait, the session's own packets are not read. Beyond maxTold it ends.
+	// While heldBackTold bytes of state packets are queued, the session reads no packets from its client. Above
+	// maxTold, the session is closed.
 	heldBackTold = 1 << 20
 	maxTold      = 64 << 20
 	// messageBytes is the size at which a message of packets is full.
@@ -28,7 +29,7 @@ const (
 type queue struct {
 	messages []*message
 	bytes    int
-	told     int // bytes of states
+	told     int // the bytes of queued state packets
 }
 
 // message is an edri.v1.TunnelPackets.
@@ -69,7 +70,7 @@ func (s *Session) roomLocked() int {
 	return maxQueued - s.bytes
 }
 
-// tellLocked queues a state, which must not be dropped.
+// tellLocked queues a state packet. Such packets must not be dropped.
 func (s *Session) tellLocked(p *frames.Packet) {
 	if s.told > maxTold {
 		s.failLocked(event.Errorf(event.CodeOverloaded, "the client does not read the stream of its tunnels"))
@@ -79,7 +80,7 @@ func (s *Session) tellLocked(p *frames.Packet) {
 	}
 }
 
-// awaitReader holds back a client that joins faster than it reads the answers.
+// awaitReader applies backpressure to a client that joins tunnels faster than it reads the replies.
 func (s *Session) awaitReader(ctx context.Context) error {
 	for {
 		s.relay.mu.Lock()

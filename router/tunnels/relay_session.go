@@ -15,13 +15,14 @@ import (
 type Session struct {
 	relay *relay
 	node  Node
-	// A client's session has needs and revoked, and another node's has that node's id.
+	// needs and revoked check a client's rights. member is set only for another node's session, and is that node's
+	// id.
 	needs   func(core.Right) error
 	revoked func() bool
 	member  string
 	// recorder is nil unless RecordCallers was called.
 	recorder *recorder
-	// ready has a token when something was queued, and taken when states have left the queue.
+	// ready is signaled when something was queued. taken is signaled when state packets have left the queue.
 	ready, taken chan struct{}
 
 	// The relay's mu guards the rest.
@@ -33,24 +34,24 @@ type Session struct {
 	err               error
 }
 
-// end is an end of a tunnel that has joined, on this node or another.
+// end is the caller or the handler of a tunnel, after it has joined on this node or another node.
 type end struct {
-	session *Session // nil: it has left
+	session *Session // nil after the end has left
 	channel uint64
 	id      event.Position
-	tunnel  *tunnel // nil while it is early
+	tunnel  *tunnel // nil while the end waits in relay.early
 	side    int
 	// attachment and serial say which of two ends of a side is newer.
 	attachment, serial uint64
-	number             uint64 // in relay.local; 0: it is on another node
+	number             uint64 // the key in relay.local, or 0 if the end is on another node
 	stalled            bool
 	reading
 }
 
 func (e *end) isLocal() bool { return e != nil && e.number != 0 }
 
-// Connect begins a client's session. needs returns why the client lacks a right. revoked reports whether its
-// credential was taken away: an end that leaves then has only a moment to return with another.
+// Connect begins a client's session. needs returns an error if the client lacks a right. revoked reports whether the
+// client's credential was revoked. If so, an end that leaves has only a short time to return with a new credential.
 func (ts *Tunnels) Connect(node Node, needs func(core.Right) error, revoked func() bool) *Session {
 	return &Session{relay: ts.relay, node: node, needs: needs, revoked: revoked, ready: make(chan struct{}, 1), taken: make(chan struct{}, 1), ends: map[uint64]*end{}}
 }
@@ -62,7 +63,7 @@ func (ts *Tunnels) ConnectMember(node Node, serverID string) *Session {
 	return s
 }
 
-// Ready has a token when Flush has something to do.
+// Ready returns a channel that receives a value when Flush has work to do.
 func (s *Session) Ready() <-chan struct{} { return s.ready }
 
 // Handle takes an edri.v1.TunnelPackets, and does not keep it. An error ends the session.
@@ -103,7 +104,8 @@ func (s *Session) handleLocked(p *frames.Packet, caughtUp bool) error {
 		return s.joinLocked(p, caughtUp)
 	case p.What == frames.IsState:
 		return event.Errorf(event.CodeInvalid, "only a node sends the state of a tunnel")
-	case e == nil: // it was evicted, and its client does not know yet
+	case e == nil:
+		// The end was evicted, and its client does not know yet.
 	case p.What == frames.IsLeave:
 		e.leaveLocked(p.Revoked && s.member != "" || s.revoked())
 	case s.member != "":
@@ -118,7 +120,7 @@ func (s *Session) handleLocked(p *frames.Packet, caughtUp bool) error {
 	return s.err
 }
 
-// joinLocked takes the join of a client's end, or tells the end why not.
+// joinLocked handles a client's request to join a tunnel. If it refuses, it sends the client the reason.
 func (s *Session) joinLocked(p *frames.Packet, caughtUp bool) error {
 	r, side, ticket := s.relay, sideOf(p.Join.Handler), p.Join.Ticket
 	t, err := r.loadLocked(s.node, p.Join.Tunnel)
@@ -151,8 +153,8 @@ func (s *Session) epoch() event.Epoch {
 	return v.Epoch
 }
 
-// seatLocked gives an end its side of the tunnel, unless a newer end has that side. The caller calls
-// watchLocked.
+// seatLocked connects an end to its side of the tunnel, unless a newer end has that side. Call watchLocked
+// afterwards.
 func (r *relay) seatLocked(t *tunnel, e *end) {
 	old := t.ends[e.side]
 	if e.attachment < t.sides[e.side].attachment || old != nil && old.serial > e.serial {
@@ -160,7 +162,7 @@ func (r *relay) seatLocked(t *tunnel, e *end) {
 		return
 	}
 	if old != nil {
-		old.detachLocked(false) // its client has given that stream up
+		old.detachLocked(false) // The old end's client has abandoned that stream.
 	}
 	e.tunnel, t.ends[e.side], t.revoked[e.side] = t, e, false
 	if e.session.member == "" {
@@ -210,7 +212,7 @@ func (e *end) detachLocked(revoked bool) {
 	}
 }
 
-// leaveLocked begins the time in which the end may return.
+// leaveLocked detaches an end, and starts the timeout within which it may reconnect.
 func (e *end) leaveLocked(revoked bool) {
 	r := e.session.relay
 	e.detachLocked(revoked)
@@ -220,7 +222,7 @@ func (e *end) leaveLocked(revoked bool) {
 	}
 }
 
-// evictLocked tells a local end why it is out. The caller calls watchLocked.
+// evictLocked detaches an end. If the end is local, its client gets the reason. Call watchLocked afterwards.
 func (e *end) evictLocked(why *event.Error) {
 	if e.isLocal() {
 		e.session.refuseLocked(e.channel, why)

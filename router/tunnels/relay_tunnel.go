@@ -11,18 +11,19 @@ import (
 // tunnel is a tunnel in a node's memory.
 type tunnel struct {
 	*Tunnel
-	ends [2]*end // nil: not joined
-	// due is when the absence of an end has an effect; zero: the end is not missed.
+	ends [2]*end // indexed by side; nil if that side has not joined
+	// due is when the leader acts on each side's absence. It is zero if no timeout is running.
 	due [2]time.Time
 	// touched is when the row or an end has changed last.
 	touched time.Time
-	// revoked says that an end's own node has taken its rights. Every node remembers that, since it may lead next.
+	// revoked is true for a side whose own node found that its rights were revoked. Every node records this, because
+	// it may become the leader.
 	revoked [2]bool
-	// barred says that the principal of a side lacks its right, and checked in which edition of the rights,
-	// plus 1. Only the leader sets them.
+	// barred is true for a side whose principal lacks the required right. checked is Rights.Edition at the last
+	// check, plus 1. Only the leader sets these fields.
 	barred  [2]bool
 	checked uint64
-	// credentialRevoked is about the caller's credential in the row. Only the leader sets it.
+	// credentialRevoked is true if the caller's recorded credential was revoked. Only the leader sets it.
 	credentialRevoked bool
 
 	// taken is the last ack of a live tunnel's handler, for Write; nil: none has come in this round.
@@ -31,7 +32,7 @@ type tunnel struct {
 	moved chan struct{}
 }
 
-// updateLocked takes a row over, unless it is older than the row in memory.
+// updateLocked replaces a tunnel's row in memory, unless the given row is not newer.
 func (r *relay) updateLocked(row *Tunnel) {
 	t := r.tunnels[row.ID]
 	switch {
@@ -115,9 +116,10 @@ func (e *end) tellLocked() {
 	e.session.tellLocked(&frames.Packet{Channel: e.channel, Round: t.round(), What: frames.IsState, State: s})
 }
 
-// loadLocked returns a tunnel that is at least as new as the state. The caller calls watchLocked.
+// loadLocked returns the in-memory tunnel, after updating it from the stored row. Call watchLocked afterwards.
 func (r *relay) loadLocked(node Node, id event.Position) (*tunnel, error) {
-	v := node.View() // under the lock, so that no note falls between the read and the map
+	// Take the view under the lock, so that no update is missed between reading the row and adding it to the map.
+	v := node.View()
 	defer v.Close()
 	row, err := Get(v, id)
 	if err != nil {
@@ -132,7 +134,8 @@ func (r *relay) loadLocked(node Node, id event.Position) (*tunnel, error) {
 	return t, nil
 }
 
-// watchLocked notes on the leader which ends of a tunnel are missed. It drops a tunnel that nobody needs.
+// watchLocked starts or stops the leader's timeouts for the absent ends of a tunnel. It also removes the tunnel from
+// memory if this node no longer needs it.
 func (r *relay) watchLocked(t *tunnel) {
 	t.touched = time.Now()
 	for side := range t.due {

@@ -29,7 +29,7 @@ func (ts *Tunnels) Write(ctx context.Context, node Node, id event.Position, f fr
 	}
 }
 
-// writing is a call of Write.
+// writing holds the state of one call of Write.
 type writing struct {
 	frame     frames.Frame
 	sentTo    *end

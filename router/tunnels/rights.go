@@ -34,7 +34,8 @@ func attaches(o attachOp) []core.Right {
 	return []core.Right{{Verb: core.Consume, Object: core.Subscriptions, Name: o.subscription}}
 }
 
-// writes returns the right of the writer's side. The ticket or the key proves that it is that side.
+// writes returns the right that a writer needs for its side of the tunnel. Apply checks the ticket or key, which
+// proves that the writer owns that side.
 func writes(v *core.View, w frames.Write) ([]core.Right, error) {
 	if v == nil {
 		return nil, nil
@@ -60,13 +61,14 @@ func closes(v *core.View, o closeOp) ([]core.Right, error) {
 	return core.Found(t.closeRight()), nil
 }
 
-// closeRight returns the right to close a tunnel. Before its first handler it belongs to any subscription.
+// closeRight returns the right to close a tunnel. If no handler has attached yet, the right must cover all
+// subscriptions.
 func (t *Tunnel) closeRight() core.Right {
 	return core.Right{Verb: core.Control, Object: core.Subscriptions, Name: cmp.Or(t.Subscription, "*"), Of: "tunnel " + t.ID.String()}
 }
 
 // owner implements core.StateMachine.Owner.
 func owner(_ *core.View, p core.Pin) (core.Owner, error) {
-	// Its name is a position, which whoever asks for holders may know.
+	// The name reveals only a position, which any caller with the right to read the retention status may see.
 	return core.Owner{Kind: event.KindTunnel, Name: p.Position.String(), Read: core.Right{Verb: core.Read, Object: core.Cluster, Name: core.PartRetention}}, nil
 }

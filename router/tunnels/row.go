@@ -27,7 +27,7 @@ const (
 
 var errRow = fmt.Errorf("%w: row of a tunnel", store.ErrCorrupt)
 
-// The states of a tunnel. Rows have these words.
+// These are the states of a tunnel. The strings are stored in rows.
 const (
 	stateWaiting  = "waiting"
 	stateAttached = "attached"
@@ -47,20 +47,20 @@ func sideOf(isHandler bool) int {
 	return caller
 }
 
-// Tunnel is the row of a tunnel: the version, the uvarints of numbers, the flags as one uvarint, and
-// the texts with their lengths. The caller's serial and credential follow if they were recorded.
+// Tunnel is the row of a tunnel. The encoding has a version byte, the numbers as uvarints, the flags as one uvarint,
+// and the length-prefixed strings. The caller's serial and credential follow if they were recorded.
 type Tunnel struct {
 	ID           event.Position
-	Type, Stream string // of the opening event
+	Type, Stream string // the type and the stream of the opening event
 	Kept         bool
 	// State is waiting, attached or ended.
 	State string
 	// Opened and Ended are in nanoseconds since 1970. Ended is 0 while the tunnel is open.
 	Opened, Ended uint64
-	// Subscription, Member and Attempt are the last handler's.
+	// Subscription, Member and Attempt describe the most recent handler.
 	Subscription, Member string
 	Attempt              uint64
-	// Lost counts the handlers that failed, stopped or were lost. Reason is why the last one did.
+	// Lost counts the handlers that failed, stopped or were lost. Reason explains the most recent of these cases.
 	Lost   uint64
 	Reason string
 	Mark   frames.Mark
@@ -69,9 +69,9 @@ type Tunnel struct {
 
 	sides         [2]side
 	repeatable    bool
-	suspended     bool // it waits, and has not handed its delivery back
+	suspended     bool // true if the tunnel has no handler, and has not handed its delivery back
 	keyHash       string
-	code, message string // of the error with which it ended
+	code, message string // the error with which the tunnel ended
 	changes       uint64 // counts the writes of the row
 	due, timer    uint64
 }
@@ -80,13 +80,14 @@ type Tunnel struct {
 type side struct {
 	// attachment rises when an end attaches, and when a handler goes.
 	attachment uint64
-	// former is the ticket before ticket: a late repeat of its attach must not win.
+	// former is the previous ticket. It is kept so that a delayed repeat of the previous attach is rejected.
 	ticket, former string
-	// principal is who has attached with the ticket, and epoch the cluster's epoch at that time.
+	// principal is the identity that attached with the ticket. epoch is the cluster's epoch at that time.
 	principal, epoch string
 	batch            uint64
 	written          frames.Direction
-	// credential is the token or key with which a kept tunnel's caller has joined, and serial that of the join.
+	// credential is the token or key with which a kept tunnel's caller has joined. serial is the serial number of
+	// that join.
 	credential string
 	serial     uint64
 }
@@ -107,7 +108,7 @@ func (t *Tunnel) Err() *event.Error {
 	return &event.Error{Code: event.Code(t.code), Message: t.message}
 }
 
-// round changes whenever an end is replaced.
+// round returns a number that changes whenever an end is replaced.
 func (t *Tunnel) round() uint64 { return t.sides[caller].attachment + t.sides[handler].attachment }
 
 // right returns the right that the end of a side needs.
@@ -213,7 +214,7 @@ func (get rows) tunnel(id event.Position) (*Tunnel, error) {
 
 var errNoKey = event.Errorf(event.CodeNotFound, "no tunnel has this key; a tunnel is forgotten an hour after its end")
 
-// withKey returns the tunnel whose key has a hash, or errNoKey.
+// withKey returns the tunnel whose key has the given hash, or errNoKey.
 func (get rows) withKey(hash []byte) (*Tunnel, error) {
 	row, err := get(keyKey(hash))
 	if err != nil {
@@ -242,7 +243,7 @@ func Get(v *core.View, id event.Position) (*Tunnel, error) { return rowsOf(v).tu
 // WithKey returns the tunnel whose key has this SHA-256, or *event.Error not_found.
 func WithKey(v *core.View, hash []byte) (*Tunnel, error) { return rowsOf(v).withKey(hash) }
 
-// List yields the tunnels with an id above after, in the order of their ids. It ends with an error.
+// List yields the tunnels with an id above after, in the order of their ids. It stops after the first error.
 func List(v *core.View, after event.Position) iter.Seq2[*Tunnel, error] {
 	return func(yield func(*Tunnel, error) bool) {
 		it := v.Scan(machineName, append(idKey(kindTunnel, after), 0), []byte{kindTunnel + 1}, false)

@@ -56,7 +56,8 @@ func (m *machine) suspend(tx *core.Tx, o suspendOp) ([]byte, error) {
 	return nil, nil
 }
 
-// resume hands the delivery back with all its attempts: each return may spend one on a full member.
+// resume hands the delivery back to the router, and resets its attempt count. The reset is needed because each resume
+// may waste an attempt on a member without a free slot.
 func (m *machine) resume(tx *core.Tx, t *Tunnel) error {
 	taken, err := rows(tx.Get).delivery(t.ID)
 	if err != nil {

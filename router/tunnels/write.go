@@ -33,7 +33,7 @@ func (m *machine) write(tx *core.Tx, w frames.Write) ([]byte, error) {
 	case w.KeyHash != nil && string(w.KeyHash) != t.keyHash:
 		return nil, errNoKey
 	case w.KeyHash != nil && len(w.Frames) > 0 && w.Frames[len(w.Frames)-1].Number <= s.written.Frames:
-		return nil, nil // also after the end
+		return nil, nil // A repeated write succeeds, even after the tunnel has ended.
 	case w.KeyHash != nil:
 	case refusal != nil:
 		return nil, refusal
@@ -67,7 +67,7 @@ func appendFrames(tx *core.Tx, t *Tunnel, side int, list []frames.Frame) error {
 		return event.Errorf(event.CodeInvalid, "tunnel %d is live: its frames are not committed", t.ID)
 	}
 	written, stream := &t.sides[side].written, t.stream(side)
-	// A client that could guess an id could take it first.
+	// Event ids must be unpredictable. Otherwise a client could block a frame by using its id first.
 	secret := sha256.Sum256([]byte(t.keyHash + stream))
 	for i := range list {
 		f := &list[i]
