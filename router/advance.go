@@ -26,12 +26,12 @@ func (m *Machine) advance(tx *core.Tx, o advanceOp) ([]byte, error) {
 	}
 	// Copy the name, because it points into a row that is about to change.
 	g.name = append(make([]byte, 0, len(g.name)), g.name...)
-	if err := g.buryRelics(tx, &o); err != nil {
+	if err := g.deleteRematchedDead(tx, &o); err != nil {
 		return nil, err
 	}
 	list, err := o.events()
 	if err != nil {
-		return nil, proposed("advance", err)
+		return nil, leaderOpError("advance", err)
 	}
 	if err := addPending(tx, o.generation, g.cursor, list); err != nil {
 		return nil, err
@@ -65,10 +65,10 @@ func (o *advanceOp) events() ([]matched, error) {
 	return list, err
 }
 
-// buryRelics deletes the dead letters of earlier generations whose events this advance makes pending again. An event
-// cannot be both pending and dead. Dead letters that the advance does not list are kept.
-func (g *progress) buryRelics(tx *core.Tx, o *advanceOp) error {
-	if g.relics == 0 {
+// deleteRematchedDead deletes the dead letters of earlier generations whose events this advance makes pending again.
+// An event cannot be both pending and dead. Dead letters that the advance does not list are kept.
+func (g *progress) deleteRematchedDead(tx *core.Tx, o *advanceOp) error {
+	if g.lastOldDead == 0 {
 		return nil
 	}
 	s, err := ownSubscription(tx, g.name)
@@ -76,7 +76,7 @@ func (g *progress) buryRelics(tx *core.Tx, o *advanceOp) error {
 		return err
 	}
 	err = unpackPositions(o.positions, o.from, o.to, func(p event.Position) error {
-		if p > g.relics {
+		if p > g.lastOldDead {
 			return nil
 		}
 		row, err := tx.Get(eventKey(kindDead, s.id, p))
@@ -84,13 +84,13 @@ func (g *progress) buryRelics(tx *core.Tx, o *advanceOp) error {
 			return err
 		}
 		deleteDead(tx, s.id, p)
-		return takenUp(tx, s.id, p)
+		return clearUnanswered(tx, s.id, p)
 	})
 	if err != nil {
-		return proposed("advance", err)
+		return leaderOpError("advance", err)
 	}
-	if o.to >= g.relics {
-		g.relics = 0
+	if o.to >= g.lastOldDead {
+		g.lastOldDead = 0
 	}
 	return nil
 }
@@ -134,8 +134,8 @@ func (m *Machine) checkpoint(tx *core.Tx, moves []move) ([]byte, error) {
 		g.name = append(make([]byte, 0, len(g.name)), g.name...)
 		was := g
 		g.cursor = o.to
-		if o.to >= g.relics {
-			g.relics = 0
+		if o.to >= g.lastOldDead {
+			g.lastOldDead = 0
 		}
 		if err := trim(tx, o.generation, &g, trimStep); err != nil {
 			return nil, err

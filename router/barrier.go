@@ -16,9 +16,9 @@ import (
 // A barrier belongs to the generation in which the event became a dead letter. So a seek removes it, together with
 // all pending events. Redrive and dismiss also delete it.
 
-// bar stores a barrier for a new dead letter, and returns the hash of its ordering key. It returns 0 if the event
-// needs no barrier.
-func (c *claim) bar(config *event.Subscription) uint64 {
+// putBarrier stores a barrier for a new dead letter, and returns the hash of its ordering key. It returns 0 if the
+// event needs no barrier.
+func (c *pendingUpdate) putBarrier(config *event.Subscription) uint64 {
 	key := c.pending.key
 	if key == 0 || config.OnDead != event.OnDeadHold {
 		return 0

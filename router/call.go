@@ -43,7 +43,7 @@ func (m *Machine) CallIn(tx *core.Tx, a CallAttempt) (event.Position, error) {
 		}
 	}
 	o := sendOp{stream: a.Stream, event: a.Event, timeout: int64(a.Timeout), gather: 1}
-	p, err := m.sendAnew(tx, o)
+	p, err := m.sendWithUniqueID(tx, o)
 	if err != nil {
 		return 0, err
 	}
@@ -95,9 +95,9 @@ func ownCall(tx *core.Tx, first event.Position) (*call, error) {
 	return c, err
 }
 
-// sendAnew appends a request. If another event has its id, as after a retry or at a second site, the
+// sendWithUniqueID appends a request. If another event has its id, as after a retry or at a second site, the
 // request gets a new id: the call decides whether it is a repeat.
-func (m *Machine) sendAnew(tx *core.Tx, o sendOp) (event.Position, error) {
+func (m *Machine) sendWithUniqueID(tx *core.Tx, o sendOp) (event.Position, error) {
 	p, duplicate, err := m.sendRequest(tx, o)
 	if !isTaken(duplicate, err) {
 		return p, err

@@ -60,7 +60,7 @@ func (m *Machine) sendForwarded(tx *core.Tx, o sendOp) (p event.Position, duplic
 		}
 	}
 	if isTaken(duplicate, err) {
-		p, err = m.sendAnew(tx, o)
+		p, err = m.sendWithUniqueID(tx, o)
 	}
 	if err != nil {
 		return 0, false, err
@@ -114,7 +114,7 @@ func (m *Machine) sendRepeated(tx *core.Tx, o sendOp, first event.Position) (eve
 		return c.last, err
 	}
 	o.gather = 1
-	p, err := m.sendAnew(tx, o)
+	p, err := m.sendWithUniqueID(tx, o)
 	if err != nil {
 		return 0, err
 	}

@@ -215,7 +215,7 @@ func TestALinkAndASubscriptionByPrefixTakeTurns(t *testing.T) {
 	link.gets("")
 	link.claims(handled, "exists")
 
-	s.wait(homeFirst + 2*leaseTick)
+	s.wait(localFirstWait + 2*leaseTick)
 	link.gets("3")
 	link.claims(unseen, "")
 	clerk.credits(1)

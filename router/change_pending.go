@@ -45,7 +45,7 @@ func checkChangePending(o changePendingOp) error {
 	case o.position == 0:
 		return event.Errorf(event.CodeInvalid, "position: is missing")
 	case o.skip:
-		return checkExcuse(o.name, o.reason)
+		return checkSkipReason(o.name, o.reason)
 	case len(o.reason) > 0:
 		return event.Errorf(event.CodeInvalid, "reason: only a skip has one")
 	}
@@ -71,7 +71,7 @@ func (m *Machine) changePending(tx *core.Tx, o changePendingOp) ([]byte, error) 
 	if err != nil {
 		return nil, err
 	}
-	c := &claim{Machine: m, tx: tx, generation: s.generation, position: o.position, pending: p, verb: verbSkip}
+	c := &pendingUpdate{Machine: m, tx: tx, generation: s.generation, position: o.position, pending: p, verb: verbSkip}
 	switch {
 	case !ok && o.position > g.cursor:
 		return nil, event.Errorf(event.CodeNotFound, "position %d is not pending: the cursor of subscription %q is at %d", o.position, o.name, g.cursor)

@@ -319,7 +319,7 @@ func FuzzLeaderOperations(f *testing.F) {
 func FuzzRows(f *testing.F) {
 	for _, row := range [][]byte{
 		(&subscription{generation: 1, id: 2, paused: true, note: []byte("n"), config: []byte("c")}).append(nil),
-		(&progress{name: []byte("s"), cursor: 1, trimmed: 2, pin: 3, relics: 4}).append(nil),
+		(&progress{name: []byte("s"), cursor: 1, trimmed: 2, pin: 3, lastOldDead: 4}).append(nil),
 		(&pending{done: true, settled: 7}).append(nil),
 		(&pending{key: 1, due: 2, timer: 3, failures: failures{}.with(5, []byte("r"))}).append(nil),
 		(&block{has: 5, done: 4, values: [8 * blockPositions]byte{7: 7, 15: 9}}).append(nil),

@@ -164,18 +164,18 @@ func appliedConfig(name, config []byte) (event.Subscription, error) {
 	return s.WithDefaults(), nil
 }
 
-// names reports whether a filter asks for types that begin with prefix.
-func names(f *event.Filter, prefix string) bool {
+// namesTypePrefix reports whether a filter asks for types that begin with prefix.
+func namesTypePrefix(f *event.Filter, prefix string) bool {
 	if strings.HasPrefix(f.Exact["type"], prefix) || strings.HasPrefix(f.Prefix["type"], prefix) {
 		return true
 	}
 	for i := range f.All {
-		if names(&f.All[i], prefix) {
+		if namesTypePrefix(&f.All[i], prefix) {
 			return true
 		}
 	}
 	for i := range f.Any {
-		if names(&f.Any[i], prefix) {
+		if namesTypePrefix(&f.Any[i], prefix) {
 			return true
 		}
 	}

@@ -22,7 +22,7 @@ const (
 )
 
 // giveUpAs looks up the subscription by name, and calls giveUp.
-func (c *claim) giveUpAs(name []byte) error {
+func (c *pendingUpdate) giveUpAs(name []byte) error {
 	s, err := ownSubscription(c.tx, name)
 	if err != nil {
 		return err
@@ -35,10 +35,10 @@ func (c *claim) giveUpAs(name []byte) error {
 }
 
 // giveUp moves an event to the dead letters.
-func (c *claim) giveUp(config *event.Subscription, id uint64, linked bool) error {
+func (c *pendingUpdate) giveUp(config *event.Subscription, id uint64, linked bool) error {
 	c.cancel()
 	if err := c.announce(config); err != nil {
-		return fmt.Errorf("append a dead letter: %w", unforeseen{err})
+		return fmt.Errorf("append a dead letter: %w", fatalError{err})
 	}
 	kept, err := getRecipe(c.tx, c.generation, c.position)
 	if err != nil {
@@ -46,14 +46,14 @@ func (c *claim) giveUp(config *event.Subscription, id uint64, linked bool) error
 	}
 	d := dead{generation: c.generation, stamp: c.tx.Stamp(), failures: c.pending.failures, recipe: kept}
 	if err := putDead(c.tx, id, c.position, &d); err != nil {
-		return fmt.Errorf("keep a dead letter: %w", unforeseen{err})
+		return fmt.Errorf("keep a dead letter: %w", fatalError{err})
 	}
 	if err := deletePending(c.tx, c.generation, c.position); err != nil {
 		return err
 	}
-	c.tx.Note(noteDone{c.generation, c.position, c.verb, true, c.bar(config)})
-	if err := givenUp(c.tx, id, c.position, linked && c.verb != verbPark); err != nil {
-		return fmt.Errorf("keep that a request was given up: %w", unforeseen{err})
+	c.tx.Note(noteDone{c.generation, c.position, c.verb, true, c.putBarrier(config)})
+	if err := markUnanswered(c.tx, id, c.position, linked && c.verb != verbPark); err != nil {
+		return fmt.Errorf("keep that a request was given up: %w", fatalError{err})
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func (c *claim) giveUp(config *event.Subscription, id uint64, linked bool) error
 // announce appends the event that reports a new dead letter, unless the dead letter is itself an announcement.
 // Otherwise a subscription that fails on announcements would create new ones forever. So would two subscriptions that
 // fail on each other's announcements.
-func (c *claim) announce(config *event.Subscription) error {
+func (c *pendingUpdate) announce(config *event.Subscription) error {
 	own, err := isAnnounced(c.tx, c.position)
 	if own || err != nil {
 		return err
@@ -76,7 +76,7 @@ func (c *claim) announce(config *event.Subscription) error {
 
 // deadData returns the JSON data of the event that announces a dead letter. The bytes must be the same on all nodes,
 // so the JSON is written by hand: the output of encoding/json may change between Go versions.
-func (c *claim) deadData(name string) []byte {
+func (c *pendingUpdate) deadData(name string) []byte {
 	b := append([]byte(nil), `{"subscription":`...)
 	b = event.AppendQuoted(b, name)
 	b = append(b, `,"generation":"`...)
@@ -121,7 +121,7 @@ func (m *Machine) redrive(tx *core.Tx, o redriveOp) ([]byte, error) {
 			return nil, err
 		}
 		deleteDead(tx, s.id, p)
-		if err := takenUp(tx, s.id, p); err != nil {
+		if err := clearUnanswered(tx, s.id, p); err != nil {
 			return nil, err
 		}
 		key, err := takeBarrier(tx, s.generation, p)

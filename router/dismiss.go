@@ -40,10 +40,10 @@ func decodeDismiss(b []byte) (dismissOp, error) {
 	return o, f.Err()
 }
 
-func checkDismiss(o dismissOp) error { return checkExcuse(o.name, o.reason) }
+func checkDismiss(o dismissOp) error { return checkSkipReason(o.name, o.reason) }
 
-// checkExcuse validates the subscription name and the required reason of a dismiss or a manual skip.
-func checkExcuse(name, reason []byte) error {
+// checkSkipReason validates the subscription name and the required reason of a dismiss or a manual skip.
+func checkSkipReason(name, reason []byte) error {
 	switch {
 	case len(bytes.TrimSpace(reason)) == 0:
 		return event.Errorf(event.CodeInvalid, "reason: is missing; it says why nobody has to handle the events")

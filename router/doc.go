@@ -44,7 +44,7 @@
 //
 //	key                                  row
 //	's' name                             subscription: generation, id, flags, note, config
-//	'g' BE8 generation                   progress: cursor, trimmed, pin, relics, name
+//	'g' BE8 generation                   progress: cursor, trimmed, pin, lastOldDead, name
 //	'p' BE8 generation, BE8 position     pending: key's hash, due, timer, failed attempts;
 //	                                     or done: position of the commit that settled it
 //	'q' BE8 generation, BE8 position     block: takes the place of 'p' for up to 32 events that have
@@ -90,14 +90,14 @@
 //     one timer, which deletes it.
 //   - The idempotency key of a request expires together with the request's outcome.
 //
-// Unrecorded requests have no rows. The leader keeps them in memory (lead_ask.go, lead_asked.go). If the leader
-// fails, the caller sends the request to the next leader.
+// Unrecorded requests have no rows. The leader keeps them in memory (lead_unrecorded.go, lead_unrecorded_settle.go).
+// If the leader fails, the caller sends the request to the next leader.
 //
 // All attempts of a run's request share one response, and so do all attempts with one idempotency key (call.go).
 // Purging a request also purges its responses (purge.go).
 //
 // The subscriptions of links forward requests to other clusters. Claims and withdrawals ensure that such a request
-// takes effect in only one cluster (forward.go, lead_forward.go, lead_home.go).
+// takes effect in only one cluster (forward.go, lead_forward.go, lead_local_first.go).
 //
 // Another machine may take a delivery over, as a tunnel does. The event is then done. If that machine hands
 // it back, it is pending again with its failed attempts, outside the order of keys (takeover.go).

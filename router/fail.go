@@ -31,7 +31,7 @@ func (m *Machine) fail(tx *core.Tx, o failOp) ([]byte, error) {
 		if !ok || err != nil || p.done || p.due != 0 {
 			return err
 		}
-		c := &claim{Machine: m, tx: tx, generation: o.generation, position: position, pending: p, verb: verbLost}
+		c := &pendingUpdate{Machine: m, tx: tx, generation: o.generation, position: position, pending: p, verb: verbLost}
 		c.addFailure(o.reason)
 		switch attempts := c.pending.failures.count; {
 		case attempts >= config.MaxDeliver:
@@ -42,21 +42,21 @@ func (m *Machine) fail(tx *core.Tx, o failOp) ([]byte, error) {
 		return c.wait(0)
 	})
 	if err != nil {
-		return nil, proposed("fail", err)
+		return nil, leaderOpError("fail", err)
 	}
 	return nil, nil
 }
 
-// proposed turns the error of an operation that the leader proposed into an error that stops the node. An
+// leaderOpError turns the error of an operation that the leader proposed into an error that stops the node. An
 // *event.Error would only roll the operation back, and there is no client to report it to.
-func proposed(what string, err error) error {
+func leaderOpError(what string, err error) error {
 	if errors.Is(err, wire.ErrMalformed) {
 		return fmt.Errorf("%w: %s: %v", core.ErrUndecodable, what, err)
 	}
-	return fmt.Errorf("%s: %w", what, unforeseen{err})
+	return fmt.Errorf("%s: %w", what, fatalError{err})
 }
 
-// unforeseen hides an *event.Error from errors.As. errors.Is still sees the error.
-type unforeseen struct{ error }
+// fatalError hides an *event.Error from errors.As. errors.Is still sees the error.
+type fatalError struct{ error }
 
-func (u unforeseen) Is(target error) bool { return errors.Is(u.error, target) }
+func (u fatalError) Is(target error) bool { return errors.Is(u.error, target) }

@@ -47,16 +47,16 @@ func (c *claims) allows(cluster event.Epoch) bool {
 	return len(c.declined) < maxDeclined && !slices.Contains(c.declined, cluster)
 }
 
-// connects returns the right to bring requests over a link.
-func connects(link []byte) core.Right {
+// rightToConnect returns the right to bring requests over a link.
+func rightToConnect(link []byte) core.Right {
 	return core.Right{Verb: core.Connect, Object: core.Links, Name: string(link)}
 }
 
-// sends returns the rights that a caller needs to send a request.
-func sends(o sendOp) []core.Right {
+// rightsToSend returns the rights that a caller needs to send a request.
+func rightsToSend(o sendOp) []core.Right {
 	rights := core.Appends(o.stream, o.event)
 	if o.origin != "" {
-		rights = append(rights, connects(o.link))
+		rights = append(rights, rightToConnect(o.link))
 	}
 	return rights
 }
@@ -185,12 +185,12 @@ func checkWithdraw(o withdrawOp) error {
 // withdraw executes withdraw_request. The row of a withdrawn key has the position 0.
 func (m *Machine) withdraw(tx *core.Tx, o withdrawOp) ([]byte, error) {
 	once := &onceOp{key: o.key, forwarded: true}
-	first, used, err := m.claim(tx, once)
+	first, used, err := m.reserveKey(tx, once)
 	if err != nil {
 		return nil, err
 	}
 	if !used {
-		m.keep(tx, once, 0, max(tx.Now(), 0)+o.timeout+int64(outcomeKept))
+		m.storeKey(tx, once, 0, max(tx.Now(), 0)+o.timeout+int64(outcomeKept))
 	}
 	return wire.AppendMessage(nil, 89, wire.AppendUint(nil, 1, uint64(first))), nil
 }
@@ -204,7 +204,7 @@ func (m *Machine) answerUnclaimed(tx *core.Tx, o answerOp) error {
 	}
 	r.gather = len(r.responses) + 1 // no other response will come
 	if _, err := m.take(tx, o.request, &r, nil, o.event); err != nil && event.CodeOf(err) != event.CodeIDConflict {
-		return proposed("answer", err)
+		return leaderOpError("answer", err)
 	}
 	return nil
 }

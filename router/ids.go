@@ -11,8 +11,8 @@ import (
 // deletionKey is the key of the row whose value changes whenever a subscription is deleted; see ids.Subscription.
 var deletionKey = []byte{kindDeletion}
 
-// keyCreated stores the key from which a new subscription's effect ids are derived.
-func keyCreated(tx *core.Tx, name []byte, generation uint64) error {
+// putInitialKey stores the key from which a new subscription's effect ids are derived.
+func putInitialKey(tx *core.Tx, name []byte, generation uint64) error {
 	if tx.Feature() < feature.DeliveryIDs {
 		return nil
 	}
@@ -30,8 +30,8 @@ func keyCreated(tx *core.Tx, name []byte, generation uint64) error {
 	return nil
 }
 
-// keySought stores a fresh effect id key for the generation that a seek starts.
-func keySought(tx *core.Tx, generation uint64) error {
+// putKeyAfterSeek stores a fresh effect id key for the generation that a seek starts.
+func putKeyAfterSeek(tx *core.Tx, generation uint64) error {
 	if tx.Feature() < feature.DeliveryIDs {
 		return nil
 	}

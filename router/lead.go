@@ -24,9 +24,9 @@ const (
 	// that have moved without a match.
 	leaseTick      = 100 * time.Millisecond
 	checkpointTick = 5 * time.Second
-	// restTick is the longest sleep while there are no subscriptions. The limit is needed because the cluster's time
+	// idleTick is the longest sleep while there are no subscriptions. The limit is needed because the cluster's time
 	// may jump.
-	restTick = time.Second
+	idleTick = time.Second
 	// A read of one subscription's backlog stops after batchEvents matches or batchLooked examined events, so that
 	// other subscriptions get their turn.
 	batchEvents = 256
@@ -160,13 +160,13 @@ type dispatcher struct {
 	// unwritten are the queues whose cursors are to be written, some at each tick.
 	unwritten  []*queue
 	answering  answering
-	questions  questions
+	unrecorded unrecordedRequests
 	aside      map[event.Position]aside
 	fetches    fetches
 	pushMemory pushMemory
-	// questionsFirst is true in the steps that serve unrecorded requests before events. Only the dispatcher's
+	// unrecordedFirst is true in the steps that serve unrecorded requests before events. Only the dispatcher's
 	// goroutine uses it.
-	questionsFirst bool
+	unrecordedFirst bool
 	// changes holds the replaced filters of each queue, oldest first. counting lists the queues that may have skipped
 	// events left to count. Only the dispatcher's goroutine uses these fields.
 	changes  map[*queue][]*filterChange
@@ -178,11 +178,11 @@ type dispatcher struct {
 	// looked is the last pin that releaseHeld has checked. releasing is the number of release operations in flight.
 	looked    core.Pin
 	releasing int
-	// unlooked lists the queues whose dead letters forgetDead has yet to count. forgetting is the number of forget
+	// deadToCount lists the queues whose dead letters forgetDead has yet to count. forgetting is the number of forget
 	// operations in flight. keepGone equals maxGone, except in tests.
-	unlooked   []*queue
-	forgetting int
-	keepGone   int
+	deadToCount []*queue
+	forgetting  int
+	keepGone    int
 	// watches are the callers that wait until a subscription has handled a position.
 	watches []*watch
 	// These are the cluster times of the next lease check and the next checkpoint.
@@ -228,7 +228,7 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	}
 	// Unrecorded requests get the members' credits first in every second step, so that neither requests nor events
 	// starve.
-	if d.questionsFirst = !d.questionsFirst; d.questionsFirst {
+	if d.unrecordedFirst = !d.unrecordedFirst; d.unrecordedFirst {
 		d.askMembers()
 	}
 	fed, err := d.feed()
@@ -257,7 +257,7 @@ func (d *dispatcher) wait(ctx context.Context, applied <-chan struct{}) {
 	if len(d.queues) == 0 {
 		applied = nil // no subscription wants new events
 		if len(d.retries) == 0 && !d.garbage {
-			most, due = restTick, d.nextCheckpoint
+			most, due = idleTick, d.nextCheckpoint
 		}
 	}
 	next := time.Duration(due - d.node.Now())
@@ -287,7 +287,7 @@ func (d *dispatcher) tick() error {
 		for _, q := range d.queues {
 			d.tickQueue(q, now)
 		}
-		d.tickQuestions(now)
+		d.tickUnrecorded(now)
 		d.tickAside(now)
 		d.tickChanges(now)
 		d.saveFindings(now)
@@ -300,12 +300,12 @@ func (d *dispatcher) tick() error {
 		d.nextCheckpoint = now + int64(checkpointTick)
 		d.answering.lookAtAll()
 		d.tickIDs(now)
-		d.judgeChanges(now)
+		d.checkFilterChanges(now)
 		d.unwritten = slices.AppendSeq(d.unwritten[:0], maps.Values(d.queues))
-		if err := d.judge(now); err != nil {
+		if err := d.checkStuck(now); err != nil {
 			return err
 		}
-		if err := d.judgeHeld(now); err != nil {
+		if err := d.checkHeldBack(now); err != nil {
 			return err
 		}
 		// Move the cursors first, so that no subscription reports the loss of events that it does not need.
@@ -328,7 +328,7 @@ func (d *dispatcher) close() {
 			m.end(event.Errorf(event.CodeNotLeader, "this node no longer leads"))
 		}
 	}
-	d.questions.close()
+	d.unrecorded.close()
 	for _, w := range d.watches {
 		close(w.over)
 	}

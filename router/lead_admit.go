@@ -89,7 +89,7 @@ func (d *dispatcher) admitSettle(s *settleOp) *event.Error {
 func (d *dispatcher) counted(it *item, t token) bool {
 	switch it.state {
 	case stateReady, stateAside, stateUncovered, stateSuspect:
-		return t.term == d.term || t.over(it.attempts) || t.attempt == 0 && it.attempts > 0
+		return t.term == d.term || t.isCounted(it.attempts) || t.attempt == 0 && it.attempts > 0
 	}
 	return true
 }

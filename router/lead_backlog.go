@@ -52,7 +52,7 @@ func (r *Router) BacklogOf(v *core.View, name string, limit int) (Backlog, error
 		return b, err
 	}
 	if b.Pending, err = firstPending(v, s.Generation, limit); err == nil {
-		r.whereabouts(s.Generation, b.Pending)
+		r.addLeaderStatus(s.Generation, b.Pending)
 	}
 	return b, err
 }
@@ -79,7 +79,7 @@ func countMatching(v *core.View, s *Subscription, most, look int) (count int, mo
 			count++
 		}
 	}
-	return count, false, passing(r.Err())
+	return count, false, ignoreCompacted(r.Err())
 }
 
 // firstPending returns the first pending events of a generation.
@@ -100,8 +100,8 @@ func firstPending(v *core.View, generation uint64, limit int) (list []PendingEve
 	return list, it.Err()
 }
 
-// whereabouts sets InFlight, Behind and Held from the leader's memory. It does nothing on a follower.
-func (r *Router) whereabouts(generation uint64, list []PendingEvent) {
+// addLeaderStatus sets InFlight, Behind and Held from the leader's memory. It does nothing on a follower.
+func (r *Router) addLeaderStatus(generation uint64, list []PendingEvent) {
 	d, err := r.leader()
 	if err != nil {
 		return

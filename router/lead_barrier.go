@@ -17,7 +17,7 @@ const heldAlarm = "events held back of "
 func (q *queue) loadBarriers(v *core.View) error {
 	if q.Config.OnDead != event.OnDeadHold {
 		for p := range q.barriers {
-			q.unbar(p)
+			q.removeBarrier(p)
 		}
 		return nil
 	}
@@ -28,28 +28,28 @@ func (q *queue) loadBarriers(v *core.View) error {
 		if err != nil {
 			return err
 		}
-		q.bar(positionOf(it.Key()), key)
+		q.addBarrier(positionOf(it.Key()), key)
 	}
 	return it.Err()
 }
 
-// bar holds the events of a key back behind a dead letter.
-func (q *queue) bar(p event.Position, key uint64) {
+// addBarrier holds the events of a key back behind a dead letter.
+func (q *queue) addBarrier(p event.Position, key uint64) {
 	if _, known := q.barriers[p]; known {
 		return
 	}
 	q.barriers[p] = key
 	l := q.keys[key]
 	if l == nil {
-		l = &line{holder: p}
+		l = &keyQueue{holder: p}
 		q.keys[key] = l
 	}
 	l.barriers = append(l.barriers, p)
 }
 
-// unbar removes a barrier. If its dead letter was redriven, that event comes first among the events of its ordering
-// key.
-func (q *queue) unbar(p event.Position) {
+// removeBarrier removes a barrier. If its dead letter was redriven, that event comes first among the events of its
+// ordering key.
+func (q *queue) removeBarrier(p event.Position) {
 	key, known := q.barriers[p]
 	if !known {
 		return
@@ -93,12 +93,12 @@ func (q *queue) held() (count int, first event.Position) {
 	return count, first
 }
 
-// judgeHeld raises an alarm for each subscription with many or old events behind dead letters. The alarm comes well
+// checkHeldBack raises an alarm for each subscription with many or old events behind dead letters. The alarm comes well
 // before the subscription stops or loses events.
-func (d *dispatcher) judgeHeld(now int64) error {
+func (d *dispatcher) checkHeldBack(now int64) error {
 	var told []string
 	for _, q := range d.queues {
-		if len(q.barriers) == 0 || len(told) == maxStuckTold {
+		if len(q.barriers) == 0 || len(told) == maxAlarms {
 			continue
 		}
 		count, first := q.held()
@@ -108,7 +108,7 @@ func (d *dispatcher) judgeHeld(now int64) error {
 			v := d.node.View()
 			half, err := v.Bound(now, q.Config.MaxHoldAge/2, uint64(q.Config.MaxHoldBytes)/2)
 			v.Close()
-			if passing(err) != nil {
+			if ignoreCompacted(err) != nil {
 				return err
 			}
 			old = err == nil && first < half

@@ -35,10 +35,10 @@ type filterChange struct {
 	wantedBy *Member // a member that expects the old filter, or nil
 	wanted   int64   // when a member last expected the filter, or when it was loaded
 
-	written   skipTally      // the tally that was last proposed
-	writing   bool           // true while that proposal is in flight
-	untold    event.Position // the first skipped event that is not in written, or 0
-	announced int64          // when a tally with new skipped events was last proposed
+	written          skipTally      // the tally that was last proposed
+	writing          bool           // true while that proposal is in flight
+	firstUnannounced event.Position // the first skipped event that is not in written, or 0
+	announced        int64          // when a tally with new skipped events was last proposed
 }
 
 func viewOldFilters(v *core.View, generation uint64) ([]oldFilter, error) {
@@ -103,7 +103,7 @@ func (d *dispatcher) tickChanges(now int64) {
 	defer v.Close()
 	for q, changes := range d.changes {
 		for i, c := range changes {
-			c.wantedBy = q.wanter(c, now)
+			c.wantedBy = q.memberExpecting(c, now)
 			if c.wantedBy != nil {
 				c.wanted, c.through = now, v.Mark.Last
 			}
@@ -124,7 +124,7 @@ func (c *filterChange) isDue(now int64) bool {
 	switch {
 	case c.counted < c.end:
 		return false // Count the whole backlog first, so that it is announced as one number.
-	case c.untold != 0:
+	case c.firstUnannounced != 0:
 		return c.announced == 0 || c.wantedBy == nil && c.counted >= c.through || now-c.announced >= int64(tallyEvery)
 	}
 	return c.written.counted < c.end || c.counted-c.written.counted >= maxUnwritten || c.wantedBy == nil && c.through > c.written.through
@@ -135,13 +135,13 @@ func (c *filterChange) isOver(now int64) bool {
 }
 
 func (d *dispatcher) writeTally(q *queue, c *filterChange, closes bool) {
-	o := tallyOp{generation: q.Generation, stamp: c.stamp, from: c.untold, closes: closes, skipTally: c.skipTally}
-	if c.untold != 0 {
+	o := tallyOp{generation: q.Generation, stamp: c.stamp, from: c.firstUnannounced, closes: closes, skipTally: c.skipTally}
+	if c.firstUnannounced != 0 {
 		c.announced = d.node.Now()
 		d.logger.Warn("a changed filter skips events", "subscription", q.Config.Name, "events", c.events-c.written.events,
-			"from", uint64(c.untold), "to", uint64(c.last))
+			"from", uint64(c.firstUnannounced), "to", uint64(c.last))
 	}
-	c.written, c.writing, c.untold = c.skipTally, true, 0
+	c.written, c.writing, c.firstUnannounced = c.skipTally, true, 0
 	d.proposeTally(c, o.encode())
 }
 
@@ -198,7 +198,7 @@ func (d *dispatcher) countBatch(q *queue, c *filterChange, later []*filterChange
 		}
 		if skipped {
 			c.events++
-			c.first, c.untold = cmp.Or(c.first, rec.Position), cmp.Or(c.untold, rec.Position)
+			c.first, c.firstUnannounced = cmp.Or(c.first, rec.Position), cmp.Or(c.firstUnannounced, rec.Position)
 			c.last, c.found = rec.Position, d.node.Now()
 		}
 		c.counted = rec.Position
@@ -209,7 +209,7 @@ func (d *dispatcher) countBatch(q *queue, c *filterChange, later []*filterChange
 	if r.Err() == nil {
 		c.counted = to
 	}
-	return passing(r.Err())
+	return ignoreCompacted(r.Err())
 }
 
 // skips reports whether the filter change c made the subscription skip an event. It returns false if a later change

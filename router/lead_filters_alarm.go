@@ -17,18 +17,18 @@ func (c *filterChange) alarms(now int64) bool {
 	return c.events > 0 && now-c.found < int64(skippedFor)
 }
 
-// judgeChanges raises an alarm for each subscription whose changed filter skips events.
-func (d *dispatcher) judgeChanges(now int64) {
+// checkFilterChanges raises an alarm for each subscription whose changed filter skips events.
+func (d *dispatcher) checkFilterChanges(now int64) {
 	var told []string
 	others := 0
 	for _, q := range slices.SortedFunc(maps.Keys(d.changes), func(a, b *queue) int { return cmp.Compare(a.ID, b.ID) }) {
-		switch sum, wanter := q.skipped(d.changes[q], now); {
+		switch sum, expecting := q.skipped(d.changes[q], now); {
 		case sum.events == 0:
-		case len(told) == maxStuckTold:
+		case len(told) == maxAlarms:
 			others++
 		default:
 			told = append(told, filterAlarm+q.Config.Name)
-			skippedAlarm(q.Config.Name, sum, wanter).Raise(d.node, filterAlarm+q.Config.Name)
+			skippedAlarm(q.Config.Name, sum, expecting).Raise(d.node, filterAlarm+q.Config.Name)
 		}
 	}
 	if others > 0 {
@@ -45,9 +45,9 @@ type skipSum struct {
 	atMost      bool // events is an upper bound, because a restored filter delivered some of them.
 }
 
-// skipped adds up the events that a queue's filter changes have skipped. wanter is a member that expects a filter
+// skipped adds up the events that a queue's filter changes have skipped. expecting is a member that expects a filter
 // which has not been restored, or nil.
-func (q *queue) skipped(changes []*filterChange, now int64) (sum skipSum, wanter *Member) {
+func (q *queue) skipped(changes []*filterChange, now int64) (sum skipSum, expecting *Member) {
 	for _, c := range changes {
 		back, last := q.isBackAt(c), c.last
 		if back {
@@ -60,13 +60,13 @@ func (q *queue) skipped(changes []*filterChange, now int64) (sum skipSum, wanter
 		sum.events += c.events
 		sum.first, sum.last = min(cmp.Or(sum.first, c.first), c.first), max(sum.last, last)
 		if !back {
-			wanter = cmp.Or(wanter, c.wantedBy)
+			expecting = cmp.Or(expecting, c.wantedBy)
 		}
 	}
-	return sum, wanter
+	return sum, expecting
 }
 
-func skippedAlarm(name string, sum skipSum, wanter *Member) core.PrivateAlarm {
+func skippedAlarm(name string, sum skipSum, expecting *Member) core.PrivateAlarm {
 	count := event.FormatCount(sum.events, "event")
 	if sum.atMost {
 		count = "up to " + count
@@ -75,14 +75,14 @@ func skippedAlarm(name string, sum skipSum, wanter *Member) core.PrivateAlarm {
 		name, count, sum.first, sum.last)
 	accept := "; to end this alarm, run " + shell.Edri("subscriptions update", name).String()
 	a := core.PrivateAlarm{Text: what + accept, Public: what + accept, Object: core.Subscriptions, Name: name}
-	if wanter == nil {
+	if expecting == nil {
 		return a
 	}
 	const why = "%s; a program's start changed the filter while %s was running: if the earlier filter is right, restart that member%s"
 	a.Public = fmt.Sprintf(why, what, "a member", accept)
 	a.Text = a.Public
-	if wanter.name != "" {
-		a.Text = fmt.Sprintf(why, what, fmt.Sprintf("member %.200q", wanter.name), accept)
+	if expecting.name != "" {
+		a.Text = fmt.Sprintf(why, what, fmt.Sprintf("member %.200q", expecting.name), accept)
 	}
 	return a
 }

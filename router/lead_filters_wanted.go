@@ -139,9 +139,9 @@ func (q *queue) consumers(yield func(*Member) bool) {
 	}
 }
 
-// wanter returns a member that expects an old filter, or nil. If it cannot tell which member, it returns an unnamed
-// placeholder.
-func (q *queue) wanter(c *filterChange, now int64) *Member {
+// memberExpecting returns a member that expects an old filter, or nil. If it cannot tell which member, it returns an
+// unnamed placeholder.
+func (q *queue) memberExpecting(c *filterChange, now int64) *Member {
 	if !c.byStart {
 		return nil
 	}

@@ -15,15 +15,15 @@ func (d *dispatcher) forgetDead() error {
 	if d.forgetting > 0 {
 		return nil
 	}
-	if len(d.unlooked) == 0 {
-		d.unlooked = slices.AppendSeq(d.unlooked, maps.Values(d.queues))
+	if len(d.deadToCount) == 0 {
+		d.deadToCount = slices.AppendSeq(d.deadToCount, maps.Values(d.queues))
 	}
 	v := d.node.View()
 	defer v.Close()
-	for looked := 0; looked < maxForgetLooked && len(d.unlooked) > 0 && d.forgetting == 0; {
-		last := len(d.unlooked) - 1
-		id := d.unlooked[last].ID
-		d.unlooked = d.unlooked[:last]
+	for looked := 0; looked < maxForgetLooked && len(d.deadToCount) > 0 && d.forgetting == 0; {
+		last := len(d.deadToCount) - 1
+		id := d.deadToCount[last].ID
+		d.deadToCount = d.deadToCount[:last]
 		through, count, err := countGone(v, id, d.keepGone)
 		if err != nil {
 			return err

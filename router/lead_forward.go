@@ -76,8 +76,8 @@ func (q *queue) handles(typ []byte) bool {
 	return !q.Linked && slices.Contains(forward.Types(&q.Config.Filter), string(typ))
 }
 
-// staysHome reports whether this cluster has a handler for a request that no other cluster has claimed.
-func (d *dispatcher) staysHome(rec *log.Record, h *event.Header, c *claims) bool {
+// staysLocal reports whether this cluster has a handler for a request that no other cluster has claimed.
+func (d *dispatcher) staysLocal(rec *log.Record, h *event.Header, c *claims) bool {
 	if !c.holder.IsZero() {
 		return false
 	}
@@ -92,11 +92,11 @@ func (d *dispatcher) staysHome(rec *log.Record, h *event.Header, c *claims) bool
 // carrier returns the member of a link's queue that gets a request. If there is none, it skips the
 // request or sets it aside.
 func (d *dispatcher) carrier(v *core.View, q *queue, it *item, rec *log.Record, h *event.Header, r *Request) *Member {
-	if r.Deadline == 0 || d.staysHome(rec, h, &r.claims) { // without a deadline, nobody waits for a response
+	if r.Deadline == 0 || d.staysLocal(rec, h, &r.claims) { // without a deadline, nobody waits for a response
 		d.skip(q, it)
 		return nil
 	}
-	if d.waitsForHome(v, rec, h, r) {
+	if d.waitsForLocal(v, rec, h, r) {
 		d.setAside(q, it, asideTime)
 		return nil
 	}
@@ -142,8 +142,8 @@ func (d *dispatcher) answerNoResponder(p event.Position, h *event.Header) {
 // setAside lets a request wait for at most the given time.
 func (d *dispatcher) setAside(q *queue, it *item, wait time.Duration) {
 	q.put(it, stateAside)
-	if q.lone == it.position {
-		q.lone = 0
+	if q.isolated == it.position {
+		q.isolated = 0
 	}
 	until := d.node.Now() + int64(wait)
 	a, ok := d.aside[it.position]
@@ -153,8 +153,8 @@ func (d *dispatcher) setAside(q *queue, it *item, wait time.Duration) {
 	d.aside[it.position] = aside{append(a.queues, q), until}
 }
 
-// takeUp makes a request ready again in the queues that have set it aside.
-func (d *dispatcher) takeUp(p event.Position) {
+// retryPostponed makes a request ready again in the queues that have set it aside.
+func (d *dispatcher) retryPostponed(p event.Position) {
 	if len(d.aside) == 0 {
 		return
 	}
@@ -170,7 +170,7 @@ func (d *dispatcher) takeUp(p event.Position) {
 func (d *dispatcher) tickAside(now int64) {
 	for p, a := range d.aside {
 		if a.until <= now {
-			d.takeUp(p)
+			d.retryPostponed(p)
 		}
 	}
 }
@@ -178,7 +178,7 @@ func (d *dispatcher) tickAside(now int64) {
 // linksAreDone reports whether no link can answer a request that the subscription with this id gave up.
 func (d *dispatcher) linksAreDone(id uint64, rec *log.Record, h *event.Header, c *claims) bool {
 	if c.holder.IsZero() {
-		return d.staysHome(rec, h, c)
+		return d.staysLocal(rec, h, c)
 	}
 	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
 		if q.ID == id {
@@ -212,7 +212,7 @@ func (d *dispatcher) admitClaim(body []byte) *event.Error {
 	case o.decline:
 		return nil
 	}
-	switch home, err := d.staysHomeAt(o.request); {
+	switch home, err := d.staysLocalAt(o.request); {
 	case err != nil:
 		return event.AsError(err)
 	case home:
@@ -221,7 +221,7 @@ func (d *dispatcher) admitClaim(body []byte) *event.Error {
 	return nil
 }
 
-func (d *dispatcher) staysHomeAt(p event.Position) (bool, error) {
+func (d *dispatcher) staysLocalAt(p event.Position) (bool, error) {
 	v := d.node.View()
 	defer v.Close()
 	r, _, err := RequestOf(v, p)
@@ -233,12 +233,12 @@ func (d *dispatcher) staysHomeAt(p event.Position) (bool, error) {
 		return false, err
 	}
 	h, err := event.ScanHeader(rec.Event)
-	return err == nil && (d.staysHome(&rec, &h, &r.claims) || d.waitsForHome(v, &rec, &h, &r)), err
+	return err == nil && (d.staysLocal(&rec, &h, &r.claims) || d.waitsForLocal(v, &rec, &h, &r)), err
 }
 
 // carrierOf returns the next member of a link that may be asked for an unrecorded request. there is true if a member
 // is available now or may be later.
-func (d *dispatcher) carrierOf(a *question) (m *Member, there bool) {
+func (d *dispatcher) carrierOf(a *unrecordedRequest) (m *Member, there bool) {
 	for q := range d.matcher.matching(&a.header, a.record.Stream, a.record.Stamp) {
 		if !q.Linked || q.Paused {
 			continue

@@ -47,7 +47,7 @@ func (d *dispatcher) handOut(v *core.View, q *queue, it *item, rec *log.Record, 
 				d.skip(q, it) // The request no longer accepts responses.
 				return nil
 			}
-			if d.restsBeforeLook(q, it, &request) {
+			if d.delayLateCheck(q, it, &request) {
 				return nil
 			}
 		}
@@ -141,17 +141,17 @@ func encodeSettle(name string, t token, verb uint64) []byte {
 // time, so that harmless events do not use up their attempts in these crashes.
 func (d *dispatcher) countSuspects(q *queue) {
 	var batch []event.Position
-	for len(q.suspects) > 0 && q.free() > 0 && len(batch) < batchEvents && q.lone == 0 {
+	for len(q.suspects) > 0 && q.free() > 0 && len(batch) < batchEvents && q.isolated == 0 {
 		it := q.open[q.suspects[0]]
 		if it == nil || it.state != stateSuspect || it.blocked {
 			pop(&q.suspects)
 			continue
 		}
-		if it.attempts >= q.loneFrom() {
+		if it.attempts >= q.isolateFrom() {
 			if len(batch) > 0 {
 				break
 			}
-			q.lone = it.position
+			q.isolated = it.position
 		}
 		pop(&q.suspects)
 		q.put(it, stateCounting)
@@ -162,18 +162,18 @@ func (d *dispatcher) countSuspects(q *queue) {
 	}
 }
 
-// loneAttempts is the number of failures after which events that may cause crashes are delivered one at a time. It
+// isolateAttempts is the number of failures after which events that may cause crashes are delivered one at a time. It
 // applies to events whose leader or member disappeared during the delivery.
-const loneAttempts = 2
+const isolateAttempts = 2
 
-// loneFrom returns loneAttempts, reduced if necessary so that the last two attempts are made one event at a time. Two
-// are needed for a harmless event that failed together with an event that crashes nodes. It is counted once more when
-// its turn comes, and must then have one attempt left.
-func (q *queue) loneFrom() int {
+// isolateFrom returns isolateAttempts, reduced if necessary so that the last two attempts are made one event at a
+// time. Two are needed for a harmless event that failed together with an event that crashes nodes. It is counted once
+// more when its turn comes, and must then have one attempt left.
+func (q *queue) isolateFrom() int {
 	if q.Linked {
 		return q.Config.MaxDeliver // A link's members are lost through network failures, not because of an event.
 	}
-	return max(0, min(loneAttempts, q.Config.MaxDeliver-2))
+	return max(0, min(isolateAttempts, q.Config.MaxDeliver-2))
 }
 
 // fail commits a failed attempt of events whose leases are over.

@@ -19,15 +19,15 @@ const (
 
 // item is an event that was matched and is not done.
 type item struct {
-	position event.Position
-	key      uint64
-	attempts int   // the number of failed attempts
-	state    state // set by queue.put
-	blocked  bool  // another event of its key comes first
-	settling bool  // the leader has admitted a settlement for the current lease
-	crashed  bool  // the member was lost during the last attempt
-	rested   bool  // see restsBeforeLook
-	lease    lease
+	position         event.Position
+	key              uint64
+	attempts         int   // the number of failed attempts
+	state            state // set by queue.put
+	blocked          bool  // another event of its key comes first
+	settling         bool  // the leader has admitted a settlement for the current lease
+	crashed          bool  // the member was lost during the last attempt
+	lateCheckDelayed bool  // see delayLateCheck
+	lease            lease
 	// delivered is the cluster time at which this leader began the current attempt. It is 0 if this leader did not
 	// begin it.
 	delivered int64
@@ -82,8 +82,8 @@ func (q *queue) done(p event.Position) {
 	it.lease.refund()
 	q.pace.finished++
 	delete(q.open, p)
-	if q.lone == p {
-		q.lone = 0
+	if q.isolated == p {
+		q.isolated = 0
 	}
 	q.leaveKey(it)
 }

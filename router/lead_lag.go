@@ -131,5 +131,5 @@ func (l *Lag) measure(v *core.View, now int64) error {
 	if r.Next() {
 		l.Age = max(time.Duration(now-r.Record().Stamp), 0)
 	}
-	return passing(r.Err())
+	return ignoreCompacted(r.Err())
 }

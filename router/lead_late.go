@@ -12,8 +12,8 @@ import (
 
 // The interval between two checks for a late response grows with the time since the deadline, within these bounds.
 const (
-	firstLateLook = 500 * time.Millisecond
-	lastLateLook  = 5 * time.Minute
+	minLateCheck = 500 * time.Millisecond
+	maxLateCheck = 5 * time.Minute
 )
 
 // awaitsLate reports whether the queue keeps a request whose deadline has passed.
@@ -28,12 +28,12 @@ func (q *queue) awaitsLate(v *core.View, r *Request) bool {
 	return q.in[stateAside] < q.Config.MaxPending/2 // new requests must have room
 }
 
-// restsBeforeLook postpones an expired request until the next check for a late response, and returns true. It returns
+// delayLateCheck postpones an expired request until the next check for a late response, and returns true. It returns
 // false if the request has just finished such a delay.
-func (d *dispatcher) restsBeforeLook(q *queue, it *item, r *Request) bool {
-	it.rested = !it.rested
-	if it.rested {
-		d.setAside(q, it, min(max(time.Duration(d.node.Now()-r.Deadline)/4, firstLateLook), lastLateLook))
+func (d *dispatcher) delayLateCheck(q *queue, it *item, r *Request) bool {
+	it.lateCheckDelayed = !it.lateCheckDelayed
+	if it.lateCheckDelayed {
+		d.setAside(q, it, min(max(time.Duration(d.node.Now()-r.Deadline)/4, minLateCheck), maxLateCheck))
 	}
-	return it.rested
+	return it.lateCheckDelayed
 }

@@ -100,7 +100,7 @@ func (d *dispatcher) adopt(q *queue, m *Member, h Held) bool {
 		if !it.lease.is(t) {
 			return false
 		}
-	case t.term > d.term, it.state == stateWaiting, it.blocked, t.over(it.attempts):
+	case t.term > d.term, it.state == stateWaiting, it.blocked, t.isCounted(it.attempts):
 		return false
 	}
 	d.hold(q, it, l)

@@ -20,7 +20,7 @@ func (d *dispatcher) load() error {
 	d.term, d.start = v.Term, v.Mark.Last
 	d.live = v.Mark.Last
 	d.nextCheckpoint = now + int64(checkpointTick)
-	d.questions.begin(now)
+	d.unrecorded.begin(now)
 	if err := d.noticeLevel(v); err != nil {
 		return err
 	}

@@ -200,7 +200,7 @@ func (m *Member) Extend(held []Held) {
 	defer d.mu.Unlock()
 	until := d.node.Now() + int64(m.queue.Config.AckWait)
 	for _, h := range held {
-		if a := d.questions.heldBy(m, h); a != nil {
+		if a := d.unrecorded.heldBy(m, h); a != nil {
 			a.until = until
 		} else if it := m.queue.leasedBy(m, h); it != nil {
 			it.lease.until = until
@@ -223,7 +223,7 @@ func (m *Member) GiveBack(held []Held) {
 
 func (m *Member) giveBack(h Held) {
 	d := m.dispatcher
-	if a := d.questions.heldBy(m, h); a != nil {
+	if a := d.unrecorded.heldBy(m, h); a != nil {
 		d.askAgain(a, "")
 	} else if it := m.queue.leasedBy(m, h); it != nil {
 		d.ready(m.queue, it)

@@ -15,12 +15,12 @@ func (d *dispatcher) note(notes []any) error {
 		case noteDone:
 			d.counts.settled(n.verb, n.dead)
 			d.answering.settled(n.position)
-			d.takeUp(n.position)
+			d.retryPostponed(n.position)
 			if q := d.byGeneration[n.generation]; q != nil {
 				d.counts.took(q.open[n.position], n.verb, now)
 				q.attempts.finish(n.dead)
 				if n.barrier != 0 {
-					q.bar(n.position, n.barrier)
+					q.addBarrier(n.position, n.barrier)
 				}
 				q.done(n.position)
 				d.enqueue(q)
@@ -48,7 +48,7 @@ func (d *dispatcher) note(notes []any) error {
 			}
 		case noteDismissed:
 			if q := d.byGeneration[n.generation]; q != nil {
-				q.unbar(n.position)
+				q.removeBarrier(n.position)
 				d.enqueue(q)
 			}
 		case noteAdvanced:
@@ -77,11 +77,11 @@ func (d *dispatcher) note(notes []any) error {
 		case noteRequest:
 			// waiting.wake also handles this note.
 			delete(d.answering.open, n.position)
-			d.takeUp(n.position)
+			d.retryPostponed(n.position)
 		case noteSuperseded:
 			d.supersede(n)
 		case noteDeclined:
-			d.takeUp(n.position)
+			d.retryPostponed(n.position)
 		case noteTarget:
 			// Router.observe handles this note.
 		default:
@@ -106,8 +106,8 @@ func (d *dispatcher) failed(q *queue, n noteWaiting) {
 	it.attempts = n.attempts
 	if n.due != 0 {
 		q.put(it, stateWaiting)
-		if q.lone == n.position {
-			q.lone = 0 // The event now waits for its backoff, so another event can be tried alone.
+		if q.isolated == n.position {
+			q.isolated = 0 // The event now waits for its backoff, so another event can be tried alone.
 		}
 		d.enqueue(q) // The ended lease makes room for another delivery.
 		return
@@ -122,7 +122,7 @@ func (d *dispatcher) waited(q *queue, n noteReady) {
 	case it == nil:
 		it = &item{position: n.position, key: n.key}
 		q.add(it)
-		q.unbar(n.position)
+		q.removeBarrier(n.position)
 	case it.state != stateWaiting:
 		return
 	}

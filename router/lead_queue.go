@@ -56,13 +56,13 @@ type queue struct {
 	chain uint64
 
 	again     positions // the events that are ready for delivery
-	loners    positions // ready events that must be delivered one at a time; see lone
+	toIsolate positions // ready events that must be delivered one at a time; see isolated
 	suspects  positions
 	uncovered []*item // events that wait for their advance to be applied, in ascending order
-	// lone is the event in flight that is suspected of causing crashes, or 0. Only one such event is delivered at a
+	// isolated is the event in flight that is suspected of causing crashes, or 0. Only one such event is delivered at a
 	// time, so that a crash does not count against the others.
-	lone event.Position
-	keys map[uint64]*line
+	isolated event.Position
+	keys     map[uint64]*keyQueue
 	// barriers are the dead letters behind which events are held back, with the hashes of their
 	// keys.
 	barriers map[event.Position]uint64
@@ -83,17 +83,17 @@ type queue struct {
 	pace       pace
 	attempts   AttemptCounts
 	pinned     event.Position
-	// letGo is the position before which the last proposed release drops events. nextLetGo is the earliest cluster
-	// time for a release up to a new position.
-	letGo     event.Position
-	nextLetGo int64
+	// releaseBefore is the position before which the last proposed release drops events. nextRelease is the earliest
+	// cluster time for a release up to a new position.
+	releaseBefore event.Position
+	nextRelease   int64
 }
 
 func newQueue(s Subscription) *queue {
 	return &queue{
 		Subscription: s, order: parseOrderKey(s.Config.OrderingKey),
 		committed: s.Cursor, proposed: s.Cursor, matched: s.Cursor, pinned: s.Cursor,
-		open: map[event.Position]*item{}, keys: map[uint64]*line{}, barriers: map[event.Position]uint64{},
+		open: map[event.Position]*item{}, keys: map[uint64]*keyQueue{}, barriers: map[event.Position]uint64{},
 	}
 }
 
@@ -133,8 +133,8 @@ func (q *queue) hasWork() bool {
 	case q.room() == 0:
 		return false
 	}
-	return len(q.again) > 0 || len(q.loners) > 0 && q.lone == 0 ||
-		q.free() > 0 && (fresh || len(q.suspects) > 0 && q.lone == 0)
+	return len(q.again) > 0 || len(q.toIsolate) > 0 && q.isolated == 0 ||
+		q.free() > 0 && (fresh || len(q.suspects) > 0 && q.isolated == 0)
 }
 
 // looking reports whether the queue's next event is still unknown.

@@ -50,7 +50,7 @@ func (d *dispatcher) feed() (more bool, err error) {
 		}
 	}
 	if err := r.Err(); err != nil {
-		return false, passing(err)
+		return false, ignoreCompacted(err)
 	}
 	d.live = min(from+batchFed-1, v.Mark.Last) // This also moves past purged events.
 	return d.live < v.Mark.Last, nil
@@ -260,14 +260,14 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 	}
 	if err := r.Err(); err != nil {
 		q.aheadTo = max(q.matched, r.Position())
-		return passing(err)
+		return ignoreCompacted(err)
 	}
 	return nil
 }
 
-// passing ignores the error that retention deleted events during a read. The next read starts at the journal's new
-// beginning.
-func passing(err error) error {
+// ignoreCompacted ignores the error that retention deleted events during a read. The next read starts at the
+// journal's new beginning.
+func ignoreCompacted(err error) error {
 	if event.CodeOf(err) == event.CodeCompacted {
 		return nil
 	}

@@ -11,15 +11,15 @@ import (
 )
 
 // A subscription raises an alarm if it has waiting events and finishes none for stuckAfter. The alarm ends when no
-// event waits, or after calmAfter of progress without a pause of that length. A paused subscription is not stuck. A
-// first attempt in progress delays the alarm by ack_wait, but no longer, because a hanging handler may extend its
-// lease forever.
+// event waits, or after recoveredAfter of progress without a pause of that length. A paused subscription is not
+// stuck. A first attempt in progress delays the alarm by ack_wait, but no longer, because a hanging handler may
+// extend its lease forever.
 const (
-	stuckAfter = 5 * time.Minute
-	calmAfter  = 1 * time.Minute
-	// maxStuckTold limits how many subscriptions get their own alarm. One additional alarm counts the rest.
-	maxStuckTold = 20
-	stuckAlarm   = "backlog of " // The subscription's name follows this prefix.
+	stuckAfter     = 5 * time.Minute
+	recoveredAfter = 1 * time.Minute
+	// maxAlarms limits how many subscriptions get their own alarm. One additional alarm counts the rest.
+	maxAlarms  = 20
+	stuckAlarm = "backlog of " // The subscription's name follows this prefix.
 )
 
 // pace tracks the progress of a queue between periodic checks. Times are in cluster time.
@@ -37,11 +37,11 @@ func (p *pace) look(now int64, waits bool, grace func() time.Duration) {
 	case !waits || p.last == 0:
 		p.last, p.since = now, 0
 	case p.finished != p.seen:
-		if now-p.last >= int64(calmAfter) {
+		if now-p.last >= int64(recoveredAfter) {
 			p.steady = now
 		}
 		p.last = now
-		if now-p.steady >= int64(calmAfter) {
+		if now-p.steady >= int64(recoveredAfter) {
 			p.since = 0
 		}
 	case p.since == 0 && now-p.last >= int64(stuckAfter) && now-p.last-int64(stuckAfter) >= int64(grace()):
@@ -52,7 +52,7 @@ func (p *pace) look(now int64, waits bool, grace func() time.Duration) {
 
 // waits reports whether the queue has unfinished events that members could handle.
 func (q *queue) waits() bool {
-	held, _ := q.held() // Events behind dead letters wait for an operator; see judgeHeld.
+	held, _ := q.held() // Events behind dead letters wait for an operator; see checkHeldBack.
 	return !q.Paused && (len(q.open) > held+q.in[stateAside] || q.more || len(q.ahead) > 0)
 }
 
@@ -69,8 +69,8 @@ func (q *queue) grace() time.Duration {
 	return 0
 }
 
-// judge looks at the progress of all queues and raises an alarm for each that is stuck.
-func (d *dispatcher) judge(now int64) error {
+// checkStuck looks at the progress of all queues and raises an alarm for each that is stuck.
+func (d *dispatcher) checkStuck(now int64) error {
 	var stuck []*queue
 	for _, q := range d.queues {
 		q.pace.look(now, q.waits(), q.grace)
@@ -85,7 +85,7 @@ func (d *dispatcher) judge(now int64) error {
 	if len(stuck) > 0 {
 		v := d.node.View()
 		defer v.Close()
-		for _, q := range stuck[:min(len(stuck), maxStuckTold)] {
+		for _, q := range stuck[:min(len(stuck), maxAlarms)] {
 			what, err := q.tellOldest(v)
 			if err != nil {
 				return err

@@ -96,10 +96,10 @@ func TestAStuckKeyIsNamedAndAnAlarmEndsWithSteadyProgress(t *testing.T) {
 	}
 	for range 3 {
 		next()
-		s.wait(calmAfter)
+		s.wait(recoveredAfter)
 		s.expectAlarm("s", "the oldest at position 1")
 	}
-	for range calmAfter/(20*time.Second) + 1 {
+	for range recoveredAfter/(20*time.Second) + 1 {
 		next()
 		s.wait(20 * time.Second)
 	}
@@ -121,13 +121,13 @@ func TestManyStuckSubscriptionsAreCounted(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	s := newStage(t)
-	for n := range maxStuckTold + 3 {
+	for n := range maxAlarms + 3 {
 		s.subscribe(fmt.Sprint("s", n), patient("a"))
 	}
 	s.append("a")
 	s.wait(stuckAfter + 2*checkpointTick)
-	if len(s.alarms) != maxStuckTold+1 {
-		t.Errorf("%d alarms, want %d", len(s.alarms), maxStuckTold+1)
+	if len(s.alarms) != maxAlarms+1 {
+		t.Errorf("%d alarms, want %d", len(s.alarms), maxAlarms+1)
 	}
 	s.expectAlarm("", "3 more subscriptions")
 }

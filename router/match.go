@@ -18,7 +18,7 @@ func matches(s *Subscription, h *event.Header, stream string, stamp int64, cache
 // passesFilter is like matches, but ignores the where condition. Events that edri creates, such as dead letters, pass
 // only if the filter names their type. Otherwise a handler could trigger itself in an endless loop.
 func passesFilter(s *Subscription, h *event.Header, stream string) bool {
-	if prefix := reserved(h.Type); prefix != "" && !names(&s.Config.Filter, prefix) {
+	if prefix := reserved(h.Type); prefix != "" && !namesTypePrefix(&s.Config.Filter, prefix) {
 		return false
 	}
 	return s.Config.Selects(h, stream)

@@ -112,9 +112,9 @@ func (o *onceOp) firstUse(row []byte) (event.Position, error) {
 	return u.first, nil
 }
 
-// claim returns the position of the commit that first used an idempotency key. If the key is new, used is false and
-// the key counts against the limit. The caller must then store it with keep.
-func (m *Machine) claim(tx *core.Tx, o *onceOp) (first event.Position, used bool, err error) {
+// reserveKey returns the position of the commit that first used an idempotency key. If the key is new, used is false
+// and the key counts against the limit. The caller must then store it with storeKey.
+func (m *Machine) reserveKey(tx *core.Tx, o *onceOp) (first event.Position, used bool, err error) {
 	row, err := tx.Get(o.usedKey(tx.Principal()))
 	if err != nil {
 		return 0, false, err
@@ -126,8 +126,8 @@ func (m *Machine) claim(tx *core.Tx, o *onceOp) (first event.Position, used bool
 	return first, true, err
 }
 
-// keep stores a claimed idempotency key with the position of its commit, and sets the timer that deletes it.
-func (m *Machine) keep(tx *core.Tx, o *onceOp, first event.Position, until int64) {
+// storeKey stores a claimed idempotency key with the position of its commit, and sets the timer that deletes it.
+func (m *Machine) storeKey(tx *core.Tx, o *onceOp, first event.Position, until int64) {
 	key := o.usedKey(tx.Principal())
 	tx.Put(key, usedRow{first, o.digest}.append(nil))
 	m.timers.Set(tx, m, until, append([]byte{timerUsed}, key[1:]...))
@@ -141,7 +141,7 @@ func endUse(tx *core.Tx, sum []byte) error {
 
 // once fails if the idempotency key was used before, so that the commit's later operations are not repeated.
 func (m *Machine) once(tx *core.Tx, o onceOp) ([]byte, error) {
-	first, used, err := m.claim(tx, &o)
+	first, used, err := m.reserveKey(tx, &o)
 	if !used || err != nil {
 		return nil, err
 	}
@@ -150,8 +150,8 @@ func (m *Machine) once(tx *core.Tx, o onceOp) ([]byte, error) {
 	return nil, e
 }
 
-// passed stores the idempotency key after the operations that it guards have succeeded.
-func (m *Machine) passed(tx *core.Tx, o onceOp, first event.Position) error {
-	m.keep(tx, &o, first, max(tx.Now(), 0)+o.keep)
+// finishOnce stores the idempotency key after the operations that it guards have succeeded.
+func (m *Machine) finishOnce(tx *core.Tx, o onceOp, first event.Position) error {
+	m.storeKey(tx, &o, first, max(tx.Now(), 0)+o.keep)
 	return nil
 }

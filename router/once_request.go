@@ -67,7 +67,7 @@ func (m *Machine) sendOnce(tx *core.Tx, o sendOp) ([]byte, error) {
 	if err := o.setDigest(); err != nil {
 		return nil, err
 	}
-	first, used, err := m.claim(tx, o.once)
+	first, used, err := m.reserveKey(tx, o.once)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func (m *Machine) sendOnce(tx *core.Tx, o sendOp) ([]byte, error) {
 		return nil, err
 	}
 	now := max(tx.Now(), 0)
-	m.keep(tx, o.once, position, o.keptUntil(now, now+o.timeout))
+	m.storeKey(tx, o.once, position, o.keptUntil(now, now+o.timeout))
 	return sent(position, duplicate, false), nil
 }
 

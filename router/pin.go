@@ -33,7 +33,7 @@ func pin(tx *core.Tx, position event.Position, name []byte) (event.Position, err
 
 // holds returns the age and size limits up to which a generation's pin protects events from retention rules. Beyond
 // the limits, rules ignore the pin. The pin stays, because it still protects events that no rule covers. The leader
-// removes the other kinds of pins itself (lead_held.go).
+// removes the other kinds of pins itself (lead_pins.go).
 func holds(v *core.View, p core.Pin) (age time.Duration, bytes uint64, err error) {
 	if len(p.Name) != 9 || p.Name[0] != kindProgress {
 		return 0, 0, nil

@@ -53,7 +53,7 @@ func (m *Machine) lose(tx *core.Tx, generation uint64, g *progress, before event
 	}
 	if len(list) > 0 || end > g.cursor+1 {
 		if err := m.announceLost(tx, generation, g, end-1, len(list)); err != nil {
-			return fmt.Errorf("append what is lost: %w", unforeseen{err})
+			return fmt.Errorf("append what is lost: %w", fatalError{err})
 		}
 		for _, position := range list {
 			if err := m.loseOne(tx, generation, g, position); err != nil {
@@ -62,8 +62,8 @@ func (m *Machine) lose(tx *core.Tx, generation uint64, g *progress, before event
 		}
 		tx.Note(noteLost{generation, from, end - 1})
 	}
-	if g.cursor = max(g.cursor, end-1); g.cursor >= g.relics {
-		g.relics = 0
+	if g.cursor = max(g.cursor, end-1); g.cursor >= g.lastOldDead {
+		g.lastOldDead = 0
 	}
 	// The generation no longer needs any event before end.
 	tx.Unpin(from, generationPin(generation))
@@ -96,7 +96,7 @@ func (m *Machine) loseOne(tx *core.Tx, generation uint64, g *progress, position 
 	if !ok || err != nil {
 		return err
 	}
-	c := &claim{Machine: m, tx: tx, generation: generation, position: position, pending: p}
+	c := &pendingUpdate{Machine: m, tx: tx, generation: generation, position: position, pending: p}
 	return c.end(g.trimmed)
 }
 

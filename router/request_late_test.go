@@ -47,7 +47,7 @@ func TestTheKeyOfAGatherCrossesALink(t *testing.T) {
 
 func TestAFailingObserverOnlyDelaysALink(t *testing.T) {
 	t.Parallel()
-	for timeout, delay := range map[time.Duration]time.Duration{time.Hour: homeRetries, 6 * time.Second: 3 * time.Second} {
+	for timeout, delay := range map[time.Duration]time.Duration{time.Hour: localRetryWait, 6 * time.Second: 3 * time.Second} {
 		s := newCallStage(t, shared)
 		s.subscribe("clerks", patientClerks())
 		link, clerk := s.carrierTo(shared, siteA, 10), s.join("clerks", "c", 1)
@@ -72,7 +72,7 @@ func TestALinkLooksForALateResponseWhileTheOutcomeIsKnown(t *testing.T) {
 	for range 3 {
 		link.givesBack(p)
 		link.gets("")
-		s.wait(firstLateLook + 2*leaseTick)
+		s.wait(minLateCheck + 2*leaseTick)
 		link.gets("1")
 	}
 	link.givesBack(p)

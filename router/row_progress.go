@@ -10,7 +10,7 @@ import (
 
 // progress is the row of a generation. It is kept small, because each advance writes it:
 //
-//	version | BE8 cursor | BE8 trimmed | BE8 pin | BE8 relics | name
+//	version | BE8 cursor | BE8 trimmed | BE8 pin | BE8 lastOldDead | name
 type progress struct {
 	// name of the subscription; it aliases the row.
 	name []byte
@@ -21,14 +21,14 @@ type progress struct {
 	// pin is the first position that the generation protects from retention, or 0. An event below it can be pending
 	// only if retention has already deleted the event.
 	pin event.Position
-	// relics is the position of the last dead letter that a backward seek left beyond the cursor. It is 0 if there
+	// lastOldDead is the position of the last dead letter that a backward seek left beyond the cursor. It is 0 if there
 	// was none, or if the cursor has passed it.
-	relics event.Position
+	lastOldDead event.Position
 }
 
 func (g *progress) append(dst []byte) []byte {
 	dst = append(dst, rowVersion)
-	for _, p := range []event.Position{g.cursor, g.trimmed, g.pin, g.relics} {
+	for _, p := range []event.Position{g.cursor, g.trimmed, g.pin, g.lastOldDead} {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(p))
 	}
 	return append(dst, g.name...)
@@ -39,7 +39,7 @@ func parseProgress(row []byte) (progress, error) {
 	r.Version(rowVersion)
 	g := progress{
 		cursor: event.Position(r.BE8()), trimmed: event.Position(r.BE8()),
-		pin: event.Position(r.BE8()), relics: event.Position(r.BE8()),
+		pin: event.Position(r.BE8()), lastOldDead: event.Position(r.BE8()),
 	}
 	g.name = r.Rest()
 	return g, r.Done(errRow, "progress")

@@ -38,7 +38,7 @@ func (m *Machine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
 		return nil, alreadyAcked(o.position, 0)
 	case p.done:
 		return nil, alreadyAcked(o.position, p.settled)
-	case o.fails() && t.over(p.failures.count):
+	case o.fails() && t.isCounted(p.failures.count):
 		return nil, staleToken("attempt %d at position %d is counted already", t.attempt, o.position)
 	}
 	if err := checkOnlyAnswer(tx, &o, t.generation); err != nil {
@@ -47,7 +47,7 @@ func (m *Machine) settle(tx *core.Tx, o settleOp) ([]byte, error) {
 	if tx.Feature() >= feature.Causes {
 		tx.Settles(o.position)
 	}
-	c := &claim{Machine: m, tx: tx, generation: t.generation, position: o.position, pending: p, verb: o.verb}
+	c := &pendingUpdate{Machine: m, tx: tx, generation: t.generation, position: o.position, pending: p, verb: o.verb}
 	gone := false
 	switch o.verb {
 	case verbAck, verbSkip:
@@ -71,8 +71,8 @@ func alreadyAcked(position, by event.Position) *event.Error {
 	return e
 }
 
-// claim is a pending event that an operation is changing.
-type claim struct {
+// pendingUpdate is a pending event that an operation is changing.
+type pendingUpdate struct {
 	*Machine
 	tx         *core.Tx
 	generation uint64
@@ -82,13 +82,13 @@ type claim struct {
 }
 
 // done marks the event as done, and notifies the dispatcher.
-func (c *claim) done(trimmed event.Position) error {
+func (c *pendingUpdate) done(trimmed event.Position) error {
 	c.tx.Note(noteDone{c.generation, c.position, c.verb, false, 0})
 	return c.end(trimmed)
 }
 
 // end marks the event as done. If its position is below trimmed, it deletes the event's row instead.
-func (c *claim) end(trimmed event.Position) error {
+func (c *pendingUpdate) end(trimmed event.Position) error {
 	c.cancel()
 	if c.position < trimmed {
 		return deletePending(c.tx, c.generation, c.position)
@@ -98,7 +98,7 @@ func (c *claim) end(trimmed event.Position) error {
 
 // nak counts a failed attempt. It schedules a retry, or makes the event a dead letter and returns true. If a retry is
 // already scheduled, nak does nothing: the attempt was counted when its lease was lost.
-func (c *claim) nak(o *settleOp) (gone bool, err error) {
+func (c *pendingUpdate) nak(o *settleOp) (gone bool, err error) {
 	if c.pending.due != 0 {
 		return false, nil
 	}
@@ -127,12 +127,12 @@ func backoff(config *event.Subscription, attempts int) time.Duration {
 }
 
 // addFailure counts an attempt.
-func (c *claim) addFailure(reason []byte) {
+func (c *pendingUpdate) addFailure(reason []byte) {
 	c.pending.failures = c.pending.failures.with(c.tx.Stamp(), reason)
 }
 
 // wait stores the event, and schedules its retry after a delay.
-func (c *claim) wait(delay time.Duration) error {
+func (c *pendingUpdate) wait(delay time.Duration) error {
 	c.pending.due, c.pending.timer = 0, 0
 	if delay > 0 {
 		payload := eventKey(timerWait, c.generation, c.position)
@@ -144,7 +144,7 @@ func (c *claim) wait(delay time.Duration) error {
 }
 
 // cancel cancels the timer of an event that waits for a retry.
-func (c *claim) cancel() {
+func (c *pendingUpdate) cancel() {
 	if c.pending.due != 0 {
 		c.timers.Cancel(c.tx, timers.Timer{Due: c.pending.due, Number: c.pending.timer})
 	}

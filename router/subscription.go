@@ -51,7 +51,7 @@ func (m *Machine) create(tx *core.Tx, o createOp) ([]byte, error) {
 	if err := auditConfig(tx, "created", o.name, config); err != nil {
 		return nil, err
 	}
-	return changed(id, true), keyCreated(tx, o.name, id)
+	return changed(id, true), putInitialKey(tx, o.name, id)
 }
 
 // notOlder returns an error if the new config has a lower version than the stored config.
@@ -201,7 +201,7 @@ func (m *Machine) seek(tx *core.Tx, o seekOp) ([]byte, error) {
 		return nil, err
 	}
 	s.generation = tx.Incarnation()
-	if err := keySought(tx, s.generation); err != nil {
+	if err := putKeyAfterSeek(tx, s.generation); err != nil {
 		return nil, err
 	}
 	if err := begin(tx, o.name, &s, cursor); err != nil {
@@ -214,11 +214,11 @@ func (m *Machine) seek(tx *core.Tx, o seekOp) ([]byte, error) {
 // begin stores a subscription with a new generation that starts at cursor.
 func begin(tx *core.Tx, name []byte, s *subscription, cursor event.Position) error {
 	putSubscription(tx, name, s)
-	relics, err := lastDead(tx, s.id, cursor)
+	lastOldDead, err := lastDead(tx, s.id, cursor)
 	if err != nil {
 		return err
 	}
-	g := progress{name: name, cursor: cursor, trimmed: cursor + 1, relics: relics}
+	g := progress{name: name, cursor: cursor, trimmed: cursor + 1, lastOldDead: lastOldDead}
 	if err := movePin(tx, s.generation, &g); err != nil {
 		return err
 	}

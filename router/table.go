@@ -13,10 +13,10 @@ func (m *Machine) StateMachine() core.StateMachine {
 	return core.StateMachine{Name: machineName, Holds: holds, Needs: needs, Owner: owner, Losses: losses, Lose: tellLoss, Leftovers: leftovers, Dependents: dependents, Unreached: unreached, Restored: pausePushes, Ops: []core.Row{
 		core.Op(ops.CreateSubscription, "create_subscription", decodeCreate, checkCreate, m.create).
 			SinceFor(levelOfCreate).
-			NeedsIn(func(v *core.View, o createOp) ([]core.Right, error) { return redefines(v, o.name, o.config) }),
+			NeedsIn(func(v *core.View, o createOp) ([]core.Right, error) { return rightsToRedefine(v, o.name, o.config) }),
 		core.Op(ops.UpdateSubscription, "update_subscription", decodeUpdate, checkUpdate, m.update).
 			SinceFor(func(o updateOp) uint32 { return levelOfConfig(o.config) }).
-			NeedsIn(func(v *core.View, o updateOp) ([]core.Right, error) { return redefines(v, o.name, o.config) }),
+			NeedsIn(func(v *core.View, o updateOp) ([]core.Right, error) { return rightsToRedefine(v, o.name, o.config) }),
 		core.Op(ops.DeleteSubscription, "delete_subscription", decodeDelete, checkName, m.delete).Spares().
 			Audits(func(name []byte) core.Act { return act("deleted", name) }).
 			Needs(func(name []byte) []core.Right { return on(core.Define, name) }),
@@ -36,16 +36,16 @@ func (m *Machine) StateMachine() core.StateMachine {
 			Audits(actOnPending).
 			Needs(func(o changePendingOp) []core.Right { return on(core.Control, o.name) }),
 		core.Op(ops.Settle, "settle", decodeSettle, checkSettle, m.settle).Spares().Alone(settlesAlone).
-			Needs(settles),
-		core.Op(ops.Once, "once", decodeOnce, checkOnce, m.once).Since(feature.IdempotencyKeys).Guards(m.passed),
+			Needs(rightsToSettle),
+		core.Op(ops.Once, "once", decodeOnce, checkOnce, m.once).Since(feature.IdempotencyKeys).Guards(m.finishOnce),
 		core.Op(ops.SendRequest, "send_request", decodeSend, m.checkSend, m.send).SinceFor(levelOfSend).
-			Needs(sends),
+			Needs(rightsToSend),
 		core.Op(ops.Respond, "respond", decodeRespond, m.checkRespond, m.respond).
-			NeedsIn(responds),
+			NeedsIn(rightsToRespond),
 		core.Op(ops.ClaimRequest, "claim_request", decodeClaim, checkClaim, claimRequest).Since(feature.ForwardedRequests).
 			Needs(func(o claimOp) []core.Right { return on(core.Consume, o.name) }),
 		core.Op(ops.WithdrawRequest, "withdraw_request", decodeWithdraw, checkWithdraw, m.withdraw).Since(feature.ForwardedRequests).
-			Needs(func(o withdrawOp) []core.Right { return []core.Right{connects(o.link)} }),
+			Needs(func(o withdrawOp) []core.Right { return []core.Right{rightToConnect(o.link)} }),
 
 		// Only the leader proposes these operations; see ops_leader.go.
 		core.Op(ops.Advance, "advance", decodeAdvance, nil, m.advance),
@@ -71,15 +71,15 @@ func on(verb core.Verb, name []byte) []core.Right {
 	return []core.Right{{Verb: verb, Object: core.Subscriptions, Name: string(name)}}
 }
 
-// defines returns the rights that a caller needs to define a subscription. Members need no right to read the events.
-// So the caller must be allowed to read all selected streams, however narrow the filter is.
-func defines(name, config []byte) []core.Right {
+// rightsToDefine returns the rights that a caller needs to define a subscription. Members need no right to read the
+// events. So the caller must be allowed to read all selected streams, however narrow the filter is.
+func rightsToDefine(name, config []byte) []core.Right {
 	rights := on(core.Define, name)
 	s, err := parseConfig(name, config)
 	if err != nil {
 		return rights // The operation's check rejects the invalid config.
 	}
-	rights = append(rights, core.Selects(s.Stream, s.StreamPrefix, names(&s.Filter, event.OwnTypePrefix)))
+	rights = append(rights, core.Selects(s.Stream, s.StreamPrefix, namesTypePrefix(&s.Filter, event.OwnTypePrefix)))
 	if s.DeadLetterStream != "" {
 		rights = append(rights, core.Right{Verb: core.Append, Object: core.Streams, Name: s.DeadLetterStream})
 	}
@@ -95,14 +95,14 @@ func defines(name, config []byte) []core.Right {
 	return rights
 }
 
-func settles(o settleOp) []core.Right {
+func rightsToSettle(o settleOp) []core.Right {
 	return []core.Right{{Verb: core.Consume, Object: core.Subscriptions, Name: string(o.name), Delivered: o.position}}
 }
 
-// responds returns the rights that a caller needs to respond. They cover the response's stream and source. They also
-// cover the request's stream, because positions can be guessed. A commit that settles the request's delivery needs no
-// right to the request's stream.
-func responds(v *core.View, o respondOp) ([]core.Right, error) {
+// rightsToRespond returns the rights that a caller needs to respond. They cover the response's stream and source.
+// They also cover the request's stream, because positions can be guessed. A commit that settles the request's
+// delivery needs no right to the request's stream.
+func rightsToRespond(v *core.View, o respondOp) ([]core.Right, error) {
 	rights := core.Appends(o.stream, o.event)
 	for i := range rights {
 		rights[i].Verb = core.Respond

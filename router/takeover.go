@@ -76,7 +76,7 @@ func (m *Machine) HandBack(tx *core.Tx, t Taken, why Return, reason string, dela
 		return false, err
 	}
 	putProgress(tx, generation, &g)
-	c := &claim{Machine: m, tx: tx, generation: generation, position: position, pending: pending{failures: failed}, verb: verbNak}
+	c := &pendingUpdate{Machine: m, tx: tx, generation: generation, position: position, pending: pending{failures: failed}, verb: verbNak}
 	if err := putPending(tx, generation, position, &c.pending); err != nil {
 		return false, err
 	}

@@ -189,10 +189,10 @@ func targetRights(t *event.Target) (rights []core.Right) {
 	return rights
 }
 
-// redefines returns the rights that a caller needs to store a config. If the config keeps the stored target, they
-// include the rights for that target.
-func redefines(v *core.View, name, config []byte) ([]core.Right, error) {
-	rights := defines(name, config)
+// rightsToRedefine returns the rights that a caller needs to store a config. If the config keeps the stored target,
+// they include the rights for that target.
+func rightsToRedefine(v *core.View, name, config []byte) ([]core.Right, error) {
+	rights := rightsToDefine(name, config)
 	// The error can be ignored, because the operation's check rejects a malformed config.
 	if given, _ := targetOf(name, config); given != nil || v == nil {
 		return rights, nil

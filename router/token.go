@@ -60,8 +60,8 @@ func parseToken(b []byte) (token, *event.Error) {
 	return t, nil
 }
 
-// over reports whether the token's attempt has already been counted, given the event's number of failed attempts.
-func (t token) over(failed int) bool { return t.attempt != 0 && t.attempt != failed+1 }
+// isCounted reports whether the token's attempt has already been counted, given the event's number of failed attempts.
+func (t token) isCounted(failed int) bool { return t.attempt != 0 && t.attempt != failed+1 }
 
 func staleToken(format string, args ...any) *event.Error {
 	return event.Errorf(event.CodeStaleToken, format, args...)

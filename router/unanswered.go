@@ -30,10 +30,10 @@ func parseUnanswered(row []byte) (unanswered, error) {
 
 func unansweredKey(p event.Position) []byte { return numberKey(kindUnanswered, uint64(p)) }
 
-// givenUp records that a subscription has given up on an event, if the event is an open request. exhausted is true if
-// a link has used up its attempts. In that case no failure is recorded for a claimed request, because it may have
-// taken effect in the other cluster.
-func givenUp(tx *core.Tx, id uint64, p event.Position, exhausted bool) error {
+// markUnanswered records that a subscription has given up on an event, if the event is an open request. exhausted is
+// true if a link has used up its attempts. In that case no failure is recorded for a claimed request, because it may
+// have taken effect in the other cluster.
+func markUnanswered(tx *core.Tx, id uint64, p event.Position, exhausted bool) error {
 	r, ok, err := getRequest(tx, p)
 	if !ok || err != nil || r.state != requestOpen || exhausted && !r.holder.IsZero() {
 		return err
@@ -53,8 +53,9 @@ func isUnanswered(tx *core.Tx, id uint64, p event.Position) (bool, error) {
 	return u.id == id, err
 }
 
-// takenUp deletes the record that a subscription gave up on a request. It is called when the event is pending again.
-func takenUp(tx *core.Tx, id uint64, p event.Position) error {
+// clearUnanswered deletes the record that a subscription gave up on a request. It is called when the event is pending
+// again.
+func clearUnanswered(tx *core.Tx, id uint64, p event.Position) error {
 	is, err := isUnanswered(tx, id, p)
 	if is {
 		tx.Delete(unansweredKey(p))
@@ -79,7 +80,7 @@ func (m *Machine) answer(tx *core.Tx, o answerOp) ([]byte, error) {
 	tx.Delete(unansweredKey(o.request))
 	// A client may already have used the response's id. That conflict must not stop the node.
 	if _, err := m.take(tx, o.request, &r, nil, o.event); err != nil && event.CodeOf(err) != event.CodeIDConflict {
-		return nil, proposed("answer", err)
+		return nil, leaderOpError("answer", err)
 	}
 	return nil, nil
 }

@@ -110,7 +110,7 @@ func (c *cluster) elect() (old *leader) {
 		Grants: func(string) (consensus.Grants, uint64) { return c, 0 },
 	})}
 	l.newTransport = func(*line) transport { return c.world }
-	c.world.running.Go(func() { _ = l.each(ctx, func(l *links.Link) bool { return !l.Accepted }, l.keep) })
+	c.world.running.Go(func() { _ = l.each(ctx, func(l *links.Link) bool { return !l.Accepted }, l.runLink) })
 	c.world.running.Go(func() { _ = l.maintain(ctx) })
 	c.world.running.Go(func() { _ = l.receiveByDemand(ctx) })
 	c.mu.Lock()

@@ -84,7 +84,7 @@ func (c *Connector) Lead(ctx context.Context) error {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	var running sync.WaitGroup
-	running.Go(func() { end(c.each(ctx, func(l *links.Link) bool { return !l.Accepted }, c.keep)) })
+	running.Go(func() { end(c.each(ctx, func(l *links.Link) bool { return !l.Accepted }, c.runLink)) })
 	running.Go(func() { end(c.receiveByDemand(ctx)) })
 	running.Go(func() { end(c.maintain(ctx)) })
 	running.Go(func() { end(c.removeUnused(ctx)) })

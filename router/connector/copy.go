@@ -65,7 +65,7 @@ func (c *copier) run(ctx context.Context) error {
 		c.flow.begin(cursor)
 		failed, err := c.stream(ctx, cursor)
 		if failed != nil && isRefusal(err) {
-			err = c.narrow(ctx, failed, err)
+			err = c.bisect(ctx, failed, err)
 		}
 		if event.CodeOf(err) == event.CodeRevisionConflict {
 			err = timing.Sleep(ctx, conflictWait)
@@ -131,9 +131,9 @@ func isRefusal(err error) bool {
 	return false
 }
 
-// narrow splits a rejected batch into ever smaller parts and commits them, to find the events at fault. At each such
+// bisect splits a rejected batch into ever smaller parts and commits them, to find the events at fault. At each such
 // event, it waits until the event is accepted or skipped.
-func (c *copier) narrow(ctx context.Context, b *batch, why error) error {
+func (c *copier) bisect(ctx context.Context, b *batch, why error) error {
 	if b.count == 0 {
 		return why
 	}
@@ -155,7 +155,7 @@ func (c *copier) narrow(ctx context.Context, b *batch, why error) error {
 				c.most = n
 			}
 		default:
-			if err := c.stand(ctx, part, err); err != nil {
+			if err := c.retryRefused(ctx, part, err); err != nil {
 				return err
 			}
 			rest, n = others, c.most
@@ -178,8 +178,8 @@ func (c *copier) commit(ctx context.Context, b *batch) error {
 	return err
 }
 
-// stand retries a rejected batch of one event until the destination accepts it, or an operator skips the event.
-func (c *copier) stand(ctx context.Context, b *batch, why error) error {
+// retryRefused retries a rejected batch of one event until the destination accepts it, or an operator skips the event.
+func (c *copier) retryRefused(ctx context.Context, b *batch, why error) error {
 	defer c.flow.refuse(nil)
 	for isRefusal(why) {
 		refusal := refusalOf(b.first(), why)

@@ -88,8 +88,8 @@ func (c *Connector) receiveByDemand(ctx context.Context) error {
 				d.receive = l.Config.Share
 			}
 			old := c.demandOf(l.Name)
-			c.setDemand(l.Name, renew(old.wants, d.receive, old.untaken.Load().Applied()))
-			c.demandOf(l.Name).untaken.Store(next)
+			c.setDemand(l.Name, renew(old.wants, d.receive, old.nextChange.Load().Applied()))
+			c.demandOf(l.Name).nextChange.Store(next)
 		})
 	})
 }
@@ -106,7 +106,7 @@ func (s demandedSource) read(ctx context.Context, after event.Position, yield fu
 		// Wait for at most two updates of the demand. The second update began after the batch arrived, so it is
 		// recent enough. Later changes must not delay the batch forever.
 		for range 2 {
-			for change := s.demand.untaken.Load(); change.Applied() != 0 && change == s.demand.untaken.Load(); {
+			for change := s.demand.nextChange.Load(); change.Applied() != 0 && change == s.demand.nextChange.Load(); {
 				if err := timing.Sleep(ctx, settleLook); err != nil {
 					return err
 				}
@@ -131,9 +131,9 @@ func renew(old []want, patterns []string, since int64) (wants []want) {
 	return wants
 }
 
-// inTimeOf converts the start times of wants to the other side's clock, if that clock is far behind. Otherwise the
-// link would miss the first events of a newly wanted type.
-func inTimeOf(wants []want, behind time.Duration) []want {
+// adjustForClockSkew converts the start times of wants to the other side's clock, if that clock is far behind.
+// Otherwise the link would miss the first events of a newly wanted type.
+func adjustForClockSkew(wants []want, behind time.Duration) []want {
 	wants = slices.Clone(wants)
 	for i, w := range wants {
 		if behind > consensus.MaxClockSkew {

@@ -50,8 +50,8 @@ type dialedLink struct {
 	behind time.Duration
 }
 
-// keep runs a link until ctx ends.
-func (c *Connector) keep(ctx context.Context, l *links.Link) {
+// runLink runs a link until ctx ends.
+func (c *Connector) runLink(ctx context.Context, l *links.Link) {
 	s := &dialedLink{Connector: c, link: l, line: c.dial(l), state: c.stateOf(l)}
 	s.line.copies = true
 	defer s.line.close()
@@ -74,7 +74,7 @@ func (c *Connector) keep(ctx context.Context, l *links.Link) {
 			return
 		}
 		s.state.fail(err, s.line.addressAt(at), l.Revision)
-		s.line.passOver(at)
+		s.line.nextAddress(at)
 		s.line.close()
 		if time.Since(began) > greetEvery {
 			pauses.Reset()
@@ -101,17 +101,17 @@ func (s *dialedLink) contact(ctx context.Context) error {
 	s.copied = true
 	ctx, end := context.WithCancelCause(ctx)
 	var running sync.WaitGroup
-	running.Go(func() { end(s.persist(ctx, s.send)) })
-	running.Go(func() { end(s.persist(ctx, s.receive)) })
+	running.Go(func() { end(s.copyWithRestarts(ctx, s.send)) })
+	running.Go(func() { end(s.copyWithRestarts(ctx, s.receive)) })
 	running.Go(func() { end(s.report(ctx)) })
 	running.Wait()
 	end(nil)
 	return context.Cause(ctx)
 }
 
-// persist copies one direction, and restarts its stream if it breaks. Proxies close a stream that is idle for a
-// minute. That must not interrupt the other direction, which may need longer than a minute for one event.
-func (s *dialedLink) persist(ctx context.Context, direction func(context.Context) error) error {
+// copyWithRestarts copies one direction, and restarts its stream if it breaks. Proxies close a stream that is idle
+// for a minute. That must not interrupt the other direction, which may need longer than a minute for one event.
+func (s *dialedLink) copyWithRestarts(ctx context.Context, direction func(context.Context) error) error {
 	for {
 		began := time.Now()
 		err := direction(ctx)
@@ -293,7 +293,7 @@ func (s *dialedLink) greet(ctx context.Context) (*edriv1.LinkWelcome, error) {
 func (s *dialedLink) checkJournals(l *links.Link, welcome *edriv1.LinkWelcome) error {
 	v := s.cfg.Node.View()
 	defer v.Close()
-	here, err := wasPutBack(v, event.Position(welcome.Cursor), welcome.Stamp)
+	here, err := wasRolledBack(v, event.Position(welcome.Cursor), welcome.Stamp)
 	if err != nil || !here && !welcome.PutBack {
 		return err
 	}
@@ -352,7 +352,7 @@ func (s *dialedLink) receive(ctx context.Context) error {
 			until, cancel = context.WithCancel(ctx)
 			stop := context.AfterFunc(d.changed, cancel)
 			end = func() { stop(); cancel() }
-			wants = slices.Concat(wants, inTimeOf(d.wants, s.behind))
+			wants = slices.Concat(wants, adjustForClockSkew(d.wants, s.behind))
 			if !d.known {
 				<-until.Done() // Wait until the wanted types are known, or the cursor would move past wanted events.
 			}

@@ -23,7 +23,7 @@
 // # Slow networks
 //
 // Greetings, Pull and Push each have their own connection. Any byte shows that the other side is alive (package
-// silence). A source starts with small batches, and adapts their size to the network's throughput (fit.go).
+// silence). A source starts with small batches, and adapts their size to the network's throughput (batch_size.go).
 //
 // # Requests
 //

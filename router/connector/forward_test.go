@@ -117,8 +117,8 @@ func TestABatchWaitsUntilTheDemandHasSeenTheLastChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, change := new(wanted), &forward.Change{Done: make(chan struct{}), Stamp: 1}
 		close(change.Done)
-		d.untaken.Store(change)
-		time.AfterFunc(time.Second, func() { d.untaken.Store(&forward.Change{}) })
+		d.nextChange.Store(change)
+		time.AfterFunc(time.Second, func() { d.nextChange.Store(&forward.Change{}) })
 		began := time.Now()
 		err := demandedSource{oneBatch{}, d}.read(t.Context(), 0, func(*batch) error { return nil })
 		if waited := time.Since(began); err != nil || waited < time.Second {
@@ -134,10 +134,10 @@ func TestADemandKeepsItsTimeAndFollowsTheOtherClock(t *testing.T) {
 	if want := []want{{"a.b", hour}, {"a.c", 2 * hour}, {"b.*", 3 * hour}}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	if near, ahead := inTimeOf(got, time.Millisecond), inTimeOf(got, -time.Hour); !slices.Equal(near, got) || !slices.Equal(ahead, got) {
+	if near, ahead := adjustForClockSkew(got, time.Millisecond), adjustForClockSkew(got, -time.Hour); !slices.Equal(near, got) || !slices.Equal(ahead, got) {
 		t.Errorf("got %v and %v, want %v", near, ahead, got)
 	}
-	if got, want := inTimeOf(got, 2*time.Hour), []want{{"a.b", 0}, {"a.c", 0}, {"b.*", hour}}; !slices.Equal(got, want) {
+	if got, want := adjustForClockSkew(got, 2*time.Hour), []want{{"a.b", 0}, {"a.c", 0}, {"b.*", hour}}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

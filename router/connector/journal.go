@@ -36,7 +36,7 @@ var _ source = (*journal)(nil)
 
 func (j *journal) read(ctx context.Context, after event.Position, yield func(*batch) error) error {
 	var given time.Time
-	var fit fit
+	var fit batchSizer
 	size := 0
 	for looked := after; ; {
 		b, err := j.scan(after, looked, size, fit.full())
@@ -147,9 +147,9 @@ func (j *journal) allowed(v *core.View) (*links.Link, error) {
 	return l, needs(j.caller, rights...)
 }
 
-// wasPutBack reports whether the journal was rolled back without a new epoch, so that it lacks events before the
+// wasRolledBack reports whether the journal was rolled back without a new epoch, so that it lacks events before the
 // other side's cursor. stamp was sent with the cursor; see links.Link.Stamp.
-func wasPutBack(v *core.View, cursor event.Position, stamp int64) (bool, error) {
+func wasRolledBack(v *core.View, cursor event.Position, stamp int64) (bool, error) {
 	if beyond := cursor > v.Journal().Last(); beyond || stamp == 0 {
 		return beyond, nil
 	}

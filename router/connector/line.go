@@ -156,13 +156,13 @@ func (n *line) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	response, err := n.transportOf(r).RoundTrip(out)
 	if err != nil && r.Context().Err() == nil || err == nil && response.StatusCode >= http.StatusBadGateway {
-		n.passOver(at)
+		n.nextAddress(at)
 	}
 	return response, err
 }
 
-// passOver switches to the next address, unless another call has already done so.
-func (n *line) passOver(at uint32) { n.at.CompareAndSwap(at, at+1) }
+// nextAddress switches to the next address, unless another call has already done so.
+func (n *line) nextAddress(at uint32) { n.at.CompareAndSwap(at, at+1) }
 
 func (n *line) prepare(r *http.Request, at uint32) (*http.Request, error) {
 	if err := needs(n.maker, usesSecrets(&n.link.Config)...); err != nil {

@@ -32,8 +32,8 @@ const (
 	answerDescription = "Linked clusters answer these requests."
 )
 
-// errAway marks the error of a failed probe. Members raise no alarm for it, because the link has its own alarm.
-var errAway = errors.New("the link takes no requests")
+// errLinkDown marks the error of a failed probe. Members raise no alarm for it, because the link has its own alarm.
+var errLinkDown = errors.New("the link takes no requests")
 
 // subscription returns the subscription of a link.
 func subscription(name string, patterns []string, description string) event.Subscription {
@@ -66,11 +66,11 @@ func (m *member) run(ctx context.Context) {
 	older := m.newOlderSide()
 	defer older.clear()
 	alarm := fmt.Sprintf("requests %q of link %q", m.subscription.Name, m.link.Name)
-	mended := func() { m.cfg.Node.ClearAlarms(alarm, nil) }
-	defer mended()
+	clearAlarm := func() { m.cfg.Node.ClearAlarms(alarm, nil) }
+	defer clearAlarm()
 	pauses := timing.Backoff{First: firstRetry, Max: lastRetry}
 	for {
-		works := time.AfterFunc(greetEvery, mended)
+		works := time.AfterFunc(greetEvery, clearAlarm)
 		err := m.serve(ctx, older)
 		if !works.Stop() {
 			pauses.Reset()
@@ -78,10 +78,10 @@ func (m *member) run(ctx context.Context) {
 		switch code := event.CodeOf(err); {
 		case ctx.Err() != nil:
 			return
-		case code == event.CodeNotFound && m.made && !errors.Is(err, errAway):
+		case code == event.CodeNotFound && m.made && !errors.Is(err, errLinkDown):
 			m.made = false
 			continue
-		case refusesRequest(code) && !errors.Is(err, errAway):
+		case refusesRequest(code) && !errors.Is(err, errLinkDown):
 			what := fmt.Sprintf("link %q cannot forward the requests of subscription %q", m.link.Name, m.subscription.Name)
 			core.PrivateAlarm{Text: fmt.Sprintf("%s: %v", what, err), Object: core.Links, Name: m.link.Name, Public: what}.Raise(m.cfg.Node, alarm)
 		}
@@ -190,7 +190,7 @@ func (p *prober) reach(ctx context.Context) error {
 	}
 	p.at, p.err = time.Now(), nil
 	if err != nil {
-		p.err = fmt.Errorf("%w: %w", errAway, err)
+		p.err = fmt.Errorf("%w: %w", errLinkDown, err)
 	}
 	return p.err
 }

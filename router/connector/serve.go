@@ -55,7 +55,7 @@ func (c *Connector) Greet(ctx context.Context, caller consensus.Caller, g *edriv
 	}
 	welcome.Name, welcome.Cursor, welcome.Held, welcome.Resumed = l.Name, uint64(l.Cursor), uint64(l.Held), l.Resumed && l.Epoch == v.Epoch
 	welcome.Paused, welcome.Stamp = !l.Open(v.Epoch), l.Stamp
-	welcome.PutBack, err = wasPutBack(v, event.Position(g.GetCursor()), g.Stamp)
+	welcome.PutBack, err = wasRolledBack(v, event.Position(g.GetCursor()), g.Stamp)
 	return welcome, err
 }
 

@@ -53,11 +53,11 @@ type state struct {
 	stalls  bool   // true if the link was stalled when it was last connected
 	settled uint64 // the revision that the state is about
 	// The remaining fields are used only for a link that the other side dials.
-	heard  time.Time
-	report *edriv1.Link
-	well   time.Time // when the other side last reported no problem, or reconnected
-	paused bool      // true if the link was paused at the last check
-	turned time.Time // when paused last changed
+	heard        time.Time
+	report       *edriv1.Link
+	lastHealthy  time.Time // when the other side last reported no problem, or reconnected
+	paused       bool      // true if the link was paused at the last check
+	pauseChanged time.Time // when paused last changed
 }
 
 func (c *Connector) stateOf(l *links.Link) *state {
@@ -127,7 +127,7 @@ func (s *state) hear(report *edriv1.Link) {
 		s.since = time.Now()
 	}
 	if report.GetReason() == "" || time.Since(s.heard) > silentAfter {
-		s.well = time.Now()
+		s.lastHealthy = time.Now()
 	}
 	s.heard = time.Now()
 	s.report = &edriv1.Link{Since: report.GetSince(), Sent: heardFlow(report.GetSent()), Received: heardFlow(report.GetReceived())}
@@ -172,7 +172,7 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 		k.state, k.reason = statePaused, "the other side has paused it"
 	case l.Accepted && time.Since(s.heard) <= silentAfter:
 		k.state, k.report = stateConnected, s.report
-		if s.heard.Sub(s.well) > alarmDown {
+		if s.heard.Sub(s.lastHealthy) > alarmDown {
 			k.alarms, k.reason = true, "the other side says: "+s.report.Reason
 		}
 		k.refused(s.report.GetReceived().GetRefused(), s.report.GetSent().GetRefused(), "at the other side")
@@ -207,10 +207,10 @@ func (c *Connector) conditionOf(l *links.Link) condition {
 // goroutine here that could record the change.
 func (s *state) datePauseLocked(k *condition) {
 	if paused := k.state == statePaused; paused != s.paused {
-		s.paused, s.turned = paused, time.Now()
+		s.paused, s.pauseChanged = paused, time.Now()
 	}
-	if s.paused || k.since.Before(s.turned) {
-		k.since = s.turned
+	if s.paused || k.since.Before(s.pauseChanged) {
+		k.since = s.pauseChanged
 	}
 }
 

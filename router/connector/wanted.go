@@ -14,9 +14,9 @@ type wanted struct {
 	wants   []want
 	changed context.Context // canceled when this value is replaced
 	replace context.CancelFunc
-	// untaken is the first subscription change that wants may not include. It is not updated after this value is
+	// nextChange is the first subscription change that wants may not include. It is not updated after this value is
 	// replaced.
-	untaken atomic.Pointer[forward.Change]
+	nextChange atomic.Pointer[forward.Change]
 }
 
 // demandOf returns the present demand of a link.

@@ -88,7 +88,7 @@ func (r *relay) watchAll(node Node) error {
 		r.updateLocked(row)
 	}
 	for _, t := range r.tunnels {
-		t.barred, t.checked = [2]bool{}, 0
+		t.denied, t.checked = [2]bool{}, 0
 		r.watchLocked(t)
 	}
 	return nil
@@ -101,15 +101,15 @@ func (r *relay) checkRights(rights Rights) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, t := range r.tunnels {
-		if t.State == stateEnded || t.checked == edition && t.barred == [2]bool{} {
+		if t.State == stateEnded || t.checked == edition && t.denied == [2]bool{} {
 			continue
 		}
 		t.checked = edition
 		r.checkCredentialLocked(t, rights)
 		for side := range t.sides {
 			s := &t.sides[side]
-			if barred := s.ticket != "" && !rights.Allows(s.principal, t.right(side)); barred != t.barred[side] {
-				t.barred[side], t.due[side] = barred, time.Time{}
+			if denied := s.ticket != "" && !rights.Allows(s.principal, t.right(side)); denied != t.denied[side] {
+				t.denied[side], t.due[side] = denied, time.Time{}
 				r.watchLocked(t)
 			}
 		}
@@ -126,14 +126,14 @@ func (r *relay) stopWatching() {
 	}
 }
 
-// patience returns how long the end of a side may stay disconnected. It returns 0 if the end is connected, or if no
-// timeout applies.
-func (t *tunnel) patience(side int) time.Duration {
+// absenceTimeout returns how long the end of a side may stay disconnected. It returns 0 if the end is connected, or
+// if no timeout applies.
+func (t *tunnel) absenceTimeout(side int) time.Duration {
 	switch {
 	case t.State == stateEnded || t.ends[side].isLocal():
 		// The rights of a local end are checked by its session.
 		return 0
-	case t.revoked[side] || t.barred[side]:
+	case t.revoked[side] || t.denied[side]:
 		return revokedTime
 	case t.ends[side] != nil:
 		return 0
@@ -182,12 +182,12 @@ func (r *relay) tick(node Leader, now time.Time) (again bool) {
 func (t *tunnel) absence(side int) string {
 	who := [...]string{caller: "caller", handler: "handler"}[side]
 	switch {
-	case t.revoked[side] || t.barred[side] || side == caller && t.credentialRevoked:
+	case t.revoked[side] || t.denied[side] || side == caller && t.credentialRevoked:
 		return "the tunnel's " + who + " has lost its rights"
 	case side == handler && t.State == stateWaiting:
 		return ""
 	}
-	return "the tunnel's " + who + " was gone for " + t.patience(side).String()
+	return "the tunnel's " + who + " was gone for " + t.absenceTimeout(side).String()
 }
 
 // awaitsAttempt reports whether the delivery that a tunnel has handed back is still pending. If the

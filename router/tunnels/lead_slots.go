@@ -51,33 +51,33 @@ type slots struct {
 	alarms  map[string]time.Time // the end time of each alarm, by subject
 }
 
-// seen is a snapshot of a tunnel, taken during a check of the slots.
-type seen struct {
+// tunnelSnapshot is a snapshot of a tunnel, taken during a check of the slots.
+type tunnelSnapshot struct {
 	*Tunnel
 	quiet      time.Duration // the time since the row or an end last changed
 	callerAway bool
 }
 
-func (t *tunnel) seenAt(now time.Time) seen {
-	return seen{t.Tunnel, now.Sub(t.touched), t.ends[caller] == nil}
+func (t *tunnel) snapshotAt(now time.Time) tunnelSnapshot {
+	return tunnelSnapshot{t.Tunnel, now.Sub(t.touched), t.ends[caller] == nil}
 }
 
 // awaitsCaller reports whether the handler has committed all input, and more can only come from an absent caller.
-func (t seen) awaitsCaller() bool {
+func (t tunnelSnapshot) awaitsCaller() bool {
 	in, _ := t.Written()
 	return t.Kept && t.callerAway && !in.Closed && t.Mark.Read == in.Frames
 }
 
-func (t seen) isIdle() bool {
+func (t tunnelSnapshot) isIdle() bool {
 	return t.State == stateAttached && t.awaitsCaller() && t.quiet >= idleTime
 }
 
 // survey lists the tunnels that one check of the slots must handle.
 type survey struct {
-	waiting []seen          // tunnels that wait for a handler
-	due     []seen          // suspended tunnels that must be resumed or closed
-	served  map[string]bool // the subscriptions with attached tunnels
-	freed   map[string]int  // see relay.freed; only of subscriptions with suspended tunnels
+	waiting []tunnelSnapshot // tunnels that wait for a handler
+	due     []tunnelSnapshot // suspended tunnels that must be resumed or closed
+	served  map[string]bool  // the subscriptions with attached tunnels
+	freed   map[string]int   // see relay.freed; only of subscriptions with suspended tunnels
 }
 
 func (r *relay) survey(now time.Time) survey {
@@ -85,7 +85,7 @@ func (r *relay) survey(now time.Time) survey {
 	defer r.mu.Unlock()
 	s := survey{served: map[string]bool{}, freed: map[string]int{}}
 	for _, t := range r.tunnels {
-		switch t := t.seenAt(now); {
+		switch t := t.snapshotAt(now); {
 		case t.State == stateAttached:
 			s.served[t.Subscription] = true
 		case t.suspended && t.awaitsCaller() && t.quiet < suspendedTime:
@@ -100,16 +100,16 @@ func (r *relay) survey(now time.Time) survey {
 	return s
 }
 
-// quietest returns the tunnels of a subscription for which chosen is true. The longest-idle tunnel comes first.
-func (r *relay) quietest(subscription string, now time.Time, chosen func(seen) bool) (list []seen) {
+// longestIdle returns the tunnels of a subscription for which chosen is true. The longest-idle tunnel comes first.
+func (r *relay) longestIdle(subscription string, now time.Time, chosen func(tunnelSnapshot) bool) (list []tunnelSnapshot) {
 	r.mu.Lock()
 	for _, t := range r.tunnels {
-		if t := t.seenAt(now); t.Subscription == subscription && chosen(t) {
+		if t := t.snapshotAt(now); t.Subscription == subscription && chosen(t) {
 			list = append(list, t)
 		}
 	}
 	r.mu.Unlock()
-	slices.SortFunc(list, func(a, b seen) int { return cmp.Compare(b.quiet, a.quiet) })
+	slices.SortFunc(list, func(a, b tunnelSnapshot) int { return cmp.Compare(b.quiet, a.quiet) })
 	return list
 }
 
@@ -143,7 +143,7 @@ func (s *slots) look(now time.Time) error {
 	// Give spare slots back to suspended tunnels, because their handlers may have work to do even without a caller.
 	for subscription, freed := range found.freed {
 		if spare := freed - len(refused[subscription]); spare > 0 {
-			list := s.relay.quietest(subscription, now, func(t seen) bool { return t.suspended })
+			list := s.relay.longestIdle(subscription, now, func(t tunnelSnapshot) bool { return t.suspended })
 			for _, t := range list[:min(spare, len(list))] {
 				s.resume(t)
 			}
@@ -155,7 +155,7 @@ func (s *slots) look(now time.Time) error {
 
 // refusal is a tunnel whose last attempt has found no slot.
 type refusal struct {
-	seen
+	tunnelSnapshot
 	by    string // the subscription that refused the tunnel
 	stamp int64
 	// isDead is true if the opening event is a dead letter. A short backoff can use up all attempts between two
@@ -185,7 +185,7 @@ func (s *slots) refusals(found *survey) (refused map[string][]refusal, maySuspen
 }
 
 // refusedBy returns the waiting tunnels that a subscription has refused.
-func refusedBy(v *core.View, name string, waiting []seen) (list []refusal, _ error) {
+func refusedBy(v *core.View, name string, waiting []tunnelSnapshot) (list []refusal, _ error) {
 	subscription, ok, err := router.SubscriptionOf(v, name)
 	if !ok || err != nil {
 		return nil, err
@@ -196,7 +196,7 @@ func refusedBy(v *core.View, name string, waiting []seen) (list []refusal, _ err
 			return nil, err
 		}
 		if frames.IsNoSlot(last.Reason) {
-			list = append(list, refusal{seen: t, by: name, stamp: last.Stamp, isDead: isDead})
+			list = append(list, refusal{tunnelSnapshot: t, by: name, stamp: last.Stamp, isDead: isDead})
 		}
 	}
 	return list, nil
@@ -205,29 +205,29 @@ func refusedBy(v *core.View, name string, waiting []seen) (list []refusal, _ err
 // makeRoom suspends idle tunnels for the refusals that no earlier check has handled. It does so at each member,
 // because any member may get the next attempt.
 func (s *slots) makeRoom(subscription string, list []refusal, before map[event.Position]int64, now time.Time) {
-	var needy []refusal
+	var unhandled []refusal
 	for _, r := range list {
 		if before[r.ID] == r.stamp {
 			s.relieved[r.ID] = r.stamp
 		} else {
-			needy = append(needy, r)
+			unhandled = append(unhandled, r)
 		}
 	}
-	if len(needy) == 0 {
+	if len(unhandled) == 0 {
 		return
 	}
-	byMember := map[string][]seen{}
-	for _, t := range s.relay.quietest(subscription, now, seen.isIdle) {
+	byMember := map[string][]tunnelSnapshot{}
+	for _, t := range s.relay.longestIdle(subscription, now, tunnelSnapshot.isIdle) {
 		byMember[t.Member] = append(byMember[t.Member], t)
 	}
 	freed := 0
 	for _, idle := range byMember {
-		for _, t := range idle[:min(max(len(needy), len(idle)/spareShare), len(idle), maxLooked)] {
+		for _, t := range idle[:min(max(len(unhandled), len(idle)/spareShare), len(idle), maxLooked)] {
 			s.propose(ops.SuspendTunnel, suspendOp{id: t.ID, changes: t.changes}.encode())
 			freed++
 		}
 	}
-	for _, r := range needy[:min(freed, len(needy))] {
+	for _, r := range unhandled[:min(freed, len(unhandled))] {
 		s.relieved[r.ID] = r.stamp
 		s.retries = append(s.retries, r)
 	}
@@ -243,7 +243,7 @@ func (s *slots) retry(r refusal) {
 	}
 }
 
-func (s *slots) resume(t seen) {
+func (s *slots) resume(t tunnelSnapshot) {
 	s.propose(ops.SuspendTunnel, suspendOp{id: t.ID, resume: true}.encode())
 }
 

@@ -103,14 +103,14 @@ func (s *Session) announcedLocked(p *frames.Packet) error {
 	e := &end{session: s, channel: p.Channel, id: p.Join.Tunnel, side: sideOf(p.Join.Handler), attachment: p.Round, serial: p.Join.Serial}
 	s.ends[p.Channel], r.early[e.id] = e, append(r.early[e.id], e)
 	if err == nil {
-		r.seatEarlyLocked(t)
+		r.connectEarlyLocked(t)
 		r.watchLocked(t)
 	}
 	return nil
 }
 
-// seatEarlyLocked connects announced ends to their tunnel, once this node has applied their attach operations.
-func (r *relay) seatEarlyLocked(t *tunnel) {
+// connectEarlyLocked connects announced ends to their tunnel, once this node has applied their attach operations.
+func (r *relay) connectEarlyLocked(t *tunnel) {
 	if len(r.early[t.ID]) == 0 {
 		return
 	}
@@ -126,7 +126,7 @@ func (r *relay) seatEarlyLocked(t *tunnel) {
 		delete(r.early, t.ID)
 	}
 	for _, e := range applied {
-		r.seatLocked(t, e)
+		r.connectEndLocked(t, e)
 	}
 }
 

@@ -17,25 +17,25 @@ const (
 	maxAllQueued = 256 << 20
 	// resumeTime is how often a session that has dropped packets checks whether its queue has room again.
 	resumeTime = 20 * time.Millisecond
-	// While heldBackTold bytes of state packets are queued, the session reads no packets from its client. Above
-	// maxTold, the session is closed.
-	heldBackTold = 1 << 20
-	maxTold      = 64 << 20
+	// While throttleStateBytes bytes of state packets are queued, the session reads no packets from its client. Above
+	// maxStateBytes, the session is closed.
+	throttleStateBytes = 1 << 20
+	maxStateBytes      = 64 << 20
 	// messageBytes is the size at which a message of packets is full.
 	messageBytes = 256 << 10
 )
 
 // queue has the packets that wait for a session's client, as messages.
 type queue struct {
-	messages []*message
-	bytes    int
-	told     int // the bytes of queued state packets
+	messages   []*message
+	bytes      int
+	stateBytes int // the bytes of queued state packets
 }
 
 // message is an edri.v1.TunnelPackets.
 type message struct {
-	bytes []byte
-	told  int
+	bytes      []byte
+	stateBytes int
 }
 
 var spareMessages = sync.Pool{New: func() any { return new(message) }}
@@ -56,8 +56,8 @@ func (s *Session) appendLocked(p *frames.Packet) {
 	s.bytes += size
 	s.relay.queued += size
 	if p.What == frames.IsState {
-		m.told += size
-		s.told += size
+		m.stateBytes += size
+		s.stateBytes += size
 	}
 	wakeup.Send(s.ready)
 }
@@ -72,7 +72,7 @@ func (s *Session) roomLocked() int {
 
 // tellLocked queues a state packet. Such packets must not be dropped.
 func (s *Session) tellLocked(p *frames.Packet) {
-	if s.told > maxTold {
+	if s.stateBytes > maxStateBytes {
 		s.failLocked(event.Errorf(event.CodeOverloaded, "the client does not read the stream of its tunnels"))
 	}
 	if s.err == nil {
@@ -84,9 +84,9 @@ func (s *Session) tellLocked(p *frames.Packet) {
 func (s *Session) awaitReader(ctx context.Context) error {
 	for {
 		s.relay.mu.Lock()
-		told := s.told
+		told := s.stateBytes
 		s.relay.mu.Unlock()
-		if told < heldBackTold {
+		if told < throttleStateBytes {
 			return nil
 		}
 		select {
@@ -164,8 +164,8 @@ func (s *Session) take() (*message, error) {
 	m := s.messages[0]
 	s.messages[0], s.messages = nil, s.messages[1:]
 	s.bytes -= len(m.bytes)
-	s.told -= m.told
-	if m.told > 0 {
+	s.stateBytes -= m.stateBytes
+	if m.stateBytes > 0 {
 		wakeup.Send(s.taken)
 	}
 	s.relay.queued -= len(m.bytes)

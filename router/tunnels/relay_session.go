@@ -135,7 +135,7 @@ func (s *Session) joinLocked(p *frames.Packet, caughtUp bool) error {
 	case err == nil:
 		e := &end{session: s, channel: p.Channel, id: t.ID, side: side, attachment: t.sides[side].attachment, serial: p.Join.Serial}
 		s.ends[p.Channel] = e
-		r.seatLocked(t, e)
+		r.connectEndLocked(t, e)
 		s.recordLocked(t, e)
 	case code != event.CodeNotFound && code != event.CodeStaleToken && code != event.CodeDenied:
 		return err
@@ -153,9 +153,9 @@ func (s *Session) epoch() event.Epoch {
 	return v.Epoch
 }
 
-// seatLocked connects an end to its side of the tunnel, unless a newer end has that side. Call watchLocked
+// connectEndLocked connects an end to its side of the tunnel, unless a newer end has that side. Call watchLocked
 // afterwards.
-func (r *relay) seatLocked(t *tunnel, e *end) {
+func (r *relay) connectEndLocked(t *tunnel, e *end) {
 	old := t.ends[e.side]
 	if e.attachment < t.sides[e.side].attachment || old != nil && old.serial > e.serial {
 		e.detachLocked(false)

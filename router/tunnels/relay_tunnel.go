@@ -19,9 +19,9 @@ type tunnel struct {
 	// revoked is true for a side whose own node found that its rights were revoked. Every node records this, because
 	// it may become the leader.
 	revoked [2]bool
-	// barred is true for a side whose principal lacks the required right. checked is Rights.Edition at the last
+	// denied is true for a side whose principal lacks the required right. checked is Rights.Edition at the last
 	// check, plus 1. Only the leader sets these fields.
-	barred  [2]bool
+	denied  [2]bool
 	checked uint64
 	// credentialRevoked is true if the caller's recorded credential was revoked. Only the leader sets it.
 	credentialRevoked bool
@@ -56,7 +56,7 @@ func (r *relay) updateLocked(row *Tunnel) {
 	for side, e := range t.ends {
 		if row.sides[side].attachment != old.sides[side].attachment {
 			t.due[side], t.revoked[side], t.taken = time.Time{}, false, nil
-			t.barred[side], t.checked = false, 0
+			t.denied[side], t.checked = false, 0
 			if e != nil {
 				e.evictLocked(stale(row, side))
 			}
@@ -70,7 +70,7 @@ func (r *relay) updateLocked(row *Tunnel) {
 			e.offerLocked()
 		}
 	}
-	r.seatEarlyLocked(t)
+	r.connectEarlyLocked(t)
 	t.signalLocked()
 	r.watchLocked(t)
 }
@@ -139,7 +139,7 @@ func (r *relay) loadLocked(node Node, id event.Position) (*tunnel, error) {
 func (r *relay) watchLocked(t *tunnel) {
 	t.touched = time.Now()
 	for side := range t.due {
-		if wait := t.patience(side); wait == 0 || r.watched == nil {
+		if wait := t.absenceTimeout(side); wait == 0 || r.watched == nil {
 			t.due[side] = time.Time{}
 		} else if t.due[side].IsZero() {
 			t.due[side] = time.Now().Add(wait)

@@ -8,9 +8,9 @@ import (
 	"github.com/edri-io/edri/internal/frames"
 )
 
-// opens returns the rights to append the opening event. A caller that attaches again needs the right to
+// rightsToOpen returns the rights to append the opening event. A caller that attaches again needs the right to
 // the tunnel's stream. Apply asks for that right, since it may find a tunnel that the node did not see.
-func opens(v *core.View, o openOp) ([]core.Right, error) {
+func rightsToOpen(v *core.View, o openOp) ([]core.Right, error) {
 	rights := core.Appends(o.stream, o.event)
 	if o.event == nil {
 		rights = nil
@@ -30,13 +30,13 @@ func opens(v *core.View, o openOp) ([]core.Right, error) {
 	return rights, err
 }
 
-func attaches(o attachOp) []core.Right {
+func rightsToAttach(o attachOp) []core.Right {
 	return []core.Right{{Verb: core.Consume, Object: core.Subscriptions, Name: o.subscription}}
 }
 
-// writes returns the right that a writer needs for its side of the tunnel. Apply checks the ticket or key, which
+// rightsToWrite returns the right that a writer needs for its side of the tunnel. Apply checks the ticket or key, which
 // proves that the writer owns that side.
-func writes(v *core.View, w frames.Write) ([]core.Right, error) {
+func rightsToWrite(v *core.View, w frames.Write) ([]core.Right, error) {
 	if v == nil {
 		return nil, nil
 	}
@@ -50,7 +50,7 @@ func writes(v *core.View, w frames.Write) ([]core.Right, error) {
 	return []core.Right{t.right(sideOf(w.Handler))}, nil
 }
 
-func closes(v *core.View, o closeOp) ([]core.Right, error) {
+func rightsToClose(v *core.View, o closeOp) ([]core.Right, error) {
 	if v == nil {
 		return nil, nil
 	}

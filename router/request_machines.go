@@ -29,7 +29,7 @@ func (m *Machine) Tell(e Ender) { m.enders = append(m.enders, e) }
 
 // ended records that a request has ended, and notifies the Enders.
 func (m *Machine) ended(tx *core.Tx, request event.Position, end RequestEnd) error {
-	over(tx, request)
+	noteRequestEnded(tx, request)
 	for _, e := range m.enders {
 		if err := e.RequestEnded(tx.In(e.Name()), request, end); err != nil {
 			// Do not wrap with %w. A wrapped *event.Error would only fail the operation, but the node must stop.
@@ -39,8 +39,8 @@ func (m *Machine) ended(tx *core.Tx, request event.Position, end RequestEnd) err
 	return nil
 }
 
-// over deletes the given-up marker of a request that has ended, and emits the note that wakes its callers.
-func over(tx *core.Tx, request event.Position) {
+// noteRequestEnded deletes the given-up marker of a request that has ended, and emits the note that wakes its callers.
+func noteRequestEnded(tx *core.Tx, request event.Position) {
 	tx.Delete(unansweredKey(request))
 	tx.Note(noteRequest{request})
 }
@@ -66,6 +66,6 @@ func (m *Machine) CancelIn(tx *core.Tx, request event.Position) error {
 	}
 	r.state = requestExpired
 	putRequest(tx, request, &r)
-	over(tx, request)
+	noteRequestEnded(tx, request)
 	return nil
 }

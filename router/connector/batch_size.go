@@ -13,20 +13,22 @@ const (
 	fitSeconds = 16
 )
 
-// fit sizes batches so that each takes about one second to send. So events arrive steadily on a slow network, and a
-// broken connection wastes little. The zero value is ready for a new stream.
-type fit struct {
+// batchSizer sizes batches so that each takes about one second to send. So events arrive steadily on a slow network,
+// and a broken connection wastes little. The zero value is ready for a new stream.
+type batchSizer struct {
 	rate float64 // uncompressed bytes per second
 	at   time.Time
 }
 
 // taken records that a batch of this size was sent.
-func (f *fit) taken(bytes int) {
+func (f *batchSizer) taken(bytes int) {
 	f.rate = f.presentRate() + float64(bytes)/fitSeconds
 	f.at = time.Now()
 }
 
 // full returns the size at which the next batch is full.
-func (f *fit) full() int { return int(min(max(f.presentRate(), minBatchBytes), fullBatchBytes)) }
+func (f *batchSizer) full() int { return int(min(max(f.presentRate(), minBatchBytes), fullBatchBytes)) }
 
-func (f *fit) presentRate() float64 { return f.rate * math.Exp(-time.Since(f.at).Seconds()/fitSeconds) }
+func (f *batchSizer) presentRate() float64 {
+	return f.rate * math.Exp(-time.Since(f.at).Seconds()/fitSeconds)
+}

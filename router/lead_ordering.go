@@ -7,9 +7,9 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// line holds the unfinished events of one ordering key. holder is in flight or is delivered next, and the others
+// keyQueue holds the unfinished events of one ordering key. holder is in flight or is delivered next, and the others
 // wait.
-type line struct {
+type keyQueue struct {
 	holder  event.Position
 	waiting []event.Position // ascending
 	// barriers are the dead letters of the key. No waiting event is delivered until they are removed. While they
@@ -26,7 +26,7 @@ func (q *queue) takeKey(it *item) bool {
 	l := q.keys[it.key]
 	switch {
 	case l == nil:
-		q.keys[it.key] = &line{holder: it.position}
+		q.keys[it.key] = &keyQueue{holder: it.position}
 		return true
 	case l.holder == it.position:
 		return true
@@ -51,7 +51,7 @@ func (q *queue) leaveKey(it *item) {
 }
 
 // passKey makes the next event of an ordering key its holder.
-func (q *queue) passKey(key uint64, l *line) {
+func (q *queue) passKey(key uint64, l *keyQueue) {
 	if len(l.barriers) > 0 {
 		l.holder = l.barriers[0]
 		return
@@ -84,8 +84,8 @@ func (q *queue) place(it *item) {
 
 // pushReady puts an item that is ready where serveAgain finds it.
 func (q *queue) pushReady(it *item) {
-	if it.crashed && it.attempts >= q.loneFrom() && q.lone != it.position {
-		heap.Push(&q.loners, it.position)
+	if it.crashed && it.attempts >= q.isolateFrom() && q.isolated != it.position {
+		heap.Push(&q.toIsolate, it.position)
 	} else {
 		heap.Push(&q.again, it.position)
 	}
@@ -95,9 +95,9 @@ func (q *queue) pushReady(it *item) {
 func (q *queue) popReady() *item {
 	for {
 		from := &q.again
-		alone := q.lone == 0 && len(q.loners) > 0
+		alone := q.isolated == 0 && len(q.toIsolate) > 0
 		if alone {
-			from = &q.loners
+			from = &q.toIsolate
 		}
 		if len(*from) == 0 {
 			return nil
@@ -107,7 +107,7 @@ func (q *queue) popReady() *item {
 			continue
 		}
 		if alone {
-			q.lone = it.position
+			q.isolated = it.position
 		}
 		return it
 	}

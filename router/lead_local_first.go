@@ -13,24 +13,24 @@ import (
 // A subscription that selects a request by a type prefix, or without a type, may be its handler or only an observer.
 // So the local subscription gets the request first, and the links get it afterwards.
 
-// homeFirst is how long links wait for a subscription whose members are too busy to take a request.
-const homeFirst = time.Second
+// localFirstWait is how long links wait for a subscription whose members are too busy to take a request.
+const localFirstWait = time.Second
 
-// homeRetries is how long links wait while a local subscription retries a request. They never wait for more than half
-// of the request's timeout. So a handler has time to retry, but a broken observer cannot prevent forwarding.
-const homeRetries = 10 * time.Second
+// localRetryWait is how long links wait while a local subscription retries a request. They never wait for more than
+// half of the request's timeout. So a handler has time to retry, but a broken observer cannot prevent forwarding.
+const localRetryWait = 10 * time.Second
 
 // takesTurns reports whether links and subscriptions must not have a request at the same time.
 func takesTurns(v *core.View, r *Request) bool { return v.Feature >= feature.Calls && r.Gather == 1 }
 
-// waitsForHome reports whether links must wait, because a local subscription has begun an unclaimed request or is
+// waitsForLocal reports whether links must wait, because a local subscription has begun an unclaimed request or is
 // about to.
-func (d *dispatcher) waitsForHome(v *core.View, rec *log.Record, h *event.Header, r *Request) bool {
+func (d *dispatcher) waitsForLocal(v *core.View, rec *log.Record, h *event.Header, r *Request) bool {
 	if !takesTurns(v, r) || !r.claims.holder.IsZero() {
 		return false
 	}
-	young := d.node.Now() < rec.Stamp+int64(homeFirst)
-	patient := d.node.Now() < rec.Stamp+min(int64(homeRetries), (r.Deadline-rec.Stamp)/2)
+	young := d.node.Now() < rec.Stamp+int64(localFirstWait)
+	patient := d.node.Now() < rec.Stamp+min(int64(localRetryWait), (r.Deadline-rec.Stamp)/2)
 	for q := range d.matcher.matching(h, rec.Stream, rec.Stamp) {
 		if q.Linked {
 			continue

@@ -53,8 +53,8 @@ func TestOneLonerComesAtATimeBesideTheOthers(t *testing.T) {
 		return item{position: p, crashed: true, attempts: attempts}
 	}
 	q := readyQueue(crashed(1, 2), crashed(2, 5), crashed(3, 1), item{position: 4, attempts: 7})
-	if got := q.pops(); !slices.Equal(got, []event.Position{1, 3, 4}) || q.lone != 1 {
-		t.Errorf("got %v, %d alone; want 2 to wait for 1", got, q.lone)
+	if got := q.pops(); !slices.Equal(got, []event.Position{1, 3, 4}) || q.isolated != 1 {
+		t.Errorf("got %v, %d alone; want 2 to wait for 1", got, q.isolated)
 	}
 	// It comes again itself, and needs not wait for itself.
 	q.pushReady(q.open[1])
@@ -62,8 +62,8 @@ func TestOneLonerComesAtATimeBesideTheOthers(t *testing.T) {
 		t.Errorf("got %v, want 1 again", got)
 	}
 	q.done(1)
-	if got := q.pops(); !slices.Equal(got, []event.Position{2}) || q.lone != 2 {
-		t.Errorf("got %v, %d alone; want 2", got, q.lone)
+	if got := q.pops(); !slices.Equal(got, []event.Position{2}) || q.isolated != 2 {
+		t.Errorf("got %v, %d alone; want 2", got, q.isolated)
 	}
 }
 

@@ -13,9 +13,9 @@ import (
 )
 
 // asks sends a request that is not recorded, of a type.
-func (s *stage) asks(typ string) (*question, error) {
+func (s *stage) asks(typ string) (*unrecordedRequest, error) {
 	s.Helper()
-	e := wireEvent(fmt.Sprint("question ", s.d.questions.last), event.KindRequest)
+	e := wireEvent(fmt.Sprint("question ", s.d.unrecorded.last), event.KindRequest)
 	e.Type = typ
 	body, err := proto.Marshal(&edriv1.SendRequest{Event: e, Timeout: int64(time.Minute)})
 	if err != nil {
@@ -30,7 +30,7 @@ func (s *stage) asks(typ string) (*question, error) {
 	return s.d.ask("ann", &o)
 }
 
-func (s *stage) mustAsk(typ string) *question {
+func (s *stage) mustAsk(typ string) *unrecordedRequest {
 	s.Helper()
 	a, err := s.asks(typ)
 	if err != nil {
@@ -70,7 +70,7 @@ func (c *seat) has(first event.Position, want string) {
 }
 
 // answer settles a request and returns the code of its error.
-func (c *seat) answer(a *question, verb edriv1.Settle_Verb, response string) string {
+func (c *seat) answer(a *unrecordedRequest, verb edriv1.Settle_Verb, response string) string {
 	c.Helper()
 	settle := c.settlement(a.record.Position, verb)
 	settle.Reason = "busy"
@@ -89,7 +89,7 @@ func (c *seat) answer(a *question, verb edriv1.Settle_Verb, response string) str
 }
 
 // says returns the response that who asked has got, "" if there is none.
-func (a *question) says() string {
+func (a *unrecordedRequest) says() string {
 	select {
 	case r := <-a.done:
 		if r.err != nil {
@@ -133,8 +133,8 @@ func TestRequestsWaitForACreditInTheirOrder(t *testing.T) {
 	if got := second.says() + third.says(); got != "twothree" {
 		t.Errorf("got %q", got)
 	}
-	if len(s.d.questions.open)+len(s.d.questions.waiting) > 0 {
-		t.Errorf("left: %+v", s.d.questions)
+	if len(s.d.unrecorded.open)+len(s.d.unrecorded.waiting) > 0 {
+		t.Errorf("left: %+v", s.d.unrecorded)
 	}
 }
 
@@ -179,7 +179,7 @@ func TestWhereNobodyAnswersRequestsAreRefused(t *testing.T) {
 		t.Errorf("a member that does not answer: %v", err)
 	}
 	one := s.answering("one", 0)
-	var last *question
+	var last *unrecordedRequest
 	for range maxWaiting {
 		last = s.mustAsk("a")
 	}

@@ -20,29 +20,29 @@ const (
 	holdStep = 100
 )
 
-// hold has the age and size limits up to which a pin protects events from retention.
-type hold struct {
+// holdLimits has the age and size limits up to which a pin protects events from retention.
+type holdLimits struct {
 	age   time.Duration
 	bytes uint64
 }
 
 // holdOf returns the limits of a subscription. q is nil for a request, which gets the default limits.
-func holdOf(q *queue) hold {
+func holdOf(q *queue) holdLimits {
 	if q == nil {
-		return hold{event.DefaultMaxHoldAge, event.DefaultMaxHoldBytes}
+		return holdLimits{event.DefaultMaxHoldAge, event.DefaultMaxHoldBytes}
 	}
-	return hold{q.Config.MaxHoldAge, uint64(q.Config.MaxHoldBytes)}
+	return holdLimits{q.Config.MaxHoldAge, uint64(q.Config.MaxHoldBytes)}
 }
 
-// held is the state and the result of one scan of the retention pins.
-type held struct {
+// pinScan is the state and the result of one scan of the retention pins.
+type pinScan struct {
 	d      *dispatcher
 	v      *core.View
 	now    int64
 	wanted event.Position // the first position that retention would keep if there were no pins
 	ruled  event.Position // like wanted, but with the retention rules applied too
 	// until caches, for each pair of limits, the position before which events exceed the limits.
-	until map[hold]event.Position
+	until map[holdLimits]event.Position
 	byID  map[uint64]*queue
 	// These are the generations and the pins to release.
 	generations []*queue
@@ -58,18 +58,18 @@ func (d *dispatcher) releaseHeld(now int64) error {
 	defer v.Close()
 	wanted, err := v.Wanted(now)
 	if err != nil {
-		return passing(err)
+		return ignoreCompacted(err)
 	}
 	ruled, err := v.RulesWant(now)
 	if err != nil {
-		return passing(err)
+		return ignoreCompacted(err)
 	}
-	h := held{d: d, v: v, now: now, wanted: wanted, ruled: max(wanted, ruled), until: map[hold]event.Position{}}
+	h := pinScan{d: d, v: v, now: now, wanted: wanted, ruled: max(wanted, ruled), until: map[holdLimits]event.Position{}}
 	if err := h.look(); err != nil {
-		return passing(err)
+		return ignoreCompacted(err)
 	}
 	for _, q := range h.generations {
-		d.propose(encodeRelease(q.Generation, q.letGo, maxRelease))
+		d.propose(encodeRelease(q.Generation, q.releaseBefore, maxRelease))
 	}
 	for batch := range slices.Chunk(h.unpinned, maxRelease) {
 		d.propose(encodeUnpin(batch))
@@ -86,7 +86,7 @@ func (d *dispatcher) propose(body []byte) {
 }
 
 // look examines the pins that block retention. It continues where the previous scan stopped.
-func (h *held) look() error {
+func (h *pinScan) look() error {
 	looked := 0
 	for p, err := range h.v.Pins(machineName, h.d.looked, h.ruled) {
 		if err != nil {
@@ -97,7 +97,7 @@ func (h *held) look() error {
 			return nil
 		}
 		h.d.looked = p
-		if err := h.judge(p); err != nil {
+		if err := h.checkPin(p); err != nil {
 			return err
 		}
 	}
@@ -105,8 +105,8 @@ func (h *held) look() error {
 	return nil
 }
 
-// judge decides whether to release one pin.
-func (h *held) judge(p core.Pin) error {
+// checkPin decides whether to release one pin.
+func (h *pinScan) checkPin(p core.Pin) error {
 	switch {
 	case len(p.Name) == 1 && p.Name[0] == kindRequest:
 		return h.unpin(p.Position, nil, 0)
@@ -126,7 +126,7 @@ func (h *held) judge(p core.Pin) error {
 
 // unpin marks the pin of a dead letter or a request for removal, if it has exceeded its limits. Such a pin is for a
 // single event, so it is enough that a retention rule may delete the event.
-func (h *held) unpin(at event.Position, q *queue, id uint64) error {
+func (h *pinScan) unpin(at event.Position, q *queue, id uint64) error {
 	until, err := h.passed(holdOf(q))
 	if err == nil && at < min(until, h.ruled) {
 		h.unpinned = append(h.unpinned, pinned{id, at})
@@ -134,24 +134,24 @@ func (h *held) unpin(at event.Position, q *queue, id uint64) error {
 	return err
 }
 
-func (h *held) release(at event.Position, q *queue) error {
+func (h *pinScan) release(at event.Position, q *queue) error {
 	switch {
-	case at < q.letGo: // the last release was refused, or reached its limit
-	case h.now < q.nextLetGo || q.looking():
+	case at < q.releaseBefore: // the last release was refused, or reached its limit
+	case h.now < q.nextRelease || q.looking():
 		return nil
 	default:
 		until, err := h.passed(holdOf(q))
 		if until = min(until, h.wanted); err != nil || at >= until {
 			return err
 		}
-		q.letGo, q.nextLetGo = until, h.now+int64(q.Config.MaxHoldAge/holdStep)
+		q.releaseBefore, q.nextRelease = until, h.now+int64(q.Config.MaxHoldAge/holdStep)
 	}
 	h.generations = append(h.generations, q)
 	return nil
 }
 
 // passed returns the position before which events exceed the given limits.
-func (h *held) passed(of hold) (event.Position, error) {
+func (h *pinScan) passed(of holdLimits) (event.Position, error) {
 	until, known := h.until[of]
 	if known {
 		return until, nil
@@ -164,7 +164,7 @@ func (h *held) passed(of hold) (event.Position, error) {
 }
 
 // queueOf finds a subscription by its id.
-func (h *held) queueOf(id uint64) *queue {
+func (h *pinScan) queueOf(id uint64) *queue {
 	if h.byID == nil {
 		h.byID = make(map[uint64]*queue, len(h.d.queues))
 		for _, q := range h.d.queues {

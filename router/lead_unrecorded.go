@@ -18,8 +18,8 @@ const (
 	returnTime = 5 * time.Second
 )
 
-// question is an unrecorded request. It exists only in the leader's memory. If the leader fails, the caller sends the
-// request again.
+// unrecordedRequest is an unrecorded request. It exists only in the leader's memory. If the leader fails, the caller
+// sends the request again.
 //
 //	        a member has a credit          its response
 //	waiting ─────────────────────▶ asked ─────────────────▶ over
@@ -28,7 +28,7 @@ const (
 //	      it failed, or is gone
 //
 // The dispatcher's mu guards the fields that change.
-type question struct {
+type unrecordedRequest struct {
 	record   log.Record // Its position is synthetic, and at least event.FirstUnrecorded.
 	header   event.Header
 	typ      string
@@ -51,11 +51,11 @@ type Response struct {
 	err error
 }
 
-// questions holds the unrecorded requests that have no response yet.
-type questions struct {
+// unrecordedRequests holds the unrecorded requests that have no response yet.
+type unrecordedRequests struct {
 	last    event.Position // the last synthetic position that was assigned
-	open    map[event.Position]*question
-	waiting map[string][]*question // the requests without a member, by type, oldest first
+	open    map[event.Position]*unrecordedRequest
+	waiting map[string][]*unrecordedRequest // the requests without a member, by type, oldest first
 	// until maps a request type whose member has left to the time by which the member should be back. all is the same
 	// deadline for every type, after a leader change.
 	until map[string]int64
@@ -63,15 +63,15 @@ type questions struct {
 }
 
 // begin initializes s on a new leader, and gives the members time to reconnect.
-func (s *questions) begin(now int64) {
+func (s *unrecordedRequests) begin(now int64) {
 	// Start from the clock, so that no leader reuses a position.
 	s.last = event.FirstUnrecorded + event.Position(now/int64(time.Microsecond))
-	s.open, s.waiting, s.until = map[event.Position]*question{}, map[string][]*question{}, map[string]int64{}
+	s.open, s.waiting, s.until = map[event.Position]*unrecordedRequest{}, map[string][]*unrecordedRequest{}, map[string]int64{}
 	s.all = now + int64(returnTime)
 }
 
 // close tells the waiting callers that this node is no longer the leader.
-func (s *questions) close() {
+func (s *unrecordedRequests) close() {
 	for _, a := range s.open {
 		a.done <- Response{err: event.Errorf(event.CodeUnavailable, "the leader has changed before the request was answered; ask again")}
 	}
@@ -112,16 +112,16 @@ func (r *Router) Ask(ctx context.Context, principal string, request []byte) (Res
 	case <-ctx.Done():
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		if d.questions.open[a.record.Position] == a && a.member != nil {
+		if d.unrecorded.open[a.record.Position] == a && a.member != nil {
 			a.member.lose(d.heldOf(a)) // Tell the handler that it can stop.
 		}
-		d.questions.drop(a)
+		d.unrecorded.drop(a)
 		return Response{Deadline: a.deadline}, nil
 	}
 }
 
 // ask hands a request to a member, or has it wait for one.
-func (d *dispatcher) ask(principal string, o *sendOp) (*question, error) {
+func (d *dispatcher) ask(principal string, o *sendOp) (*unrecordedRequest, error) {
 	encoded := bytes.Clone(o.event)
 	h, err := event.ScanHeader(encoded)
 	if err != nil {
@@ -132,7 +132,7 @@ func (d *dispatcher) ask(principal string, o *sendOp) (*question, error) {
 		stream = string(h.DefaultStream())
 	}
 	now := d.node.Now()
-	a := &question{
+	a := &unrecordedRequest{
 		record: log.Record{Stamp: now, Stream: stream, Event: encoded, Actor: principal, Origin: o.origin},
 		header: h, typ: string(h.Type), deadline: now + o.timeout, done: make(chan Response, 1),
 	}
@@ -140,16 +140,16 @@ func (d *dispatcher) ask(principal string, o *sendOp) (*question, error) {
 	switch {
 	case !there && d.inbox.behind():
 		return nil, errBehind()
-	case !there && !d.questions.expects(a.typ, now):
+	case !there && !d.unrecorded.expects(a.typ, now):
 		return nil, noAnswerer(a.typ)
-	case m == nil && len(d.questions.waiting[a.typ]) >= maxWaiting:
+	case m == nil && len(d.unrecorded.waiting[a.typ]) >= maxWaiting:
 		return nil, event.Errorf(event.CodeOverloaded, "%d requests of type %s wait for a member that is free, and no more may", maxWaiting, a.typ)
 	}
-	d.questions.last++
-	a.record.Position = d.questions.last
-	d.questions.open[a.record.Position] = a
+	d.unrecorded.last++
+	a.record.Position = d.unrecorded.last
+	d.unrecorded.open[a.record.Position] = a
 	if m == nil {
-		d.questions.waiting[a.typ] = append(d.questions.waiting[a.typ], a)
+		d.unrecorded.waiting[a.typ] = append(d.unrecorded.waiting[a.typ], a)
 		return a, nil
 	}
 	d.askMember(a, m)
@@ -161,11 +161,13 @@ func noAnswerer(typ string) *event.Error {
 }
 
 // expects reports whether a member that answers a type may come back yet.
-func (s *questions) expects(typ string, now int64) bool { return now < max(s.all, s.until[typ]) }
+func (s *unrecordedRequests) expects(typ string, now int64) bool {
+	return now < max(s.all, s.until[typ])
+}
 
 // answerer returns the next member that can take the request now, or nil. there is true if some member answers the
 // type, even if it has no credits now. Links are used only if no local member answers the type.
-func (d *dispatcher) answerer(a *question) (m *Member, there bool) {
+func (d *dispatcher) answerer(a *unrecordedRequest) (m *Member, there bool) {
 	linked := false
 	for q := range d.matcher.matching(&a.header, a.record.Stream, a.record.Stamp) {
 		linked = linked || q.Linked
@@ -192,10 +194,12 @@ func (d *dispatcher) answerer(a *question) (m *Member, there bool) {
 
 // hasPassedLinks reports whether the request came over a link or was declined by one. Some links then cannot take it,
 // although they take other requests of its type.
-func (a *question) hasPassedLinks() bool { return a.record.Origin != "" || len(a.claims.declined) > 0 }
+func (a *unrecordedRequest) hasPassedLinks() bool {
+	return a.record.Origin != "" || len(a.claims.declined) > 0
+}
 
 // askMember delivers an unrecorded request to a member, which uses one of the member's credits.
-func (d *dispatcher) askMember(a *question, m *Member) {
+func (d *dispatcher) askMember(a *unrecordedRequest, m *Member) {
 	q := m.queue
 	d.leases++
 	m.credits--
@@ -212,13 +216,13 @@ func (d *dispatcher) askMember(a *question, m *Member) {
 }
 
 // heldOf returns the position and token by which the member refers to a request.
-func (d *dispatcher) heldOf(a *question) Held {
+func (d *dispatcher) heldOf(a *unrecordedRequest) Held {
 	t := token{a.member.queue.Generation, a.attempts, a.record.Position, d.term, a.lease}
 	return Held{a.record.Position, d.encodeToken(t)}
 }
 
 // heldBy returns the request that a member has by this token, nil if it has none.
-func (s *questions) heldBy(m *Member, h Held) *question {
+func (s *unrecordedRequests) heldBy(m *Member, h Held) *unrecordedRequest {
 	a := s.open[h.Position]
 	if a == nil || a.member != m {
 		return nil

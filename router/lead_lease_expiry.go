@@ -68,15 +68,15 @@ func (q *queue) endAt(it *item) {
 		q.ends.push(leaseEnd{it.position, l.until})
 	}
 	if len(q.ends) > 2*q.in[stateLeased]+minLeaseEnds {
-		q.ends = slices.DeleteFunc(q.ends, q.passed)
+		q.ends = slices.DeleteFunc(q.ends, q.isStaleEnd)
 		for i := len(q.ends)/2 - 1; i >= 0; i-- {
 			q.ends.down(i)
 		}
 	}
 }
 
-// passed reports whether a heap entry is stale, because its lease has ended or has another entry.
-func (q *queue) passed(end leaseEnd) bool {
+// isStaleEnd reports whether a heap entry is stale, because its lease has ended or has another entry.
+func (q *queue) isStaleEnd(end leaseEnd) bool {
 	it := q.open[end.position]
 	return it == nil || it.state != stateLeased || it.lease.looked != end.until
 }
@@ -86,7 +86,7 @@ func (q *queue) ended(now int64) []*item {
 	var over []*item
 	for len(q.ends) > 0 && q.ends[0].until <= now {
 		end := q.ends.pop()
-		if q.passed(end) {
+		if q.isStaleEnd(end) {
 			continue
 		}
 		it := q.open[end.position]

@@ -18,7 +18,7 @@ func (m *Member) Answer(settle, response []byte) *event.Error {
 	d := m.dispatcher
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	a := d.questions.heldBy(m, Held{s.position, s.token})
+	a := d.unrecorded.heldBy(m, Held{s.position, s.token})
 	switch {
 	case a == nil:
 		return staleToken("the request is over, or another member was asked")
@@ -32,46 +32,46 @@ func (m *Member) Answer(settle, response []byte) *event.Error {
 	case response == nil:
 		d.refuse(a, "the handler gave no response")
 	default:
-		d.questions.end(a, response)
+		d.unrecorded.end(a, response)
 	}
 	return nil
 }
 
 // end removes a request, and passes the response to its caller.
-func (s *questions) end(a *question, response []byte) {
+func (s *unrecordedRequests) end(a *unrecordedRequest, response []byte) {
 	s.drop(a)
 	a.done <- Response{Event: bytes.Clone(response), Deadline: a.deadline}
 }
 
 // drop forgets a request.
-func (s *questions) drop(a *question) {
+func (s *unrecordedRequests) drop(a *unrecordedRequest) {
 	if s.open[a.record.Position] != a {
 		return
 	}
 	delete(s.open, a.record.Position)
 	if a.member == nil {
-		s.unline(a)
+		s.removeWaiting(a)
 	}
 }
 
-// unline removes a request from the waiting list of its type.
-func (s *questions) unline(a *question) {
-	s.waiting[a.typ] = slices.DeleteFunc(s.waiting[a.typ], func(other *question) bool { return other == a })
+// removeWaiting removes a request from the waiting list of its type.
+func (s *unrecordedRequests) removeWaiting(a *unrecordedRequest) {
+	s.waiting[a.typ] = slices.DeleteFunc(s.waiting[a.typ], func(other *unrecordedRequest) bool { return other == a })
 	if len(s.waiting[a.typ]) == 0 {
 		delete(s.waiting, a.typ)
 	}
 }
 
 // refuse answers a request with a "given up" error response.
-func (d *dispatcher) refuse(a *question, reason string) {
+func (d *dispatcher) refuse(a *unrecordedRequest, reason string) {
 	q := a.member.queue
 	e := problemOf(&a.header, answerID(q.ID, q.Generation, a.record.Position), q.Config.Name, fmt.Sprintf("attempt %d: %s", a.attempts, reason))
-	d.questions.end(a, event.AppendEvent(nil, &e))
+	d.unrecorded.end(a, event.AppendEvent(nil, &e))
 }
 
 // askAgain delivers a request to the next member, or puts it first in the waiting list. If reason is empty, the last
 // attempt does not count.
-func (d *dispatcher) askAgain(a *question, reason string) {
+func (d *dispatcher) askAgain(a *unrecordedRequest, reason string) {
 	if reason == "" {
 		a.attempts--
 	} else if a.attempts >= maxAsked {
@@ -83,7 +83,7 @@ func (d *dispatcher) askAgain(a *question, reason string) {
 		d.askMember(a, m)
 		return
 	}
-	d.questions.waiting[a.typ] = slices.Insert(d.questions.waiting[a.typ], 0, a)
+	d.unrecorded.waiting[a.typ] = slices.Insert(d.unrecorded.waiting[a.typ], 0, a)
 }
 
 // askOthers passes the unrecorded requests of a leaving member to other members.
@@ -97,11 +97,11 @@ func (d *dispatcher) askOthers(m *Member, graceful bool) {
 	}
 	now := d.node.Now()
 	for typ := range m.answers {
-		d.questions.until[typ] = now + int64(returnTime)
+		d.unrecorded.until[typ] = now + int64(returnTime)
 	}
 	m.queue.expectedUntil = now + int64(returnTime)
 	m.answers, m.cluster = nil, event.Epoch{} // This keeps askAgain from choosing the same member.
-	for _, a := range d.questions.open {
+	for _, a := range d.unrecorded.open {
 		if a.member == m {
 			d.askAgain(a, reason)
 		}
@@ -112,7 +112,7 @@ func (d *dispatcher) askOthers(m *Member, graceful bool) {
 func (d *dispatcher) askMembers() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	s := &d.questions
+	s := &d.unrecorded
 	for _, line := range s.waiting {
 		for _, a := range slices.Clone(line) {
 			m, _ := d.answerer(a)
@@ -122,16 +122,16 @@ func (d *dispatcher) askMembers() {
 			if m == nil {
 				break
 			}
-			s.unline(a)
+			s.removeWaiting(a)
 			d.askMember(a, m)
 		}
 	}
 }
 
-// tickQuestions redelivers the unrecorded requests whose leases have expired. It fails the waiting requests for which
+// tickUnrecorded redelivers the unrecorded requests whose leases have expired. It fails the waiting requests for which
 // no member has reconnected in time.
-func (d *dispatcher) tickQuestions(now int64) {
-	s := &d.questions
+func (d *dispatcher) tickUnrecorded(now int64) {
+	s := &d.unrecorded
 	for _, a := range s.open {
 		if a.member != nil && a.until <= now {
 			a.member.lose(d.heldOf(a))
@@ -140,7 +140,7 @@ func (d *dispatcher) tickQuestions(now int64) {
 	}
 	for typ, line := range s.waiting {
 		_, there := d.answerer(line[0])
-		if s.expects(typ, now) || there && !slices.ContainsFunc(line, (*question).hasPassedLinks) {
+		if s.expects(typ, now) || there && !slices.ContainsFunc(line, (*unrecordedRequest).hasPassedLinks) {
 			continue
 		}
 		for _, a := range slices.Clone(line) {
