@@ -24,10 +24,11 @@ const (
 	archiveHoldBytes = 1 << 30
 	// drainPatience is how long a leader that stops waits for its last upload.
 	drainPatience = time.Second
-	// A node that stops waits contactPatience to hear from a leader, and else uploads for up to finishPatience.
+	// A node that stops waits up to contactPatience to hear from a leader. If it hears from none, it uploads its last
+	// writes itself, for up to finishPatience.
 	contactPatience = 500 * time.Millisecond
 	finishPatience  = 2 * time.Second
-	// baseRate is how many bytes of a base are copied in a second, beside the writes of clients.
+	// baseRate limits the copying of a base backup, in bytes per second, because clients write at the same time.
 	baseRate = 128 << 20
 
 	archiveSettingAlarm = "archive: setting"
@@ -36,13 +37,14 @@ const (
 // ArchiveConfig names the archive, to which the leader uploads every write.
 type ArchiveConfig struct {
 	Store objects.Store // nil: there is no archive
-	Place string        // the folder or URL, for people
+	Place string        // the archive's folder or URL, for display
 	Lag   time.Duration // how long a write waits for its upload; default 5 s
-	// HoldBytes of Raft's log are kept while the archive lacks them; default 1 GiB.
+	// HoldBytes limits how much Raft log a node keeps because it is not uploaded yet; default 1 GiB.
 	HoldBytes int64
 	// Keys encrypt new objects and decrypt existing objects; nil: new objects are not encrypted.
 	Keys *encryption.Keys
-	// CheckBudget is how many bytes of checked objects the leader reads again in a day; default 1 GiB.
+	// CheckBudget is how many bytes a day the leader reads to verify objects that passed an earlier check; default 1
+	// GiB.
 	CheckBudget int64
 }
 
@@ -50,13 +52,13 @@ type ArchiveConfig struct {
 type ArchiveProgress struct {
 	Phase   string // off, waiting, writing, restored or stopped
 	Place   string
-	Index   uint64        // of the last uploaded entry; 0: not known
+	Index   uint64        // Raft index of the last uploaded entry; 0 if unknown
 	Until   int64         // all writes up to this time can be restored; nanoseconds since 1970, 0: not known
 	Lag     time.Duration // age of the oldest write that cannot be restored yet
 	Problem string        // on the leader: why uploads fail
 
-	HeldBytes                     int64  // of this node's log that the archive lacks
-	UploadedBytes, Failures, Gaps uint64 // by this node, since it started
+	HeldBytes                     int64  // size of the entries in this node's Raft log that the archive lacks
+	UploadedBytes, Failures, Gaps uint64 // counted by this node since it started
 }
 
 // archiving is the part of a node that works for the archive. It connects package archiver with the
@@ -71,7 +73,9 @@ type archiving struct {
 	repair        *repair
 	room          func(self raft.ServerID) diskSpace
 
-	agreed time.Time // when the leader last had an archive if this node has one; for health's goroutine
+	// agreed is the last time at which this node and the leader both had an archive, or both had none. Only health's
+	// goroutine uses it.
+	agreed time.Time
 }
 
 func newArchiving(s shared, cfg Config, peers requester, files *files, writes *writes, health *health, repair *repair) *archiving {
@@ -91,7 +95,8 @@ func newArchiving(s shared, cfg Config, peers requester, files *files, writes *w
 			ID: cfg.Name, State: s.core.Load, View: s.core.View, Now: s.clocks.now, LeadsIn: s.leadsIn,
 			HasLeader: a.knowsLeader, Committed: a.committedIndex,
 			Propose: a.commitIn, Entries: a.source.read, Stage: a.stageBase, Spool: a.spool, Alarm: s.alarms.set,
-			BytesAfter: func(index uint64) int64 { return files.log.BytesSince(index) }, // the log opens later
+			// This is a closure because files.log is still nil here.
+			BytesAfter: func(index uint64) int64 { return files.log.BytesSince(index) },
 		},
 	})
 	return a
@@ -185,7 +190,8 @@ func (a *archiving) tellArchive(p *pulse) {
 	}
 }
 
-// followArchive takes in the leader's pulse. Settings may differ for a minute, as in a rolling restart.
+// followArchive takes the archive's progress from the leader's pulse. It raises an alarm if only one of the two nodes
+// has an archive. The alarm waits for a minute, because settings may differ during a rolling restart.
 func (a *archiving) followArchive(leader pulse) {
 	archives := a.uploads != nil
 	switch {
@@ -203,8 +209,8 @@ func (a *archiving) followArchive(leader pulse) {
 	}
 }
 
-// commitIn executes a commit in a term of this node's, or never. A row of a deposed leader could name
-// an object that the next leader has deleted.
+// commitIn executes a commit only while this node leads in the given term. A commit of a deposed leader could record an
+// object that the next leader has deleted.
 func (a *archiving) commitIn(ctx context.Context, term uint64, build func(waiter uint64) []byte) error {
 	answer := make(chan *event.Error, 1)
 	a.writes.enqueueIn(term, build, func(err *event.Error) { answer <- err })
@@ -219,7 +225,7 @@ func (a *archiving) commitIn(ctx context.Context, term uint64, build func(waiter
 	}
 }
 
-// stageBase stages a backup. A person's backup may run beside it.
+// stageBase stages the files for a base backup. A backup that a user requested may run at the same time.
 func (a *archiving) stageBase(ctx context.Context, have map[[32]byte]backup.Ancestor) (archiver.Staged, error) {
 	request := BackupRequest{Have: have, Rate: baseRate}
 	s, err := a.repair.flushAndStage(ctx, request)
@@ -236,7 +242,7 @@ func (a *archiving) stageBase(ctx context.Context, have map[[32]byte]backup.Ance
 	}, nil
 }
 
-// spool returns a file without a name.
+// spool returns a temporary file that is already unlinked, so it disappears when it is closed.
 func (a *archiving) spool() (*os.File, error) {
 	file, err := os.CreateTemp(a.gens.staging(), "upload-")
 	if err != nil {

@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// entryBatchBytes of entries are read at once.
+	// entryBatchBytes is the size at which a batch of log entries is full.
 	entryBatchBytes = 256 << 10
-	// entryPatience is how long a member may take to send them.
+	// entryPatience is how long another member may take to send a batch.
 	entryPatience = 5 * time.Second
 )
 
@@ -29,7 +29,7 @@ func (a *archiving) released() uint64 {
 	index := a.uploads.Released()
 	limit := a.archiveConfig.HoldBytes
 	if d := a.room(a.serverID); d.total > 0 && d.free < 2*d.reserve {
-		limit = min(limit, a.files.cfg.trailingLogBytes) // the log has this size without an archive
+		limit = min(limit, a.files.cfg.trailingLogBytes) // the log keeps this much even without an archive
 	}
 	if a.files.log.BytesSince(index) > limit {
 		return math.MaxUint64
@@ -46,7 +46,7 @@ type entrySource struct {
 	helped atomic.Value // the raft.ServerID of the member that last had entries
 }
 
-// read is archiver.Node.Entries.
+// read implements archiver.Node.Entries. It tries this node's log first, and then the other members.
 func (s *entrySource) read(ctx context.Context, first, last uint64) ([]archive.Entry, error) {
 	entries, err := s.own(first, last)
 	if err != nil || len(entries) > 0 {
@@ -107,7 +107,8 @@ func (s *entrySource) ask(ctx context.Context, member raft.ServerID, first, last
 	return nil
 }
 
-// serve answers ask with the number of entries, and the term, type and data of each.
+// serve answers another member's request for entries (see ask). The reply has the number of entries, and then the term,
+// type and data of each entry.
 func (s *entrySource) serve(request []byte) []byte {
 	r := wire.ReadRow(request)
 	first, last := r.Uvarint(), r.Uvarint()

@@ -1,5 +1,4 @@
-// Package consensus makes one state of the nodes of a cluster: it is Raft around package
-// core.
+// Package consensus replicates the state of package core to all nodes of a cluster, using Raft.
 //
 // Node checks and seals the commits that enter at it, and has the leader propose them
 // (writes_submit.go, writes_forward.go, writes_proposer.go). Raft orders them. Each node applies
@@ -9,60 +8,54 @@
 //
 // # Parts
 //
-// Node opens, connects and closes ten parts. Each is a type with its own fields and locks,
-// and its files begin with its name. A part uses only those above it:
+// Node opens, connects and closes ten parts. Each part is a type with its own fields and locks, and the names of its
+// files begin with the part's name. A part uses only the parts above it in this list:
 //
 //	succession  who leads next: handovers, elections when the leader's process has ended; lost members
-//	writes      a commit's way: check, admit, forward, propose, wait for the result
+//	writes      the path of a commit: check, admit, forward, propose, wait for the result
 //	files       the generations of state and journal, flushes, snapshots, Raft's log
-//	reads       from when on this node may answer a read
+//	reads       waiting until this node is current enough to answer a read
 //	members     the search for the cluster, and joining, replacing and removing; addresses
-//	health      pulses, and their conclusions: time, disk space, feature level, agreement, alarms
-//	repair      reading everything for damage, a new state for a damaged one, backups
+//	health      pulses and their evaluation: time, disk space, feature level, agreement, alarms
+//	repair      background checks for corruption, replacing a damaged state, backups
 //	packing     compression of sealed segments, erasure of purged events
 //	archiving   uploads to the archive, and keeping the entries that it lacks
 //	leader      the work of a node while it leads
 //
-// newNode makes them in this order. A part's constructor names the parts that it uses; the
-// part keeps functions and small interfaces of them, and never gets the Node. All parts share a
-// few small types that know no part (shared*.go): the node's lifetime, its end after a failure,
-// its role in Raft, the state in force, the data directory, the cluster's time, the alarms.
+// newNode creates the parts in this order. A part's constructor takes the parts that it uses. The part keeps only
+// functions and small interfaces of them, and never gets the Node. All parts share a few small types that depend on no
+// part (shared*.go). These cover the node's lifetime, stopping after a failure, the Raft role, the current state, the
+// data directory, the cluster's time and the alarms.
 //
-// Node embeds the parts, so that their exported methods are its own. Calls that need several
-// parts are methods of Node itself, such as Status and PurgeStream, and so is the one loop for
-// periodic work. They stand in node*.go.
+// Node embeds the parts, so their exported methods are methods of Node. Calls that need several parts, such as Status
+// and PurgeStream, are defined on Node itself, in node*.go. So is the loop for periodic work.
 //
-// One duty is not where its name suggests. At the start, files decides whether the state is
-// damaged, because it opens the state. It serves a stand-in until repair has fetched another.
+// At startup it is files, not repair, that detects a damaged state, because files opens the state. It then uses an
+// empty placeholder until repair has fetched the state from another node.
 //
 // # Pulses
 //
-// Every second each node asks each other member for its pulse (health_pulse.go): its
-// clock, and how it is. The following is computed then, once a second, and only
-// loaded where it is needed:
+// Every second, each node asks each other member for its pulse, a report of its clock and health (health_pulse.go). The
+// node computes the following results from the pulses, and other code only loads them:
 //
 //   - The cluster's time, with which the leader stamps entries, is the median of
 //     the voters' clocks (health_clocks.go).
-//   - While fewer than a majority of the voters, the leader among them, keep
-//     their disk's reserve, the leader refuses commits that store with
-//     no_space, before they are proposed (health_space.go). All else goes on. A
-//     leader that alone has too little hands over.
-//   - The cluster's feature level rises when every member's binary applies more
-//     (health_feature.go).
+//   - A majority of the voters, including the leader, must have their disk reserve free. Otherwise the leader refuses
+//     commits that store data with no_space, before it proposes them (health_space.go). Everything else continues. If
+//     only the leader lacks space, it transfers the leadership.
+//   - The cluster's feature level rises when every member's binary supports a higher level (health_feature.go).
 //   - The hashes of the state at every 10,000th entry (core/statehash.go) are compared:
 //     a node that differs from a majority stops (health_agreement.go).
-//   - A member that answers the leader's heartbeats and whose log stands still for
-//     10 s nevertheless is an alarm: Raft replicates beside its heartbeats and says
-//     nothing when it is stuck (health_replication.go).
+//   - The leader raises an alarm if a member answers heartbeats but its log makes no progress for 10 s. Raft sends
+//     entries separately from heartbeats, and does not report stuck replication (health_replication.go).
 //
-// A fault that needs a person is an alarm (shared_alarms.go): logged once, and in the
-// status as long as it holds.
+// A fault that needs an operator raises an alarm (shared_alarms.go). An alarm is logged once, and the status shows it
+// for as long as the fault lasts.
 //
 // # Backup, restore, inspect
 //
-// Node.Backup writes state and journal at one position as a file of package backup,
-// on any node and beside everything else: files that can change are copied to the
-// staging directory first, all others are linked there. Restore makes a data directory
-// from it, a cluster of one in an epoch of its own (node_restore.go has the steps, core/lineage.go
-// the parts that survive). Inspect reads a data directory that no node has open.
+// Node.Backup writes the state and the journal at one position, in the format of package backup. It works on any node,
+// while the node runs. It first copies the files that can change to the staging directory, and hard-links the other
+// files there. Restore turns a backup into the data directory of a one-node cluster with a new epoch. node_restore.go
+// has the steps, and core/lineage.go says which data survives. Inspect reads a data directory that no node has open.
 package consensus

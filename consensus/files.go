@@ -16,9 +16,9 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-// files is the part of a node that keeps its data: the generations of state and journal, which
-// it flushes, sends to other nodes and replaces by theirs, and the raft log. To Raft it is the
-// state machine (fsm) and the store of snapshots.
+// files is the part of a node that stores its data: the Raft log, and the generations of state and journal. It flushes
+// the state and the journal, sends them to other nodes, and installs received copies. For Raft it provides the state
+// machine (fsm) and the snapshot store.
 //
 // Locks are taken in the order flushing, applying, current.replacing.
 type files struct {
@@ -27,7 +27,7 @@ type files struct {
 	cfg   filesConfig
 
 	results     results
-	replaceable func() bool // another node could lead in this one's place
+	replaceable func() bool // reports whether another node could take over as leader
 
 	log     *raftlog.Log
 	entries baseLog        // the log as Raft sees it
@@ -39,10 +39,10 @@ type files struct {
 	flushNow   chan struct{}
 	flushBegan chan struct{} // wakes awaitFlushRoom
 
-	install atomic.Pointer[installed] // a received snapshot that Restore puts in force
+	install atomic.Pointer[installed] // a received snapshot that waits for fsm.Restore
 	staged  *staging
 	archive segmentArchive
-	resync  atomic.Pointer[resyncState] // nil: the state is whole
+	resync  atomic.Pointer[resyncState] // nil unless the state is damaged and must be fetched
 }
 
 func newFiles(s shared, cfg Config, peers filesNetwork, results results, succession *succession) *files {
@@ -76,7 +76,7 @@ type filesConfig struct {
 	trailingLogBytes int64
 }
 
-// truncation is when the raft log may be truncated.
+// truncation has the fields that decide when the Raft log may be truncated.
 type truncation struct {
 	exporting atomic.Bool   // a snapshot is on its way to another node
 	holdUntil atomic.Int64  // when the log may be truncated again, ns since 1970
@@ -96,8 +96,8 @@ type results interface {
 	skip()
 }
 
-// open opens the generation in force, which it returns, or a stand-in for a damaged one if there
-// are peers to fetch it from.
+// open opens the current generation and returns its directory. If the generation is damaged and there are peers to
+// fetch the state from, it opens an empty placeholder instead.
 func (f *files) open(hasPeers bool) (generation string, err error) {
 	f.staged = newStaging(f.gens.stagedSegments(), f.gens.seam)
 	generation, state, err := f.openState(hasPeers)
@@ -131,9 +131,9 @@ func (f *files) close() error {
 	return errors.Join(errs...)
 }
 
-// bootstrap writes the first configuration. A term that an interrupted attempt
-// left is taken back, since Raft refuses to begin anew with one; nobody can have
-// been promised a vote in it, for no configuration existed.
+// bootstrap writes the first Raft configuration. An interrupted attempt may have stored a term, and Raft refuses to
+// bootstrap then, so the term is reset first. That is safe: without a configuration, the node cannot have voted in that
+// term.
 func (f *files) bootstrap(configuration raft.Configuration) error {
 	if err := f.log.Stable().SetUint64([]byte("CurrentTerm"), 0); err != nil {
 		return fmt.Errorf("reset term: %w", err)

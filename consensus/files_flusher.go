@@ -12,18 +12,18 @@ const (
 	flushInterval = 100 * time.Millisecond
 	// A flush starts early when this much has changed.
 	flushBytes = 8 << 20
-	// A flush may change one leaf of the state for each memoryPerLeaf bytes of the node's memory. It takes
-	// about a quarter of that for a leaf (ADR 103).
+	// A flush may change one leaf page of the state for each memoryPerLeaf bytes of the node's memory. A changed leaf
+	// page needs about a quarter of memoryPerLeaf during the flush (ADR 103).
 	memoryPerLeaf = 64 << 10
-	// Rows that lie in scatteredLeaves leaves or more wait until there are gatheredLeaves, at most for
-	// gatherTime. A flush of such rows writes most branch pages anew, however few the rows are.
+	// If changes touch at least scatteredLeaves leaf pages, the flush waits until they touch gatheredLeaves, but no
+	// longer than gatherTime. A flush of such scattered rows rewrites most branch pages, even if the rows are few.
 	scatteredLeaves, gatheredLeaves = 128, 2560
 	gatherTime                      = time.Second
-	// While nothing is applied, only files that retention has ended may be left to delete, once
-	// nobody reads them any more.
+	// flushIdle is how long the flusher sleeps while no entries are applied. Its only work then is to delete the files
+	// that retention has dropped, once their last reader has finished.
 	flushIdle = time.Second
-	// A snapshot, and with it truncation of the raft log, is due after this much
-	// log, and this much is kept for followers that were away for a while.
+	// The node takes a snapshot and truncates the Raft log after snapshotLogBytes of new entries. It keeps the last
+	// trailingLogBytes for followers that were away for a while.
 	snapshotLogBytes = 64 << 20
 	trailingLogBytes = 128 << 20
 	compactInterval  = time.Second
@@ -86,14 +86,14 @@ func (f *files) awaitApplied(applied <-chan struct{}) bool {
 	return true
 }
 
-// flush makes durable all that was applied when it was called.
+// flush writes and syncs all changes that were applied before the call.
 func (f *files) flush() error {
 	_, err := f.flushSome()
 	return err
 }
 
-// flushSome flushes, does a piece of the work that flushes leave for later, and reports whether
-// there may be more of it.
+// flushSome flushes the applied changes and does some deferred work, such as sealing and deleting segments. It reports
+// whether more work may remain.
 func (f *files) flushSome() (more bool, err error) {
 	f.flushing.Lock()
 	defer f.flushing.Unlock()
@@ -111,7 +111,8 @@ func (f *files) flushSome() (more bool, err error) {
 	return true, core.RemoveRetained()
 }
 
-// tidy is flushSome without the flush. Erasures and the archive wait for that work, also while rows gather.
+// tidy does the deferred work of flushSome without a flush. Erasures and the archive wait for that work, so it must
+// continue while a flush is postponed.
 func (f *files) tidy() (more bool, err error) {
 	f.flushing.Lock()
 	defer f.flushing.Unlock()
@@ -127,7 +128,7 @@ func (f *files) tidyLocked() (more bool, err error) {
 	return more, core.RemoveRetained()
 }
 
-// flushSoon wakes the flusher before its time; it never waits.
+// flushSoon wakes the flusher before its next tick. It never blocks.
 func (f *files) flushSoon() {
 	wakeup.Send(f.flushNow)
 }
@@ -137,8 +138,8 @@ func (f *files) flushIsFull() bool {
 	return int64(f.core.Load().DirtyLeaves()) > f.cfg.memoryBytes/memoryPerLeaf
 }
 
-// awaitFlushRoom holds apply back until a full flush has begun. Admission cannot do that: a follower
-// gets entries however slow its disk is, and so does a node that replays its log.
+// awaitFlushRoom blocks apply while the unflushed changes are at their memory limit. Admission control for writes is
+// not enough: a follower gets entries however slow its disk is, and so does a node that replays its log.
 func (f *files) awaitFlushRoom() {
 	for f.flushIsFull() {
 		f.flushSoon()
@@ -150,9 +151,8 @@ func (f *files) awaitFlushRoom() {
 	}
 }
 
-// compactLoop takes a snapshot, which only truncates the raft log since the
-// state file is the snapshot, when enough log has come together. Raft counts
-// entries, but bytes fill a disk, so the counts are derived each time.
+// compactLoop takes a Raft snapshot whenever the log has grown enough. The state file already is the snapshot, so this
+// only truncates the log. Our limits are in bytes and Raft's are in entries, so they are converted each time.
 func (f *files) compactLoop() {
 	defer f.tasks.Done()
 	ticker := time.NewTicker(compactInterval)
@@ -180,7 +180,7 @@ func (f *files) compact() error {
 	return f.truncate(r, max(f.log.TrailingCount(f.cfg.trailingLogBytes), minTrailingLogs))
 }
 
-// truncate deletes the entries of Raft's log that the state has, but for the last ones.
+// truncate deletes the applied entries from the Raft log, but keeps the newest trailing entries.
 func (f *files) truncate(r *raft.Raft, trailing uint64) error {
 	index, _ := f.progress.get()
 	if err := f.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = trailing }); err != nil {
@@ -193,6 +193,6 @@ func (f *files) truncate(r *raft.Raft, trailing uint64) error {
 	return nil
 }
 
-// minTrailingLogs keeps the log joined to the state, whose index does not count
-// raft's own entries.
+// minTrailingLogs is the minimum number of entries that a truncation keeps. It prevents a gap between the state and the
+// log, because Raft's internal entries do not advance the state's index.
 const minTrailingLogs = 64

@@ -18,9 +18,8 @@ type fsm struct{ files *files }
 
 var _ raft.BatchingFSM = fsm{}
 
-// ApplyBatch implements raft.BatchingFSM, since only that interface gets the
-// configuration entries. It never panics, for Raft would still answer that the entry
-// succeeded; it ends the process instead.
+// ApplyBatch implements raft.BatchingFSM, since only that interface gets the configuration entries. On an error it
+// stops the process. It must not panic, because Raft would still report that the entry succeeded.
 func (m fsm) ApplyBatch(logs []*raft.Log) []any {
 	f := m.files
 	responses := make([]any, len(logs))
@@ -42,7 +41,8 @@ func (m fsm) ApplyBatch(logs []*raft.Log) []any {
 	return responses
 }
 
-// applySome applies and answers the first n entries: all, unless the next flush becomes full.
+// applySome applies entries, gives the results to their waiters, and returns how many it applied. It stops early if the
+// unflushed changes reach their memory limit.
 func (m fsm) applySome(logs []*raft.Log) (n int, err error) {
 	f := m.files
 	n, outcomes, err := m.apply(logs)
@@ -53,7 +53,8 @@ func (m fsm) applySome(logs []*raft.Log) (n int, err error) {
 		return 0, err
 	}
 	term := lastCommandTerm(logs[:n])
-	f.progress.advance(logs[n-1].Index, term) // after the observers: a read that waited needs their rights and types
+	// Wake the readers only after notify, because they need the observers' updated permissions and event types.
+	f.progress.advance(logs[n-1].Index, term)
 	f.results.resolve(outcomes, term)
 	if f.core.Load().DirtyBytes() > flushBytes {
 		f.flushSoon()
@@ -61,7 +62,7 @@ func (m fsm) applySome(logs []*raft.Log) (n int, err error) {
 	return n, nil
 }
 
-// apply changes the core by the first n entries, at least one, and publishes it.
+// apply applies the first n entries, at least one, to the state, and makes the changes visible to readers.
 func (m fsm) apply(logs []*raft.Log) (n int, outcomes []core.Outcome, err error) {
 	m.files.applying.Lock()
 	defer m.files.applying.Unlock()
@@ -90,7 +91,7 @@ func (m fsm) apply(logs []*raft.Log) (n int, outcomes []core.Outcome, err error)
 	return n, outcomes, nil
 }
 
-// notify gives the observers the notes of the batch.
+// notify tells the state's observers what the batch has changed. It turns an observer's panic into an error.
 func (m fsm) notify() (err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -124,16 +125,16 @@ func applyLog(state *core.State, l *raft.Log) ([]core.Outcome, error) {
 // Apply implements raft.FSM; Raft calls ApplyBatch in its place.
 func (m fsm) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0] }
 
-// Snapshot implements raft.FSM. The state file is the snapshot, so that there is
-// nothing to take; Persist waits until the file has got as far.
+// Snapshot implements raft.FSM. The state file is the snapshot, so nothing is copied. Persist only flushes the file up
+// to the applied index.
 func (m fsm) Snapshot() (raft.FSMSnapshot, error) {
 	state := m.files.core.Load()
 	index, _ := state.AppliedIndex()
 	return localSnapshot{files: m.files, core: state, index: index}, nil
 }
 
-// Restore implements raft.FSM: it puts the snapshot that was just received in
-// force. The reader is not used, since the sink has written the files already.
+// Restore implements raft.FSM: it switches to the snapshot that was just received. It does not use the reader, because
+// ReceiveSnapshot has already written the files.
 func (m fsm) Restore(snapshot io.ReadCloser) error {
 	if err := m.files.putInForce(); err != nil {
 		return err

@@ -15,8 +15,8 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// The state and the journal live together in a generation, a directory named
-// data-NNNNNN, and the file CURRENT names the one in force:
+// The state and the journal are stored together in a generation, a directory named data-NNNNNN. The file CURRENT names
+// the generation in use:
 //
 //	DIR/CURRENT              "data-000002\n"
 //	DIR/data-000002/         state.db, journal/, origin.json if it was installed
@@ -40,8 +40,8 @@ type generations struct {
 	seam fault.Seam
 }
 
-// current returns the directory of the generation in force, made anew in an
-// empty data directory, and removes the leftovers of an interrupted install.
+// current returns the directory of the current generation, and removes the leftovers of an interrupted install. In an
+// empty data directory it creates the first generation.
 func (g generations) current() (string, error) {
 	path, err := g.named()
 	if err != nil {
@@ -59,9 +59,8 @@ func (g generations) current() (string, error) {
 	return path, g.clean(path)
 }
 
-// named returns the directory that CURRENT names, empty in an empty data directory. The
-// file has no checksum, since no earlier version could read one: its content is compared
-// with the directories that exist.
+// named returns the directory that CURRENT names, or "" in an empty data directory. CURRENT has no checksum, because
+// earlier versions could not read one. Instead, its content is checked against the directories that exist.
 func (g generations) named() (string, error) {
 	name, err := os.ReadFile(g.currentPath())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -84,8 +83,8 @@ func (g generations) named() (string, error) {
 	return path, g.refuseOrphans(path)
 }
 
-// refuseOrphans finds a generation beside a CURRENT that is gone, or names one which has no
-// state: a damaged directory, not an empty one.
+// refuseOrphans returns an error if some generation has a state file, but CURRENT is missing or names a generation
+// without one. Such a data directory is damaged, and must not be treated as empty.
 func (g generations) refuseOrphans(current string) error {
 	found, err := filepath.Glob(filepath.Join(g.dir, generationPrefix+"*", core.StateFile))
 	if err != nil {
@@ -127,7 +126,7 @@ func (g generations) hasCopies() (bool, error) {
 	return len(all) > 1 || len(staged) > 1 || len(segments) > 0, nil // the folder of segments is always there
 }
 
-// fresh returns the directory of a generation after all that there are, empty.
+// fresh creates an empty generation with a higher number than all existing generations, and returns its directory.
 func (g generations) fresh() (string, error) {
 	all, err := g.all()
 	if err != nil {
@@ -146,13 +145,13 @@ func (g generations) fresh() (string, error) {
 	return path, nil
 }
 
-// latest returns the newest generation but one, empty if there is none.
+// latest returns the newest generation other than the given one, or "" if there is none.
 func (g generations) latest(but string) (latest string, err error) {
 	all, err := g.all()
 	if err != nil {
 		return "", err
 	}
-	for _, path := range all { // in the order of their numbers, up to a million
+	for _, path := range all { // sorted by name, which is numeric order below one million
 		if path != but {
 			latest = path
 		}
@@ -175,7 +174,7 @@ func (g generations) standIn() (string, error) {
 	return path, nil
 }
 
-// newestOrigin returns the latest origin of all generations.
+// newestOrigin reads the snapshot origin of every generation, and returns the origin with the highest index.
 func (g generations) newestOrigin() (newest snapshotOrigin, err error) {
 	all, err := g.all()
 	if err != nil {
@@ -205,7 +204,7 @@ func (g generations) begin() (string, error) {
 	return path, g.clean(path)
 }
 
-// switchTo puts a complete generation in force, by one rename.
+// switchTo makes a complete generation the current generation, with one atomic rename.
 func (g generations) switchTo(path string) error {
 	if err := store.SyncDir(g.seam, g.dir); err != nil {
 		return err
@@ -213,9 +212,8 @@ func (g generations) switchTo(path string) error {
 	return store.WriteFileAtomic(g.seam, g.currentPath(), []byte(filepath.Base(path)+"\n"))
 }
 
-// clean removes every other generation and the leftovers of transfers, except the
-// segments that are staged for the next one. Generations marked as damaged go to
-// quarantine.
+// clean removes all generations except keep, and the leftovers of snapshot transfers. Staged segments stay for the next
+// transfer. Generations that are marked as damaged go to quarantine.
 func (g generations) clean(keep string) error {
 	if err := g.quarantineMarked(keep); err != nil {
 		return err

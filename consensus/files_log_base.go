@@ -9,35 +9,36 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// baseLog is the raft log of a node whose state may have come from another one.
+// baseLog wraps the Raft log to work around two problems that occur after a snapshot was installed.
 //
-// After an install the log is empty, and the leader's next entries follow the
-// snapshot's last one. If they turn out to be in conflict with a newer leader's, that
-// leader asks for the entry before them, which is in no log but in the snapshot;
-// raft 1.7.3 looks for it in the log alone and refuses for ever (its handler knows
-// the snapshot's term only while no entry follows it). So this log answers for the
-// last entry of the snapshot: its term is all that counts.
+// After an install the log is empty, and the leader's next entries follow the snapshot's last entry. If those entries
+// conflict with a newer leader's log, that leader refers to the entry before them, which only the snapshot has. raft
+// 1.7.3 looks for that entry only in the log, and rejects the request forever. (Its handler uses the snapshot's term
+// only while no entry follows the snapshot.) So baseLog returns a placeholder for the snapshot's last entry. Raft needs
+// only its term.
 //
-// Entries that the log held beyond the snapshot were never committed: a leader sends a
-// snapshot only if the log conflicts with its own before the snapshot's end. They are
-// removed with the rest, but raft still takes their end for the end of the log:
+// Entries that the log held beyond the snapshot were never committed: a leader sends a snapshot only if the log
+// conflicts with its own before the snapshot's end. The install removes them with the rest of the log, but Raft still
+// remembers their last index as the end of the log:
 //
 //	log, removed    first ─────────────── gone
 //	snapshot        ───────────▲ base
 //	leader sends                │ entries ─▶
 //
-// Raft first compares each entry up to there with its own, and refuses the call if it has
-// none. So this log answers for those as well, with a term that no entry has: raft then
-// deletes the log from there on, where nothing is left, and appends.
+// Up to that index, Raft compares each received entry with the stored entry, and rejects the request if none is stored.
+// So baseLog returns placeholders for the removed entries too, with a term that no real entry has. Raft sees a
+// conflict, deletes the already empty range, and appends.
 type baseLog struct {
 	raft.LogStore
-	base atomic.Pointer[snapshotOrigin] // nil: the state was never installed
-	gone atomic.Uint64                  // end of the removed log, until it is written again; 0: not beyond base
+	base atomic.Pointer[snapshotOrigin] // last entry of the installed snapshot; nil if there is none
+	// gone is the last index of the removed log, if that index was beyond base. It is 0 otherwise, and once entries are
+	// stored again.
+	gone atomic.Uint64
 
-	// released returns the last entry that a truncation may delete; nil without an archive. Raft's own
-	// bound is a count from the log's end, which moves while it truncates.
+	// released returns the last index that a truncation may delete. It is nil without an archive. Raft's TrailingLogs
+	// cannot serve for this: it counts from the end of the log, which moves during the truncation.
 	released func() uint64
-	// postponed is where the last truncation would have ended, had released allowed it; 0: it did.
+	// postponed is the index up to which Raft wanted to truncate, if released prevented that. Otherwise it is 0.
 	postponed atomic.Uint64
 }
 
@@ -46,13 +47,13 @@ var (
 	_ raft.MonotonicLogStore = (*baseLog)(nil)
 )
 
-// onlyTerm is a type that no Raft applies: should the stand-in ever be taken for
-// the entry itself, its receiver stops and does not diverge.
+// onlyTerm is the type of a placeholder entry. Raft cannot apply this type. So if a placeholder were ever replicated as
+// a real entry, the receiver would stop instead of diverging.
 const onlyTerm raft.LogType = 0xff
 
 var errLogGap = errors.New("the entry does not follow the installed snapshot")
 
-// IsMonotonic implements raft.MonotonicLogStore, which embedding does not.
+// IsMonotonic implements raft.MonotonicLogStore. The embedded interface does not pass this method on.
 func (l *baseLog) IsMonotonic() bool {
 	inner, ok := l.LogStore.(raft.MonotonicLogStore)
 	return ok && inner.IsMonotonic()
@@ -142,7 +143,7 @@ func (l *baseLog) StoreLogs(entries []*raft.Log) error {
 	return err
 }
 
-// setBase says that the state came with a snapshot of this last entry.
+// setBase records the last entry of the snapshot from which the state was installed.
 func (l *baseLog) setBase(o snapshotOrigin) {
 	if o.Index > 0 {
 		l.base.Store(&o)

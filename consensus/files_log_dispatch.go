@@ -7,17 +7,17 @@ import (
 	"github.com/edri-io/edri/consensus/transport"
 )
 
-// dispatchLog is the raft log of a node that may lead. raft 1.7.3 stores a leader's entries
-// before it sends them, so that two disks would work one after the other. Commands are
-// only written, and the disk works while they travel.
+// dispatchLog wraps the Raft log so that a leader syncs and replicates entries in parallel. raft 1.7.3 stores a
+// leader's entries before it sends them, so the leader's and the follower's disks would sync one after the other. On a
+// leader, dispatchLog writes commands without waiting for the sync.
 //
-// Raft counts them as stored at once, and so may take them for committed too early. They are
-// held back until they are durable: by transport.Disk towards other nodes, by fsm.ApplyBatch
-// towards all else. Configurations have an effect in Raft itself, so they, and all other
-// entries, are stored as Raft expects it. So are those that a follower gets.
+// Raft counts these commands as stored at once, and so may consider them committed too early. Two places hide the
+// commit until the commands are durable: transport.Disk from other nodes, and fsm.ApplyBatch from this node. All other
+// types of entries are synced before the call returns, because configurations take effect inside Raft. A follower also
+// syncs all entries before the call returns.
 type dispatchLog struct {
 	*raftlog.Log
-	leads func() bool // asked by Raft's main loop
+	leads func() bool // reports whether this node leads; called on Raft's main loop
 	news  *transport.News
 }
 

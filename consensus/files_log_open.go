@@ -13,7 +13,7 @@ import (
 
 const raftDir = "raft"
 
-// openLog opens the raft log and holds it against the state.
+// openLog opens the Raft log and checks that it matches the state.
 func (f *files) openLog(generation string, applied uint64) (*raftlog.Log, error) {
 	dir := filepath.Join(f.gens.dir, raftDir)
 	cfg := raftlog.Config{
@@ -40,7 +40,7 @@ func (f *files) openLog(generation string, applied uint64) (*raftlog.Log, error)
 		join = func() error { return f.measureLog(l) }
 	}
 	if err := join(); err != nil {
-		_ = l.Close() // the first error tells
+		_ = l.Close() // the earlier error is more useful
 		return nil, err
 	}
 	return l, nil
@@ -51,12 +51,11 @@ func (f *files) openLog(generation string, applied uint64) (*raftlog.Log, error)
 //	log   first ───────────────────────── last
 //	state            applied ▲
 //
-// Entries are written before they are committed and applied, so the log ends at
-// or after the state, and begins at most one after it. The exception is a state
-// that came from another node: until the leader sends the next entries, the log may
-// end before it. Raft would then append with a gap, so such a log is emptied. So is
-// one that conflicts with such a state, if a crash kept raft from removing it: its
-// entries from there on were never committed.
+// Entries are written before they are committed and applied. So the log ends at or after the applied index, and begins
+// at most one entry after it. The exception is a state that came from another node: the log may end before that state
+// until the leader sends more entries. Raft would then append with a gap, so joinLog empties such a log. It also
+// empties a log that conflicts with an installed state, which happens if a crash kept Raft from removing the log. The
+// conflicting entries were never committed.
 func (f *files) joinLog(l *raftlog.Log, generation string, applied uint64) error {
 	first, err := l.FirstIndex()
 	if err != nil {
@@ -91,7 +90,7 @@ func (f *files) joinLog(l *raftlog.Log, generation string, applied uint64) error
 	return nil
 }
 
-// conflictsWith reports whether the log has another entry where an installed state ends.
+// conflictsWith reports whether the log has an entry with a different term at the installed snapshot's last index.
 func conflictsWith(l *raftlog.Log, origin snapshotOrigin, first, last uint64) (bool, error) {
 	if origin.Index == 0 || origin.Index < first || origin.Index > last {
 		return false, nil

@@ -14,16 +14,16 @@ import (
 // newLogDir is where the intact part of a damaged raft log is put together.
 const newLogDir = "raft-new"
 
-// A damaged raft log whose damage lies at or below the durable state is replaced by
-// the intact entries behind that:
+// If the Raft log is damaged only in entries that the durable state has applied, a new log with the intact later
+// entries replaces it. A crash during the replacement is handled as follows:
 //
 //	crash                                     at open
 //	before raft-new is complete               raft is there: raft-new is removed
 //	raft in quarantine, raft-new in place     raft-new becomes raft
 //
-// so that raft-new is only ever used when it was complete.
+// So raft-new is used only if it is complete.
 
-// finishLogSwap completes or takes back a replacement that a crash interrupted.
+// finishLogSwap completes or rolls back a replacement that a crash interrupted.
 func (f *files) finishLogSwap() error {
 	current, next := filepath.Join(f.gens.dir, raftDir), filepath.Join(f.gens.dir, newLogDir)
 	if _, err := os.Stat(next); errors.Is(err, fs.ErrNotExist) {

@@ -38,8 +38,8 @@ func writeOrigin(seam fault.Seam, generation string, o snapshotOrigin) error {
 	return store.WriteChecked(seam, filepath.Join(generation, originFile), text)
 }
 
-// checkOrigin holds the origin of a generation to its state, which begins there: files of
-// earlier versions have no checksum.
+// checkOrigin checks that a generation's state, at index and term, is not older than the snapshot that it came from.
+// This detects damage in origin files of earlier versions, which have no checksum.
 func checkOrigin(generation string, index, term uint64) error {
 	o, err := readOrigin(generation)
 	if err != nil {

@@ -5,11 +5,11 @@ import (
 	"sync"
 )
 
-// progress is how far this node has applied, for those who wait for it.
+// progress tracks the last Raft index that this node has applied, and lets goroutines wait for an index.
 type progress struct {
 	mu      sync.Mutex
 	index   uint64
-	term    uint64 // of the last command
+	term    uint64 // term of the last applied command
 	changed chan struct{}
 }
 
@@ -17,8 +17,7 @@ func newProgress(index, term uint64) *progress {
 	return &progress{index: index, term: term, changed: make(chan struct{})}
 }
 
-// advance moves on to an applied index and wakes those who wait. A term of 0
-// leaves the term of the last command as it is.
+// advance records an applied index and wakes the waiting goroutines. A term of 0 leaves the recorded term unchanged.
 func (p *progress) advance(index, term uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -40,7 +39,7 @@ func (p *progress) lastTerm() uint64 {
 	return term
 }
 
-// watch returns a channel that is closed at the next step.
+// watch returns a channel that the next call of advance closes.
 func (p *progress) watch() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()

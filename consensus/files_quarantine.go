@@ -13,29 +13,27 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// A generation that was found damaged is marked with a file that says why. It is
-// not opened any more, and once another has taken its place it is moved, as it is,
-// to
+// A damaged generation is marked with a file that gives the reason, and is never opened again. Once a new generation
+// has replaced it, it is moved unchanged to a directory such as
 //
 //	DIR/quarantine/data-000001-20260102T150405Z/
 //
-// where nothing is served from and nothing deletes it but a person. The mark comes
-// first, so that a crash at any point leaves the damage known:
+// The node never serves or deletes data in quarantine. It writes the mark first, so that a crash at any point cannot
+// hide the damage:
 //
-//	crash                                  at open
-//	before the mark                        found again when it is met again
-//	marked                                 fetched from the other nodes
-//	the new one in force, the old in place moved
+//	time of the crash                    result after the restart
+//	before the mark                      the damage is found again when the data is read
+//	after the mark                       the state is fetched from the other nodes
+//	after the switch to the new state    the old generation is moved to quarantine
 const (
 	markFile      = "DAMAGED"
 	quarantineDir = "quarantine"
-	// More would fill the disk of a node whose memory or disk damages data again
-	// and again; a person must look at it.
+	// maxQuarantined limits the items in quarantine. Without a limit, faulty hardware that damages data again and again
+	// would fill the disk. An operator must check such a machine.
 	maxQuarantined = 8
 )
 
-// ErrRestart is in the chain of damage that this node repairs when it is started
-// again.
+// ErrRestart is wrapped by errors about corruption that the node repairs at its next start.
 var ErrRestart = errors.New("the node repairs this when it is started again")
 
 // mark notes, durably, that a generation is damaged.
@@ -75,7 +73,7 @@ func (g generations) markAll(why error) error {
 	return nil
 }
 
-// quarantine moves something of the data directory out of the way, durably.
+// quarantine durably moves a file or folder of the data directory into the quarantine folder.
 func (g generations) quarantine(path string) (to string, err error) {
 	dir := filepath.Join(g.dir, quarantineDir)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -92,11 +90,11 @@ func (g generations) quarantine(path string) (to string, err error) {
 	if err := store.Rename(g.seam, path, to); err != nil {
 		return "", fmt.Errorf("move to quarantine: %w", err)
 	}
-	// Rename syncs where it went to; where it came from matters as well.
+	// Rename syncs only the target directory. The source directory must be synced too.
 	return to, errors.Join(store.SyncDir(g.seam, filepath.Dir(path)), store.SyncDir(g.seam, g.dir))
 }
 
-// quarantineMarked moves every generation that is marked, except one.
+// quarantineMarked moves every generation that is marked as damaged to quarantine, except keep.
 func (g generations) quarantineMarked(keep string) error {
 	all, err := g.all()
 	if err != nil {

@@ -16,20 +16,19 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// A node whose state or journal is damaged fetches them from another node before
-// its Raft starts, and keeps its id: its acknowledged entries and votes are in the
-// raft log and the stable store, which are whole. Until then it neither votes nor
-// acknowledges, nor serves anything.
+// A node whose state or journal is damaged fetches them from another node before it starts Raft. It keeps its id,
+// because its acknowledged entries and its votes are in the Raft log and the stable store, which are intact. Until the
+// fetch is complete, the node does not vote, acknowledge entries or serve requests.
 //
 //	raft log               first ─────────────── last
 //	fetched state   ─────────▲ index >= first-1
 //
-// Any member's state will do if it reaches the start of the raft log: all of it is
-// committed, and the rest is in the log. An older one would leave a gap in the
-// entries that this node has acknowledged, and is refused.
+// Any member's state is usable if it reaches the start of this node's Raft log. A state holds only committed entries,
+// and the log has the rest. An older state is refused, because it would leave a gap in the entries that this node has
+// acknowledged.
 type resyncState struct {
-	damage error  // as found
-	floor  uint64 // least index that the state must have
+	damage error  // the error that revealed the damage
+	floor  uint64 // minimum applied index of the fetched state
 }
 
 // ErrReplace says that a node cannot come back under its id.
@@ -40,8 +39,8 @@ var errNoImage = errors.New("this node has no state to give")
 
 func (f *files) resyncing() bool { return f.resync.Load() != nil }
 
-// openState opens the generation in force. Where that is damaged and another node
-// may have the same, an empty one stands in for it.
+// openState opens the current generation. If it is damaged and the node has peers, openState opens an empty placeholder
+// state and prepares a resync.
 func (f *files) openState(hasPeers bool) (generation string, state *core.State, err error) {
 	if generation, err = f.gens.current(); err == nil {
 		state, err = f.openGeneration(generation)
@@ -83,7 +82,8 @@ func (f *files) openGeneration(generation string) (*core.State, error) {
 	return state, nil
 }
 
-// markDamagedAtOpen marks the damaged generation; all, where it is not known which.
+// markDamagedAtOpen marks a generation as damaged. If generation is "", the current generation is unknown, so it marks
+// them all.
 func (f *files) markDamagedAtOpen(generation string, why error) error {
 	if generation == "" {
 		return f.gens.markAll(why)
@@ -94,7 +94,7 @@ func (f *files) markDamagedAtOpen(generation string, why error) error {
 	return f.gens.mark(generation, why)
 }
 
-// measureLog finds how far a fetched state must go at least.
+// measureLog records the minimum index that a fetched state must have applied.
 func (f *files) measureLog(l *raftlog.Log) error {
 	first, err := l.FirstIndex()
 	if err != nil {
@@ -105,8 +105,7 @@ func (f *files) measureLog(l *raftlog.Log) error {
 		f.resync.Store(&resyncState{damage: wanted.damage, floor: first - 1})
 		return nil
 	}
-	// The log is empty after an install only. Then the state had the installed entries
-	// and no others.
+	// The log is empty only right after a snapshot was installed. So the damaged state ended exactly at that snapshot.
 	origin, err := f.gens.newestOrigin()
 	if err != nil {
 		return err
@@ -118,7 +117,7 @@ func (f *files) measureLog(l *raftlog.Log) error {
 	return nil
 }
 
-// replaceDamaged puts the received state of a node in the place of the damaged one.
+// replaceDamaged replaces the damaged state with a state received from another node.
 func (f *files) replaceDamaged(received *installed, from string) error {
 	f.install.Store(received)
 	if err := f.putInForce(); err != nil {
@@ -135,10 +134,9 @@ func (f *files) replaceDamaged(received *installed, from string) error {
 	return nil
 }
 
-// receiveState makes the next generation from another node's state, whose every row
-// is looked at: damage must not spread from a node that has not met its own yet.
-// Sealed segments of the damaged generation are taken where they are sound, after
-// their digests, the others from all peers.
+// receiveState builds the next generation from another node's state. It checks every row, because the other node may
+// have damage that it has not noticed yet. It reuses the sealed segments of the damaged generation whose digests are
+// correct, and fetches the other segments.
 func (f *files) receiveState(from raft.ServerID, address string, sources []raft.Server) (*installed, error) {
 	leave := f.staged.use()
 	defer leave()
@@ -187,8 +185,8 @@ func (r *reception) salvageSegments(ctx context.Context) error {
 	return r.provideAll(ctx, own, damaged)
 }
 
-// Image is this node's state and journal for another one that has lost its own,
-// as a snapshot stream of a size.
+// Image returns this node's state and journal as a snapshot stream, and the stream's size. A node whose own state is
+// damaged asks for it.
 func (f *files) Image() (io.ReadCloser, int64, error) {
 	if f.raft.Load() == nil || f.resyncing() || !f.beginTask() {
 		return nil, 0, errNoImage

@@ -15,9 +15,9 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// The receiver of a snapshot takes segments from the archive, which spares the members. If the archive
-// fails, or needs longer than archivePatience for archiveRangeBytes, only the members are asked
-// during archivePause.
+// The receiver of a snapshot fetches segments from the archive, to reduce the load on the members. If the archive
+// fails, or takes longer than archivePatience to read archiveRangeBytes, the receiver asks only the members for the
+// next archivePause.
 const (
 	archiveRangeBytes = 4 << 20
 	archivePatience   = 5 * time.Second
@@ -31,8 +31,8 @@ type segmentArchive struct {
 	pausedUntil   atomic.Int64 // ns since 1970
 }
 
-// Get implements objects.Store. Its errors wrap nothing, so the archive's broken disk is never taken for
-// this node's.
+// Get implements objects.Store. Its errors do not wrap their cause, so that a disk failure of the archive is never
+// mistaken for a failure of this node's disk.
 func (a *segmentArchive) Get(ctx context.Context, name string, offset, length int64) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, archivePatience)
 	defer cancel()
@@ -48,8 +48,8 @@ func (a *segmentArchive) Get(ctx context.Context, name string, offset, length in
 	return nil, fmt.Errorf("read the archive: %v", err)
 }
 
-// nameArchived adds to each sealed segment its file in the archive, unless that file has events which
-// this node has erased.
+// nameArchived records in the manifest which archive object holds each sealed segment. It skips objects that still have
+// events which this node has erased.
 func (m *manifest) nameArchived(state *core.State) error {
 	v := state.View()
 	defer v.Close()
@@ -68,8 +68,8 @@ func (m *manifest) nameArchived(state *core.State) error {
 	return err
 }
 
-// fetchArchived gets a segment from the archive, as fetchSegment gets it from a member. It reports
-// whether that worked. An error is one of this node's disk, or of ctx.
+// fetchArchived fetches a segment from the archive, and reports whether that worked. It returns an error only if this
+// node's disk fails or ctx ends.
 func (f *files) fetchArchived(ctx context.Context, s manifestSegment, path string) (bool, error) {
 	name, named := archive.ParseName(s.Object)
 	if !named || f.archive.Store == nil || time.Now().UnixNano() < f.archive.pausedUntil.Load() {

@@ -34,12 +34,10 @@ func snapshotMeta(p *core.DurablePin) raft.SnapshotMeta {
 	return m
 }
 
-// export makes a snapshot for another node: a copy of the state, then of the
-// segment that its position stands in, and the names of the segments before that,
-// which the receiver fetches where it lacks them (OpenSegment). The copies are made
-// in the staging directory first, so that no transaction is open while bytes
-// travel. The journal's copy may go beyond the state; opening cuts that off. There
-// is one export at a time.
+// export makes a snapshot for another node. It copies the state and then the segment that contains the state's
+// position. It only lists the earlier segments, which the receiver fetches if it lacks them (OpenSegment). The copies
+// go to the staging directory first, so that no transaction stays open during the transfer. The segment's copy may have
+// events beyond the state, which are cut off when it is opened. Only one export runs at a time.
 func (f *files) export() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if !f.exporting.CompareAndSwap(false, true) {
 		return nil, nil, errors.New("another snapshot is on its way") // Raft tries again
@@ -57,12 +55,12 @@ func (f *files) export() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return &e.meta, e, nil
 }
 
-// releaseExport returns a function that ends an export that began at a time. Its
-// receiver next needs the entries after the snapshot, and then those that were added
-// while it read them. So the raft log is kept for twice as long again as the transfer
-// took, or a busy cluster would truncate it and send snapshots for ever. An attempt to
-// send to a node that is down holds nothing: Raft goes on trying. Until the export is
-// closed, retention deletes no segment that it names.
+// releaseExport returns the function that ends an export. Until it is called, retention deletes no segment of the
+// snapshot.
+//
+// The receiver next needs the entries after the snapshot, including entries added while it catches up. So the Raft log
+// is kept for twice the duration of the transfer. Otherwise a busy cluster would truncate the log and send snapshots
+// forever. An incomplete transfer does not keep the log, because Raft keeps retrying a node that is down.
 func (f *files) releaseExport(began time.Time, releaseSegments func()) func(sent bool) {
 	return func(sent bool) {
 		releaseSegments()
@@ -88,7 +86,7 @@ type snapshotExport struct {
 	meta    raft.SnapshotMeta
 	files   []*os.File
 	stream  io.Reader
-	sent    bool // all of it was read
+	sent    bool // the stream was read to its end
 	release func(sent bool)
 }
 
@@ -109,10 +107,10 @@ func (e *snapshotExport) copy(state *core.State) error {
 	return e.assemble(m)
 }
 
-// journal copies the segment that the mark stands in, which may have been sealed
-// since, and names those before it.
+// journal copies the segment that contains the mark, even if it has been sealed since. It lists the earlier segments in
+// the manifest.
 func (e *snapshotExport) journal(m *manifest, state *core.State, mark log.Mark) error {
-	segments, err := state.Journal().Settle() // so that all before the mark's are sealed
+	segments, err := state.Journal().Settle() // finishes sealing the segments before the mark's segment
 	if err != nil {
 		return fmt.Errorf("settle journal: %w", err)
 	}

@@ -17,29 +17,28 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// busyPause is after how long peers that send enough segments are asked again.
+// busyPause is the wait before asking again a peer that is busy sending other segments.
 const busyPause = 250 * time.Millisecond
 
 // OpenSegment opens a sealed segment of the journal, to be sent to a peer.
 func (f *files) OpenSegment(s transport.Segment) (transport.SegmentFile, error) {
-	f.core.replacing.RLock() // the core is not closed meanwhile; an open file outlives it
+	f.core.replacing.RLock() // keeps the state open during this call; the returned file stays usable later
 	defer f.core.replacing.RUnlock()
 	file, err := f.core.Load().Journal().OpenSealed(event.Position(s.First), s.Digest)
 	if code := event.CodeOf(err); code == event.CodeNotFound || code == event.CodeCompacted {
 		return nil, transport.ErrNoSegment
 	}
 	if err != nil {
-		return nil, err // not a typed nil
+		return nil, err // returning file would put a nil pointer in a non-nil interface
 	}
 	return file, nil
 }
 
-// fetchSegment gets a sealed segment from the first of the sources that has it,
-// to path: checked and synced, or not there at all. Sources that send enough already
-// are asked again until ctx ends. It returns the file's size.
+// fetchSegment fetches a sealed segment from the first source that has it, and returns the file's size. The file
+// appears at path only after it is checked and synced. Busy sources are asked again until ctx ends.
 //
-// Errors match store.ErrIO where this node's disk failed, transport.ErrNoSegment
-// where every source that answered lacks the segment: it was deleted meanwhile.
+// The error matches store.ErrIO if this node's disk failed. If no source sends the segment, the error joins the errors
+// of all sources. transport.ErrNoSegment means that a source lacks the segment, which may have been deleted.
 func (f *files) fetchSegment(ctx context.Context, s transport.Segment, sources []raft.Server, path string) (int64, error) {
 	for {
 		size, err := f.fetchOnce(ctx, s, sources, path)
@@ -73,7 +72,7 @@ func (f *files) fetchOnce(ctx context.Context, s transport.Segment, sources []ra
 	return 0, errors.Join(errs...)
 }
 
-// stageSegment checks the segment that write gets from a source, and puts it at path.
+// stageSegment calls write to download a segment into a temporary file, checks the file, and renames it to path.
 func (f *files) stageSegment(ctx context.Context, s transport.Segment, source, path string, write func(io.Writer) (int64, error)) (int64, error) {
 	temp := store.TempPath(path)
 	file, err := createStaged(f.gens.seam, temp)
@@ -97,8 +96,8 @@ func (f *files) stageSegment(ctx context.Context, s transport.Segment, source, p
 // peer's data.
 func isOwnFailure(err error) bool { return store.IsStorageFailure(err) }
 
-// segmentSources returns who may have the segments of a snapshot: its sender and the
-// other members of its configuration.
+// segmentSources returns the nodes that may have the segments of a snapshot: its sender and the other members of its
+// configuration.
 func (f *files) segmentSources(req *raft.InstallSnapshotRequest) ([]raft.Server, error) {
 	configuration, err := decodeMembers(req.Configuration)
 	if err != nil {
@@ -113,7 +112,7 @@ func (f *files) segmentSources(req *raft.InstallSnapshotRequest) ([]raft.Server,
 	return sources, nil
 }
 
-// decodeMembers decodes Raft's configuration; raft itself panics where it cannot.
+// decodeMembers decodes a Raft configuration. It turns the library's panic on bad input into an error.
 func decodeMembers(b []byte) (c raft.Configuration, err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -123,8 +122,8 @@ func decodeMembers(b []byte) (c raft.Configuration, err error) {
 	return raft.DecodeConfiguration(b), nil
 }
 
-// rotated returns the sources from the nth on, around the end: so they share the
-// work, and one that does not answer is asked first only in its turn.
+// rotated returns the sources rotated left by n. Rotation spreads the work over the sources, and keeps an unreachable
+// source from always being asked first.
 func rotated(sources []raft.Server, n int) []raft.Server {
 	n %= len(sources)
 	return slices.Concat(sources[n:], sources[:n])

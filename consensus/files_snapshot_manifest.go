@@ -13,16 +13,16 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// A snapshot on its way between two nodes:
+// The format of a snapshot stream between two nodes (offset, length, content):
 //
 //	0   10  "edrisnap2\n"
 //	10   4  length of the manifest, big endian
 //	14   n  manifest, JSON
 //	14+n    the files, one after the other, in the manifest's order
 //
-// The files are copies of the state and of the segment that its position stands in.
-// The sealed segments before that are only named: all nodes have the same, so the
-// receiver has most of them already and fetches the others from whom it likes.
+// The files are copies of the state and of the segment that contains the state's position. The manifest only lists the
+// earlier, sealed segments. They are the same on all nodes, so the receiver usually has most of them and can fetch the
+// rest from any node.
 const (
 	snapshotMagic    = "edrisnap2\n"
 	maxManifestBytes = 64 << 20
@@ -52,7 +52,7 @@ type manifestSegment struct {
 	First  uint64 `json:"first"`
 	Last   uint64 `json:"last"`
 	Digest string `json:"digest"`
-	Bytes  int64  `json:"bytes"` // of its records
+	Bytes  int64  `json:"bytes"` // total size of the segment's records
 	// Object and ObjectSize are the segment's file in the archive, if it has one.
 	Object     string `json:"object,omitempty"`
 	ObjectSize int64  `json:"object_size,omitempty"`
@@ -62,7 +62,7 @@ func sealedEntry(s log.SegmentInfo) manifestSegment {
 	return manifestSegment{First: uint64(s.First), Last: uint64(s.Last), Digest: hex.EncodeToString(s.Digest[:]), Bytes: s.Bytes}
 }
 
-// name returns the segment's name between nodes. The manifest was checked.
+// name returns the identifier by which nodes request the segment. The manifest must have passed check.
 func (s manifestSegment) name() transport.Segment {
 	digest, _ := hex.DecodeString(s.Digest)
 	return transport.Segment{First: s.First, Digest: [32]byte(digest)}

@@ -23,8 +23,8 @@ const receiveBufferBytes = 256 << 10
 
 var errStaleSnapshot = errors.New("the snapshot is older than this node's state")
 
-// installed is a received snapshot: complete, synced and opened in its generation,
-// so that Raft, which waits for it on its main loop, has only to put it in force.
+// installed is a received snapshot that is complete, synced and already open in its own generation. Raft's main loop
+// blocks during an install, so only the switch to this generation is left for it.
 type installed struct {
 	path        string
 	index, term uint64
@@ -37,18 +37,18 @@ func (i *installed) discard() error { return errors.Join(i.core.Close(), os.Remo
 // and those of its peers.
 type reception struct {
 	files    *files
-	dir      string // of the next generation
+	dir      string // directory of the next generation
 	manifest *manifest
-	own      map[uint64]log.SegmentInfo // sealed segments of the journal in force
+	own      map[uint64]log.SegmentInfo // this node's sealed segments, by first position
 	ownDir   string
 	sources  []raft.Server
 
-	streamed, fetched, archived, reused int64 // bytes
-	fetches                             int   // segments from members
+	streamed, fetched, archived, reused int64 // bytes obtained in each way
+	fetches                             int   // number of segments fetched from members
 }
 
-// ReceiveSnapshot implements transport.Receiver. Nothing that it does counts before
-// Raft calls Restore; fetched segments stay for the next attempt if this one fails.
+// ReceiveSnapshot implements transport.Receiver. The snapshot takes effect only when Raft calls Restore. If this
+// attempt fails, the fetched segments stay for the next attempt.
 func (f *files) ReceiveSnapshot(ctx context.Context, stream io.Reader, req *raft.InstallSnapshotRequest) (release func(), err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -64,7 +64,7 @@ func (f *files) ReceiveSnapshot(ctx context.Context, stream io.Reader, req *raft
 	f.install.Store(received)
 	return func() {
 		if !f.install.CompareAndSwap(received, nil) {
-			return // it is in force
+			return // Restore has taken the snapshot
 		}
 		if err := received.discard(); err != nil {
 			f.fail(fmt.Errorf("discard received snapshot: %w", err))
@@ -72,9 +72,9 @@ func (f *files) ReceiveSnapshot(ctx context.Context, stream io.Reader, req *raft
 	}, nil
 }
 
-// notReceived stops the node if its own disk failed, or its binary is too old for the
-// state, but not for a peer's fault. A full disk is not a failed one: nothing counts yet,
-// and the node can still vote, so it only removes the staged segments.
+// notReceived handles a failed snapshot transfer. It stops the node if its own disk failed or its binary is too old for
+// the state, but not for a peer's fault. If the disk is merely full, it only removes the staged segments: the current
+// state is untouched, and the node can still vote.
 func (f *files) notReceived(req *raft.InstallSnapshotRequest, err error) {
 	full := errors.Is(err, syscall.ENOSPC)
 	if isOwnFailure(err) && !full || errors.Is(err, core.ErrUndecodable) {
@@ -109,8 +109,8 @@ func (f *files) receive(ctx context.Context, stream io.Reader, req *raft.Install
 	return got, nil
 }
 
-// build makes the next generation, or none: files writes state and active segment,
-// segments the sealed ones.
+// build creates and opens the next generation, and removes it again after an error. The function files writes the state
+// and the active segment. The function segments writes the sealed segments.
 func (r *reception) build(ctx context.Context, files, segments func() error) (_ *installed, err error) {
 	if r.dir, err = r.files.gens.fresh(); err != nil {
 		return nil, err
@@ -151,8 +151,7 @@ func (r *reception) readStream(stream io.Reader, req *raft.InstallSnapshotReques
 	return nil
 }
 
-// checkFiles reads the received files whole: that they came as they were sent does
-// not make them sound.
+// checkFiles verifies the whole content of the received files, because they may have been damaged on the sender.
 func (r *reception) checkFiles(ctx context.Context) error {
 	for _, f := range r.manifest.Files {
 		path := filepath.Join(r.dir, filepath.FromSlash(f.Name))
@@ -172,7 +171,7 @@ func (r *reception) checkFiles(ctx context.Context) error {
 // provideSegments puts the sealed segments into the generation.
 func (r *reception) provideSegments(ctx context.Context) error {
 	state := r.files.core.Load()
-	defer state.Journal().Hold()() // its files are linked by name
+	defer state.Journal().Hold()() // keeps the segment files from being deleted before they are linked
 	own := map[uint64]log.SegmentInfo{}
 	for _, s := range state.Journal().Segments() {
 		if s.Sealed {
@@ -182,7 +181,8 @@ func (r *reception) provideSegments(ctx context.Context) error {
 	return r.provideAll(ctx, own, filepath.Dir(state.Store().Path()))
 }
 
-// provideAll takes those segments that this node has itself from a generation.
+// provideAll puts all sealed segments into the new generation. own lists the segments that it may reuse from the
+// directory generation.
 func (r *reception) provideAll(ctx context.Context, own map[uint64]log.SegmentInfo, generation string) error {
 	r.own, r.ownDir = own, generation
 	for i, s := range r.manifest.Sealed {
@@ -196,8 +196,8 @@ func (r *reception) provideAll(ctx context.Context, own map[uint64]log.SegmentIn
 	return nil
 }
 
-// provide puts one segment into the generation: this node's own, or one that is
-// staged, else from the archive or a peer.
+// provide puts one segment into the new generation. It tries this node's own copy, a staged copy, the archive and the
+// peers, in that order.
 func (r *reception) provide(ctx context.Context, s manifestSegment, sources []raft.Server) error {
 	f, name := r.files, s.name()
 	target := filepath.Join(r.dir, filepath.FromSlash(segmentFile(event.Position(s.First))))
@@ -244,7 +244,7 @@ func (r *reception) fetch(ctx context.Context, s manifestSegment, sources []raft
 	return nil
 }
 
-// reuseOwn links the journal's own segment, once it was checked to be sound.
+// reuseOwn hard-links this node's copy of a segment to target, if the copy is intact. It reports whether it did.
 func (r *reception) reuseOwn(ctx context.Context, s manifestSegment, target string) (bool, error) {
 	f, name := r.files, s.name()
 	own, ok := r.own[s.First]
@@ -261,7 +261,7 @@ func (r *reception) reuseOwn(ctx context.Context, s manifestSegment, target stri
 	}
 	err := linkFile(f.gens.seam, path, target)
 	if errors.Is(err, os.ErrNotExist) {
-		return false, nil // retention
+		return false, nil // retention has deleted the file
 	}
 	r.reused += fileSize(path)
 	return err == nil, err
@@ -287,7 +287,7 @@ func (r *reception) sync() error {
 	return store.SyncDir(seam, r.dir)
 }
 
-// open opens the generation: it must open before it counts, and match its manifest.
+// open opens the new generation and checks it against its manifest. Both must succeed before it is installed.
 func (r *reception) open() (*installed, error) {
 	state, err := core.Open(r.dir, r.files.cfg.core)
 	if err != nil {

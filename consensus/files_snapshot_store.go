@@ -13,10 +13,8 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-// snapshots is Raft's view of the state file, which is always the one snapshot.
-// Raft creates either a local snapshot, which is only a promise that the state file
-// is durable up to an index, or one that a leader sends, which becomes the next
-// generation.
+// snapshots presents the state file to Raft as the only snapshot. Raft creates snapshots of two kinds. A local snapshot
+// only promises that the state file is durable up to an index. A snapshot from the leader becomes the next generation.
 type snapshots struct{ files *files }
 
 var _ raft.SnapshotStore = snapshots{}
@@ -57,8 +55,8 @@ func (s snapshots) Create(_ raft.SnapshotVersion, index, term uint64, _ raft.Con
 	return &snapshotSink{files: s.files, index: index, term: term}, nil
 }
 
-// snapshotSink is Raft's sink for a snapshot. Nothing is ever written: a local one is
-// in the state file, one that was sent was received before Raft heard of it.
+// snapshotSink is Raft's sink for a snapshot. Nothing is ever written to it. A local snapshot is already in the state
+// file, and ReceiveSnapshot stores a leader's snapshot before Raft sees the request.
 type snapshotSink struct {
 	files       *files
 	index, term uint64
@@ -94,8 +92,8 @@ func (s *snapshotSink) Close() error {
 // Cancel implements raft.SnapshotSink.
 func (s *snapshotSink) Cancel() error { return nil }
 
-// putInForce replaces the core by the received one. Readers then find the new one,
-// which holds the same history and more; views of the old one go on.
+// putInForce replaces the current state with the received state, which has the same history plus later entries. New
+// readers get the new state. Open views of the old state keep working.
 func (f *files) putInForce() error {
 	received := f.install.Swap(nil)
 	if received == nil {
@@ -106,7 +104,7 @@ func (f *files) putInForce() error {
 	f.applying.Lock()
 	defer f.applying.Unlock()
 	old := f.core.Load()
-	// Entries applied while the snapshot was on its way may be beyond it.
+	// The node may have applied entries beyond the snapshot during the transfer.
 	if applied, _ := old.AppliedIndex(); applied > received.index {
 		return errors.Join(fmt.Errorf("%w: it is of index %d, applied is %d", errStaleSnapshot, received.index, applied), received.discard())
 	}
@@ -132,8 +130,8 @@ func (f *files) putInForce() error {
 	return nil
 }
 
-// retire closes and removes a replaced core, beside Raft's main loop: views of it
-// end first, and large files take their time to go.
+// retire closes and removes a replaced state in the background. This must not block Raft's main loop: closing waits for
+// open views, and deleting large files is slow.
 func (f *files) retire(old *core.State) {
 	remove := func() {
 		path := filepath.Dir(old.Store().Path())

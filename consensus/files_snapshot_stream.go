@@ -14,19 +14,18 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// snapshotReceiver writes a snapshot stream into a generation's directory as it
-// arrives. Every file is checked against its digest and synced. The sealed segments
-// are not in the stream. Errors of this node's disk match store.ErrIO, of the stream
-// errSnapshotStream.
+// snapshotReceiver writes a snapshot stream into a generation's directory as it arrives. It checks every file against
+// its digest and syncs it. The sealed segments are not in the stream. Disk errors match store.ErrIO, and errors in the
+// stream match errSnapshotStream.
 type snapshotReceiver struct {
 	dir      string
 	seam     fault.Seam
-	head     []byte // until the manifest is whole
+	head     []byte // buffers the stream until the manifest is complete
 	manifest *manifest
 	next     int // index of the file that is being written
 	file     *stagedFile
 	digest   hash.Hash
-	left     int64 // of file
+	left     int64 // bytes of the current file that have not arrived yet
 }
 
 // Write implements io.Writer.
@@ -69,7 +68,7 @@ func (r *snapshotReceiver) Write(p []byte) (int, error) {
 	return total, nil
 }
 
-// openNext opens the next file of the manifest that has bytes.
+// openNext opens the manifest's next non-empty file. It creates any empty files before it.
 func (r *snapshotReceiver) openNext() error {
 	for r.next < len(r.manifest.Files) {
 		f := r.manifest.Files[r.next]
@@ -98,7 +97,7 @@ func (r *snapshotReceiver) closeFile() error {
 	return file.finish()
 }
 
-// finish checks that all has arrived.
+// finish checks that the whole stream has arrived.
 func (r *snapshotReceiver) finish() error {
 	if r.manifest == nil || r.next < len(r.manifest.Files) {
 		return fmt.Errorf("%w: it ended early", errSnapshotStream)

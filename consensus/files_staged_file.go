@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// syncEveryBytes bounds the bytes that a receiver writes before a sync: on a disk that
-// others wait for, a small one now and then is better than a large one at the end.
+// syncEveryBytes is how many bytes a receiver writes between two syncs. Several small syncs delay other users of the
+// disk less than one large sync at the end.
 const syncEveryBytes = 8 << 20
 
 // stagedFile is a file that is being received, synced as it grows. Errors match

@@ -17,20 +17,17 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// stagedTTL is how long segments that were fetched wait for a transfer that needs
-// them, when the one that fetched them came to nothing.
+// stagedTTL is how long the segments of a failed snapshot transfer are kept for another attempt.
 const stagedTTL = time.Hour
 
-// staging keeps the sealed segments that were fetched for a snapshot until one is in
-// force, also over a restart: an interrupted transfer goes on with the segments that
-// it has, whoever leads then.
+// staging keeps the sealed segments that were fetched for a snapshot until a snapshot is installed. An interrupted
+// transfer reuses them, even after a restart or a change of leader.
 //
 //	staging/segments/00000000000000812345-DIGEST.seg      checked and synced
 //	staging/segments/00000000000000812345-DIGEST.seg.tmp  being fetched
 //
-// A file here is linked into generations, where nothing writes to it: opening a
-// generation writes only to the segment that its position stands in, of which it
-// has its own copy.
+// These files are hard-linked into generations, which never change them. Opening a generation writes only to the
+// segment that contains its position, and the generation has its own copy of that segment.
 type staging struct {
 	dir  string
 	seam fault.Seam
@@ -38,8 +35,8 @@ type staging struct {
 	mu    sync.Mutex
 	users int                            // guarded by mu
 	used  time.Time                      // guarded by mu: when the last user left
-	good  map[transport.Segment]struct{} // guarded by mu: of the journal's own, those that were checked
-	sound map[transport.Segment]struct{} // guarded by mu: of the staged ones, those that were checked since the node runs
+	good  map[transport.Segment]struct{} // guarded by mu: segments of this node's journal that passed a check
+	sound map[transport.Segment]struct{} // guarded by mu: staged segments checked since the node started
 }
 
 func newStaging(dir string, seam fault.Seam) *staging {
@@ -57,9 +54,8 @@ func (s *staging) has(segment transport.Segment) bool {
 	return err == nil
 }
 
-// take reports whether a segment is staged and sound. One from before this start is
-// checked again, since it may have lain on the disk for long. A damaged one is
-// removed, to be fetched again, and why says so.
+// take reports whether a segment is staged and intact. A segment staged before the node started is checked again,
+// because it may be old. A damaged segment is removed so that it is fetched again, and why describes the damage.
 func (s *staging) take(ctx context.Context, segment transport.Segment) (sound bool, why, err error) {
 	if !s.has(segment) {
 		return false, nil, nil
@@ -111,7 +107,7 @@ func (s *staging) expire(now time.Time, ttl time.Duration) error {
 	return s.clearLocked()
 }
 
-// clear removes all that is staged, unless somebody uses it.
+// clear removes all staged segments, unless a transfer is using them.
 func (s *staging) clear() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -149,8 +145,7 @@ func (s *staging) setGood(segment transport.Segment) {
 	s.good[segment] = struct{}{}
 }
 
-// linkFile gives a file that never changes a second name, or copies it where the
-// file system has no links. The directory is not synced.
+// linkFile hard-links an immutable file, or copies it if linking fails. It does not sync the directory.
 func linkFile(seam fault.Seam, from, to string) error {
 	if err := os.Link(from, to); err == nil || errors.Is(err, os.ErrNotExist) {
 		return err

@@ -11,20 +11,20 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// health is the part of a node that asks the other members for their pulses, tells them its
-// own, and draws the conclusions: the cluster's time, whether there is space to write, the
-// feature level, whose state differs, and the alarms.
+// health is the part of a node that exchanges pulses (health reports) with the other members. From the pulses it
+// derives the cluster's time, whether there is space to write, the feature level, which members' states differ, and the
+// alarms.
 type health struct {
 	shared
 	peers   healthNetwork
-	level   uint32 // newest feature level that this binary applies
+	level   uint32 // highest feature level that this binary supports
 	disk    *disk
 	reports *reports
 
-	stalled  func() time.Duration            // for how long a write of the raft log has gone on
-	logHeld  func() bool                     // the raft log waits for a snapshot that is on its way
-	tailed   func() bool                     // readers wait for new events
-	setEager func(followers []raft.ServerID) // that hear of each commit at once
+	stalled  func() time.Duration            // how long the current write to the Raft log has taken
+	logHeld  func() bool                     // whether a snapshot transfer prevents log truncation
+	tailed   func() bool                     // whether readers on this node wait for new events
+	setEager func(followers []raft.ServerID) // sets the followers that are told of each commit at once
 	writes   healthWrites
 	handover handover
 	archive  healthArchive // set by newArchiving
@@ -34,12 +34,12 @@ type health struct {
 	lastCheck lastCheck
 }
 
-// lastCheck is what run keeps from one check to the next.
+// lastCheck holds the values that health.run keeps between two checks.
 type lastCheck struct {
-	followers    followers // of the leader
+	followers    followers // replication progress, if this node leads
 	disagreement disagreement
 	raised       time.Time // when a feature level was last proposed
-	offered      time.Time // when the leadership was last offered for want of space
+	offered      time.Time // when this node last offered the leadership because its disk was low
 }
 
 // healthNetwork is the part of the Network that health uses.
@@ -49,7 +49,7 @@ type healthNetwork interface {
 	Match(id raft.ServerID) uint64
 }
 
-// healthWrites takes commits, and refuses those that store while there is no space; see writes.
+// healthWrites is the part of writes that health uses: to submit commits, and to block writes while disks are full.
 type healthWrites interface {
 	submitInternal(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
 	refuseStoring(why *event.Error)
@@ -71,7 +71,7 @@ func newHealth(s shared, cfg Config, peers healthNetwork, files *files, reads *r
 	return &health{
 		shared: s, peers: peers, level: cfg.FeatureLevel, reports: newReports(),
 		disk:     newDisk(cfg.DiskSpace, cfg.DiskReserve, s.alarms),
-		stalled:  func() time.Duration { return files.log.Stalled() }, // the log opens later
+		stalled:  func() time.Duration { return files.log.Stalled() }, // a closure, since files.log is nil here
 		logHeld:  files.logHeld,
 		tailed:   reads.tailed,
 		setEager: func(followers []raft.ServerID) { files.news.SetEager(followers) },
@@ -81,15 +81,14 @@ func newHealth(s shared, cfg Config, peers healthNetwork, files *files, reads *r
 	}
 }
 
-// open loads the notes of the last run and looks at the disk.
+// open measures the disk, and loads any disagreement of state hashes that was saved before the restart.
 func (h *health) open() error {
 	h.disk.measure(h.serverID)
 	return h.loadDisagreement()
 }
 
-// run asks the other members for their pulses, and draws the conclusions. They
-// are computed here, a few times a second; the paths of commits and reads only load
-// the result.
+// run asks the other members for their pulses, and evaluates them a few times a second. Commits and reads only load the
+// results.
 func (h *health) run() {
 	defer h.tasks.Done()
 	ticker := time.NewTicker(pulseInterval)
@@ -122,7 +121,7 @@ func (h *health) askAll() {
 	}
 }
 
-// check draws the conclusions from the members' reports.
+// check evaluates the members' latest reports.
 func (h *health) check() {
 	r := h.raft.Load()
 	if r == nil {
@@ -139,7 +138,7 @@ func (h *health) check() {
 	h.checkArchive(r, reports)
 }
 
-// checkArchive passes the leader's pulse on, if it is fresh.
+// checkArchive gives the leader's pulse to the archiving part, if the pulse is recent.
 func (h *health) checkArchive(r *raft.Raft, reports map[raft.ServerID]report) {
 	_, leader := r.LeaderWithID()
 	if leader == h.serverID {
@@ -149,8 +148,8 @@ func (h *health) checkArchive(r *raft.Raft, reports map[raft.ServerID]report) {
 	}
 }
 
-// checkTails has a leader tell each commit at once to the members at which readers wait. The other
-// members hear of it with the next entry, which saves a message.
+// checkTails selects the followers on which readers wait for new events. The leader tells them of each commit at once.
+// The other followers learn of a commit with the next entry, which saves a message.
 func (h *health) checkTails(r *raft.Raft, reports map[raft.ServerID]report) {
 	var eager []raft.ServerID
 	for member, report := range reports {
@@ -161,13 +160,13 @@ func (h *health) checkTails(r *raft.Raft, reports map[raft.ServerID]report) {
 	h.setEager(eager)
 }
 
-// askPulse asks one member. Half of the time until the answer is taken as its way
-// back; the other node's clock is known that well.
+// askPulse asks one member for its pulse. It assumes that the reply took half of the round trip, so the estimate of the
+// member's clock may be wrong by that much.
 func (h *health) askPulse(member raft.ServerID) {
 	sent := time.Now()
 	h.peers.Go(member, kindPulse, nil, func(reply []byte, err error) {
 		if err != nil {
-			h.reports.take(member, func(r *report) { r.failed = time.Now() }) // it is down, or the way to it
+			h.reports.take(member, func(r *report) { r.failed = time.Now() }) // the member is down or unreachable
 			return
 		}
 		took := time.Since(sent)
@@ -187,9 +186,8 @@ func (h *health) askPulse(member raft.ServerID) {
 	})
 }
 
-// servePulse answers another node, which may tell of itself as it asks. It must
-// not wait for anything. The disk is measured anew: the leader may be about to refuse
-// writes, or to hand over to this node.
+// servePulse answers another node's request for a pulse. The request may carry that node's own pulse. servePulse must
+// not block. It measures the disk again, because the leader may be about to refuse writes or to hand over to this node.
 func (h *health) servePulse(payload []byte, reply func([]byte)) {
 	if len(payload) > 0 {
 		if told, err := decodePulse(payload); err != nil {
@@ -254,11 +252,10 @@ func (h *health) pulseOf(member raft.ServerID, reports map[raft.ServerID]report,
 	return p
 }
 
-// pulseSoon wakes the exchange before its time; it never waits.
+// pulseSoon requests the members' pulses before the next tick. It never blocks.
 func (h *health) pulseSoon() {
 	wakeup.Send(h.pulseNow)
 }
 
-// Now is the time of the cluster, by which timers are due, in nanoseconds since
-// 1970. It may go back.
+// Now returns the cluster's time in nanoseconds since 1970. Timers fire by this time. It may move backwards.
 func (h *health) Now() int64 { return h.clocks.now() }

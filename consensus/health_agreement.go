@@ -13,26 +13,24 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// ErrDiverged says that this node's state is not that of a majority. Nothing that
-// it holds may be served.
+// ErrDiverged means that this node's state differs from the majority's state. The node must not serve its data.
 var ErrDiverged = errors.New("the state differs from that of a majority")
 
 const agreementAlarm = "state hash"
 
-// vote is who has which state at one checkpoint.
+// vote records which members have which state hash at one checkpoint.
 type vote struct {
 	index   uint64
-	members map[uint64][]raft.ServerID // in the configuration's order, by hash
-	voters  map[uint64]int             // number of voters that told theirs, by hash
+	members map[uint64][]raft.ServerID // the members that reported each hash, in the configuration's order
+	voters  map[uint64]int             // the number of voters that reported each hash
 	all     int                        // number of voters
 }
 
-// checkHashes compares the state's hashes. If they differ, a person must look. If a
-// majority of the voters agrees on another hash than this node's, this node stops:
-// the majority's state is the right one. With no majority, as one to one, nobody can
-// tell who is right, and nobody stops.
+// checkHashes compares the members' state hashes, and raises an alarm if they differ. If a majority of the voters
+// agrees on a hash that this node does not have, this node stops. Without a majority, as with one node against one, the
+// correct state is unknown and no node stops.
 func (h *health) checkHashes(servers []raft.Server, reports map[raft.ServerID]report) {
-	for _, own := range h.core.Load().Checkpoints() { // oldest first: the newest decides
+	for _, own := range h.core.Load().Checkpoints() { // oldest first, so that the newest checkpoint decides
 		v := h.countVotes(own, servers, reports)
 		if v.against(own.Hash) {
 			h.stopDiverged(own, v, servers)
@@ -57,10 +55,9 @@ func (h *health) checkHashes(servers []raft.Server, reports map[raft.ServerID]re
 // before it stops.
 const tellPatience = 500 * time.Millisecond
 
-// stopDiverged stops this node, whose state a majority contradicts. It tells the others
-// first: each asks only once a second, so this node could be gone before any of them
-// knows that its state differs. A node that does not hear it in time is told when this
-// one is started again.
+// stopDiverged stops this node because its state differs from the majority's state. It first sends its hash to the
+// other members. They ask only once a second, so they might otherwise never learn of the difference. A member that
+// misses the message gets it when this node starts again.
 func (h *health) stopDiverged(own core.Checkpoint, v vote, servers []raft.Server) {
 	h.diverged.Store(true)
 	h.alarms.raise(agreementAlarm, v.String())
@@ -134,7 +131,7 @@ func (v vote) count() int {
 	return count
 }
 
-// String tells who has which state.
+// String lists the members that have each hash.
 func (v vote) String() string {
 	var parts []string
 	for hash, members := range v.members {

@@ -13,14 +13,13 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// disagreementFile keeps a disagreement over restarts: the node that is wrong has
-// stopped and tells nobody any more, and the checkpoint at which it showed is long
-// gone.
+// disagreementFile preserves a disagreement across restarts. It could not be detected again: the diverged node has
+// stopped, and the checkpoint that showed the difference is no longer kept.
 const disagreementFile = "differing.json"
 
-// disagreement lists the members whose state differs from this node's, with the last
-// checkpoint that showed it. It holds until the member agrees at a later checkpoint or
-// is no member any more, even if the wrong node has stopped. Only health.run uses it.
+// disagreement lists the members whose state differs from this node's, each with the last checkpoint that showed the
+// difference. A member stays listed, even if it has stopped, until it agrees at a later checkpoint or leaves the
+// cluster. Only health.run uses this type.
 type disagreement struct {
 	byMember map[raft.ServerID]vote
 	saved    []byte // content of the file; nil: there is none
@@ -41,7 +40,7 @@ func (h *health) loadDisagreement() (err error) {
 // voteRow is the part of a vote that is saved, to be shown to people.
 type voteRow struct {
 	Index   uint64                     `json:"index"`
-	Members map[uint64][]raft.ServerID `json:"members"` // by hash
+	Members map[uint64][]raft.ServerID `json:"members"` // the key is the state hash
 }
 
 // save writes the disagreement, if it has changed.
@@ -79,7 +78,7 @@ func (d *disagreement) put(id raft.ServerID, v vote) {
 	d.byMember[id] = v
 }
 
-// update takes in who agrees with this node at a checkpoint of its, and who does not.
+// update records which members agree with this node at one checkpoint, and which differ.
 func (d *disagreement) update(own core.Checkpoint, v vote) {
 	for hash, members := range v.members {
 		for _, id := range members {
@@ -97,8 +96,7 @@ func (d *disagreement) update(own core.Checkpoint, v vote) {
 	}
 }
 
-// latest forgets who is no member any more, and returns where states differed last;
-// nil: nowhere.
+// latest drops the nodes that have left the cluster. It returns the newest comparison in which states differed, or nil.
 func (d *disagreement) latest(servers []raft.Server) *vote {
 	var latest *vote
 	for id, v := range d.byMember {

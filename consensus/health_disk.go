@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// The default reserve is this, or a twentieth of the disk where that is less.
+	// The default reserve is maxDiskReserve or a twentieth of the disk, whichever is less.
 	maxDiskReserve      = 512 << 20
 	diskReserveFraction = 20
 	diskMarginFraction  = 8
@@ -17,12 +17,12 @@ const (
 
 // diskSpace is how much room the data directory's file system has, in bytes.
 type diskSpace struct {
-	free, total uint64 // total 0: unknown
+	free, total uint64 // total is 0 if the space is unknown
 	reserve     uint64
-	tight       bool // the reserve was gone, and is not back with the margin
+	tight       bool // free space fell below the reserve, and has not yet reached enoughAgain
 }
 
-// low reports whether the reserve is gone, or has hardly come back.
+// low reports whether free space is below the reserve, or has not yet recovered by a safe margin.
 func (d diskSpace) low() bool { return d.total > 0 && (d.free < d.reserve || d.tight) }
 
 // shortage says how a low disk is short of space.
@@ -33,14 +33,14 @@ func (d diskSpace) shortage() string {
 	return fmt.Sprintf("but fell below its reserve of %d MiB and needs %d MiB to recover", d.reserve>>20, d.enoughAgain()>>20)
 }
 
-// enoughAgain is how much must be free for a reserve that was gone to count again.
-// Without a margin a few truncated files would let writes in for a second, over
-// and over, and the leadership move between nodes that are all about full.
+// enoughAgain returns the free space at which a low disk counts as recovered: the reserve plus a margin. Without the
+// margin, each truncated file would admit writes for a second, and the leadership would keep moving between nearly full
+// nodes.
 func (d diskSpace) enoughAgain() uint64 { return d.reserve + d.reserve/diskMarginFraction }
 
 // disk measures the data directory's file system.
 type disk struct {
-	space   func() (free, total uint64, err error) // as Config.DiskSpace
+	space   func() (free, total uint64, err error) // see Config.DiskSpace
 	reserve uint64                                 // 0: the default
 	alarms  *alarms
 
@@ -56,14 +56,14 @@ func newDisk(space func() (free, total uint64, err error), reserve uint64, alarm
 
 const diskAlarm = "measuring the disk"
 
-// measure looks how much room there is. The file system answers from memory.
+// measure reads and stores the free disk space. This is cheap, because the file system answers from memory.
 func (d *disk) measure(self raft.ServerID) diskSpace {
 	d.measuring.Lock()
 	defer d.measuring.Unlock()
 	free, total, err := d.space()
 	if err != nil {
 		d.alarms.raise(diskAlarm, fmt.Sprintf("the free space of %s is not known: %v", self, err))
-		return *d.latest.Load() // the last measurement holds
+		return *d.latest.Load() // keep using the last measurement
 	}
 	d.alarms.clear(diskAlarm)
 	reserve := d.reserve

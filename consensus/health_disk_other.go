@@ -2,5 +2,5 @@
 
 package consensus
 
-// diskOf cannot measure here: the space counts as unknown and holds nothing back.
+// diskOf cannot measure disks on this platform. It reports the space as unknown, which never blocks writes.
 func diskOf(string) (free, total uint64, err error) { return 0, 0, nil }

@@ -9,14 +9,13 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// The feature level of a cluster says which commands may be in its log, and how they
-// work. It is part of the state and begins at the level that the first members' binaries
-// apply. The leader raises it when every member, voter or not, has told that its binary
-// applies more. So no node meets a command that it does not know, in whatever order nodes
-// are upgraded; and a binary that is older than the level does not start.
+// The feature level of a cluster says which commands may be in its log, and how they work. It is part of the state, and
+// begins at the level that the first members' binaries support. The leader raises it when every member, voter or not,
+// has reported that it supports a higher level. So no node gets a command that it does not know, in whatever order
+// nodes are upgraded. A binary that does not support the cluster's level does not start.
 
-// checkFeatureLevel raises the cluster's level when all members can apply more. A
-// member that is silent holds it where it is.
+// checkFeatureLevel raises the cluster's level if all members support a higher level. The level does not rise while any
+// member fails to report.
 func (h *health) checkFeatureLevel(servers []raft.Server, reports map[raft.ServerID]report) {
 	if !h.leads() || time.Since(h.lastCheck.raised) < pulseInterval {
 		return
@@ -30,8 +29,7 @@ func (h *health) checkFeatureLevel(servers []raft.Server, reports map[raft.Serve
 	h.writes.submitInternal(func(waiter uint64) []byte { return core.FeatureCommit(level, waiter) }, logRefusal(h.logger, "raise the feature level"))
 }
 
-// commonLevel is the newest level that the binaries of all members apply, 1 if one of
-// them is silent.
+// commonLevel returns the highest feature level that all members support, or 1 if a member has not reported recently.
 func (h *health) commonLevel(servers []raft.Server, reports map[raft.ServerID]report) uint32 {
 	level := h.level
 	for _, s := range servers {
@@ -47,8 +45,8 @@ func (h *health) commonLevel(servers []raft.Server, reports map[raft.ServerID]re
 	return level
 }
 
-// comingLevel is the level that the cluster is likely to have within seconds: commonLevel, but
-// a member that this node has only begun to ask is taken to be like this one.
+// comingLevel returns the feature level that the cluster will probably have within seconds. Unlike commonLevel, it
+// assumes that a member which has had no time to answer supports the same level as this node.
 func (h *health) comingLevel() uint32 {
 	level := h.level
 	for _, r := range h.reports.all() {
@@ -62,8 +60,8 @@ func (h *health) comingLevel() uint32 {
 	return level
 }
 
-// firstLevel returns the commit that gives a new cluster its feature level, nil for
-// level 1. So its first users are not refused commands that every node knows.
+// firstLevel returns the commit that sets a new cluster's feature level, or nil for level 1. With that commit, the
+// first clients can already use all commands that the nodes support.
 func (h *health) firstLevel(r *raft.Raft) []byte {
 	level := h.commonLevel(r.GetConfiguration().Configuration().Servers, h.reports.all())
 	if level == feature.First {
@@ -72,8 +70,8 @@ func (h *health) firstLevel(r *raft.Raft) []byte {
 	return core.FeatureCommit(level, 0)
 }
 
-// isChanging reports whether a change of the members is under way, by which a node
-// may come that has told nothing yet.
+// isChanging reports whether a membership change is in progress. The change may add a node whose feature level is
+// unknown.
 func (h *health) isChanging() bool {
 	view := h.core.View()
 	defer view.Close()

@@ -17,18 +17,18 @@ import (
 //	1 version, 1   2 server id   3 clock, nanoseconds since 1970   4 stalled
 //	5 free, 6 total, 7 reserved bytes of the data directory's disk
 //	8 feature level of the binary   9 index, 10 hash of the newest checkpoint
-//	11 the disk's reserve was gone and is not well back
+//	11 free space fell below the reserve and has not recovered yet
 //	12 the last erasure that the node has carried out   13 readers wait for new events
 //	14 the archive's progress, if the node has an archive
 type pulse struct {
 	serverID string
-	clock    int64 // its own clock when it answered, nanoseconds since 1970
-	stalled  bool  // a write of its raft log has taken too long and goes on
+	clock    int64 // the node's clock when it answered, nanoseconds since 1970
+	stalled  bool  // a write to the node's Raft log is taking too long
 	disk     diskSpace
-	feature  uint32 // newest level that its binary applies
+	feature  uint32 // highest feature level that the node's binary supports
 
-	checkpoint core.Checkpoint // the newest
-	erased     event.Position  // see Pulse
+	checkpoint core.Checkpoint // the node's newest state hash
+	erased     event.Position  // see Pulse.Erased
 	tailed     bool            // readers wait for new events, so the leader tells the node of each commit at once
 
 	archives bool // the node has an archive
@@ -39,7 +39,7 @@ type pulse struct {
 // should: new fields need no new version.
 const pulseVersion = 1
 
-// append appends the message.
+// append appends the encoded pulse to dst.
 func (p *pulse) append(dst []byte) []byte {
 	dst = wire.AppendUint(dst, 1, pulseVersion)
 	dst = wire.AppendBytes(dst, 2, p.serverID)

@@ -7,29 +7,28 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// replicationPatience is how long a member may answer heartbeats without getting
-// any further in the log before a person has to look.
+// replicationPatience is how long a member's log may make no progress, while the member answers heartbeats, before the
+// leader raises an alarm.
 const replicationPatience = 10 * time.Second
 
-// followers are how the leader sees the members' logs grow. Raft replicates to
-// each member in a goroutine of its own beside its heartbeats: one that is stuck
-// goes unnoticed as long as a majority is reached without it, and the next failure
-// of another node stops the cluster. Only health.run uses it.
+// followers tracks, on the leader, how far each member's log has grown. Raft sends entries and heartbeats in separate
+// goroutines. So stuck replication to one member goes unnoticed while the others form a majority, and the next failure
+// of a node stops the cluster. Only health.run uses this type.
 type followers struct {
 	byMember map[raft.ServerID]matched
 }
 
-// matched is how far a member's log was when it last got further.
+// matched records a member's match index at the time of its last progress.
 type matched struct {
 	match  uint64
-	behind uint64 // the commit index then, which it has to reach
+	behind uint64 // the leader's commit index at that time, which the member must reach
 	since  time.Time
 }
 
-const replicationAlarm = "replication to " // and a server id
+const replicationAlarm = "replication to " // followed by a server id
 
-// checkReplication raises an alarm for each member that answers and yet does not
-// get the log. A member that does not answer is down, which is no such riddle.
+// checkReplication raises an alarm for each member that answers heartbeats but receives no entries. It ignores members
+// that do not answer, because they are simply down.
 func (h *health) checkReplication(r *raft.Raft, servers []raft.Server) {
 	if r.State() != raft.Leader {
 		h.lastCheck.followers.byMember = nil
@@ -37,7 +36,7 @@ func (h *health) checkReplication(r *raft.Raft, servers []raft.Server) {
 		return
 	}
 	now, commit := time.Now(), r.CommitIndex()
-	// While a snapshot is on its way the log waits for it.
+	// During a snapshot transfer, the receiver's log is not expected to grow.
 	waits := h.logHeld()
 	var stuck []string
 	members := make(map[raft.ServerID]matched, len(servers))

@@ -12,7 +12,7 @@ import (
 
 const (
 	pulseInterval = time.Second
-	// A member that has told nothing for this long is not counted on.
+	// pulseFresh is the age after which a member's last pulse is too old to rely on.
 	pulseFresh = 5 * time.Second
 )
 
@@ -20,29 +20,30 @@ const (
 type reports struct {
 	mu       sync.Mutex
 	byMember map[raft.ServerID]*report
-	news     chan struct{} // closed when a report comes, or will not, and replaced
+	news     chan struct{} // closed and replaced when a report arrives or a request fails
 }
 
-// report is the last pulse of one member. Its times are of this node's monotonic
-// clock, which no correction of the clock touches.
+// report is the last pulse of one member. Its times use this node's monotonic clock, so changes of the system time do
+// not affect them.
 type report struct {
 	pulse
 	since   time.Time // when this node began to ask the member
-	at      time.Time // when it came; zero: never
-	clockAt time.Time // when its clock was last read well enough; zero: never
-	anchor  int64     // its clock then, less this node's monotonic one: see clocks
-	asked   time.Time // when the request that is under way was sent; zero: none is
+	at      time.Time // when the pulse arrived; zero if none has
+	clockAt time.Time // when the member's clock was last read accurately enough; zero if never
+	anchor  int64     // the member's clock at clockAt minus this node's monotonic clock; see clocks
+	asked   time.Time // when the pending request was sent; zero if none is pending
 	failed  time.Time // when the last request failed; zero: it was answered
 
-	checkpoints []core.Checkpoint // that it told, oldest first; replaced, never changed
+	// checkpoints has the member's reported state hashes, oldest first. The slice is replaced, never changed in place.
+	checkpoints []core.Checkpoint
 }
 
 func newReports() *reports {
 	return &reports{byMember: map[raft.ServerID]*report{}, news: make(chan struct{})}
 }
 
-// keep forgets who is no member any more and returns those to be asked now: a
-// member that owes an answer is not asked again.
+// keep drops the reports of nodes that have left the cluster, and returns the members to ask for a pulse now. It leaves
+// out members whose last request is still pending.
 func (b *reports) keep(servers []raft.Server, self raft.ServerID, now time.Time) []raft.ServerID {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -66,8 +67,8 @@ func (b *reports) keep(servers []raft.Server, self raft.ServerID, now time.Time)
 	return ask
 }
 
-// take takes in the answer of a member, if it gave one. A member that was removed
-// meanwhile is not listened to.
+// take ends the pending request to a member, and applies update, if not nil, to the member's report. It ignores a
+// member that was removed meanwhile.
 func (b *reports) take(member raft.ServerID, update func(r *report)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -83,7 +84,7 @@ func (b *reports) take(member raft.ServerID, update func(r *report)) {
 	b.news = make(chan struct{})
 }
 
-// tell takes in the checkpoint that a member told without being asked.
+// tell records a checkpoint that a member sent without being asked.
 func (b *reports) tell(member raft.ServerID, told core.Checkpoint) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -11,28 +11,26 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-const spaceAlarm = "disk of " // and a server id
+const spaceAlarm = "disk of " // followed by a server id
 
-// spaceOf is how the disks of the voters are.
+// spaceOf summarizes the free disk space of the voters.
 type spaceOf struct {
 	voters  int
-	keeping []raft.Server // those known to keep their reserve, this node aside
-	self    bool          // this node keeps its own
-	low     []string      // those who do not, each with its numbers
-	asked   bool          // one of the others will tell in a moment how its disk is now
+	keeping []raft.Server // the other voters that are known to have their reserve free
+	self    bool          // this node has its reserve free
+	low     []string      // a description of each voter that is low on space
+	asked   bool          // a newer report from another voter is expected soon
 }
 
-// checkSpace decides whether writes are admitted here. A full disk stops a node
-// for good, and with a majority of them the cluster; so writes end while fewer
-// than a majority of the voters, the leader among them, keep their reserve. The
-// reserve lets truncation of the log, snapshots, retention and the cluster's own
-// commands go on.
+// checkSpace decides whether this node admits writes. A full disk stops a node, and full disks on a majority stop the
+// cluster. So writes are refused unless a majority of the voters, including the leader, have their reserve free. The
+// reserve leaves room for log truncation, snapshots, retention and the cluster's own commands.
 //
-// If no disk is low, nothing is refused, even if voters are unreachable: that is Raft's
-// to decide. If one is low, a silent voter does not count as one that has space.
+// If no disk is low, checkSpace refuses nothing, and leaves unreachable voters to Raft. If any disk is low, an
+// unreachable voter counts as having no space.
 //
-// While answers are on their way, the last decision holds: this node knows at once that
-// its own disk is full, but of the others only their state of a second ago.
+// While pulse requests are pending, the last decision stays. This node knows at once that its own disk is full, but its
+// data about the other disks is a second old.
 func (h *health) checkSpace(servers []raft.Server, reports map[raft.ServerID]report) {
 	space := h.space(servers, reports)
 	if len(space.low) > 0 && space.asked {
@@ -52,8 +50,7 @@ func (h *health) checkSpace(servers []raft.Server, reports map[raft.ServerID]rep
 	}
 }
 
-// enough reports whether a majority of the voters keeps its reserve: this node
-// among them, or without it.
+// enough reports whether a majority of the voters have their reserve free. This node need not be among them.
 func (s *spaceOf) enough() bool {
 	keeping := len(s.keeping)
 	if s.self {
@@ -62,11 +59,10 @@ func (s *spaceOf) enough() bool {
 	return keeping > s.voters/2
 }
 
-// String says who has too little.
+// String describes the voters that are low on space.
 func (s *spaceOf) String() string { return strings.Join(s.low, "; ") }
 
-// space counts the voters that keep their reserve, and raises the alarms of those
-// members that do not.
+// space counts the voters that have their reserve free, and raises an alarm for each member that is low on space.
 func (h *health) space(servers []raft.Server, reports map[raft.ServerID]report) *spaceOf {
 	s := &spaceOf{self: !h.disk.latest.Load().low()}
 	now := time.Now()
@@ -96,7 +92,7 @@ func (h *health) space(servers []raft.Server, reports map[raft.ServerID]report) 
 		}
 	}
 	h.alarms.clearOthers(spaceAlarm, subjects)
-	// One whose disk stalls is the last to hand leadership to.
+	// A node with a stalled disk is the last choice for the next leader.
 	slices.SortStableFunc(s.keeping, func(a, b raft.Server) int {
 		return boolOrder(reports[a.ID].stalled) - boolOrder(reports[b.ID].stalled)
 	})

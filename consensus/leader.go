@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// After a refusal by the raft loop.
+// establishPause is the wait before a new leader retries its first command, if Raft refused it.
 const establishPause = 10 * time.Millisecond
 
 // leader is the part of a node that works while it leads: it begins the leadership and runs the
@@ -22,11 +22,11 @@ type leader struct {
 	shared
 	sessionTTL time.Duration
 	settings   [][]byte                      // commits with which a cluster begins
-	epoch      event.Epoch                   // of the cluster, should this be its first leader
+	epoch      event.Epoch                   // the epoch that the cluster gets if this node is its first leader
 	loops      []func(context.Context) error // see Config.Leading
 	health     leaderHealth
 	writes     leaderWrites
-	// For maintain alone.
+	// Only the goroutine of Node.maintain uses these fields.
 	old   oldStreams
 	looks ruleLooks
 }
@@ -35,7 +35,7 @@ func newLeader(s shared, cfg Config, writes leaderWrites, health leaderHealth) *
 	return &leader{shared: s, sessionTTL: cfg.SessionTTL, settings: cfg.firstSettings(), health: health, writes: writes}
 }
 
-// leaderHealth tells a leader the time and the level of its cluster; see health.
+// leaderHealth gives the leader the cluster's time and feature level; see health.
 type leaderHealth interface {
 	Now() int64
 	awaitClocks(r *raft.Raft)
@@ -49,8 +49,8 @@ type leaderWrites interface {
 	submitInternal(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
 }
 
-// watchLeadership opens the proposer when this node has become leader and closes
-// it when it is no longer.
+// watchLeadership enables proposals and starts the leader's loops when this node becomes the leader. It stops both when
+// the node loses the leadership.
 func (l *leader) watchLeadership(r *raft.Raft) {
 	defer l.tasks.Done()
 	resign := func() {}
@@ -93,18 +93,18 @@ func (l *leader) lead() (resign func()) {
 	}
 }
 
-// establish proposes the leader's own command. When that is applied, all entries that
-// earlier leaders committed are applied too. Only then may this leader propose for others
-// and serve linearizable reads, and establish returns true. (Raft's own no-op never reaches
-// the state machine, and raft.AppliedIndex counts entries still queued for it.)
+// establish proposes the first command of a leader's term, and returns true once it is applied. By then, all entries
+// that earlier leaders committed are applied too. Only then may the leader propose other commits and serve linearizable
+// reads. Raft offers no such signal: its own no-op never reaches the state machine, and raft.AppliedIndex includes
+// entries that are still queued.
 func (l *leader) establish(r *raft.Raft) bool {
 	l.health.awaitClocks(r)
 	began := time.Now()
 	for r.State() == raft.Leader {
 		header, commits := l.writes.stamp(), [][]byte{core.LeadCommit(string(l.serverID), l.epoch, 0)}
 		if header.Epoch.IsZero() {
-			// The first leader of all also brings the settings. If another's epoch
-			// got in before, these belong to no epoch and are refused.
+			// The cluster's first leader also commits the initial settings. If another leader's epoch was committed
+			// first, these commits have the wrong epoch and are refused.
 			header.Epoch = l.epoch
 			commits = append(commits, l.settings...)
 			if level := l.health.firstLevel(r); level != nil {
@@ -131,8 +131,8 @@ func (l *leader) establish(r *raft.Raft) bool {
 	return false
 }
 
-// expireSessions ends the sessions that nobody has used for the TTL. Apply
-// looks again: one that was used in the meantime stays.
+// expireSessions ends the sessions that have been idle for the TTL. Apply checks each session again, and keeps it if it
+// was used in the meantime.
 func (l *leader) expireSessions() {
 	if !l.leads() {
 		return
@@ -162,7 +162,7 @@ func logRefusal(logger *slog.Logger, what string) func([]byte, *event.Error) {
 	}
 }
 
-// awaitResume returns when the cluster is not paused, false if ctx ended before.
+// awaitResume waits until the cluster is not paused. It returns false if ctx ends first.
 func (l *leader) awaitResume(ctx context.Context) bool {
 	for told := false; ; told = true {
 		changed := l.progress.watch()

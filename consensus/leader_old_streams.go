@@ -5,20 +5,20 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// oldStreamsStep is how many streams of runs a leader looks at in a second, and at most drops.
+// oldStreamsStep is how many streams of workflow runs the leader examines, and may delete, each second.
 const oldStreamsStep = 1000
 
-// oldStreams is how far a leader is in its search for streams of runs whose events are gone.
-// The search begins again when retention has moved on since.
+// oldStreams is the progress of the leader's search for streams of workflow runs whose events are all deleted. A new
+// search begins when retention has deleted more events.
 type oldStreams struct {
 	searching bool
-	first     event.Position // of the history when the search began
-	ruled     event.Position // up to where rules had ended events then
+	first     event.Position // the journal's first position when the search began
+	ruled     event.Position // the position that retention rules had reached when the search began
 	after     string
 }
 
-// dropStreams looks at some streams. What is not dropped, for lack of a leader or of space, the
-// next search finds.
+// dropStreams examines the next streams of runs, and deletes the streams that have no events left. If the commit fails,
+// for lack of a leader or of disk space, the next search finds these streams again.
 func (l *leader) dropStreams() {
 	if !l.leads() || l.core.Load().Paused() {
 		return

@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// retain proposes, on the leader, the first position to keep by the settings. It is
-// part of the commit, so that no node decides by its own clock or files.
+// retain applies the retention settings: the leader computes the first position to keep, and proposes it. The commit
+// carries the position, so that no node decides by its own clock or files.
 func (l *leader) retain() {
 	if !l.leads() || l.core.Load().Paused() {
 		return
@@ -22,7 +22,7 @@ func (l *leader) retain() {
 	view.Close()
 	switch {
 	case event.CodeOf(err) == event.CodeCompacted:
-		return // a file went while it was looked at; again at the next tick
+		return // a segment was deleted during the read; retry at the next tick
 	case err != nil:
 		l.fail(err)
 		return
@@ -33,16 +33,17 @@ func (l *leader) retain() {
 }
 
 const (
-	// A rule of retention takes a step once in such a part of its age, and at least once in
-	// ruleStep: each is a commit.
+	// A retention rule is evaluated ruleSteps times within its maximum age, and at least once every ruleStep. It is not
+	// evaluated at every tick, because each evaluation may cost a commit.
 	ruleSteps = 20
 	ruleStep  = time.Minute
 )
 
-// ruleLooks says when each rule was looked at last. One whose age has changed is another.
+// ruleLooks has the time at which each retention rule was last evaluated. A rule whose age was changed counts as new.
 type ruleLooks map[core.Rule]int64
 
-// passRules proposes, on the leader, up to where rules of retention have ended events by now.
+// passRules applies the retention rules: for each rule, the leader proposes the position up to which its events have
+// expired.
 func (l *leader) passRules() {
 	if !l.leads() || l.core.Load().Paused() {
 		return
@@ -67,7 +68,7 @@ func (l *leader) passRules() {
 	}
 	switch {
 	case event.CodeOf(err) == event.CodeCompacted:
-		return // as above
+		return // a segment was deleted during the read; retry at the next tick
 	case err != nil:
 		l.fail(err)
 		return

@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// members is the part of a node that finds its cluster and the other members, and changes who
-// is one: by joining, by replacement and by removal.
+// members is the part of a node that finds the cluster and the other members. It also adds, replaces and removes
+// members.
 type members struct {
 	shared
 	peers  membersNetwork
@@ -21,14 +21,14 @@ type members struct {
 	writes executor
 
 	isEmpty     func() (bool, error) // this node has neither raft log nor state
-	resyncing   func() bool          // its state is damaged and not fetched yet
+	resyncing   func() bool          // this node's state is damaged and not yet replaced
 	bootstrap   func(raft.Configuration) error
 	handOver    func(context.Context)
 	canHandOver func(*raft.Raft) bool
 
 	addresses     *addresses
-	roster        []string                // of the last saveRoster
-	introductions map[string]Introduction // of findCluster
+	roster        []string                // the addresses that saveRoster last wrote
+	introductions map[string]Introduction // the peers' answers during findCluster, by node name
 }
 
 func newMembers(s shared, cfg Config, peers membersNetwork, files *files, writes executor, succession *succession) *members {
@@ -50,7 +50,7 @@ func newMembers(s shared, cfg Config, peers membersNetwork, files *files, writes
 	}
 }
 
-// open loads the addresses of the last run.
+// open loads the members' addresses that were saved before the restart.
 func (ms *members) open() error {
 	if _, err := ms.loadNote(rosterFile, &ms.roster); err != nil {
 		return err
@@ -59,15 +59,15 @@ func (ms *members) open() error {
 	return nil
 }
 
-// self is how this node was started as a member; see Config.
+// self has this node's membership settings; see Config.
 type self struct {
 	name, address string
-	principal     string // by which it asks to join; empty without certificates
+	principal     string // the identity in a request to join; empty without certificates
 	peers         []Peer
 	seeds         func(context.Context) []string
 	replace       string
-	level         uint32        // newest feature level that its binary applies
-	election      time.Duration // timeout
+	level         uint32        // highest feature level that this binary supports
+	election      time.Duration // Raft's election timeout
 }
 
 // membersNetwork is the part of the Network that members use.
@@ -78,13 +78,13 @@ type membersNetwork interface {
 	Match(id raft.ServerID) uint64
 }
 
-// executor executes the commits of members; see writes.
+// executor executes the commits that change the membership; see writes.
 type executor interface {
 	submitInternal(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
 	execute(ctx context.Context, build func(waiter uint64) []byte) error
 }
 
-// rows returns the state's rows of servers, by server id.
+// rows returns the member records in the replicated state, keyed by server id.
 func (ms *members) rows() (map[string]core.Member, error) {
 	v := ms.core.View()
 	defer v.Close()
@@ -99,8 +99,8 @@ func (ms *members) rows() (map[string]core.Member, error) {
 	return members, nil
 }
 
-// hasVote reports whether this node is a voter by the configuration that it has applied,
-// which is committed, and by the latest, which may remove it.
+// hasVote reports whether this node is a voter in both the applied and the latest Raft configuration. The applied
+// configuration is known to be committed, but the latest may already remove the node.
 func (ms *members) hasVote() (bool, error) {
 	if !ms.votes() {
 		return false, nil
@@ -128,8 +128,8 @@ func (ms *members) refuseRemoved(from raft.ServerID) error {
 	return err
 }
 
-// has reports whether a server is in the newest configuration that this node knows. The
-// leader's is the newest of all.
+// has reports whether a server is in the latest Raft configuration that this node knows. On the leader, that
+// configuration is up to date.
 func (ms *members) has(id raft.ServerID) bool {
 	for _, s := range ms.raft.Load().GetConfiguration().Configuration().Servers {
 		if s.ID == id {

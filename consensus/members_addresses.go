@@ -10,21 +10,19 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-// maxHeard bounds the servers whose addresses are remembered: anyone may call.
+// maxHeard limits how many servers' addresses are remembered, because any caller can introduce itself.
 const maxHeard = 1024
 
-// addresses is where the other servers are reached. Ids stay, addresses may
-// change, all at once too, so that nothing that was stored can be relied on. The
-// sources, best first:
+// addresses tracks the Raft addresses of the other servers. Server ids never change, but addresses may, even all at
+// once. So a stored address is only a hint. These are the sources, most reliable first:
 //
-//	heard   a server said so itself, or answered there, or committed it since this
-//	        node runs: the latest of these
-//	peers   --peers, by the name in the id
-//	table   in the state when this node started
-//	told    by another server about it
-//	roster  a member's before this node started, not known whose
+//	heard   the latest address that the server reported, answered at, or committed while this node runs
+//	peers   the address that --peers gives for the server's name
+//	table   the address in the state when this node started
+//	told    the address that another server reported for it
+//	roster  the members' addresses saved before this node started, without their ids
 //
-// A wrong address costs a failed call: a connection names whom it is meant for.
+// A wrong address causes only a failed call, because each connection names the server that it is meant for.
 type addresses struct {
 	own    string
 	peers  []Peer
@@ -58,7 +56,7 @@ func (a *addresses) of(id raft.ServerID) string {
 	return a.told[id]
 }
 
-// heard records where a server is certainly reached.
+// heard records an address that the server itself reported, or at which it answered.
 func (a *addresses) heard(id raft.ServerID, address string) {
 	if address == "" {
 		return
@@ -81,8 +79,8 @@ func (a *addresses) toldOf(members []IntroducedMember) {
 	}
 }
 
-// committed takes over the addresses in the state. Those that change while this node
-// runs are news; those from before may be old.
+// committed records the addresses in the replicated state. An address that changes while this node runs is treated as
+// current. The addresses found at startup may be outdated.
 func (a *addresses) committed(members []core.Member) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -102,8 +100,8 @@ func (a *addresses) committed(members []core.Member) {
 	}
 }
 
-// all returns every address under which one of these servers, a peer or an earlier
-// member might be reached, without this node's own.
+// all returns every known address of the given servers, the configured peers and the saved members. It omits this
+// node's own address.
 func (a *addresses) all(ids []raft.ServerID) []string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -122,8 +120,7 @@ func (a *addresses) all(ids []raft.ServerID) []string {
 	return slices.Sorted(maps.Keys(found))
 }
 
-// PeerAddress returns where the raft port of a server is reached, empty if that
-// is not known.
+// PeerAddress returns the Raft address of a server, or "" if it is unknown.
 func (ms *members) PeerAddress(id raft.ServerID) string {
 	if id == ms.serverID {
 		return ms.self.address

@@ -15,8 +15,8 @@ import (
 // How often a node that has not found its cluster asks again.
 const discoverInterval = 200 * time.Millisecond
 
-// ErrForeignDisk means that the cluster knows a node of this name by another
-// disk: this one was emptied, and has forgotten its votes and entries.
+// ErrForeignDisk means that the cluster has a member with this node's name but a different data directory. This node's
+// directory was emptied, so the node has lost its votes and entries.
 var ErrForeignDisk = errors.New("the cluster knows this node with a different data directory")
 
 // ErrNotMember means that the peers have a cluster that this node does not belong to.
@@ -62,7 +62,8 @@ const (
 	makeCluster
 )
 
-// decide asks all peers once. With keepWaiting, why is the reason.
+// decide asks each peer once, and decides whether this empty node joins a cluster, creates one, or waits. If the
+// decision is keepWaiting, why gives the reason.
 func (ms *members) decide() (d decision, why string, err error) {
 	if ms.self.seeds != nil {
 		return joinAsNew, "", nil
@@ -101,10 +102,9 @@ func (ms *members) decide() (d decision, why string, err error) {
 	return keepWaiting, cmp.Or(why, ms.self.peers[0].Name+" makes the cluster"), nil
 }
 
-// decideAmong decides for an empty node whose peer belongs to a cluster. In it an
-// empty disk has no place, unless the making of the cluster was interrupted, or
-// this node is to replace one. Only the leader can say that it is not: another member
-// may not have applied all acknowledged entries yet.
+// decideAmong decides what an empty node does if a peer already belongs to a cluster. The node may join only if the
+// cluster's bootstrap was interrupted, or if the node is expected as a replacement. Only the leader's answer can rule
+// that out, because another member may not have applied all acknowledged entries yet.
 func (ms *members) decideAmong(in Introduction) (d decision, why string, err error) {
 	if in.Leader != in.ServerID && !in.knows(ms.serverID) && !in.Expected {
 		if in, why = ms.introduceToLeader(in); why != "" {
@@ -144,7 +144,7 @@ func (ms *members) introduceToLeader(by Introduction) (leader Introduction, why 
 	return leader, ""
 }
 
-// firstConfiguration is that of a cluster of all peers.
+// firstConfiguration returns the Raft configuration of a new cluster, in which every peer is a voter.
 func (ms *members) firstConfiguration() raft.Configuration {
 	var configuration raft.Configuration
 	for _, p := range ms.self.peers {

@@ -8,11 +8,9 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// RemoveMember takes a member out of the cluster for good, called by its name or
-// server id, and returns its server id when that is done. It is refused with
-// check_failed where the quorum would be lost by it, unless forced, and with
-// unavailable while another change is under way. When the context ends before,
-// the change goes on.
+// RemoveMember permanently removes the member with the given name or server id, waits until it is removed, and returns
+// its server id. It fails with check_failed if the cluster would lose its quorum, unless force is true. It fails with
+// unavailable while another change is in progress. If ctx ends first, the removal continues.
 func (ms *members) RemoveMember(ctx context.Context, server string, force bool) (string, error) {
 	r, err := ms.askLeader(ctx, memberRequest{Op: memberRemove, Server: server, Force: force})
 	if err != nil || r.Number == 0 {
@@ -21,15 +19,14 @@ func (ms *members) RemoveMember(ctx context.Context, server string, force bool) 
 	return r.Server, ms.awaitChange(ctx, r.Number)
 }
 
-// ExpectReplacement lets the next node of a name, by default the same, join in
-// the place of a member, whose server id is returned. It may be repeated.
+// ExpectReplacement lets the next node that joins under name replace the member server. An empty name means the
+// member's own name. It returns the member's server id, and is safe to repeat.
 func (ms *members) ExpectReplacement(ctx context.Context, server, name string) (string, error) {
 	r, err := ms.askLeader(ctx, memberRequest{Op: memberExpect, Server: server, Name: name})
 	return r.Server, err
 }
 
-// ForgetReplacement takes ExpectReplacement back, as long as the node has not
-// come.
+// ForgetReplacement cancels ExpectReplacement, if the new node has not asked to join yet.
 func (ms *members) ForgetReplacement(ctx context.Context, server, name string) (string, error) {
 	r, err := ms.askLeader(ctx, memberRequest{Op: memberForget, Server: server, Name: name})
 	return r.Server, err
@@ -47,8 +44,7 @@ func (ms *members) askLeader(ctx context.Context, q memberRequest) (memberReply,
 	return ms.askMember(ctx, raft.ServerID(leader), q)
 }
 
-// awaitChange returns when a change that was begun has ended, as far as this node
-// has applied.
+// awaitChange waits until this node has applied the end of the membership change with the given number.
 func (ms *members) awaitChange(ctx context.Context, number uint64) error {
 	for {
 		changed := ms.progress.watch()

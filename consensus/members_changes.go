@@ -12,27 +12,26 @@ import (
 )
 
 const (
-	changeInterval = 100 * time.Millisecond // between looks at the change under way
-	// A change that cannot go on for this long, since a node it needs is silent, is
-	// given up, so that another can begin.
+	changeInterval = 100 * time.Millisecond // how often a membership change in progress is checked
+	// changePatience is how long a membership change waits for a node that does not answer. Then the change is
+	// abandoned, so that another can begin.
 	changePatience = time.Minute
 )
 
-// driver carries changes of the members on while this node leads. Its fields are of one
-// term and may be lost: the change itself is in the state, its progress in Raft's
-// configuration.
+// driver executes membership changes while this node leads. Its fields are valid for one term, and losing them is
+// harmless: the state records the change, and Raft's configuration shows its progress.
 type driver struct {
 	members *members
 	term    uint64
 	since   time.Time // when this node was first seen leading in term
-	number  uint64    // of the change
-	stuck   time.Time // since when it could not go on; zero: it can
+	number  uint64    // number of the current change
+	stuck   time.Time // since when the change has been blocked; zero if it is not
 	catchUp catchUp
 	told    string
 }
 
-// driveChanges is the goroutine of the driver. It rests while there is no change: an entry
-// begins one, and an entry begins each leadership.
+// driveChanges runs the driver. While no change is pending, it sleeps until an entry is applied. It misses nothing,
+// because each change and each leader's term begins with an entry.
 func (ms *members) driveChanges() {
 	defer ms.tasks.Done()
 	ticker := time.NewTicker(changeInterval)
@@ -59,7 +58,7 @@ func (ms *members) driveChanges() {
 	}
 }
 
-// tick carries the change on, and reports whether there is one.
+// tick takes the next step of the pending change, and reports whether a change is pending.
 func (d *driver) tick() (busy bool, err error) {
 	ms := d.members
 	if !ms.leads() {
@@ -88,8 +87,8 @@ func (d *driver) tick() (busy bool, err error) {
 	return true, d.take(*known.pending, known, d.decide(*known.pending, known))
 }
 
-// silent reports whether a server has not answered for a while. A new leader
-// does not know that at once: neither is it known to be silent, nor to answer.
+// silent reports whether a server has stopped answering, and whether it has answered recently. Both results are false
+// while a new leader has had too little time to find out.
 func (d *driver) silent(id raft.ServerID) (silent, answers bool) {
 	if id == d.members.serverID {
 		return false, true
@@ -118,8 +117,7 @@ func (d *driver) decide(c core.Change, known knownMembers) step {
 	return nextStep(c.Kind, f)
 }
 
-// take carries out one step. A step whose outcome is not known is seen from the
-// configuration at the next look.
+// take executes one step. If the step's outcome is unknown, the next tick learns it from Raft's configuration.
 func (d *driver) take(c core.Change, known knownMembers, s step) error {
 	ms, r := d.members, d.members.raft.Load()
 	if s.do != stepWait {
@@ -145,7 +143,7 @@ func (d *driver) take(c core.Change, known knownMembers, s step) error {
 	return d.wait(c, known, s)
 }
 
-// wait is told why the change cannot go on, and gives it up after a while.
+// wait logs why the change cannot continue. It abandons a change that has been stuck for changePatience.
 func (d *driver) wait(c core.Change, known knownMembers, s step) error {
 	if s.why != d.told {
 		d.told = s.why
@@ -176,7 +174,7 @@ func (d *driver) configure(future raft.IndexFuture) error {
 	return nil
 }
 
-// end records that a change is over: done, or given up for a reason.
+// end commits the end of a change. reason is empty if the change succeeded, and otherwise says why it was abandoned.
 func (d *driver) end(c core.Change, known knownMembers, reason string) error {
 	ms := d.members
 	removed := ""

@@ -11,26 +11,24 @@ import (
 )
 
 const (
-	introduceInterval = 200 * time.Millisecond // while no leader is known
-	// How often a node looks whether it still knows a leader, and a leader whether a member does
-	// not answer; and how long a node without a leader waits before it asks where else its peers
-	// may be.
+	introduceInterval = 200 * time.Millisecond // time between introductions while no leader is known
+	// seekInterval is how often a node checks that it still knows a leader, and how often a leader checks for silent
+	// members. A node without a leader also waits this long before it asks its seeds for more addresses.
 	seekInterval = time.Second
-	introduceFor = time.Second // one introduction
+	introduceFor = time.Second // timeout of one introduction
 )
 
-// ErrRemoved says that this node was taken out of the cluster. Its id never
-// comes back: the data directory is to be deleted, and may then join anew.
+// ErrRemoved means that this node was removed from the cluster. Its id can never be used again. The node can join as a
+// new member after its data directory is deleted.
 var ErrRemoved = errors.New("this node was removed from the cluster")
 
-// discoverPeers introduces this node to the others while it knows no leader, and to
-// silent members while it leads: after a change of addresses this is how nodes
-// find each other again. It ends the node when one of them says that it was
+// discoverPeers lets nodes find each other again after their addresses change. A node without a leader introduces
+// itself to all members, and a leader to the members that do not answer. The node stops if an answer says that it was
 // removed.
 func (ms *members) discoverPeers() {
 	defer ms.tasks.Done()
-	var alone time.Time  // since when no leader is known; zero: one is
-	sought := time.Now() // when seeds were asked, or silent members looked for
+	var alone time.Time  // since when no leader has been known; zero if a leader is known
+	sought := time.Now() // when the seeds or the silent members were last asked
 	for pause := time.Duration(0); ms.pause(pause); {
 		pause = introduceInterval
 		if ids, leaderless := ms.unreached(); leaderless {
@@ -55,8 +53,8 @@ func (ms *members) discoverPeers() {
 	}
 }
 
-// unreached returns the servers that this node should be in touch with and is
-// not.
+// unreached returns the servers that this node must look for: all others if it knows no leader, or the silent members
+// if it leads.
 func (ms *members) unreached() (ids []raft.ServerID, leaderless bool) {
 	r := ms.raft.Load()
 	if r == nil {
@@ -79,8 +77,8 @@ func (ms *members) unreached() (ids []raft.ServerID, leaderless bool) {
 	return ids, false
 }
 
-// introduceTo exchanges introductions with whoever is at the addresses where these
-// servers may be.
+// introduceTo exchanges introductions at every possible address of the given servers. If seek is true, it also tries
+// the addresses from the seeds.
 func (ms *members) introduceTo(ids []raft.ServerID, seek bool) {
 	targets := ms.addresses.all(ids)
 	if seek && ms.self.seeds != nil {

@@ -11,22 +11,22 @@ import (
 // is reached, and its knowledge of the cluster.
 type Introduction struct {
 	ServerID string   `json:"server_id"`
-	Address  string   `json:"address"`         // of the raft port, as others dial it
+	Address  string   `json:"address"`         // the sender's advertised Raft address
 	Empty    bool     `json:"empty,omitempty"` // nothing in raft log or state
 	Peers    []string `json:"peers,omitempty"` // NAME=HOST:PORT, sorted by name
 
-	// Leader is a server id; empty: none is known. A node names itself once it has
-	// applied all that was committed before it led.
+	// Leader is the leader's server id, or empty if it is unknown. A new leader names itself only after it has applied
+	// all entries of earlier terms.
 	Leader  string             `json:"leader,omitempty"`
-	Members []IntroducedMember `json:"members,omitempty"` // of the configuration
+	Members []IntroducedMember `json:"members,omitempty"` // the servers in Raft's configuration
 	Feature uint32             `json:"feature,omitempty"` // feature level of the cluster
 
-	// About the node that asked.
-	Removed  bool `json:"removed,omitempty"`  // it was taken out of the cluster for good
-	Expected bool `json:"expected,omitempty"` // a node of its name is to replace another
+	// In a reply, these fields describe the node that asked.
+	Removed  bool `json:"removed,omitempty"`  // the node was permanently removed
+	Expected bool `json:"expected,omitempty"` // the node is expected as a replacement for a member
 }
 
-// IntroducedMember is a member of the configuration and where it was last known.
+// IntroducedMember is a member of the Raft configuration, with its last known address.
 type IntroducedMember struct {
 	ServerID string `json:"server_id"`
 	Address  string `json:"address,omitempty"`
@@ -62,11 +62,10 @@ func (ms *members) Introduce(caller Introduction) (Introduction, error) {
 	return in, nil
 }
 
-// detectEmptiedDisk ends this node if the caller's cluster knows another disk under
-// this node's name and address. The first node of a cluster of one, with its disk
-// emptied, makes a cluster of one again, since nothing tells it of the nodes that
-// have joined since. They look for it here. A removed caller is ignored, such as a
-// member of the cluster whose backup this one was restored from.
+// detectEmptiedDisk stops this node if the caller's cluster has a member with this node's name and address, but another
+// id. That happens if a cluster began with one node and that node's disk is emptied later. The node knows nothing of
+// the members that joined, so it creates a new cluster, while they still call its address. Introduce skips this check
+// for a removed caller, such as a member of the cluster from whose backup this node was restored.
 func (ms *members) detectEmptiedDisk(caller Introduction) {
 	if caller.knows(ms.serverID) {
 		return

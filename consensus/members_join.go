@@ -12,15 +12,15 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// joinAgain is how often a node that was accepted, but does not vote yet and hears
-// of no leader, asks again: the change may have been given up meanwhile.
+// joinAgain is how often an accepted node repeats its request to join, while it is not a voter and knows no leader. The
+// leader may have abandoned the change meanwhile.
 const joinAgain = time.Second
 
-// requestJoin asks the cluster once to take this node in. An empty why means that the
-// cluster will, or has; an error means that it never will.
+// requestJoin asks the cluster once to add this node. An error is a final refusal. Otherwise why gives the reason to
+// retry, or is empty if the cluster has accepted the node.
 //
-// It asks the leader, through any members that answer: the followers' and this node's
-// own knowledge of the members may be old.
+// It finds the leader through any member that answers. It asks the leader because the other nodes may have an outdated
+// list of members.
 func (ms *members) requestJoin() (why string, err error) {
 	const noAnswer = "no member of the cluster answers"
 	why, known := noAnswer, false
@@ -52,12 +52,12 @@ func (ms *members) requestJoin() (why string, err error) {
 		}
 	}
 	if known {
-		return "", nil // without a leader: it may be this node that is needed to have one
+		return "", nil // this node is already a member, and the cluster may need its vote to elect a leader
 	}
 	return why, nil
 }
 
-// askToJoin asks who leads.
+// askToJoin sends this node's request to join to the leader.
 func (ms *members) askToJoin(leader raft.ServerID) (why string, err error) {
 	ctx, cancel := context.WithTimeout(AskedBy(ms.lifetime, ms.self.principal), answerPatience)
 	defer cancel()
@@ -71,7 +71,7 @@ func (ms *members) askToJoin(leader raft.ServerID) (why string, err error) {
 	return joinVerdict(err)
 }
 
-// joinVerdict tells temporary refusals (why) from final ones.
+// joinVerdict classifies a refused request to join as temporary (why) or permanent (final).
 func joinVerdict(err error) (why string, final error) {
 	var refused *event.Error
 	if err == nil || !errors.As(err, &refused) {
@@ -104,9 +104,9 @@ func (ms *members) seeds() []string {
 	return found
 }
 
-// keepJoining asks until this node votes, as far as it knows, whenever it hears of
-// no leader: one that counts this node a member sends to it. A node that was silent
-// for long on its way in was given up, which nobody could tell it.
+// keepJoining repeats the request to join until this node is a voter. It asks only while it knows no leader, because a
+// leader contacts all its members. The repeat is needed because the leader abandons the join of a node that is silent
+// for long, and cannot tell that node.
 func (ms *members) keepJoining() error {
 	told := ""
 	for !ms.votes() {
@@ -128,6 +128,6 @@ func (ms *members) keepJoining() error {
 	return nil
 }
 
-// hasPeers reports whether there is somebody to ask, by the configuration and the
-// roster: the state, which also has the others' addresses, may be damaged.
+// hasPeers reports whether this node's settings or its roster file name any other node. It does not rely on the
+// addresses in the state, because the state may be damaged.
 func (ms *members) hasPeers() bool { return ms.self.seeds != nil || len(ms.addresses.all(nil)) > 0 }

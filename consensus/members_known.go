@@ -11,13 +11,13 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// deadAfter is how long a member must be silent to a leader to count as gone.
+// deadAfter is how long the leader must hear nothing from a member before it considers the member down.
 const deadAfter = 2 * time.Second
 
-// knownMembers lists the cluster's members and the change of them that is under way.
+// knownMembers has the cluster's members and any membership change in progress.
 type knownMembers struct {
 	servers  []raft.Server
-	index    uint64 // of the configuration
+	index    uint64 // the configuration's index as Raft reports it; always 0 in raft 1.7.3
 	pending  *core.Change
 	expected map[string]string
 	removed  map[string]bool
@@ -47,7 +47,7 @@ func (ms *members) knownMembers() (knownMembers, error) {
 	return k, err
 }
 
-// find returns the member that a person calls by its name or its server id.
+// find returns the id of the member with the given name or server id.
 func (k knownMembers) find(name string) (raft.ServerID, error) {
 	var named []string
 	for _, s := range k.servers {
@@ -99,7 +99,7 @@ func (k knownMembers) without(id raft.ServerID) []raft.Server {
 	return rest
 }
 
-// with returns the servers with this one as a voter.
+// with returns the servers as they would be if id were a voter.
 func (k knownMembers) with(id raft.ServerID) []raft.Server {
 	return append(k.without(id), raft.Server{ID: id, Suffrage: raft.Voter})
 }

@@ -13,15 +13,15 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// memberRequest asks the leader about members, as JSON in a request of kindMembers.
+// memberRequest asks the leader for a membership change. It is sent as JSON in a request of kindMembers.
 type memberRequest struct {
-	Op      string `json:"op"`                // one of the following
+	Op      string `json:"op"`                // one of the constants below
 	Server  string `json:"server"`            // name or server id
 	Address string `json:"address,omitempty"` // join: raft address
-	Replace string `json:"replace,omitempty"` // join: name or server id of the one that goes
-	Feature uint32 `json:"feature,omitempty"` // join: the newest level that its binary applies
-	Epoch   string `json:"epoch,omitempty"`   // join: of the state that it has; empty: it has none
-	Name    string `json:"name,omitempty"`    // expect: of the node that is to come; empty: the same
+	Replace string `json:"replace,omitempty"` // join: name or server id of the member to replace
+	Feature uint32 `json:"feature,omitempty"` // join: highest feature level that the node supports
+	Epoch   string `json:"epoch,omitempty"`   // join: epoch of the node's state, if it has a state
+	Name    string `json:"name,omitempty"`    // expect: name of the new node; empty means the old name
 	Force   bool   `json:"force,omitempty"`   // remove: even if the quorum is lost
 	By      string `json:"by,omitempty"`      // principal who asks; see AskedBy
 }
@@ -30,13 +30,13 @@ const (
 	memberJoin   = "join"
 	memberRemove = "remove"
 	memberExpect = "expect"
-	memberForget = "forget" // take an expectation back
+	memberForget = "forget" // cancels memberExpect
 )
 
 // memberReply is the leader's answer.
 type memberReply struct {
-	Server string `json:"server,omitempty"` // the server id that was meant
-	Number uint64 `json:"number,omitempty"` // of the change that was begun; 0: nothing was to do
+	Server string `json:"server,omitempty"` // id of the server that the request referred to
+	Number uint64 `json:"number,omitempty"` // number of the pending change; 0 if there is nothing to wait for
 }
 
 // askMember sends a request about members to the leader, which may be this node.
@@ -109,8 +109,7 @@ func (ms *members) serveMembers(payload []byte, reply func([]byte)) {
 	reply(append([]byte{replyOK}, b...))
 }
 
-// changeMembers begins a change as the leader. A repeat finds it under way, or
-// done.
+// changeMembers begins a membership change on the leader. Repeating a request is safe.
 func (ms *members) changeMembers(ctx context.Context, q memberRequest) (memberReply, error) {
 	if !ms.leads() {
 		return memberReply{}, event.Errorf(event.CodeNotLeader, "this node does not lead")
@@ -133,7 +132,7 @@ func (ms *members) changeMembers(ctx context.Context, q memberRequest) (memberRe
 func (ms *members) beginJoin(ctx context.Context, known knownMembers, q memberRequest) (memberReply, error) {
 	id := raft.ServerID(q.Server)
 	if level := ms.core.Load().FeatureLevel(); q.Feature < level {
-		// It learns so when it introduces itself next, and stops.
+		// The joining node learns the cluster's level from its next introduction, and then stops.
 		return memberReply{}, event.Errorf(event.CodeUnavailable, "the cluster has feature level %d, but the binary of %s supports only up to %d; upgrade that node", level, id, q.Feature)
 	}
 	if epoch := ms.core.Load().Meta().Epoch.String(); q.Epoch != "" && q.Epoch != epoch {
@@ -170,7 +169,7 @@ func (ms *members) beginRemove(ctx context.Context, known knownMembers, q member
 	id, err := known.find(q.Server)
 	if err != nil {
 		if gone := known.gone(q.Server); gone != "" {
-			return memberReply{Server: gone}, nil // by an earlier call
+			return memberReply{Server: gone}, nil // an earlier request has removed the member
 		}
 		return memberReply{}, err
 	}
@@ -214,7 +213,7 @@ func (ms *members) begin(ctx context.Context, c core.Change, server string) (mem
 		return memberReply{}, err
 	}
 	if known.pending == nil || !known.pending.Same(c) {
-		return memberReply{Server: server}, nil // it was quick
+		return memberReply{Server: server}, nil // the change has already ended
 	}
 	ms.logger.Info("change of the members begins", "change", known.pending.String())
 	return memberReply{Server: server, Number: known.pending.Number}, nil

@@ -11,13 +11,12 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// rosterFile keeps where the other members are reached beside the state that says
-// so: a node whose state is damaged asks them for theirs, and the peers and seeds that
-// it was started with may be gone by then. Like every address these are hints.
+// rosterFile keeps a copy of the other members' addresses outside the state. A node whose state is damaged needs them
+// to fetch a new state, because its configured peers and seeds may no longer exist. Like all stored addresses, they are
+// only hints.
 const rosterFile = "members.json"
 
-// saveRoster writes where the members are reached, if that has changed. It is called
-// by one goroutine.
+// saveRoster writes the members' addresses to rosterFile if they have changed. Only one goroutine calls it.
 func (ms *members) saveRoster(members map[string]core.Member) error {
 	roster := []string{}
 	for _, m := range members {
@@ -40,11 +39,11 @@ func (ms *members) saveRoster(members map[string]core.Member) error {
 	return nil
 }
 
-// advertise takes over the addresses that the cluster knows, and commits this
-// node's where they are others.
+// advertise loads the members' addresses from the state. It commits this node's addresses if the state has different
+// values.
 func (ms *members) advertise() {
 	if ms.resyncing() {
-		return // there is no state that could say
+		return // the placeholder state has no addresses
 	}
 	members, err := ms.rows()
 	if err != nil {

@@ -9,8 +9,7 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-// stepKind is one step of a change of the members: at most one entry of Raft's
-// configuration.
+// stepKind is one step of a membership change. A step changes Raft's configuration at most once.
 type stepKind uint8
 
 const (
@@ -26,34 +25,34 @@ var stepNames = [...]string{"wait", "add as non-voter", "promote to voter", "rem
 
 func (k stepKind) String() string { return stepNames[k] }
 
-// step is the next step of a change. Of stepWait: why, and whether it is because a
-// node that is needed does not answer.
+// step is the next step of a change. For stepWait, why gives the reason, and stuck is true if the change is blocked,
+// for example by a node that does not answer.
 type step struct {
 	do    stepKind
 	why   string
 	stuck bool
 }
 
-// changeFacts are the facts that decide the next step of a change. All are looked up
-// anew before each step, so that it does not matter who took the last one.
+// changeFacts decide the next step of a change. They are collected again before each step, so a new leader can continue
+// a change that another leader began.
 type changeFacts struct {
 	new, old    raft.ServerSuffrage // absent: not in the configuration
 	newSilent   bool
 	caughtUp    bool
 	oldSilent   bool
-	oldAnswers  bool   // a new leader knows neither for a while
-	oldLeads    bool   // and there is a voter to hand over to; else it removes itself
-	voters      int    // now
-	addLoses    string // why there would be no quorum with new as a voter
-	removeLoses string // why there would be none without old
+	oldAnswers  bool   // on a new leader, both oldSilent and oldAnswers may be false for a while
+	oldLeads    bool   // the old member leads and can hand over; a leader that cannot removes itself
+	voters      int    // current number of voters
+	addLoses    string // why promoting the new member would lose the quorum, or ""
+	removeLoses string // why removing the old member would lose the quorum, or ""
 	force       bool
 }
 
 // nextStep decides how a change goes on.
 //
-// A replacement never makes the cluster tolerate fewer failures than before:
-// a silent old member tolerates none, so it goes before the new one votes (with
-// both, one more would have to answer); one that answers goes afterwards.
+// A replacement never reduces the number of failures that the cluster tolerates. If the old member is silent, it is
+// removed before the new member is promoted, because with both as voters the quorum would be larger. If the old member
+// answers, it is removed after the promotion.
 func nextStep(kind core.ChangeKind, f changeFacts) step {
 	if kind == core.ChangeRemove {
 		return removeStep(f)
@@ -96,11 +95,10 @@ func removeStep(f changeFacts) step {
 	return step{do: stepRemoveOld}
 }
 
-// catchUp tells when a node has caught up: when it stores all entries that the log held
-// at one look within the time of an election. It will then have newer entries nearly at
-// once; as a voter it does not hold commits back.
+// catchUp detects when a new node has caught up. It notes the leader's last index, and measures how long the node takes
+// to reach it. If that is within one election timeout, the node is close enough not to delay commits as a voter.
 type catchUp struct {
-	target uint64 // 0: no look yet
+	target uint64 // the index that the node must reach; 0 before the first check
 	began  time.Time
 }
 

@@ -15,15 +15,15 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// Node is one member of the cluster: the deterministic core.State, the Raft that feeds
-// it and the paths to both.
+// Node is one member of the cluster. It holds the deterministic core.State and the Raft instance that feeds it, and
+// serves reads and writes.
 type Node struct {
 	shared
 	cfg   Config
 	lock  *store.DirLock
 	peers *links
 
-	// The parts, in the order in which they are made: each uses only those above it.
+	// The parts, in the order of their creation. Each part uses only the parts above it.
 	*succession
 	*writes
 	*files
@@ -35,12 +35,11 @@ type Node struct {
 	*archiving
 	*leader
 
-	started chan struct{} // closed when Raft runs, or never will
+	started chan struct{} // closed when Raft has started, or startup has been abandoned
 	closed  sync.Once
 }
 
-// Open opens the data directory and starts to look for the cluster. It returns
-// before there is one; see Ready.
+// Open opens the data directory and starts to look for the cluster. It does not wait for the cluster; see Ready.
 func Open(cfg Config) (*Node, error) {
 	cfg, err := cfg.normalise()
 	if err != nil {
@@ -64,8 +63,7 @@ func Open(cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// newNode makes the parts. A part's constructor names the other parts that it uses, so that the
-// order of these lines is that of the dependencies.
+// newNode creates the parts in dependency order. Each constructor takes the other parts that it uses.
 func newNode(cfg Config) *Node {
 	s, peers := newShared(cfg), &links{}
 	succession := newSuccession(s, cfg, peers)
@@ -113,7 +111,7 @@ func (n *Node) open() error {
 	if err := errors.Join(n.members.open(), n.health.open()); err != nil {
 		return err
 	}
-	// The first leader of all gives the cluster its epoch, here prepared.
+	// Prepare an epoch. The cluster uses it if this node becomes its first leader.
 	epoch, err := uuid.NewV7()
 	if err != nil {
 		return fmt.Errorf("make an epoch: %w", err)
@@ -133,8 +131,8 @@ func (n *Node) open() error {
 	return err
 }
 
-// Close hands leadership over, flushes the state and releases all. It is safe to
-// call twice. The context bounds the handover.
+// Close hands the leadership over, flushes the state and releases all resources. It is safe to call twice. ctx limits
+// the time for the handover.
 func (n *Node) Close(ctx context.Context) error {
 	var err error
 	n.closed.Do(func() { err = n.close(ctx) })
@@ -179,7 +177,8 @@ func (n *Node) halt() {
 	n.tasks.Wait()
 }
 
-// shutDown ends Raft, which waits for its calls. A peer that stops too answers none, and waits for this node in turn.
+// shutDown stops Raft, which waits for its pending calls. Two nodes that stop together would wait for each other's
+// answers, so the connections are closed after shutdownPatience.
 func (n *Node) shutDown(r *raft.Raft) {
 	done := make(chan error, 1)
 	go func() { done <- r.Shutdown().Error() }()
@@ -210,5 +209,5 @@ func (n *Node) release() error {
 // ServerID returns the node's id in Raft's configuration.
 func (n *Node) ServerID() string { return string(n.serverID) }
 
-// Epoch returns the lineage of the cluster; zero until its first leader.
+// Epoch returns the id of the cluster's history. It is zero until the cluster has had a leader.
 func (n *Node) Epoch() event.Epoch { return n.core.Load().Epoch() }

@@ -21,10 +21,11 @@ type ArchiveStatus struct {
 	keeper.Report
 	Keep     time.Duration // how far back a restore can go
 	Problems []string      // alarms, failures and faults of objects
-	KeyID    string        // of the key that encrypts new objects; empty: there is no key
+	KeyID    string        // id of the key that encrypts new objects; empty if there is none
 }
 
-// ArchiveStatus lists the archive, unless brief is true. If the list fails, that is one of the problems.
+// ArchiveStatus reports on the archive. Unless brief is true, it lists the archive's objects. An error of that listing
+// appears in Problems.
 func (n *Node) ArchiveStatus(ctx context.Context, brief bool) (ArchiveStatus, error) {
 	v := n.View()
 	settings, err := v.Archive()
@@ -57,8 +58,8 @@ func (n *Node) ArchiveStatus(ctx context.Context, brief bool) (ArchiveStatus, er
 	return s, nil
 }
 
-// SetArchiveKeep sets how far back a restore from the archive can go. A shorter time takes effect after a
-// day, so that it can be undone. To repeat it is safe.
+// SetArchiveKeep sets how far back a restore from the archive can go. A shorter period takes effect after a day, so
+// that it can be undone. The call is safe to repeat.
 func (n *Node) SetArchiveKeep(ctx context.Context, keep time.Duration) error {
 	if err := n.checkArchiveKeep(ctx, keep); err != nil {
 		return err
@@ -79,12 +80,13 @@ func (n *Node) SetArchiveKeep(ctx context.Context, keep time.Duration) error {
 	return n.commitArchiveKeep(ctx, keep)
 }
 
-// SetArchiveKeepNow is SetArchiveKeep without the day in which a shorter time can be undone.
+// SetArchiveKeepNow is like SetArchiveKeep, but a shorter period takes effect at once.
 func (n *Node) SetArchiveKeepNow(ctx context.Context, keep time.Duration) error {
 	if err := n.checkArchiveKeep(ctx, keep); err != nil {
 		return err
 	}
-	if err := n.commitArchiveKeep(ctx, keep); err != nil { // first, since the current time may be a mistake
+	// Set the new period before clearing the undo record, because the current period may be too short by mistake.
+	if err := n.commitArchiveKeep(ctx, keep); err != nil {
 		return err
 	}
 	return n.commitArchiveUndo(ctx, nil)
@@ -105,9 +107,9 @@ func (n *Node) commitArchiveKeep(ctx context.Context, keep time.Duration) error 
 	return n.writes.execute(ctx, func(waiter uint64) []byte { return core.SettingCommit(core.SettingArchiveKeep, uint64(keep), waiter) })
 }
 
-// ResumeArchive makes this cluster the archive's writer, in place of the cluster that it was restored
-// from, and of other restored clusters. A restored cluster takes over the last writer's time to keep, if
-// that is longer. Call it on the leader. To repeat it is safe.
+// ResumeArchive makes this cluster the archive's only writer. It replaces the cluster that it was restored from, and
+// any other restored clusters. A restored cluster adopts the last writer's retention period, if that is longer. Call it
+// on the leader. It is safe to repeat.
 func (n *Node) ResumeArchive(ctx context.Context) error {
 	if n.uploads == nil {
 		return event.Errorf(event.CodeNotFound, "the leader has no archive; give all nodes the setting 'archive'")

@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// purgeDependents purges the events that go with a stream's events before a revision. It must come before
-// the purge of the stream, whose events lead to them.
+// purgeDependents purges the events that depend on a stream's events before the given revision. Call it before purging
+// the stream, because the dependent events are found through the stream's events.
 func (n *Node) purgeDependents(ctx context.Context, stream string, before event.Revision) error {
 	v := n.View()
 	through, err := v.PurgeReach(stream, before)

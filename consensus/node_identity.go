@@ -24,14 +24,13 @@ const (
 	randomBytes  = 8
 )
 
-// identity is who a data directory belongs to. The random part makes an emptied
-// disk another server: it may have forgotten votes and entries that it
-// acknowledged, and must not answer for them under its old id.
+// identity names the server that owns a data directory. Because of the random part, a node with an emptied disk gets a
+// new id. It must not use its old id, because it has lost its votes and acknowledged entries.
 type identity struct {
 	Name   string `json:"name"`
 	Random string `json:"random"`
 
-	checked bool // a checksum vouches for it
+	checked bool // the identity file has a valid checksum
 }
 
 // ServerID is the node's id in Raft's configuration: NAME.RANDOM.
@@ -72,13 +71,13 @@ func (i identity) foreign(dir, name string) error {
 	return fmt.Errorf("data directory %s belongs to node %q, not to %q; correct node-id or data-dir", dir, i.Name, name)
 }
 
-// readIdentity returns fs.ErrNotExist where no node has used the directory.
+// readIdentity returns fs.ErrNotExist if no node has used the directory.
 func readIdentity(dir string) (identity, error) {
 	path := filepath.Join(dir, identityFile)
 	text, checked, err := store.ReadChecked(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err := os.Stat(filepath.Join(dir, currentFile)); err == nil {
-			// With another id the node would wait for ever to be a member again.
+			// Do not create a new id: with it, the node would wait forever to become a member again.
 			return identity{}, &store.CorruptError{Path: path, Detail: "it is missing, though the directory has a state"}
 		}
 	}
@@ -101,9 +100,9 @@ func (i identity) write(seam fault.Seam, dir string) error {
 	return store.WriteChecked(seam, filepath.Join(dir, identityFile), text)
 }
 
-// confirm holds an identity without a checksum to the servers that the state knows. It is
-// damaged where it is not among them, and one of them differs in a few letters: by chance
-// no two servers do. A node that is joining may be unknown to its state.
+// confirm checks an identity that has no checksum against the servers that the state knows. An unknown id is no error,
+// because the node may still be joining. But an id that differs from a known id in only a few bytes is damaged, because
+// two random ids are never that similar.
 func (i identity) confirm(dir string, servers []raft.ServerID) (known bool, err error) {
 	if i.checked || slices.Contains(servers, i.ServerID()) {
 		return true, nil
@@ -117,7 +116,7 @@ func (i identity) confirm(dir string, servers []raft.ServerID) (known bool, err 
 	return false, nil
 }
 
-// isAlmost reports whether two server ids differ in one or two bytes, the name's included.
+// isAlmost reports whether two server ids have the same length and differ in at most two bytes.
 func isAlmost(a, b string) bool {
 	if len(a) != len(b) {
 		return false
@@ -131,8 +130,8 @@ func isAlmost(a, b string) bool {
 	return differing <= 2
 }
 
-// confirmIdentity holds the identity to the state, and gives it a checksum where it had
-// none.
+// confirmIdentity checks an identity file that has no checksum against the state. If the state knows the id, it
+// rewrites the file with a checksum.
 func (n *Node) confirmIdentity(id identity) error {
 	if id.checked {
 		return nil

@@ -23,7 +23,7 @@ type Inspection struct {
 	Generation string    // directory in use
 	Meta       core.Meta // as of the last flush
 	Members    []InspectedMember
-	Rows       map[string]int // of the state, by table
+	Rows       map[string]int // number of rows in each table of the state
 	Segments   []InspectedSegment
 	RaftLog    raftlog.Report
 	Damage     []FileDamage
@@ -32,16 +32,15 @@ type Inspection struct {
 // InspectedMember is a server of Raft's configuration.
 type InspectedMember struct {
 	ServerID    string
-	RaftAddress string // as it said last; others may know better
+	RaftAddress string // the last address recorded in this state; may be outdated
 	Voter       bool
 }
 
-// InspectedSegment is a file of the journal. If Err is not nil, it is damaged and
-// the rest is not known.
+// InspectedSegment is a file of the journal. If Err is not nil, the file is damaged and SegmentInfo is not valid.
 type InspectedSegment struct {
 	log.SegmentInfo
 	File string // relative to the data directory
-	// Outside of the journal's range in the state: the next start deletes it.
+	// Outside is true if the segment lies outside the positions that the state records. The next start deletes it.
 	Outside bool
 	Err     error
 }
@@ -52,9 +51,8 @@ type FileDamage struct {
 	Err  error
 }
 
-// Inspect reads and checks the whole data directory, without changing anything. While
-// a node runs there it returns store.ErrLocked. Damaged files are in Damage; errors are
-// of reading.
+// Inspect reads and checks the whole data directory, without changing anything. It returns store.ErrLocked if a node is
+// running there. Damaged files are listed in Inspection.Damage, and do not cause an error.
 func Inspect(ctx context.Context, dir string) (_ *Inspection, err error) {
 	lock, err := store.LockDirForReading(dir)
 	if err != nil {
@@ -77,10 +75,10 @@ type inspector struct {
 	*Inspection
 	dir       string
 	id        identity
-	addresses map[string]string // of raft ports, by server id
+	addresses map[string]string // Raft addresses by server id
 }
 
-// note takes down damage of a file; other errors it returns.
+// note records err in i.Damage if it means that the file is damaged. It returns any other error.
 func (i *inspector) note(path string, err error) error {
 	if errors.Is(err, store.ErrCorrupt) || errors.Is(err, store.ErrFormat) {
 		i.Damage = append(i.Damage, FileDamage{i.relative(path), err})
@@ -121,8 +119,8 @@ func (i *inspector) generation(context.Context) error {
 		return nil
 	}
 	i.Generation = filepath.Base(path)
-	// The damage that a node met may be gone from the files, or have been in its memory
-	// alone. The node does not open them again all the same.
+	// Report a mark of damage even if the files are intact, as after a fault in memory. The node never opens a marked
+	// generation again.
 	why, err := gens.marked(path)
 	if err != nil || why == "" {
 		return err
@@ -130,7 +128,7 @@ func (i *inspector) generation(context.Context) error {
 	return i.note(filepath.Join(path, markFile), fmt.Errorf("%w: the node has marked this generation: %s", store.ErrCorrupt, why))
 }
 
-// notes reads the small files beside state and journal, and holds them to the state.
+// notes reads the small metadata files of the data directory, and checks them against the state.
 func (i *inspector) notes(context.Context) error {
 	for _, file := range []struct {
 		name string
@@ -198,7 +196,7 @@ func (i *inspector) row(table string, key, value []byte) error {
 	return err
 }
 
-// decodeServers reads Raft's bytes, whose decoder panics where they are wrong.
+// decodeServers decodes a Raft configuration. It turns the library's panic on bad input into an error.
 func decodeServers(b []byte) (members []InspectedMember, err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -251,7 +249,7 @@ func (i *inspector) complete(dir string) error {
 	for _, s := range i.Segments {
 		switch {
 		case s.Err != nil:
-			return nil // its positions are not known, nor where the next segment begins
+			return nil // the positions of a damaged segment are unknown, so the check cannot continue
 		case s.Outside:
 		case s.First > next:
 			return i.note(dir, fmt.Errorf("%w: positions %d to %d are missing", store.ErrCorrupt, next, s.First-1))

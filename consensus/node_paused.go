@@ -7,13 +7,12 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// From a restore on, until Resume, a cluster does nothing by itself: the leader begins nothing
-// of Config.Leading, and retention ends nothing. Work that is due meanwhile is as late as after
-// an outage.
+// A restored cluster is paused until Resume is called: the leader does not run Config.Leading, and retention deletes
+// nothing. Work that becomes due meanwhile runs late, as after an outage.
 
 var errPaused = event.Errorf(event.CodeUnavailable, "the cluster is paused after a restore; run 'edri cluster resume'")
 
-// Paused returns why this cluster does nothing by itself, nil if it does.
+// Paused returns an error if the cluster is paused after a restore, and otherwise nil.
 func (n *Node) Paused() error {
 	if n.core.Load().Paused() {
 		return errPaused
@@ -21,7 +20,7 @@ func (n *Node) Paused() error {
 	return nil
 }
 
-// Resume ends the pause that a restore began. To repeat it is safe.
+// Resume ends the pause that a restore began. It is safe to repeat.
 func (n *Node) Resume(ctx context.Context) error {
 	if err := n.reads.Await(ctx, true, 0); err != nil || n.Paused() == nil {
 		return err

@@ -21,8 +21,8 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// A restore makes a data directory from a backup, in these steps. Until the last
-// one RESTORING is there, and no node starts on the directory:
+// A restore builds a data directory from a backup in the following steps. The file RESTORING exists until the last
+// step, and keeps a node from starting in the directory:
 //
 //	1  RESTORING              the directory was empty before
 //	2  data-000001/           state and journal, extracted and checked
@@ -32,13 +32,13 @@ import (
 //	6  CURRENT
 //	7  RESTORING removed
 //
-// A crash before 7 leaves a directory to be emptied; after it, a node.
+// After a crash before step 7, the directory must be emptied. After step 7, a node can start in it.
 const restoringFile = "RESTORING"
 
-// ErrHalfRestored means that a restore into the directory did not come to its end.
+// ErrHalfRestored means that a restore into the directory did not finish.
 var ErrHalfRestored = errors.New("a restore into this directory did not finish: empty it and restore again")
 
-// ErrNotEmpty means that a directory to restore into has something in it.
+// ErrNotEmpty means that the target directory of a restore is not empty.
 var ErrNotEmpty = errors.New("directory is not empty")
 
 // refuseHalfRestored returns ErrHalfRestored if a restore into dir did not finish.
@@ -55,15 +55,15 @@ func refuseHalfRestored(dir string) error {
 
 // RestoreConfig configures Restore. Dir, Name, RaftAddress and Fill are required.
 type RestoreConfig struct {
-	Dir         string // data directory: empty, or not there
+	Dir         string // the data directory, which must be empty or not exist
 	Name        string // node name
 	RaftAddress string // host:port where others will dial the node's raft port
-	// Paused keeps the cluster from acting by itself until Node.Resume.
+	// Paused suspends the cluster's background work, such as deliveries and schedules, until Node.Resume.
 	Paused bool
-	// NewSite gives the cluster an id of its own.
+	// NewSite gives the restored cluster a new cluster id.
 	NewSite bool
-	// Inspect sees the restored state. If it returns an *event.Error check_failed, the restore is
-	// refused, and leaves the directory ready for another.
+	// Inspect is called with the restored state. If it returns an *event.Error with the code check_failed, the restore
+	// is undone, and the directory can be used for another restore.
 	Inspect func(*core.View) error
 	// Machines are told of the restore, see core.StateMachine.Restored.
 	Machines *core.Mux
@@ -77,16 +77,15 @@ type RestoreConfig struct {
 // Restored is the result of Restore.
 type Restored struct {
 	ServerID    string
-	Epoch       event.Epoch // new
-	Before      event.Epoch // of the cluster that was backed up
+	Epoch       event.Epoch // the restored cluster's new epoch
+	Before      event.Epoch // the epoch of the cluster that was backed up
 	Index       uint64
 	First, Last event.Position
-	Sessions    int // that were ended
-	Producers   int // that go on
+	Sessions    int // number of sessions that the restore ended
+	Producers   int // number of named producers that the restore kept
 }
 
-// Restore makes the data directory of a cluster of one, which has the history and
-// the state of a backup and an epoch of its own.
+// Restore creates the data directory of a one-node cluster, with the journal and the state of a backup and a new epoch.
 func Restore(ctx context.Context, cfg RestoreConfig) (Restored, error) {
 	if err := event.CheckName("node name", cfg.Name); err != nil {
 		return Restored{}, err
@@ -130,7 +129,7 @@ func refuseContent(dir string) error {
 }
 
 func (cfg *RestoreConfig) restore(ctx context.Context) (Restored, error) {
-	if err := refuseContent(cfg.Dir); err != nil { // again: now nobody else has it
+	if err := refuseContent(cfg.Dir); err != nil { // check again, now that the directory is locked
 		return Restored{}, err
 	}
 	marker := filepath.Join(cfg.Dir, restoringFile)
@@ -172,7 +171,7 @@ func (cfg *RestoreConfig) restore(ctx context.Context) (Restored, error) {
 	return restored, store.Remove(cfg.Seam, marker)
 }
 
-// undo takes back the first steps of a restore, the marker last.
+// undo removes the files of an unfinished restore. It removes the RESTORING marker last.
 func (cfg *RestoreConfig) undo(generation, marker string) error {
 	if err := cfg.Seam.Do(fault.OpRemove, generation, func() error { return os.RemoveAll(generation) }); err != nil {
 		return fmt.Errorf("remove generation: %w", err)
@@ -183,8 +182,8 @@ func (cfg *RestoreConfig) undo(generation, marker string) error {
 	return store.Remove(cfg.Seam, marker)
 }
 
-// begin opens the state, which cuts the journal to it, and makes it that of a new
-// cluster.
+// begin opens the restored state and gives it a new epoch and membership. Opening also cuts off the journal's events
+// beyond the state.
 func (cfg *RestoreConfig) begin(generation string, id raft.ServerID) (r Restored, term uint64, err error) {
 	state, err := core.Open(generation, core.Config{Machines: cfg.Machines, Seam: cfg.Seam, Logger: cfg.Logger})
 	if err != nil {
@@ -241,8 +240,8 @@ func (cfg *RestoreConfig) lineage(state *core.State, id raft.ServerID) (core.Lin
 	return l, nil
 }
 
-// writeLog makes the raft log of a node whose state came from elsewhere: empty, in
-// the term of the state's last entry, so that no later one has an earlier term.
+// writeLog creates an empty Raft log for the restored state. It sets the current term to the term of the state's last
+// entry, so that no later entry has a lower term.
 func (cfg *RestoreConfig) writeLog(generation string, index, term uint64) error {
 	if err := writeOrigin(cfg.Seam, generation, snapshotOrigin{Index: index, Term: term}); err != nil {
 		return err

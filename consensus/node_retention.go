@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// minRetentionAge keeps a slip of the unit from ending the whole history at once.
+// minRetentionAge prevents an age with the wrong unit from deleting the whole history at once.
 const minRetentionAge = time.Second
 
 // RetentionChange has the new values of retention's settings; nil: unchanged.
@@ -52,9 +52,8 @@ func (change RetentionChange) settings() (changed []retentionSetting, _ error) {
 	return changed, nil
 }
 
-// SetRetention changes replicated settings, one after the other. Events outside the new
-// limits are deleted within seconds, for good. An error may leave some settings changed;
-// to repeat the call is safe.
+// SetRetention changes the replicated retention settings, one after the other. Events outside the new limits are
+// permanently deleted within seconds. An error may leave some settings changed. The call is safe to repeat.
 func (n *Node) SetRetention(ctx context.Context, change RetentionChange) error {
 	changed, err := change.settings()
 	if err != nil {
@@ -69,8 +68,8 @@ func (n *Node) SetRetention(ctx context.Context, change RetentionChange) error {
 	return nil
 }
 
-// SetRule sets a rule of retention, or unsets it with the age 0. Events that a rule has ended
-// stay gone. To repeat it is safe.
+// SetRule sets a retention rule, or removes it if its age is 0. Removing a rule does not bring deleted events back. The
+// call is safe to repeat.
 func (n *Node) SetRule(ctx context.Context, r core.Rule) error {
 	if err := CheckRule(r); err != nil {
 		return err
@@ -78,7 +77,7 @@ func (n *Node) SetRule(ctx context.Context, r core.Rule) error {
 	return n.writes.execute(ctx, func(waiter uint64) []byte { return core.SetRuleCommit(r, waiter) })
 }
 
-// CheckRule returns the *event.Error with which SetRule refuses a rule in any cluster.
+// CheckRule validates a retention rule without the cluster's state. It returns the *event.Error that SetRule would.
 func CheckRule(r core.Rule) error {
 	if r.StreamPrefix == "" && r.TypePrefix == "" {
 		return event.Errorf(event.CodeInvalid, "a rule of retention needs a prefix of streams, of types, or both")
@@ -98,12 +97,13 @@ func CheckRule(r core.Rule) error {
 	return nil
 }
 
-// PurgeStream purges the events of a stream before a revision: on every node no
-// read returns them any more, and their space is freed when retention passes
-// them, or by Erase. The stream's revisions go on. To repeat a purge is safe. Readers that still need
-// the events are told. Only the history of a known run is refused, see core.Mux.CheckPurge.
+// PurgeStream deletes the events of a stream before a revision. Reads no longer return them on any node. Their disk
+// space is freed when retention reaches them, or by Erase. The stream's revision numbers continue. Readers that still
+// need the events are notified. The call is safe to repeat. It refuses only to purge the history of a workflow run that
+// still exists; see core.Mux.CheckPurge.
 func (n *Node) PurgeStream(ctx context.Context, stream string, before event.Revision) error {
-	if err := n.reads.Await(ctx, true, 0); err != nil { // the caller may know more than this node
+	// Catch up first, because the caller may have seen events that this node has not applied.
+	if err := n.reads.Await(ctx, true, 0); err != nil {
 		return err
 	}
 	err := n.purge(ctx, stream, before)
@@ -123,7 +123,8 @@ func (n *Node) purge(ctx context.Context, stream string, before event.Revision) 
 	if err := n.purgeDependents(ctx, stream, before); err != nil || d.To == 0 {
 		return err
 	}
-	v = n.View() // without the dependents, whose losses are told
+	// Take a new view without the dependent events, whose loss has already been reported.
+	v = n.View()
 	plan, err := v.PlanPurge(stream, before, d.To)
 	v.Close()
 	if err != nil {
@@ -132,9 +133,9 @@ func (n *Node) purge(ctx context.Context, stream string, before event.Revision) 
 	return n.writes.execute(ctx, plan.Commit)
 }
 
-// Erase removes purged and expired events from the disks of all nodes. It also removes the state's
-// remains of deleted keys, runs and dead letters. Each node works in the background. A member has
-// finished when its Pulse reports the returned position, or a later position.
+// Erase removes purged and expired events from the disks of all nodes. It also removes leftover data of deleted keys,
+// runs and dead letters from the state. Each node works in the background. A member has finished when its Pulse reports
+// the returned position, or a later position.
 func (n *Node) Erase(ctx context.Context) (event.Position, error) {
 	id, err := uuid.NewV7()
 	if err != nil {

@@ -20,7 +20,7 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 	if kind == kindReadIndex || kind == kindCommits || kind == kindBoundCommits {
 		reply = n.withCommitNotice(reply)
 	}
-	switch kind { // a request that waits has a goroutine of its own
+	switch kind { // requests that may block get their own goroutine
 	case kindReadIndex:
 		go func() {
 			defer n.tasks.Done()
@@ -68,8 +68,8 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 	}
 }
 
-// withCommitNotice wraps a reply, so that followers learn the commit index at once. The follower
-// that gets the reply waits until it has applied the log up to here.
+// withCommitNotice wraps reply, so that the leader also sends its commit index to the followers at once. The follower
+// that gets the reply needs that index, because it waits until it has applied the log.
 func (n *Node) withCommitNotice(reply func([]byte)) func([]byte) {
 	return func(b []byte) {
 		n.files.news.Urge()

@@ -2,11 +2,10 @@ package consensus
 
 // start finds the cluster and starts Raft.
 //
-// A node with data goes on where it was. An empty one takes part in the making
-// of a cluster only when every peer of the set is empty too and names the same
-// set: the first in order writes the configuration, the others wait for it. If
-// a peer has data, the cluster exists; its configuration must then contain this
-// very disk, or the disk was emptied and must not answer under its old name.
+// A node with data continues where it stopped. An empty node helps to create a cluster only if all its peers are empty
+// too and have the same list of peers. The first peer in the list writes the configuration, and the others wait for it.
+// If a peer has data, the cluster already exists, and its configuration must contain this node's server id. Otherwise
+// this node's disk was emptied, and it must not act as the old member.
 func (n *Node) start() {
 	defer n.tasks.Done()
 	defer close(n.started)
@@ -27,7 +26,7 @@ func (n *Node) start() {
 	}
 }
 
-// prepare fetches a damaged state anew and finds the cluster, before Raft runs.
+// prepare runs before Raft starts. It replaces a damaged state with another node's copy, and finds the cluster.
 func (n *Node) prepare() error {
 	if n.files.resyncing() {
 		if err := n.repair.fetchState(); err != nil {

@@ -15,18 +15,18 @@ import (
 )
 
 const (
-	// packRate and busyPackRate are how many bytes of records are packed in a second: the
-	// second while events come, when clients need the processors and the disk.
+	// packRate limits compression to this many bytes of records per second. busyPackRate applies instead while new
+	// events arrive, because clients then need the CPU and the disk.
 	packRate     = 16 << 20
 	busyPackRate = 1 << 20
 	packInterval = time.Second
-	// packPause is the time until the next try after one that failed.
+	// packPause is the wait after a failed attempt.
 	packPause = time.Minute
 )
 
-// packing is the part of a node that writes sealed segments of the journal anew: compressed, each
-// soon after it was sealed, and in between those from before this was done; and without the events
-// that an erasure ends (packing_erase.go). It also writes their summaries.
+// packing is the part of a node that rewrites sealed segments of the journal. It compresses each segment soon after it
+// is sealed, and any older uncompressed segments in between. It also removes erased events (packing_erase.go), and
+// writes the segments' summaries.
 type packing struct {
 	shared
 	room   func(self raft.ServerID) diskSpace
@@ -60,8 +60,8 @@ func (p *packing) run() {
 	}
 }
 
-// summarizeOne writes the summary of one segment. Then it rests as long as that took, since a long
-// history may have none yet.
+// summarizeOne writes the summary (a Bloom filter) of one segment. It then pauses for as long as that took, to limit
+// the load if many segments lack a summary.
 func (p *packing) summarizeOne(ctx context.Context) (more bool, err error) {
 	state, began := p.core.Load(), time.Now()
 	if more, err = state.Journal().Summarize(); !more {
@@ -75,11 +75,12 @@ func (p *packing) summarizeOne(ctx context.Context) (more bool, err error) {
 	}
 }
 
-// packOne packs one segment, or gives the space of its ended events back. It deals with damage and a failed disk at once; other errors do no
-// harm, and it may be tried again.
+// packOne compresses one segment, or frees the space of its deleted events. Corruption or a disk failure stops the
+// node. Other errors are harmless, and the call may be retried.
 func (p *packing) packOne(ctx context.Context) (more bool, err error) {
 	state := p.core.Load()
-	durable := state.Durable() // an older binary, too, must find on disk why it cannot go on
+	// Use the feature level on disk. It must stop an older binary before that binary reads a compressed segment.
+	durable := state.Durable()
 	if durable.Feature < feature.PackedSegments || !p.hasRoom() {
 		return false, nil
 	}
@@ -96,7 +97,8 @@ func (p *packing) packOne(ctx context.Context) (more bool, err error) {
 	return more && err == nil, p.written(ctx, state, err)
 }
 
-// written deals with the error of a file that was to be written anew.
+// written handles an error from rewriting a file. Corruption or a disk failure stops the node, but a full disk does
+// not.
 func (p *packing) written(ctx context.Context, state *core.State, err error) error {
 	switch {
 	case err == nil, ctx.Err() != nil, p.core.Load() != state:
@@ -109,13 +111,14 @@ func (p *packing) written(ctx context.Context, state *core.State, err error) err
 	return err
 }
 
-// hasRoom reports whether the disk's reserve stays while a segment is there twice.
+// hasRoom reports whether the disk can hold a second copy of a segment without using its reserve.
 func (p *packing) hasRoom() bool {
 	d := p.room(p.serverID)
 	return d.total == 0 || d.free >= d.reserve+core.DefaultSegmentBytes
 }
 
-// packRateOf returns a function that knows whether events came since its last call.
+// packRateOf returns a function that gives the current rate limit: busyPackRate if events have arrived since its last
+// call, and otherwise packRate.
 func packRateOf(state *core.State) func() int64 {
 	last := state.Meta().Mark.Last
 	return func() int64 {

@@ -9,11 +9,11 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// keepUpFactor allows for each byte passing the pace twice, as it is written and as it is checked.
+// keepUpFactor is 2 because the rate limiter counts each byte twice: when it is written and when it is checked.
 const keepUpFactor = 2
 
-// awaitedByArchive returns the oldest segment that the archive lacks because it is not packed. Only
-// the leader uploads, so only the leader hurries.
+// awaitedByArchive returns the oldest segment that cannot be uploaded yet because it is not compressed. It returns
+// false on a follower, because only the leader uploads.
 func (p *packing) awaitedByArchive(state *core.State) (log.SegmentInfo, bool) {
 	if !p.archived || !p.leads() {
 		return log.SegmentInfo{}, false
@@ -22,7 +22,7 @@ func (p *packing) awaitedByArchive(state *core.State) (log.SegmentInfo, bool) {
 	rows, err := v.ArchivedSegments()
 	v.Close()
 	if err != nil {
-		return log.SegmentInfo{}, false // the uploads report it
+		return log.SegmentInfo{}, false // the archiver reports this error
 	}
 	done := map[event.Position]bool{}
 	for _, row := range rows {
@@ -39,8 +39,9 @@ func (p *packing) awaitedByArchive(state *core.State) (log.SegmentInfo, bool) {
 	return log.SegmentInfo{}, false
 }
 
-// keepUp returns a pace at which a segment is packed before as many new events have come as it has.
-// Each new event lets some bytes pass at once, and only the other bytes wait for the usual pace.
+// keepUp returns a rate limiter that lets compression keep up with new events. The segment is finished before the same
+// number of new events has arrived. Each new event lets some bytes pass without delay, and only the remaining bytes
+// wait for the usual limiter.
 func keepUp(segment log.SegmentInfo, last func() event.Position, usual store.Pace) store.Pace {
 	perEvent := keepUpFactor * segment.Bytes / int64(segment.Last-segment.First+1)
 	start := last()

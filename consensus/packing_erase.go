@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// erase carries out the last erasure in this node's files, unless that was done. If a step has to
-// wait, the next call goes on. Each step may be repeated, so a node that starts does all again.
+// erase executes the latest erasure in this node's files, unless it is already done. If a step has to wait, the next
+// call continues. Each step is idempotent, so a restarted node simply repeats them all.
 func (p *packing) erase(ctx context.Context) error {
 	state := p.core.Load()
 	erasure, err := p.eraseLog(state)
@@ -24,7 +24,7 @@ func (p *packing) erase(ctx context.Context) error {
 	if erasure <= state.Erased() || state.Durable().Mark.Segment < erasure {
 		return nil
 	}
-	// Copies come before the rows too, since these take long to search.
+	// awaitCopies also runs before eraseRows, so that the slow search of the rows is not repeated while copies exist.
 	for _, step := range []erasureStep{p.eraseJournal, p.awaitCopies, p.eraseRows, p.awaitCopies, p.wipeState} {
 		if done, err := step(ctx, state, erasure); !done || err != nil {
 			return p.written(ctx, state, err)
@@ -49,7 +49,8 @@ func (p *packing) eraseJournal(ctx context.Context, state *core.State, erasure e
 	return true, err
 }
 
-// eraseRows has deleted data removed from the rows of the state. It is done when the state on disk has none.
+// eraseRows proposes commits that remove deleted data from the state's rows. It is done when the state on disk has no
+// such data.
 func (p *packing) eraseRows(ctx context.Context, state *core.State, erasure event.Position) (bool, error) {
 	v := state.View()
 	leftovers, err := v.Leftovers(erasure)
@@ -76,11 +77,11 @@ func (p *packing) eraseRows(ctx context.Context, state *core.State, erasure even
 	return true, nil
 }
 
-// erasedStagedTTL is how long an erasure leaves fetched segments to a transfer that may go on.
+// erasedStagedTTL replaces stagedTTL during an erasure: staged segments are kept this long for a transfer to resume.
 const erasedStagedTTL = time.Minute
 
-// awaitCopies is done when the data directory has no copy of state or journal: of a backup, of a snapshot
-// on its way, or a generation that was replaced. Copies that begin after eraseRows have no erased data.
+// awaitCopies reports whether all copies of the state and the journal are gone from the data directory. Backups,
+// snapshot transfers and replaced generations leave such copies. Copies made after eraseRows have no erased data.
 func (p *packing) awaitCopies(context.Context, *core.State, event.Position) (bool, error) {
 	if err := p.files.staged.expire(time.Now(), erasedStagedTTL); err != nil {
 		return false, err
@@ -94,18 +95,19 @@ func (p *packing) wipeState(ctx context.Context, state *core.State, _ event.Posi
 }
 
 const (
-	// A node that was away for less than eraseLogAfter finds the entries that it lacks in the logs of
-	// the others, though an erasure ends them.
+	// eraseLogAfter is how long an erasure waits before it truncates the Raft log. A node that was away for less time
+	// can still catch up from the other nodes' logs.
 	eraseLogAfter = 30 * time.Minute
-	// padBytes are written in a second where a quiet cluster would keep old entries for ever.
+	// padBytes is how much padding is added to the Raft log each second during an erasure. Without padding, an idle
+	// cluster would never fill and delete the file with the old entries.
 	padBytes = 512 << 10
-	// maxUnarchivedPadding is more than a working archive lacks.
+	// Padding stops if more than maxUnarchivedPadding bytes of the log await upload. A working archive never lags that
+	// far.
 	maxUnarchivedPadding = 16 << 20
 )
 
-// eraseLog takes the entries from before the last erasure out of Raft's log, and returns the erasure's
-// position. Files of the log are deleted whole, so the last of them is filled up, if clients do not
-// do so.
+// eraseLog removes the entries before the latest erasure from the Raft log, and returns the erasure's position. Only
+// full log files can be deleted, so it fills the last file with padding.
 func (p *packing) eraseLog(state *core.State) (event.Position, error) {
 	v := state.View()
 	defer v.Close()
@@ -122,7 +124,7 @@ func (p *packing) eraseLog(state *core.State) (event.Position, error) {
 		p.logger.Warn("raft log was not truncated", "error", err)
 	}
 	if free := p.files.entries.deletable(); free < erasure.Index || p.files.log.BytesSince(free) > maxUnarchivedPadding {
-		return erasure.Position, nil // the log waits for the archive, and padding would only fill it
+		return erasure.Position, nil // the log cannot be truncated before its upload, so padding would only grow it
 	}
 	size := padBytes
 	if file := p.files.cfg.logSegmentBytes; file > 0 {

@@ -19,7 +19,7 @@ import (
 // node, and writes backups.
 type repair struct {
 	shared
-	level         uint32 // newest feature level that this binary applies
+	level         uint32 // highest feature level that this binary supports
 	scrubRate     int64
 	scrubInterval time.Duration
 	members       peerFinder
@@ -48,7 +48,7 @@ func newRepair(s shared, cfg Config, files *files, reads *reads, members peerFin
 	}
 }
 
-// peerFinder finds the nodes that may have what this one has lost; see members.
+// peerFinder finds the nodes from which a damaged state can be fetched; see members.
 type peerFinder interface {
 	hasPeers() bool
 	seeds() []string
@@ -56,16 +56,16 @@ type peerFinder interface {
 	PeerAddress(id raft.ServerID) string
 }
 
-// markDamaged is called before damage ends the node. It marks the generation, so that
-// the next start need not find the damage again. The error says
-// whether that start repairs it.
+// markDamaged is called before the node stops because of corruption. It marks the generation, so that the next start
+// need not find the damage again. The returned error wraps ErrRestart if that start can repair the damage.
 func (rp *repair) markDamaged(err error) error {
-	inLog := errors.Is(err, raftlog.ErrCorrupt) // which is looked at at every start, see salvageLog
+	// The Raft log needs no mark, because every start checks it; see salvageLog.
+	inLog := errors.Is(err, raftlog.ErrCorrupt)
 	switch {
 	case rp.resyncing() || !inLog && !rp.members.hasPeers():
-		return err // nobody to repair it from
+		return err // a restart cannot repair the damage
 	case errors.Is(err, ErrDiverged):
-		return err // the disk is sound: a program decided otherwise, and a person must know why
+		return err // the disk is intact but apply gave a different result, so an operator must investigate
 	}
 	if !inLog {
 		generation := filepath.Dir(rp.core.Load().Store().Path())
@@ -76,12 +76,12 @@ func (rp *repair) markDamaged(err error) error {
 	return fmt.Errorf("%w: %w", ErrRestart, err)
 }
 
-// Damaged ends the node because a reader met damage.
+// Damaged stops the node because a reader found corrupt data.
 func (rp *repair) Damaged(err error) { rp.fail(err) }
 
 const resyncInterval = time.Second
 
-// fetchState replaces the damaged state by another node's, which it waits for.
+// fetchState replaces the damaged state with another node's state. It retries until a node provides one.
 func (rp *repair) fetchState() error {
 	told := ""
 	for {
@@ -136,8 +136,8 @@ func (rp *repair) fetchStateFrom(address string) error {
 	return rp.replaceDamaged(received, in.ServerID)
 }
 
-// sourcesAmong are who may be asked for segments: first who gives its state, then
-// the others that it names.
+// sourcesAmong returns the nodes to ask for segments: first the node that sends its state, then the other members that
+// it knows.
 func (rp *repair) sourcesAmong(from Introduction) []raft.Server {
 	source := func(id raft.ServerID) raft.Server {
 		return raft.Server{ID: id, Address: raft.ServerAddress(rp.members.PeerAddress(id))}

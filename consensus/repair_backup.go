@@ -21,13 +21,12 @@ import (
 
 // BackupRequest configures a backup.
 type BackupRequest struct {
-	// Have are sealed segments that earlier backups hold, and so this one need not,
-	// by their digest.
+	// Have maps the digests of sealed segments to the earlier backups that hold them. This backup omits these segments.
 	Have map[[32]byte]backup.Ancestor
 	// Stale backs up the state that the node has applied, which works without a leader.
 	// Otherwise the backup has every commit that was acknowledged before the call.
 	Stale bool
-	// Rate is how many bytes are read in a second; 0: as many as there are.
+	// Rate limits reading, in bytes per second. 0 means no limit.
 	Rate int64
 }
 
@@ -35,13 +34,12 @@ type BackupRequest struct {
 // before anything was written.
 const maxBackupTries = 5
 
-// Backup writes a backup of this node's state and journal at one position, while
-// both go on. Any node will do. There is one at a time.
+// Backup writes a backup of this node's state and journal at one position, while writes continue. It works on any node.
+// A node makes only one backup at a time.
 //
-// The state and the active segment are copied to the staging directory first, so
-// that no transaction is open while w is waited for; sealed segments never change
-// and are linked there, so that retention, which deletes their names, takes nothing
-// from under the backup.
+// The state and the active segment are first copied to the staging directory, so that a slow w keeps no transaction
+// open. Sealed segments never change, and are hard-linked there, so that retention cannot delete them during the
+// backup.
 func (rp *repair) Backup(ctx context.Context, r BackupRequest, w io.Writer) error {
 	if !rp.beginTask() {
 		return event.Errorf(event.CodeUnavailable, "the node is stopping")
@@ -101,14 +99,14 @@ func (rp *repair) flushAndStage(ctx context.Context, r BackupRequest) (*stagedBa
 	}
 }
 
-// errMoved says that files are not where they were a moment ago.
+// errMoved means that retention or a snapshot removed files that the backup needed.
 var errMoved = event.Errorf(event.CodeUnavailable, "the journal's files were replaced during the backup; try again")
 
-// stagedBackup is a backup whose files nobody can take away any more.
+// stagedBackup is a backup whose files are in the staging directory, safe from retention.
 type stagedBackup struct {
 	dir      string
 	head     backup.Head
-	stamp    int64 // of the last entry
+	stamp    int64 // commit time of the last entry
 	segments []backup.Segment
 }
 
@@ -141,7 +139,8 @@ func (rp *repair) stageBackup(ctx context.Context, r BackupRequest) (_ *stagedBa
 		Index: pin.Meta.Index, Term: pin.Meta.Term, First: pin.Meta.Mark.First, Last: pin.Meta.Mark.Last,
 	}
 	s.stamp = pin.Meta.Stamp
-	// A copy in progress holds a transaction, and that the installation of a snapshot.
+	// Abort the copy if a snapshot replaces the state. The copy holds a transaction, which keeps the old state from
+	// closing.
 	p := pace.New(ctx, r.Rate, func() error {
 		if rp.core.Load() != state {
 			return errMoved
@@ -154,8 +153,7 @@ func (rp *repair) stageBackup(ctx context.Context, r BackupRequest) (_ *stagedBa
 	return s, s.stageSegments(state, pin.Meta.Mark, r, p)
 }
 
-// roomToStage refuses a backup whose copies would take the disk's reserve: a full
-// disk ends the node.
+// roomToStage refuses a backup whose temporary copies would use the disk reserve, because a full disk stops the node.
 func (rp *repair) roomToStage(state *core.State, pin *core.DurablePin) error {
 	need := uint64(pin.State.Size())
 	if mark := pin.Meta.Mark; mark.Segment > 0 {
@@ -174,10 +172,10 @@ func (rp *repair) roomToStage(state *core.State, pin *core.DurablePin) error {
 	return nil
 }
 
-// stageSegments stages the journal's segments that the mark needs.
+// stageSegments stages the segments that hold the positions from mark.First to mark.Last.
 func (s *stagedBackup) stageSegments(state *core.State, mark log.Mark, r BackupRequest, p *pace.Pace) error {
 	used := map[string]bool{}
-	infos, err := state.Journal().Settle() // a backup has one segment at most that is not sealed
+	infos, err := state.Journal().Settle() // finishes sealing, since a backup may have only one unsealed segment
 	if err != nil {
 		return err
 	}
@@ -186,7 +184,7 @@ func (s *stagedBackup) stageSegments(state *core.State, mark log.Mark, r BackupR
 			break
 		}
 		if info.Last < mark.First && info.First != mark.Segment {
-			continue // retention has not deleted it yet
+			continue // the segment has expired, and only awaits deletion
 		}
 		entry := backup.Segment{First: info.First, Last: info.Last, Bytes: info.Bytes, Sealed: info.Sealed}
 		var err error
@@ -251,8 +249,7 @@ func (s *stagedBackup) stage(name string, write func(io.Writer) (int64, error)) 
 	return nil
 }
 
-// moved tells an error that came because the core was replaced, or because
-// retention deleted a segment, from one of the disk.
+// moved returns errMoved if err was caused by a replaced state or a deleted segment. Otherwise it returns err.
 func (rp *repair) moved(state *core.State, err error) error {
 	if rp.core.Load() != state || errors.Is(err, fs.ErrNotExist) || event.CodeOf(err) == event.CodeNotFound {
 		return errMoved
@@ -260,7 +257,7 @@ func (rp *repair) moved(state *core.State, err error) error {
 	return err
 }
 
-// check reads the staged files for damage, which copying does not notice.
+// check verifies the staged files, because copying does not detect corruption.
 func (s *stagedBackup) check(ctx context.Context) error {
 	for _, entry := range s.segments {
 		if entry.In != "" {
@@ -276,7 +273,7 @@ func (s *stagedBackup) check(ctx context.Context) error {
 // remove deletes the staged files. If it fails, the next start deletes them.
 func (s *stagedBackup) remove() { _ = os.RemoveAll(s.dir) }
 
-// write writes the backup. Its reader may be slow.
+// write writes the staged backup to w, which may be slow.
 func (s *stagedBackup) write(ctx context.Context, r BackupRequest, w io.Writer) error {
 	b, err := backup.NewWriter(w, s.head)
 	if err != nil {
@@ -299,11 +296,11 @@ func (s *stagedBackup) write(ctx context.Context, r BackupRequest, w io.Writer) 
 	return b.Close()
 }
 
-// read hands a staged file to use and removes it.
+// read calls use with the content of a staged file, and then removes the file.
 func (s *stagedBackup) read(name string, p *pace.Pace, use func(io.Reader) error) error {
 	file, err := os.Open(s.path(name))
 	if errors.Is(err, fs.ErrNotExist) {
-		return errMoved // a snapshot was installed, which empties the directory
+		return errMoved // the file was removed from the staging directory
 	}
 	if err != nil {
 		return fmt.Errorf("open staged file: %w", err)

@@ -17,26 +17,25 @@ const (
 	scrubInterval = 24 * time.Hour
 	// The first round waits until a node that was just started has caught up.
 	scrubDelay = time.Minute
-	// While the state file is read its replaced pages cannot be used again, so it
-	// is given at most this time, whatever the rate.
+	// scrubStateWithin limits the time for reading the state file, even if that exceeds the scrub rate. The file's
+	// freed pages cannot be reused during the read.
 	scrubStateWithin = 10 * time.Second
 )
 
-// scrub reads in the background the data that nobody asks for, so that damage is found
-// while other nodes still have an intact copy. A round reads every sealed segment and
-// the state file; the active segment and the raft log are read all the time, or whole
-// at each start.
+// scrub counts the work of the scrubber, which reads stored data in the background. The scrubber finds corruption in
+// rarely read data while other nodes still have an intact copy. A round reads every sealed segment and the state file.
+// It skips the active segment and the Raft log, which are read constantly or checked at each start.
 type scrub struct {
-	bytes    atomic.Uint64 // read in all rounds
-	rounds   atomic.Uint64 // complete ones
+	bytes    atomic.Uint64 // bytes read in all rounds
+	rounds   atomic.Uint64 // completed rounds
 	damage   atomic.Uint64 // files that were damaged
 	complete atomic.Int64  // when the last complete round ended, ns since 1970
 }
 
-// Scrub is how far the background reading is since the node runs.
+// Scrub has the counters of the background check for corruption, since the node started.
 type Scrub struct {
-	Bytes    uint64    // read
-	Rounds   uint64    // complete
+	Bytes    uint64    // bytes read
+	Rounds   uint64    // completed rounds
 	Damaged  uint64    // files found damaged
 	Complete time.Time // when the last complete round ended; zero: none did
 }
@@ -49,7 +48,7 @@ func (s *scrub) status() Scrub {
 	return out
 }
 
-// scrubLoop begins a round every ScrubInterval, or when the one before is over.
+// scrubLoop begins a round every ScrubInterval. If a round takes longer, the next round begins right after it.
 func (rp *repair) scrubLoop() {
 	defer rp.tasks.Done()
 	state := rp.core.Load()
@@ -73,7 +72,7 @@ func (rp *repair) scrubLoop() {
 	}
 }
 
-// scrubbed says how a round went.
+// scrubbed logs the result of a round, and counts the round if it was complete.
 func (rp *repair) scrubbed(began time.Time, err error) {
 	if err != nil {
 		rp.logger.Warn("scrub did not read all", "error", err)
@@ -84,8 +83,8 @@ func (rp *repair) scrubbed(began time.Time, err error) {
 	rp.logger.Info("scrub has read all", "took", time.Since(began), "bytes_total", rp.scrub.bytes.Load())
 }
 
-// scrubRound reads everything once. It deals with damage at once; the error is about
-// files that could not be read.
+// scrubRound reads all sealed segments and the state once. Corruption stops the node at once. The returned error names
+// the files that could not be read.
 func (rp *repair) scrubRound(ctx context.Context) error {
 	state := rp.core.Load()
 	var errs []error
@@ -108,7 +107,7 @@ func (rp *repair) scrubState(ctx context.Context, state *core.State) error {
 	return state.Store().Scrub(ctx, rp.scrubPace(state, rate))
 }
 
-// scrubPace lets a core's files be read at a rate, and counts what was read.
+// scrubPace returns a rate limiter for reading a state's files, which also counts the bytes read.
 func (rp *repair) scrubPace(state *core.State, rate int64) store.Pace {
 	p := rp.pace(state, func() int64 { return rate })
 	return func(ctx context.Context, bytes int) error {
@@ -117,11 +116,11 @@ func (rp *repair) scrubPace(state *core.State, rate int64) store.Pace {
 	}
 }
 
-// scrubbedFile judges the error of reading one file of a core.
+// scrubbedFile handles the result of checking one file. It stops the node if the file is corrupt.
 func (rp *repair) scrubbedFile(state *core.State, err error) error {
 	switch {
 	case err == nil, event.CodeOf(err) == event.CodeNotFound:
-		return nil // or retention took it
+		return nil // the file is intact, or retention has deleted it
 	case rp.core.Load() != state:
 		return fmt.Errorf("the state was replaced: %w", err)
 	case errors.Is(err, store.ErrCorrupt):

@@ -9,14 +9,14 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// shared is what all parts of a node have. None of it knows a part.
+// shared has the fields that all parts of a node use. None of them depends on a part.
 type shared struct {
 	*lifecycle
 	*failstop
 	*role
 	core   *current
 	gens   generations // the data directory
-	clocks *clocks     // the time of the cluster; health sets them by the others' clocks
+	clocks *clocks     // the cluster's time, which health derives from the members' clocks
 	alarms *alarms
 	logger *slog.Logger
 }
@@ -34,7 +34,7 @@ func newShared(cfg Config) shared {
 	}
 }
 
-// links is the node's way to its peers, from when it is open. Each part names those of its
+// links holds the node's Network, which is set only when the node opens. Each part declares an interface with the
 // methods that it uses.
 type links struct{ Network }
 
@@ -57,8 +57,8 @@ func (s shared) Leader() (serverID, apiURL string) {
 	return string(id), s.urlOf(id, m)
 }
 
-// urlOf returns where clients reach a server's API, empty if that is not known. The state
-// may have an old URL of this node, whose data directory was moved.
+// urlOf returns a server's API URL, or "" if it is unknown. For this node it uses the configured URL, because the
+// state's URL is outdated if the data directory was moved.
 func (s shared) urlOf(id raft.ServerID, m core.Member) string {
 	if id == s.serverID {
 		return s.apiURL
@@ -66,9 +66,8 @@ func (s shared) urlOf(id raft.ServerID, m core.Member) string {
 	return m.APIURL
 }
 
-// nameLeader adds the leader's URL to a not_leader error. A leader that has just
-// been elected, or hands over, is the one to ask again soon: to call it not_leader
-// and name itself would send callers away from it.
+// nameLeader adds the leader's URL to a not_leader error. If this node is the leader, but was just elected or is
+// handing over, it returns unavailable instead. Callers should then retry here, and not_leader would send them away.
 func (s shared) nameLeader(err *event.Error) *event.Error {
 	if err.Code != event.CodeNotLeader || err.Leader != "" {
 		return err

@@ -10,13 +10,13 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-// alarms are the faults that need a person, by subject. An alarm is logged when it
-// begins and when it ends; as long as it holds it stands in the node's status.
+// alarms holds the faults that need an operator. An alarm is logged when it begins and when it ends, and the node's
+// status shows it in between.
 type alarms struct {
 	logger *slog.Logger
 
 	mu     sync.Mutex
-	active map[string]core.PrivateAlarm // by subject; one without Object is for all
+	active map[string]core.PrivateAlarm // keyed by subject; an alarm with an empty Object is public
 }
 
 func newAlarms(logger *slog.Logger) *alarms {
@@ -47,7 +47,7 @@ func (a *alarms) set(subject, text string) {
 	a.raise(subject, text)
 }
 
-// clear ends an alarm, if it holds.
+// clear ends an alarm, if it is active.
 func (a *alarms) clear(subject string) {
 	a.mu.Lock()
 	_, held := a.active[subject]
@@ -58,7 +58,7 @@ func (a *alarms) clear(subject string) {
 	}
 }
 
-// clearOthers ends the alarms of a kind whose subject is not among those given.
+// clearOthers ends the alarms whose subject begins with kind, except for the subjects in keep.
 func (a *alarms) clearOthers(kind string, keep []string) {
 	a.mu.Lock()
 	var over []string
@@ -73,7 +73,8 @@ func (a *alarms) clearOthers(kind string, keep []string) {
 	}
 }
 
-// list returns the descriptions in the order of the subjects, and the private alarms by their index.
+// list returns the texts of all alarms, sorted by subject. private has the private alarms, keyed by their index in
+// texts.
 func (a *alarms) list() (texts []string, private map[int]core.PrivateAlarm) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

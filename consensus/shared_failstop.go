@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// failstop ends the process once. After a failed write the page cache may lie,
-// and after damage nothing that is read can be trusted: there is no going on.
+// failstop exits the process at the first fatal error. Continuing would be unsafe: after a failed write the page cache
+// may differ from the disk, and after corruption no read can be trusted.
 type failstop struct {
 	fatal       func(code int, err error) // ends the process
 	markDamaged func(error) error         // called on damage, before fatal
@@ -41,7 +41,7 @@ func (f *failstop) hasFailed() bool {
 	return f.failed
 }
 
-// ExitCode classifies the error that ends a running node, whose storage is the first suspect.
+// ExitCode returns the exit code for an error that stops a running node. Unknown errors count as storage failures.
 func ExitCode(err error) int {
 	switch {
 	case errors.Is(err, core.ErrPanic):

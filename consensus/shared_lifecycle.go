@@ -12,12 +12,12 @@ type lifecycle struct {
 	end      context.CancelFunc
 	closing  <-chan struct{} // closed when lifetime ends
 	tasks    sync.WaitGroup
-	ending   sync.Mutex // orders beginTask and stop
+	ending   sync.Mutex // keeps beginTask from adding a task after stop
 }
 
 func newLifecycle() *lifecycle {
 	l := &lifecycle{}
-	l.lifetime, l.end = context.WithCancel(context.Background()) // the node's own life, ended by Close
+	l.lifetime, l.end = context.WithCancel(context.Background()) // Close cancels it
 	l.closing = l.lifetime.Done()
 	return l
 }

@@ -14,21 +14,22 @@ import (
 // Network is a node's connection to its peers. In production it is the raft port
 // (package transport); simulations bring their own.
 type Network interface {
-	// Transport is Raft's.
+	// Transport returns the transport that Raft uses.
 	Transport() raft.Transport
 
-	// Begin, Acked and Changed number Raft's calls; see readIndexes.
+	// Begin, Acked and Changed track which of Raft's calls the followers have answered, for linearizable reads; see
+	// readIndexes.
 	Begin() uint64
 	Acked(id raft.ServerID) uint64
 	Changed() <-chan struct{}
-	// LastAck is when this voter last answered anything.
+	// LastAck returns when the server last answered any call.
 	LastAck(id raft.ServerID) time.Time
 
 	// Gone reports whether a peer's address refuses connections, so that no process is there.
 	Gone(peer raft.ServerID) bool
 
-	// Match is up to where this server's log is known to be the leader's, 0 for
-	// not known in this term.
+	// Match returns the index up to which the server's log matches the leader's log, or 0 if that is unknown in this
+	// term.
 	Match(id raft.ServerID) uint64
 
 	// Go sends a request to a peer, in order with those sent to it before. done
@@ -36,7 +37,7 @@ type Network interface {
 	// leave this node.
 	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
 
-	// Introduce tells the node at an address who this one is, and returns who it is.
+	// Introduce sends this node's Introduction to the node at an address, and returns that node's Introduction.
 	Introduce(ctx context.Context, address string, own Introduction) (Introduction, error)
 
 	// DialAPI opens a connection to the API of a peer.
@@ -46,8 +47,8 @@ type Network interface {
 	// transport.Port.
 	FetchSegment(ctx context.Context, peer raft.ServerID, address raft.ServerAddress, s transport.Segment, w io.Writer) (int64, error)
 
-	// FetchImage writes the state and the journal of a peer, reached at an address,
-	// to w, as the stream of Node.Image. An error of w comes back as it is.
+	// FetchImage writes a peer's state and journal to w, in the stream format of Node.Image. It returns errors from w
+	// unchanged.
 	FetchImage(ctx context.Context, peer raft.ServerID, address string, w io.Writer) error
 
 	Close() error

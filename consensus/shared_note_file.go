@@ -10,9 +10,9 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// loadNote reads a small file that a node can do without, and returns its text; nil where
-// there is none. A damaged one goes to quarantine, with an alarm: a person must look at the
-// disk, and the node goes on and makes the file anew.
+// loadNote decodes a small optional JSON file and returns its content, or nil if the file does not exist. A damaged
+// file goes to quarantine, and an alarm asks the operator to check the disk. The node continues, and writes the file
+// again later.
 func (s shared) loadNote(name string, into any) (text []byte, err error) {
 	path := filepath.Join(s.gens.dir, name)
 	text, err = readNote(path, into)

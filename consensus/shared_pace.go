@@ -8,14 +8,13 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// pieceBytes are read between two pauses.
+// pieceBytes is how many bytes the rate limiter lets pass between two pauses.
 const pieceBytes = 64 << 10
 
-// pace lets bytes of a core's files pass at a rate, which is asked for after each piece. It ends
-// the reading when another core takes this one's place: the switch would wait for the readers.
-// The result is for one goroutine.
+// pace returns a rate limiter for reading a state's files, for use by one goroutine. It calls rate before each pause.
+// It fails once the state has been replaced, because closing the old state waits for its readers.
 func (s shared) pace(state *core.State, rate func() int64) store.Pace {
-	due := 0 // passed since the last pause
+	due := 0 // bytes since the last pause
 	return func(ctx context.Context, bytes int) error {
 		due += bytes
 		if due < pieceBytes {

@@ -12,12 +12,12 @@ import (
 const (
 	kindCommits   byte = 1 // payload: commits, each with its length; reply: refusals
 	kindReadIndex byte = 2 // payload: none; reply: uvarint index, or an error
-	kindPulse     byte = 3 // payload: none, or of one that stops a pulse; reply: a pulse
+	kindPulse     byte = 3 // payload: none, or the pulse of a diverged node that is stopping; reply: a pulse
 	kindMembers   byte = 4 // payload: a memberRequest; reply: a memberReply, or an error
-	kindTerm      byte = 5 // payload: none; reply: uvarint term in which the node is, or an error
-	// As kindCommits, after the uvarint term in which the leader proposes them or never.
+	kindTerm      byte = 5 // payload: none; reply: the node's current term as a uvarint, or an error
+	// Like kindCommits, but the payload begins with a uvarint term. The leader proposes the commits only in that term.
 	kindBoundCommits byte = 6
-	// payload: uvarint last index of the asker's log, id of the leader that has ended; reply: none, or an error
+	// payload: the sender's last log index as a uvarint, and the id of the stopped leader; reply: none, or an error
 	kindPreVote byte = 7
 	// payload: uvarint first and last index; reply: applied entries for the archive, see entrySource.serve
 	kindEntries byte = 8

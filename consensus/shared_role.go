@@ -9,19 +9,19 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// role is this node's place in the cluster, by its own Raft.
+// role tells whether this node is a leader or a voter, according to its own Raft instance.
 type role struct {
 	serverID    raft.ServerID
-	apiURL      string                    // for clients; empty: none
+	apiURL      string                    // the URL that clients use; may be empty
 	raft        atomic.Pointer[raft.Raft] // nil until the node has found its cluster
 	progress    *progress
 	raftStopped chan struct{}          // closed when Raft has shut down
-	waiting     atomic.Pointer[string] // the reason, before Raft runs
+	waiting     atomic.Pointer[string] // why Raft has not started yet
 
 	reloading sync.Mutex // held while Raft's settings are read and changed
 }
 
-// reload changes settings of the Raft that runs.
+// reload changes the settings of the running Raft instance.
 func (o *role) reload(change func(*raft.ReloadableConfig)) error {
 	o.reloading.Lock()
 	defer o.reloading.Unlock()
@@ -34,7 +34,7 @@ func (o *role) reload(change func(*raft.ReloadableConfig)) error {
 // leads reports whether this node leads and has applied a command of its term.
 func (o *role) leads() bool { return o.leadsIn() != 0 }
 
-// leadsIn returns the term in which leads is true, 0 where it is not.
+// leadsIn returns the current term if this node leads and has applied a command of that term. Otherwise it returns 0.
 func (o *role) leadsIn() uint64 {
 	r := o.raft.Load()
 	if r == nil || r.State() != raft.Leader {
@@ -56,8 +56,8 @@ func (o *role) votes() bool {
 	return false
 }
 
-// inTouch returns nil if this node knows the leader, and has applied a command of the
-// leader's term, which means everything up to the moment the leader began.
+// inTouch returns nil if this node knows the leader and has nearly caught up. It must have applied a command of the
+// leader's term, and so all entries of earlier terms.
 func (o *role) inTouch() error {
 	r := o.raft.Load()
 	if r == nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-// current is the state in force: another one after a snapshot was installed.
+// current points to the state in use. Installing a snapshot replaces that state.
 type current struct {
 	atomic.Pointer[core.State]
 	replacing sync.RWMutex // held while a view is taken, and while the state is replaced
@@ -20,7 +20,7 @@ func (c *current) View() *core.View {
 	return c.Load().View()
 }
 
-// replace puts another state in force. Views of the old one go on.
+// replace switches to another state. Open views of the old state keep working.
 func (c *current) replace(state *core.State) {
 	c.replacing.Lock()
 	defer c.replacing.Unlock()

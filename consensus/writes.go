@@ -11,23 +11,24 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// writes is the part of a node that takes commits: it checks and seals them, has the leader
-// propose them, here or on its node, and waits for their results.
+// writes is the part of a node that accepts commits. It checks and seals them, passes them to the leader to be
+// proposed, and waits for their results.
 type writes struct {
 	shared
 	machines *core.Mux
 	limits   event.Limits
-	level    uint32 // newest feature level that this binary applies
+	level    uint32 // highest feature level that this binary supports
 	peers    requester
 	waiters  *waiters
-	proposer *proposer                   // set before raft
-	catchUp  func(context.Context) error // applies all that was acknowledged before the call
+	proposer *proposer // set before role.raft is set
+	// catchUp waits until this node has applied every commit that was acknowledged before the call.
+	catchUp func(context.Context) error
 	// whenApplied is Node.WhenApplied.
 	whenApplied func(do func())
 	// comingLevel is the feature level that the cluster is likely to have within seconds.
 	comingLevel func() uint32
 
-	noSpace   atomic.Pointer[event.Error] // with which commits that store are refused; nil: none
+	noSpace   atomic.Pointer[event.Error] // if not nil, commits that store data are refused with this error
 	lastStamp atomic.Int64
 }
 
@@ -43,17 +44,16 @@ type requester interface {
 	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
 }
 
-// begin makes it ready to propose to a Raft that is about to start.
+// begin creates the proposer. Call it before other goroutines can see the Raft instance.
 func (w *writes) begin(own applier) { w.proposer = newProposer(own, w.raftStopped, w.stamp) }
 
-// refuseStoring sets the error with which commits that store are refused; nil: none.
+// refuseStoring makes commits that store data fail with the given error. nil allows them again.
 func (w *writes) refuseStoring(why *event.Error) { w.noSpace.Store(why) }
 
 // proposeIn says in which term this node may propose, 0 for none.
 func (w *writes) proposeIn(term uint64) { w.proposer.setTerm(term) }
 
-// submitInternal executes one commit of the cluster's own, which no client may
-// send.
+// submitInternal executes an internal commit, which clients are not allowed to send.
 func (w *writes) submitInternal(build func(waiter uint64) []byte, done func(result []byte, err *event.Error)) {
 	sub := w.waiters.add(1, time.Now().Add(answerPatience), func(_ int, result []byte, err *event.Error) { done(result, err) })
 	if sub == nil {
@@ -63,8 +63,8 @@ func (w *writes) submitInternal(build func(waiter uint64) []byte, done func(resu
 	w.route(sub, []queued{{commit: build(sub.first), from: sub, own: true}})
 }
 
-// execute has a commit of the cluster's own, or of an operator, executed and returns its failure.
-// If ctx ends first, the outcome is unknown.
+// execute submits an internal commit or an operator's commit, waits for its result, and returns its error. If ctx ends
+// first, the outcome is unknown.
 func (w *writes) execute(ctx context.Context, build func(waiter uint64) []byte) error {
 	answer := make(chan error, 1)
 	asked := func(waiter uint64) []byte {
@@ -90,9 +90,8 @@ func (w *writes) execute(ctx context.Context, build func(waiter uint64) []byte) 
 	}
 }
 
-// stamp returns the header of the next entry. Nodes agree on time by the stamp that the
-// leader writes here: the time of the cluster, not its own. The stamp never goes back,
-// whatever the clocks do.
+// stamp returns the header of the next entry. All nodes take the entry's time from this header. The leader uses the
+// cluster's time, not its own clock. The stamp never decreases, even if the clocks go back.
 func (w *writes) stamp() core.EntryHeader {
 	meta := w.core.Load().Meta()
 	now := w.clocks.now()

@@ -8,42 +8,44 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Caller is who sends commits. The zero Caller is anonymous, whose rights nobody looks at.
+// Caller identifies the sender of commits. The zero Caller is anonymous, and its permissions are not checked.
 type Caller struct {
-	// Principal opens sessions, which then serve nobody else. Empty: anonymous.
+	// Principal is the caller's identity, or empty if it is anonymous. Only this principal can use the sessions that it
+	// opens.
 	Principal string
-	// Grants returns the caller's grants, and the edition of the rights that has them; nil:
-	// everything. It is called for each submission, and again where rights are taken away before a
-	// commit is executed.
+	// Grants returns the caller's permissions and their edition (a version number). If Grants is nil, everything is
+	// allowed. It is called for each submission, and again if permissions are revoked before a commit is executed.
 	Grants func() (Grants, uint64)
-	// InsteadOfAppend returns a right that serves in the place of the rights to an event's stream and
-	// source, or false if there is none. It may be nil.
+	// InsteadOfAppend returns an alternative permission that allows appending an event without permissions for its
+	// stream and source. It returns false if there is none. The field may be nil.
 	InsteadOfAppend func(v *core.View, stream string, encoded []byte) (core.Right, bool)
-	// Lacked is called with the right for which a commit is refused. If the commit settles a delivery,
-	// settles is the caller's right to do so. Lacked may be nil.
+	// Lacked is called with the missing permission when a commit is denied. If the commit settles a delivery, settles
+	// is the permission that allows the caller to settle it. Lacked may be nil.
 	Lacked func(right, settles core.Right)
 }
 
 // Grants are the rights of a caller.
 type Grants interface {
-	Everything() bool         // which saves looking at the commits
-	Allows(r core.Right) bool // false also for rights that it does not know
+	Everything() bool         // if true, commits need no permission check
+	Allows(r core.Right) bool // returns false for unknown permissions
 }
 
-// permit checks the commits of one submission.
+// permit checks the permissions and event schemas for the commits of one submission.
 type permit struct {
 	caller   Caller
 	seal     core.Seal
 	level    uint32                            // the cluster's feature level
 	grants   Grants                            // nil: everything is allowed
-	fits     func(encoded []byte) *event.Error // nil: all events do
-	view     *core.View                        // nil without grants and fits
+	fits     func(encoded []byte) *event.Error // validates an event against its type; nil accepts all events
+	view     *core.View                        // nil if both grants and fits are nil
 	machines *core.Mux
-	caughtUp bool // the node has caught up since the submission came
-	behind   bool // the last commit names a thing that this node does not know, see core.Right.Unseen
+	caughtUp bool // the node has caught up with the leader for this submission
+	// behind is true if the last checked commit refers to an object that this node does not know; see
+	// core.Right.Unseen.
+	behind bool
 }
 
-// permitOf returns the permit of a caller. Its close must follow.
+// permitOf returns a permit for a caller's commits. Close the permit after use.
 func (w *writes) permitOf(caller Caller) permit {
 	meta := w.core.Load().Meta()
 	p := permit{caller: caller, seal: core.Seal{Principal: caller.Principal, Editions: meta.Editions}, level: meta.Feature, machines: w.machines}
@@ -69,8 +71,8 @@ func (p *permit) close() {
 	}
 }
 
-// check refuses a commit for which the caller lacks a right, and notes the events that do not fit their
-// types. The commit was found valid.
+// check refuses a commit if the caller lacks a permission, and records the events that violate their types. The commit
+// must have passed CheckCommit.
 func (p *permit) check(commit []byte) error {
 	p.seal.Unseen, p.seal.Refused, p.behind = false, nil, false
 	if p.view == nil {
@@ -90,7 +92,8 @@ func (p *permit) check(commit []byte) error {
 			return
 		}
 		appended := r
-		if r.Object == core.Sources { // the right to an event's source directly follows the right to its stream
+		// Rights reports the permission for an event's source right after the permission for its stream.
+		if r.Object == core.Sources {
 			appended = previous
 		}
 		previous = r
@@ -122,7 +125,7 @@ func (p *permit) allowsInstead(r core.Right) bool {
 	return ok && p.grants.Allows(other)
 }
 
-// fitAll notes the events of a commit that do not fit their types.
+// fitAll validates each event of a commit against its type, and records the violations in the seal.
 func (p *permit) fitAll(commit []byte) error {
 	if p.fits == nil {
 		return nil
@@ -139,7 +142,8 @@ func (p *permit) fitAll(commit []byte) error {
 	return err
 }
 
-// fit notes an event that does not fit its type. Apply refuses it, unless it is there already.
+// fit records in the seal that an event violates its type, if it does. Apply then refuses the event, unless it is a
+// duplicate of a stored event.
 func (p *permit) fit(op int, encoded []byte) *event.Error {
 	err := p.fits(encoded)
 	if err == nil || err.Code != event.CodeInvalid {
@@ -149,8 +153,8 @@ func (p *permit) fit(op int, encoded []byte) *event.Error {
 	return nil
 }
 
-// permit checks a commit. If it names something that this node does not know, such as a run that was begun
-// through another node, the node first catches up. So it does before it denies a right, which may be new.
+// permit checks a commit. This node may lag behind, and not know of a new permission or of a run that was started
+// through another node. So if a permission or an object is missing, it catches up with the leader and checks again.
 func (w *writes) permit(p *permit, caller Caller, commit []byte) error {
 	err := p.check(commit)
 	if code := event.CodeOf(err); p.caughtUp || code != event.CodeNotFound && code != event.CodeDenied && !p.behind {
@@ -174,8 +178,7 @@ func (p *permit) appendTo(dst, commit []byte, info core.CommitInfo, waiter uint6
 	return seal.Append(dst, commit, info)
 }
 
-// outdated is a commit without a session that was not executed, since rights were taken away
-// after it was checked.
+// outdated is a commit without a session that apply skipped, because permissions were revoked after it was checked.
 type outdated struct {
 	caller Caller
 	commit []byte
@@ -183,7 +186,7 @@ type outdated struct {
 	done   Done
 }
 
-// sendAgain checks such commits again and has them executed, in their order.
+// sendAgain checks and submits outdated commits again, in their original order.
 func (w *writes) sendAgain(list []outdated) {
 	if !w.beginTask() {
 		for _, o := range list {

@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// withAdmission refuses those of the items that a state machine does not admit, and
-// returns the others. Only commits with an operation that an Admitter checks are decoded.
+// withAdmission refuses the commits that a state machine does not admit, and returns the rest. It decodes only commits
+// with an operation that an Admitter checks.
 func (w *writes) withAdmission(items []queued) []queued {
 	if !slices.ContainsFunc(items, func(q queued) bool { return q.held }) {
 		return items
@@ -30,9 +30,9 @@ func (w *writes) withAdmission(items []queued) []queued {
 	return admitted
 }
 
-// refuseAdmission passes on a machine's refusal. A follower may acknowledge a new subscription before
-// the leader has applied it, so no_responder counts only if it still holds after that. Otherwise the
-// caller must ask again: proposing the commit that late would change the order of its session.
+// refuseAdmission reports a state machine's refusal to the caller. A follower may acknowledge a new subscription before
+// the leader has applied it, so no_responder is checked again after the leader has caught up. If the commit would then
+// be admitted, the caller must retry, because proposing it that late would reorder its session.
 func (w *writes) refuseAdmission(q queued, err *event.Error) {
 	if !lacksResponder(err) {
 		q.from.refused(q.index, err)
@@ -50,9 +50,8 @@ func lacksResponder(err *event.Error) bool {
 		slices.ContainsFunc(err.Violations, func(v event.Violation) bool { return v.Err.Code == event.CodeNoResponder })
 }
 
-// withSpace refuses the items that need space if there is too little, before they are
-// proposed. It returns the others: commits that end or delete things, and the cluster's
-// own. Without low disks it is one atomic load.
+// withSpace refuses the commits that store data while disk space is low, and returns the rest: internal commits, and
+// commits that end or delete things. With enough space it costs one atomic load.
 func (w *writes) withSpace(items []queued) []queued {
 	refusal := w.noSpace.Load()
 	if refusal == nil {
@@ -69,10 +68,9 @@ func (w *writes) withSpace(items []queued) []queued {
 	return admitted
 }
 
-// withinLevel refuses those of the items that need a newer level than the
-// cluster's. That is done where they enter, by a node that knows them: the leader's
-// binary may be older. Where the cluster has this binary's level, which is the
-// rule, it is one comparison.
+// withinLevel refuses the commits that need a higher feature level than the cluster has, and returns the rest. The node
+// that received the commits does this check, because the leader's binary may be too old to know them. Usually the
+// cluster has this binary's level, and the check costs one comparison.
 func (w *writes) withinLevel(items []queued) []queued {
 	level := w.core.Load().FeatureLevel()
 	if level >= w.level {
@@ -89,8 +87,8 @@ func (w *writes) withinLevel(items []queued) []queued {
 	return admitted
 }
 
-// levelTooLow is the refusal of a commit that needs a newer level than the cluster's. If the
-// level is about to rise, as in a cluster's first moments, the client is to try again.
+// levelTooLow returns the error for a commit that needs a higher feature level than the cluster has. If the level is
+// about to rise, as in a new cluster, the error tells the client to retry.
 func (w *writes) levelTooLow(needed, level uint32) *event.Error {
 	if w.comingLevel() >= needed {
 		return event.Errorf(event.CodeUnavailable, "the commit needs feature level %d, which the cluster is about to reach; try again", needed)

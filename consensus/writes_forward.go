@@ -11,13 +11,13 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// forward sends commits to the leader, in order with those sent before. The leader answers
-// once each was handed to its Raft or refused; the outcomes themselves come from this node's
-// own apply, so that they survive the leader's death.
+// forward sends commits to the leader, in order after the commits sent earlier. The leader replies once it has passed
+// each commit to Raft or refused it. The results come from this node's own apply, so they arrive even if the leader
+// dies.
 //
-// Where no answer comes, the commits may be in the log, or the leader was lost before they
-// were. Who can repeat his own is told at once; for the others, the first entry of the next
-// leader tells (see waiters).
+// If no reply comes, the commits may or may not be in the log. Commits with a session are safe to retry, so they get
+// outcome_unknown at once. The other commits wait until the next leader's first entry decides their outcome (see
+// waiters).
 func (w *writes) forward(leader raft.ServerID, term uint64, s *submission, items []queued) *event.Error {
 	bound := w.core.Load().FeatureLevel() >= feature.BoundCommits
 	if !s.handTo(term, bound, items) {
@@ -33,7 +33,7 @@ func (w *writes) forward(leader raft.ServerID, term uint64, s *submission, items
 	return nil
 }
 
-// forwarded passes on the leader's reply.
+// forwarded handles the leader's reply to forwarded commits, and passes any refusals to the callers.
 func (w *writes) forwarded(items []queued, reply []byte, err error) {
 	if errors.Is(err, transport.ErrNotSent) {
 		refuseAll(items, event.Errorf(event.CodeUnavailable, "the leader cannot be reached: %v", err))
@@ -53,8 +53,7 @@ func (w *writes) forwarded(items []queued, reply []byte, err error) {
 	}
 }
 
-// giveUp tells those who can repeat their commits that the outcome is not known.
-// Who has an answer already gets no other.
+// giveUp answers outcome_unknown for the commits that are safe to retry, unless they already have an answer.
 func giveUp(items []queued) {
 	for _, q := range items {
 		if q.repeatable {
@@ -63,7 +62,7 @@ func giveUp(items []queued) {
 	}
 }
 
-// serve proposes another node's commits, in the term alone if it is not 0.
+// serve proposes the commits that another node forwarded. If term is not 0, it proposes them only in that term.
 func (w *writes) serve(term uint64, payload []byte, reply func([]byte)) {
 	commits, err := parseCommits(payload)
 	if err != nil {
@@ -73,8 +72,8 @@ func (w *writes) serve(term uint64, payload []byte, reply func([]byte)) {
 	frame := &forwarded{left: len(commits), reply: reply}
 	items := make([]queued, len(commits))
 	for i, c := range commits {
-		// Checked where it entered, by a node that may be of another version: a commit
-		// that apply could not decode must not get into the log.
+		// The sender has checked the commit, but may run another version. Check again, because a commit that apply
+		// cannot decode must not get into the log.
 		info, err := w.machines.CheckSealed(c)
 		if err != nil {
 			reply(errorReply(event.Errorf(event.CodeInvalid, "forwarded commit %d: %v", i, err)))

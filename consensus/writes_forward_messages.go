@@ -16,8 +16,7 @@ func refuseAll(items []queued, err *event.Error) {
 	}
 }
 
-// forwarded is a frame of commits that another node sent. It is answered when
-// each of them is settled.
+// forwarded tracks a batch of commits from another node. It replies once each commit is proposed or refused.
 type forwarded struct {
 	mu       sync.Mutex
 	left     int

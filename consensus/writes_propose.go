@@ -8,9 +8,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Propose executes one operation of a state machine that the machine refuses from
-// clients, and returns when this node has applied it. An error says that it was
-// not executed, unless it is outcome_unknown.
+// Propose executes an internal operation of a state machine, which clients may not send. It returns when this node has
+// applied the operation. Any error except outcome_unknown means that the operation was not executed.
 func (w *writes) Propose(ctx context.Context, op uint32, body []byte) error {
 	return w.execute(ctx, func(waiter uint64) []byte {
 		return core.InternalCommit(op, body, waiter)
@@ -31,13 +30,12 @@ func (w *writes) Waiting() int {
 // larger entries than clients can.
 const maxProposedBytes = 4 << 20
 
-// Enqueue is Propose on the leader without waiting: when it returns, the operation is
-// in the proposer's queue, behind earlier ones of the same goroutine, or refused. A node
-// that does not lead refuses it.
+// Enqueue is like Propose, but works only on the leader and does not wait. When it returns, the operation is either
+// refused or in the proposer's queue. Operations from one goroutine keep their order.
 //
-// done is called exactly once, from any goroutine, also before Enqueue returns, and
-// must not block: with nil when this node has applied the operation, else with the error
-// that Propose returns. The body may be changed after Enqueue.
+// done is called exactly once, from any goroutine, possibly before Enqueue returns. It must not block. It gets nil once
+// this node has applied the operation, or else the error that Propose would return. The caller may reuse body after
+// Enqueue returns.
 func (w *writes) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 	if len(body) > maxProposedBytes {
 		done(event.TooLarge("proposed operation in bytes", int64(len(body)), maxProposedBytes))
@@ -46,7 +44,7 @@ func (w *writes) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 	w.enqueueIn(w.leadsIn(), func(waiter uint64) []byte { return core.InternalCommit(op, body, waiter) }, done)
 }
 
-// enqueueIn is Enqueue for any commit of the cluster's own. The node proposes it in this term, or never.
+// enqueueIn is like Enqueue, for any internal commit. The node proposes the commit only in the given term.
 func (w *writes) enqueueIn(term uint64, build func(waiter uint64) []byte, done func(*event.Error)) {
 	sub := w.waiters.add(1, time.Now().Add(answerPatience), func(_ int, result []byte, err *event.Error) {
 		if err == nil {

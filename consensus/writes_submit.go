@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
-// How long an answer may take before the outcome is reported as unknown. It
-// covers an election (about one second) and a snapshot's pause with room.
+// answerPatience is how long a commit waits for its result before the outcome is reported as unknown. It is well above
+// the time of an election (about one second) or of a snapshot's install.
 const answerPatience = 10 * time.Second
 
 // Submit executes commits in their order. Each is the wire form of an
@@ -22,9 +22,9 @@ const answerPatience = 10 * time.Second
 // A commit that is refused here has not consumed its session's sequence.
 func (w *writes) Submit(commits [][]byte, done Done) { w.SubmitAs(Caller{}, commits, done) }
 
-// SubmitAs is Submit for a caller whose rights are checked. If some are taken away before a
-// commit is executed, a commit without a session is checked again here, and comes after the others.
-// One with a session is unavailable: its sender may repeat it under its sequence.
+// SubmitAs is like Submit, but checks the caller's permissions. Permissions may be revoked before a commit is executed.
+// A commit without a session is then checked and submitted again, after the other commits. A commit with a session
+// fails with unavailable, and its sender may retry it with the same sequence.
 func (w *writes) SubmitAs(caller Caller, commits [][]byte, done Done) {
 	if spans.On() {
 		done = inSpans(w.lifetime, commits, done)
@@ -67,8 +67,7 @@ func (w *writes) seal(sub *submission, commits [][]byte) []queued {
 	return items
 }
 
-// sealRoom is the usual growth of a commit by its seal: 24 bytes for one event,
-// and the waiter.
+// sealRoom estimates how many bytes the seal adds to a commit: 24 for one event's fingerprint, plus the waiter id.
 const sealRoom = 48
 
 // route hands sealed commits of a submission to the proposer, here or on the leader's node.
@@ -85,7 +84,7 @@ func (w *writes) route(s *submission, items []queued) {
 	}
 }
 
-// handOn hands commits to the leader. With an error it returns those that it is for.
+// handOn passes commits to the leader. On an error, it also returns the commits that the caller must refuse.
 func (w *writes) handOn(s *submission, items []queued) ([]queued, *event.Error) {
 	r := w.raft.Load()
 	if r == nil {
@@ -94,7 +93,7 @@ func (w *writes) handOn(s *submission, items []queued) ([]queued, *event.Error) 
 	if term := w.leadsIn(); term != 0 {
 		return w.propose(s, items, term)
 	}
-	term := r.CurrentTerm() // should the leader be of another one, it refuses
+	term := r.CurrentTerm() // a leader of a different term refuses the commits
 	switch _, leader := r.LeaderWithID(); leader {
 	case "":
 		return items, event.Errorf(event.CodeUnavailable, "no leader is known")
@@ -105,8 +104,8 @@ func (w *writes) handOn(s *submission, items []queued) ([]queued, *event.Error) 
 	}
 }
 
-// propose puts this node's own commits into its proposer's queue. The node leads. With an
-// error it returns those that it is for.
+// propose queues commits that were submitted on this node, which must be the leader. On an error, it also returns the
+// commits that the caller must refuse.
 func (w *writes) propose(s *submission, items []queued, term uint64) ([]queued, *event.Error) {
 	if !s.handTo(term, true, items) {
 		return items, errNotReadyToLead()
@@ -114,9 +113,8 @@ func (w *writes) propose(s *submission, items []queued, term uint64) ([]queued, 
 	return w.enqueue(items, term)
 }
 
-// enqueue puts sealed commits into this node's proposer's queue for a term, 0 for any, those
-// of them that are not refused here. The node leads. With an error it returns those that it
-// is for.
+// enqueue checks disk space and admission, and queues the accepted commits for the given term (0 means any term). This
+// node must be the leader. On an error, it also returns the commits that the caller must refuse.
 func (w *writes) enqueue(items []queued, term uint64) ([]queued, *event.Error) {
 	if items = w.withSpace(items); len(items) == 0 {
 		return nil, nil
@@ -127,8 +125,8 @@ func (w *writes) enqueue(items []queued, term uint64) ([]queued, *event.Error) {
 	return items, w.proposer.enqueue(items, term)
 }
 
-// maxUnflushedBytes is where a node whose disk does not follow stops to accept
-// commits. Apply goes on, unless memory is short: see awaitFlushRoom.
+// A node refuses new commits while more than maxUnflushedBytes wait for its disk. Apply continues, unless memory is
+// short: see awaitFlushRoom.
 const maxUnflushedBytes = 128 << 20
 
 func (w *writes) admit() *event.Error {

@@ -8,21 +8,20 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// errOtherTerm says that Raft took none of the entries that it was about to store together.
+// errOtherTerm means that a whole batch of entries was rejected, because one entry was proposed for another term.
 var errOtherTerm = errors.New("an entry was proposed in another term")
 
-// inTerm returns an entry that stands in the log as one of this term, or never.
+// inTerm returns a log entry that can be stored only in the given term.
 //
-// Raft takes an entry whenever this node leads. One that was on its way while the node lost
-// the leadership and won it again would get into the log in the later term, when others may have
-// concluded from an entry of a term in between that it never will. So the entry names its
-// term on its way to the log, where the name is removed (Raft's Extensions are made for that).
+// Raft accepts an entry whenever this node leads. If the node lost and regained the leadership while the entry was
+// queued, the entry would be stored in the later term. By then, other nodes may have seen a term in between and
+// concluded that the entry is lost. So the entry carries its term in Extensions, and checkTerms checks and removes it.
 func inTerm(entry []byte, term uint64) raft.Log {
 	return raft.Log{Data: entry, Extensions: binary.BigEndian.AppendUint64(nil, term)}
 }
 
-// checkTerms refuses entries that Raft is about to store in another term than they name. Raft
-// then steps down, which costs an election: it cannot leave out a single entry.
+// checkTerms fails if Raft is about to store an entry in a different term than inTerm gave it. Raft cannot skip a
+// single entry, so the leader then steps down, which costs an election.
 func checkTerms(entries []*raft.Log) error {
 	for _, l := range entries {
 		if len(l.Extensions) == 8 && binary.BigEndian.Uint64(l.Extensions) != l.Term {

@@ -10,7 +10,7 @@ import (
 
 // inSpans begins a span for each trace in each commit. It returns a Done that also ends the spans.
 func inSpans(ctx context.Context, commits [][]byte, done Done) Done {
-	var open [][]spans.Span // by commit
+	var open [][]spans.Span // the open spans of each commit
 	for i, commit := range commits {
 		var last spans.Context
 		for item := range spans.Items(commit) {

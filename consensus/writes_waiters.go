@@ -15,23 +15,24 @@ import (
 // its outcome is unknown. The result must not be modified.
 type Done func(i int, result []byte, err *event.Error)
 
-// submission is a list of commits whose outcomes are owed to one caller. Its
-// commits have consecutive waiter ids from first.
+// submission is a list of commits whose results one caller waits for. The commits have consecutive waiter ids, starting
+// at first.
 type submission struct {
 	waiters  *waiters
 	done     Done
 	deadline time.Time
 	first    uint64
-	open     []owed // by index
+	open     []owed // for each commit, whether it still needs an answer
 	left     int
 
-	// By which commits can be sent again, see outdated; commits is nil once all are answered.
+	// caller and commits are kept so that a commit can be submitted again; see outdated. commits is nil once all
+	// commits are answered.
 	caller  Caller
 	commits [][]byte
 
-	term    uint64 // in which the commits were handed to the leader; 0: they were not yet
-	bound   bool   // they get into the log in that term or never
-	skipped uint64 // waiters.skipped at that time
+	term    uint64 // the term in which the commits were passed to the leader; 0 until then
+	bound   bool   // the commits can enter the log only in that term
+	skipped uint64 // the value of waiters.skipped when term was set
 }
 
 // owed says whether a submission still owes its caller the answer to one commit.
@@ -45,7 +46,7 @@ const (
 
 var _ origin = (*submission)(nil)
 
-// settled implements origin: the outcome comes from apply.
+// settled implements origin. It does nothing, because the result comes from apply.
 func (s *submission) settled(int) {}
 
 // refused implements origin.
@@ -53,21 +54,19 @@ func (s *submission) refused(i int, err *event.Error) { s.waiters.refuse(s, i, e
 
 // waiters holds the submissions of this node that are not answered yet.
 //
-// Every outcome of an entry is resolved where the entry is applied, so that an
-// answer neither depends on the leader's life nor comes before the node that
-// gives it has the effects.
+// A commit is answered when this node applies its entry. So the answer arrives even if the leader dies, and never
+// before the commit's effects are visible on this node.
 //
-// An outcome that does not come is found out by the terms of the entries, which never
-// decrease in a log: commits that were handed to the leader of one term, to be proposed in
-// that term only, are not in the log if this node has applied an entry of a later term without
-// them. They are refused then, and their caller may send them again.
+// Lost commits are detected by the entries' terms, which never decrease in a log. Suppose that a commit may be proposed
+// only in one term, and this node applies an entry of a later term without having seen the commit. Then the commit is
+// not in the log. It is refused, and its caller may send it again.
 type waiters struct {
 	mu      sync.Mutex
 	next    uint64
 	byID    map[uint64]*submission
-	queue   []*submission // in order of deadline, since all have the same patience
-	term    uint64        // of the last command that this node has applied
-	skipped uint64        // how many times a snapshot took the place of entries
+	queue   []*submission // in order of deadline, since all submissions have the same timeout
+	term    uint64        // term of the last command that this node has applied
+	skipped uint64        // how often this node has skipped entries by installing a snapshot
 	closed  bool
 
 	sendAgain func([]outdated) // must not block; set before the first Submit
@@ -76,8 +75,8 @@ type waiters struct {
 func newWaiters() *waiters {
 	var b [8]byte
 	_, _ = rand.Read(b[:]) // never fails (crypto/rand)
-	// A random start keeps the ids of different nodes, and of one node's
-	// different lives, apart: an entry of another's is then nobody's here.
+	// Ids start at a random value, so that they differ between nodes and between restarts. A commit from another
+	// process then matches no waiter here.
 	return &waiters{next: binary.LittleEndian.Uint64(b[:]), byID: map[uint64]*submission{}}
 }
 
@@ -87,7 +86,7 @@ func (w *waiters) add(n int, deadline time.Time, done Done) *submission {
 	return w.enter(&submission{done: done, deadline: deadline}, n)
 }
 
-// enter is add for a submission that is prepared.
+// enter is like add, for a submission that the caller has created.
 func (w *waiters) enter(s *submission, n int) *submission {
 	s.waiters, s.open, s.left = w, make([]owed, n), n
 	w.mu.Lock()
@@ -105,9 +104,8 @@ func (w *waiters) enter(s *submission, n int) *submission {
 	return s
 }
 
-// handTo notes that commits of the submission are about to be handed to the leader of a
-// term. bound: that proposes them in this term or never. False: this node knows a later
-// leader already.
+// handTo records that commits are about to be passed to the leader of a term. bound is true if the leader will propose
+// them only in that term. handTo returns false if this node has already seen a later term.
 func (s *submission) handTo(term uint64, bound bool, items []queued) bool {
 	w := s.waiters
 	w.mu.Lock()
@@ -134,7 +132,7 @@ type answer struct {
 
 func (a answer) deliver() { a.sub.done(a.index, a.result, a.err) }
 
-// take removes the waiter with this id, if it is open here.
+// takeLocked removes the waiter with this id, if it exists, and returns its submission and its index there.
 func (w *waiters) takeLocked(id uint64) (*submission, int, bool) {
 	s, ok := w.byID[id]
 	if !ok {
@@ -150,8 +148,8 @@ func (w *waiters) takeLocked(id uint64) (*submission, int, bool) {
 	return s, i, true
 }
 
-// resolve answers the waiters of this node among the outcomes of applied entries. term is
-// that of the last command in them, 0 if there was none.
+// resolve passes the outcomes of applied entries to this node's waiters. term is the term of the last command in these
+// entries, or 0 if they had no command.
 func (w *waiters) resolve(outcomes []core.Outcome, term uint64) {
 	var answers []answer
 	var again []outdated
@@ -184,7 +182,8 @@ func (w *waiters) resolve(outcomes []core.Outcome, term uint64) {
 // answerOf returns the answer with the outcome of an applied commit.
 func answerOf(s *submission, i int, o core.Outcome) answer {
 	if o.Outdated {
-		return answer{sub: s, index: i, err: failureOf(o.Result)} // no result: it consumed no sequence
+		// Return an error instead of a result, because the commit did not use up its sequence number.
+		return answer{sub: s, index: i, err: failureOf(o.Result)}
 	}
 	return answer{sub: s, index: i, result: o.Result}
 }
@@ -206,8 +205,8 @@ func (w *waiters) endTermsLocked(answers []answer) []answer {
 	return answers
 }
 
-// lost returns the answer for a commit that no entry of its term has brought; nil: it was
-// answered, or a later entry may bring it.
+// lost returns the error for commit i after its term has ended without applying it. It returns nil if the commit is
+// already answered, or may still appear in a later entry.
 func (s *submission) lost(i int) *event.Error {
 	owed, whole := s.open[i], s.skipped == s.waiters.skipped
 	switch {
@@ -221,7 +220,8 @@ func (s *submission) lost(i int) *event.Error {
 	return nil
 }
 
-// skip notes that a snapshot takes the place of entries, whose outcomes this node never sees.
+// skip records that a snapshot was installed. This node never sees the outcomes of the entries that the snapshot
+// covers.
 func (w *waiters) skip() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -238,8 +238,7 @@ func (w *waiters) refuse(s *submission, i int, err *event.Error) {
 	}
 }
 
-// expire answers all that waited past its deadline: nobody knows whether those
-// commits will take effect.
+// expire answers outcome_unknown for all commits that have waited past their deadline.
 func (w *waiters) expire(now time.Time) {
 	w.giveUp(func(s *submission) bool { return s.left == 0 || now.After(s.deadline) })
 }

@@ -16,17 +16,17 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// Chain is a backup with the earlier ones that hold segments of it.
+// Chain is a backup together with the earlier backups that hold some of its segments.
 type Chain struct {
 	*File
-	earlier map[string]*File // by id
+	earlier map[string]*File // the key is the backup's id
 }
 
 // MissingError says which earlier backups are needed and were not given.
 type MissingError struct {
-	Backup  string // name of the file that needs them
+	Backup  string // file name of the incremental backup
 	Missing []Ancestor
-	Counts  []int // how many segments each of them holds
+	Counts  []int // Counts[i] is the number of needed segments in Missing[i]
 }
 
 func (e *MissingError) Error() string {
@@ -37,8 +37,8 @@ func (e *MissingError) Error() string {
 	return fmt.Sprintf("%s is incremental and needs %s", e.Backup, strings.Join(needs, " and "))
 }
 
-// OpenChain opens a backup with earlier ones, in any order; those that are not
-// needed do no harm. One that is needed and not there is a *MissingError.
+// OpenChain opens a backup together with earlier backups, which may be given in any order. Extra backups do no harm. If
+// a required backup is not given, the error is a *MissingError.
 func OpenChain(path string, earlier []string) (*Chain, error) {
 	return OpenChainWithKeys(path, earlier, nil)
 }
@@ -96,7 +96,7 @@ func (c *Chain) complete() error {
 	return nil
 }
 
-// find returns the file that holds the part of a segment, and its number there.
+// find returns the backup file that holds the data of segment i, and the segment's index in that file's manifest.
 func (c *Chain) find(i int) (*File, int, error) {
 	s := &c.Manifest.Segments[i]
 	if s.In == "" {
@@ -131,10 +131,9 @@ func (c *Chain) Size() int64 {
 	return n
 }
 
-// Extract writes the state and the journal into an empty directory, as state.db and
-// journal/*.seg: each file checked against its digest as it is written, synced, and
-// then read again and checked in all that it holds. wrote, if not nil, is told of
-// bytes as they are written. An error leaves the files written so far.
+// Extract writes the state and the journal into an empty directory, as state.db and journal/*.seg. It checks each
+// file's digest while writing, syncs the file, and then reads it again to verify its content. If wrote is not nil, it
+// is called with the size of each write. After an error, the files written so far remain.
 func (c *Chain) Extract(ctx context.Context, seam fault.Seam, dir string, wrote func(n int)) error {
 	x := extraction{ctx: ctx, seam: seam, wrote: wrote}
 	return x.all(c.File, dir, func(i int, path string) error {
@@ -147,8 +146,8 @@ func (c *Chain) Extract(ctx context.Context, seam fault.Seam, dir string, wrote 
 	})
 }
 
-// ExtractWith is Chain.Extract for a backup whose other segments are not in earlier backups. copies
-// returns the files of such a segment, at least one. The first that reads without an error is taken.
+// ExtractWith is like Chain.Extract, but gets the segments that the backup lacks from the function copies. That
+// function must return at least one copy of the segment's file. The first copy that can be read is used.
 func (f *File) ExtractWith(ctx context.Context, seam fault.Seam, dir string, wrote func(n int), copies func(*Segment) []io.Reader) error {
 	x := extraction{ctx: ctx, seam: seam, wrote: wrote}
 	return x.all(f, dir, func(i int, path string) error {
@@ -172,7 +171,7 @@ type extraction struct {
 	wrote func(n int)
 }
 
-// all extracts a backup. other writes the segment with a number that the backup does not hold itself.
+// all extracts a backup into dir. It calls other to write each segment that the backup itself does not hold.
 func (x *extraction) all(f *File, dir string, other func(i int, path string) error) error {
 	journal := filepath.Join(dir, "journal")
 	if err := x.seam.Do(fault.OpCreate, journal, func() error { return os.MkdirAll(journal, 0o700) }); err != nil {
@@ -189,7 +188,7 @@ func (x *extraction) all(f *File, dir string, other func(i int, path string) err
 	}
 	for i := range f.Segments {
 		s := &f.Segments[i]
-		// The name is made from a number: nothing in the file leads elsewhere.
+		// The file name is built from a number, so a crafted backup cannot write outside the directory.
 		path := filepath.Join(journal, filepath.Base(SegmentName(s)))
 		var err error
 		if s.Part == nil {
@@ -216,7 +215,7 @@ func (x *extraction) all(f *File, dir string, other func(i int, path string) err
 	return store.SyncDir(x.seam, dir)
 }
 
-// file writes one part to a path, where there must be nothing.
+// file writes one part of a backup to a new file at path, and checks the part's digest.
 func (x *extraction) file(path string, from *File, name string, part *Part, r io.Reader) error {
 	digest := sha256.New()
 	if err := x.write(path, name, io.TeeReader(r, digest)); err != nil {

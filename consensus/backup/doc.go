@@ -4,11 +4,10 @@
 //
 // # Why a format of its own
 //
-// A backup is written as a stream whose reader may be far away, by a node that
-// reads each of its files once. So everything that is only known at the end,
-// digests above all, stands at the end. And it is read years later by somebody who
-// does not trust it: every byte is under a SHA-256, sizes are checked before they
-// are used, and no name in it ever becomes the name of a file.
+// A node writes a backup as a stream, often over the network, and reads each of its files only once. So values that are
+// known only at the end, such as digests, are stored at the end. A backup may be read years later, and is treated as
+// untrusted input. A SHA-256 covers every byte, sizes are checked before they are used, and no name in a backup is ever
+// used as a file name.
 //
 // # The file
 //
@@ -22,25 +21,22 @@
 //	 m+n+8     32  SHA-256 of all that precedes
 //	m+n+40      8  "edriend" and the version of the format, 1
 //
-// The state is that of one index of the Raft log. The last segment may go on
-// behind it; that rest is cut off when the backup is opened, as after a crash.
+// The state file reflects one index of the Raft log. The last segment may contain later events. They are cut off when
+// the restored data is opened, as after a crash.
 //
-// An encrypted backup is an age file with this content.
+// An encrypted backup is the same content, encrypted in the file format of the tool age.
 //
 // # Incremental backups
 //
-// A sealed segment is known by its digest (package log), which is the same on all
-// nodes. The manifest lists all segments, also those that are in an earlier backup,
-// with that one's id. The earlier backups that are needed are named in the Head, so
-// that a restore can name the missing ones.
+// A sealed segment is identified by its digest (package log), which is the same on all nodes. The manifest lists all
+// segments. If a segment is stored in an earlier backup, its line has the id of that backup. The Head names all
+// required earlier backups, so that a restore can say which are missing.
 //
 // # Checks
 //
-// Open checks the ends of the file and the manifest, which is quick. Verify reads
-// everything: the digest of the file, of each part, and within the parts each page,
-// each row's checksum, that positions have no gap, and each segment's digest. A
-// backup that was taken of damaged files does not pass.
+// Open checks only the header, the trailer and the manifest, which is quick. Verify reads everything. It checks the
+// digests of the file and of each part. Within the parts it checks each page, each row's checksum and each segment's
+// digest, and that positions have no gap. So a backup of damaged files does not pass.
 //
-// A file is not changed and may be read by many. Writer and File are for one
-// goroutine each.
+// A backup file never changes, so many readers may open it at once. A Writer or a File is not safe for concurrent use.
 package backup

@@ -16,16 +16,15 @@ import (
 type File struct {
 	Manifest
 	path string
-	file *os.File // nil: closed elsewhere
+	file *os.File // nil if the caller owns the reader (see OpenReader)
 	r    io.ReaderAt
 	size int64
-	// at is where each segment's part begins; the state's is behind the magic.
+	// at has the file offset of each segment's part. The state's part begins right after the magic string.
 	at []int64
 }
 
-// Open opens the backup at path. It returns ErrNotBackup for another or a truncated
-// file, store.ErrFormat for a newer version, store.ErrCorrupt for a damaged manifest.
-// It does not read the parts: see Verify.
+// Open opens the backup at path. It returns ErrNotBackup if the file is truncated or is not a backup, store.ErrFormat
+// for a newer version, and store.ErrCorrupt for a damaged manifest. It does not read the parts: see Verify.
 func Open(path string) (*File, error) { return OpenWithKeys(path, nil) }
 
 // OpenWithKeys is Open for a backup that may be encrypted. keys may be nil.
@@ -49,7 +48,7 @@ func OpenWithKeys(path string, keys *encryption.Keys) (*File, error) {
 	return f, nil
 }
 
-// OpenReader is Open for a backup that is not a local file. Errors call it by the name.
+// OpenReader is like Open, for a backup that is not a local file. name identifies the backup in error messages.
 func OpenReader(name string, r SizedReaderAt) (*File, error) {
 	f, err := parse(r, r.Size())
 	if err != nil {
@@ -84,7 +83,7 @@ func decryptAndParse(file io.ReaderAt, size int64, keys *encryption.Keys) (*File
 	return parse(content, content.Size())
 }
 
-// parse reads the ends of a backup of size bytes.
+// parse reads the header, the trailer and the manifest of a backup of size bytes.
 func parse(r io.ReaderAt, size int64) (*File, error) {
 	var head [len(magic)]byte
 	var tail [tailBytes]byte
@@ -127,7 +126,7 @@ func checkMagic(got, want, verb string) error {
 	return nil
 }
 
-// locate finds where the parts are: they fill the file up to the manifest.
+// locate computes the offset of each part, and checks that the parts end exactly at the manifest's offset.
 func (f *File) locate(manifest int64) error {
 	at := int64(len(magic))
 	next := func(p *Part) error {

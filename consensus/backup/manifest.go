@@ -19,7 +19,7 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// ErrNotBackup: the file is none, or was not written to its end.
+// ErrNotBackup means that the file is not a backup, or was not written completely.
 var ErrNotBackup = errors.New("not a whole backup file")
 
 const (
@@ -30,7 +30,7 @@ const (
 // Manifest lists the contents of a backup.
 type Manifest struct {
 	Head
-	// Segments are all of the history, in order, without gaps.
+	// Segments lists all segments of the journal, in order and without gaps.
 	Segments []Segment
 }
 
@@ -39,18 +39,18 @@ type Head struct {
 	ID      string    `json:"id"` // 32 hexadecimal digits, random
 	Created time.Time `json:"created"`
 	Node    string    `json:"node"`  // server id of the node that wrote it
-	Epoch   string    `json:"epoch"` // of the cluster
-	// Index and Term are those of the last entry that the state has applied.
+	Epoch   string    `json:"epoch"` // the cluster's epoch
+	// Index and Term identify the last Raft entry that the state has applied.
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term"`
-	// First and Last are the positions of the history; Last is the position of the
-	// backup. First = Last + 1 when nothing is left of it, both 0 before the first event.
+	// First and Last are the positions of the oldest and the newest event. Last is the position of the backup. If all
+	// events were deleted, First is Last + 1. Both are 0 before the first event.
 	First event.Position `json:"first"`
 	Last  event.Position `json:"last"`
-	// Since are the earlier backups that hold segments of this one, the oldest first.
+	// Since lists the earlier backups that hold segments of this backup, oldest first.
 	Since    []Ancestor `json:"since,omitempty"`
 	State    Part       `json:"state"`
-	Segments int        `json:"segments"` // how many lines follow
+	Segments int        `json:"segments"` // number of segment lines after the head
 }
 
 // Ancestor is an earlier backup, with the name that its file had.
@@ -68,12 +68,12 @@ type Part struct {
 // Segment is one segment of the journal.
 type Segment struct {
 	First  event.Position `json:"first"`
-	Last   event.Position `json:"last"`  // of those that count: a segment that is not sealed may go on
-	Bytes  int64          `json:"bytes"` // of its records
+	Last   event.Position `json:"last"`  // last valid position; an unsealed file may hold more events
+	Bytes  int64          `json:"bytes"` // total size of the segment's records
 	Sealed bool           `json:"sealed"`
-	Digest string         `json:"digest,omitempty"` // of a sealed segment's records
-	// In is the id of the earlier backup that holds it; empty: it is in this one,
-	// as Part.
+	Digest string         `json:"digest,omitempty"` // digest of the records, if the segment is sealed
+	// In is the id of the earlier backup that holds the segment. If In is empty, this backup holds the segment, and
+	// Part describes it.
 	In string `json:"in,omitempty"`
 	*Part
 }
@@ -87,7 +87,7 @@ func NewID() string {
 	return hex.EncodeToString(b[:])
 }
 
-// ValidID reports whether an id has the form of a backup's.
+// ValidID reports whether id is a well-formed backup id.
 func ValidID(id string) bool { return idForm.MatchString(id) }
 
 func damaged(format string, args ...any) error {
@@ -119,7 +119,7 @@ func (p *Part) check() error {
 	return nil
 }
 
-// check holds a segment to the head and to the one before it, nil for none.
+// check validates a segment against the head and the previous segment. before is nil for the first segment.
 func (s *Segment) check(h *Head, before *Segment) error {
 	here := s.In == ""
 	switch {
@@ -170,7 +170,8 @@ func (m *Manifest) encode() ([]byte, error) {
 // takes not much more memory than r has bytes.
 func parseManifest(r io.Reader) (*Manifest, error) {
 	lines := bufio.NewScanner(r)
-	lines.Buffer(nil, maxManifest) // the head of an archive's base names each segment
+	// The first line can be long: in a base backup of the archive, it names every segment.
+	lines.Buffer(nil, maxManifest)
 	m := &Manifest{}
 	if err := line(lines, &m.Head); err != nil {
 		return nil, err
@@ -201,7 +202,7 @@ func parseManifest(r io.Reader) (*Manifest, error) {
 func line(lines *bufio.Scanner, into any) error {
 	found := lines.Scan()
 	if err := lines.Err(); err != nil && !errors.Is(err, bufio.ErrTooLong) {
-		return fmt.Errorf("read the manifest: %w", err) // a failed read is no damage
+		return fmt.Errorf("read the manifest: %w", err) // a read error does not mean corruption
 	}
 	if !found {
 		return damaged("manifest: ends early (%v)", lines.Err())

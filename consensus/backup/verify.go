@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// Names in Damage of the parts that are not segments.
+// Values of Damage.Part for damage that is not in a segment.
 const (
 	StatePart = "state.db"
 	WholeFile = "file"
@@ -29,9 +29,9 @@ type Damage struct {
 // SegmentName is the name of a segment's part in Damage.
 func SegmentName(s *Segment) string { return fmt.Sprintf("journal/%020d.seg", uint64(s.First)) }
 
-// Verify reads the whole file and returns the damaged parts, nil if there are none.
-// read, if not nil, is told of bytes as they are read: each twice, for the digests
-// and for the rows. An error is one of reading, or ctx's.
+// Verify reads the whole file and returns the damaged parts, or nil if there are none. If read is not nil, it is called
+// with the size of each read. Each byte is read twice: once for the digests and once for the rows. Verify returns an
+// error only if a read fails or ctx ends.
 func (f *File) Verify(ctx context.Context, read func(n int)) ([]Damage, error) {
 	v := verifier{f: f, ctx: ctx, read: read, whole: sha256.New()}
 	if err := v.digests(); err != nil {
@@ -79,7 +79,7 @@ type verifier struct {
 	damage []Damage
 }
 
-// digests holds the file and each part to their SHA-256.
+// digests checks the SHA-256 of each part and of the whole file.
 func (v *verifier) digests() error {
 	f := v.f
 	v.whole.Write([]byte(magic))
@@ -96,7 +96,8 @@ func (v *verifier) digests() error {
 	return v.rest()
 }
 
-// rest checks the SHA-256 of the file, whose beginning and parts v.whole has got.
+// rest hashes the manifest and checks the SHA-256 of the whole file. The caller has already written the magic string
+// and all parts to v.whole.
 func (v *verifier) rest() error {
 	f := v.f
 	end := int64(len(magic)) + f.State.Size
@@ -153,7 +154,7 @@ func (v *verifier) counted(s *io.SectionReader) *section {
 	return &section{ReaderAt: s, size: s.Size(), read: v.read}
 }
 
-// section is the bytes of a part.
+// section reads one part of a backup, and reports the size of each read.
 type section struct {
 	io.ReaderAt
 	size int64

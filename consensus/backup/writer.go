@@ -14,7 +14,7 @@ import (
 const (
 	magic   = "edribak\x01"
 	trailer = "edriend\x01"
-	// tailBytes is the size of the part behind the manifest.
+	// tailBytes is the number of bytes after the manifest.
 	tailBytes = 8 + sha256.Size + 8
 )
 
@@ -27,8 +27,7 @@ type Writer struct {
 	err      error
 }
 
-// NewWriter begins a backup. The head's State and Segments are the writer's to
-// fill in.
+// NewWriter begins a backup. The Writer fills in head.State and head.Segments itself.
 func NewWriter(w io.Writer, head Head) (*Writer, error) {
 	b := &Writer{w: w, whole: sha256.New(), manifest: Manifest{Head: head}}
 	return b, b.write([]byte(magic))
@@ -45,7 +44,7 @@ func (b *Writer) write(p []byte) error {
 	return b.err
 }
 
-// Write implements io.Writer for part.
+// Write implements io.Writer, so that a part can be copied into the backup.
 func (b *Writer) Write(p []byte) (int, error) {
 	if err := b.write(p); err != nil {
 		return 0, err
@@ -63,8 +62,7 @@ func (b *Writer) State(r io.Reader) error {
 	return nil
 }
 
-// Segment adds a segment, whose file is r; nil if the segment says that an earlier
-// backup holds it.
+// Segment adds a segment and reads its file from r. r is nil if an earlier backup holds the segment (see Segment.In).
 func (b *Writer) Segment(s Segment, r io.Reader) error {
 	if r != nil {
 		part, err := b.part(r)
@@ -86,8 +84,7 @@ func (b *Writer) part(r io.Reader) (*Part, error) {
 	return &Part{Size: n, SHA256: hex.EncodeToString(digest.Sum(nil))}, nil
 }
 
-// Close writes the manifest, without which the file is not a backup. It refuses
-// one that Open would.
+// Close writes the manifest, without which the file is not a backup. It fails if Open would reject the manifest.
 func (b *Writer) Close() error {
 	if b.err != nil {
 		return b.err

@@ -13,14 +13,13 @@ import (
 )
 
 /*
-A record, the payload of one entry frame of raft-wal. Little-endian; its length is
-a multiple of 8, so that a frame has no padding of its own and its last 8 bytes
-cannot be taken for a commit frame. The place in the batch, from 0, tells which
-batch a record belongs to when what lies before it is damaged (scan.go).
+A record is the payload of one entry frame of raft-wal. Numbers are little-endian. A record's length is a multiple of
+8, so that its frame needs no padding and its last 8 bytes cannot be mistaken for a commit frame. Each record stores
+its place in its batch, counted from 0. That identifies the batch even if the earlier bytes are damaged (scan.go).
 
-Version 2 is of batches that were written before the ones ahead of them were synced
-(unsynced.go): its place has 16 bits, and the other 16 are the number of entries before
-the batch that may not have been on the disk then. All else is version 1.
+Version 2 is used for a batch that was written before the earlier batches were synced (unsynced.go). Its place has
+only 16 bits. The other 16 bits count the entries before the batch that may not have been synced then. All other
+records have version 1.
 
 	0      1      2      3      4      5      6      7      8
 	+------+------+------+------+------+------+------+------+
@@ -45,14 +44,14 @@ const (
 	recordHeader  = 40
 	recordTrailer = 8
 
-	recordSynced   = 1 // versions
+	recordSynced   = 1 // the two versions of the record format
 	recordUnsynced = 2
-	maxUnsynced    = 1<<16 - 1 // for an entry's place and the entries before its batch
+	maxUnsynced    = 1<<16 - 1 // maximum of the two 16-bit counts in a version 2 record
 
 	// codecID names this layout in raft-wal's segment headers.
 	codecID = 0xED_10_00_01
 
-	// maxRecordBytes is what raft-wal reads back in one piece.
+	// maxRecordBytes is the largest record that raft-wal can read back.
 	maxRecordBytes = 64 << 20
 )
 
@@ -61,15 +60,14 @@ var (
 	recordEnd  = [4]byte{'e', 'd', 'r', 'i'}
 )
 
-// codec implements wal.Codec. Its Decode lets the entry alias the buffer that it is
-// given, against the letter of that interface: it may, because filer.go hands
-// raft-wal buffers that nobody uses again.
+// codec implements wal.Codec. Decode lets the entry share memory with its input buffer, although the interface forbids
+// that. It is safe because filer.go gives raft-wal only buffers that are never reused.
 type codec struct {
 	arena *arena // nil: every record is allocated
 
-	// Of the batch, set before each one.
-	first    uint64 // index of its first record
-	unsynced uint64 // entries before it that may not be on the disk
+	// These fields describe the current batch, and are set before each batch.
+	first    uint64 // index of the batch's first record
+	unsynced uint64 // number of earlier entries that may not be synced yet
 }
 
 var _ wal.Codec = (*codec)(nil)
@@ -77,8 +75,8 @@ var _ wal.Codec = (*codec)(nil)
 // ID implements wal.Codec.
 func (c *codec) ID() uint64 { return codecID }
 
-// Encode implements wal.Codec. raft-wal passes an empty *bytes.Buffer for each
-// record, which is given the finished bytes instead of a copy of them.
+// Encode implements wal.Codec. raft-wal passes an empty *bytes.Buffer for each record. To avoid a copy, Encode makes
+// that buffer point to the encoded bytes.
 func (c *codec) Encode(l *raft.Log, w io.Writer) error {
 	size := recordSize(len(l.Data), len(l.Extensions))
 	if size > maxRecordBytes {
@@ -132,8 +130,7 @@ func appendRecord(dst []byte, l *raft.Log, place, unsynced uint32) []byte {
 	return append(dst, recordEnd[:]...)
 }
 
-// recordLength reads, from the first recordHeader bytes of a record, how long the
-// whole of it is. ok is false where these bytes do not begin a record.
+// recordLength returns a record's total size from its header. ok is false if b does not begin with a valid header.
 func recordLength(b []byte) (size int, ok bool) {
 	if len(b) < recordHeader || b[0] != recordMagic0 || b[1] != recordMagic1 || b[2] < recordSynced || b[2] > recordUnsynced {
 		return 0, false
@@ -146,11 +143,11 @@ func recordLength(b []byte) (size int, ok bool) {
 	return recordSize(int(data), int(extensions)), true
 }
 
-// recordIndex is the index in the header of a record whose length was checked.
+// recordIndex returns the Raft index in a record's header. The caller has checked the length of b.
 func recordIndex(b []byte) uint64 { return binary.LittleEndian.Uint64(b[8:]) }
 
-// recordBatch is the index of the first record of its batch, and of the first entry that
-// may not have been on the disk when the batch was written.
+// recordBatch returns the index of the first entry in the record's batch. It also returns the index of the first entry
+// that may not have been synced when the batch was written.
 func recordBatch(b []byte) (first, unsynced uint64) {
 	place := binary.LittleEndian.Uint32(b[36:])
 	if b[2] == recordSynced {
@@ -161,7 +158,7 @@ func recordBatch(b []byte) (first, unsynced uint64) {
 	return first, first - uint64(place>>16)
 }
 
-// checkRecord verifies everything about b but the index.
+// checkRecord verifies a record's header, length, end mark and CRC. It does not check the index.
 func checkRecord(b []byte) error {
 	size, ok := recordLength(b)
 	if !ok || size != len(b) {
@@ -204,17 +201,16 @@ func decodeRecord(b []byte, l *raft.Log) error {
 	return nil
 }
 
-// arena is the memory of the records of one StoreLogs call. raft-wal copies them
-// into its own buffer before the call ends, so it is used again by the next one.
+// arena is the buffer for the records of one StoreLogs call. raft-wal copies the records before that call returns, so
+// the next call can reuse the buffer.
 type arena struct {
 	buf []byte
 }
 
-// arenaKeepBytes is what is kept between calls; a larger one is left to the
-// collector.
+// arenaKeepBytes is the largest buffer that is kept for smaller batches. A larger buffer is garbage collected.
 const arenaKeepBytes = 4 << 20
 
-// reset makes room for size bytes; what was taken before may not be used any more.
+// reset makes room for size bytes. It invalidates all slices that take has returned.
 func (a *arena) reset(size int) {
 	if cap(a.buf) < size || cap(a.buf) > max(size, arenaKeepBytes) {
 		a.buf = make([]byte, 0, size)

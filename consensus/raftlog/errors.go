@@ -7,22 +7,21 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// Exit codes of the node that this package asks for through Config.Fatal.
+// The process exit codes that this package passes to Config.Fatal.
 const (
 	ExitStorage = 10 // a write or sync failed
-	ExitCorrupt = 11 // stored bytes are not what was written
-	ExitStall   = 13 // a write of a leader's log did not end
+	ExitCorrupt = 11 // stored data is corrupt
+	ExitStall   = 13 // a write to a leader's log took too long
 )
 
 var (
-	// ErrCorrupt is what every detected damage wraps. Nothing of a damaged log is
-	// served and nothing is repaired here.
+	// ErrCorrupt is wrapped by every error about corruption. A Log neither serves nor repairs corrupt data.
 	ErrCorrupt = fmt.Errorf("raft log: %w", store.ErrCorrupt)
 
 	// ErrClosed is returned by every method after Close, and after a fatal error.
 	ErrClosed = errors.New("raft log is closed")
 
-	// ErrStalled is what Fatal is given with ExitStall.
+	// ErrStalled is the error that Fatal gets with ExitStall.
 	ErrStalled = errors.New("raft log write is stalled")
 
 	// ErrTooLarge is returned, before anything is written, for a record that
@@ -48,7 +47,7 @@ func corruptf(file string, offset int64, format string, args ...any) error {
 	return &CorruptError{File: file, Offset: offset, Reason: fmt.Sprintf(format, args...)}
 }
 
-// ExitCode is the exit code that an error of this package calls for.
+// ExitCode returns the process exit code for an error of this package.
 func ExitCode(err error) int {
 	switch {
 	case errors.Is(err, ErrCorrupt):

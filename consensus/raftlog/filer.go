@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// filer is raft-wal's own segment filer, corrected where doc.go says. The buffers
-// that its readers return are never used again, so that entries may alias them.
+// filer wraps raft-wal's segment filer, and works around the bugs listed in doc.go. Its readers never reuse the buffers
+// that they return, so decoded entries may point into them.
 type filer struct {
 	*segment.Filer
 	dir   string
@@ -27,7 +27,7 @@ type filer struct {
 
 var _ types.SegmentFiler = (*filer)(nil)
 
-// Create implements types.SegmentFiler. raft-wal only logs an error of its rotation.
+// Create implements types.SegmentFiler. It treats errors as fatal, because raft-wal would only log a failed rotation.
 func (f *filer) Create(info types.SegmentInfo) (types.SegmentWriter, error) {
 	info.Codec = codecID
 	w, err := f.Filer.Create(info)
@@ -67,8 +67,8 @@ func (f *filer) Open(info types.SegmentInfo) (types.SegmentReader, error) {
 	return &indexedReader{file: file, info: info, offsets: f.offsets[info.ID]}, nil
 }
 
-// Delete implements types.SegmentFiler. raft-wal only logs its error, and the next
-// start deletes the file; but an unlink that fails is a disk that fails.
+// Delete implements types.SegmentFiler. raft-wal would only log an error, and delete the file at the next start. But a
+// failed unlink indicates a failing disk, so the error is fatal.
 func (f *filer) Delete(base, id uint64) error {
 	if err := f.Filer.Delete(base, id); err != nil {
 		return f.fail(err)
@@ -76,7 +76,7 @@ func (f *filer) Delete(base, id uint64) error {
 	return nil
 }
 
-// setFatal sets who is told, from now on, of errors that raft-wal only logs.
+// setFatal sets the function to call for errors that raft-wal would only log.
 func (f *filer) setFatal(fatal func(error) error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -93,7 +93,7 @@ func (f *filer) fail(err error) error {
 	return fatal(err)
 }
 
-// rotates marks that the tail is full: raft-wal's goroutine will create the next.
+// rotates records that the tail segment is full. raft-wal's goroutine will now create the next segment.
 func (f *filer) rotates() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -102,8 +102,8 @@ func (f *filer) rotates() {
 	}
 }
 
-// rotated marks that it did. It still holds raft-wal's lock then, so whoever waited
-// sees the rotation finished.
+// rotated records that the next segment exists. raft-wal still holds its lock at this point, so a waiter's next call
+// sees the finished rotation.
 func (f *filer) rotated() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -127,7 +127,7 @@ func (f *filer) awaitRotation(broken <-chan struct{}) {
 	}
 }
 
-// writer and reader return buffers that are the caller's.
+// writer and reader wrap raft-wal's types, so that the caller owns the buffers that GetLog returns.
 type writer struct {
 	types.SegmentWriter
 	filer *filer
@@ -153,8 +153,8 @@ func (r reader) GetLog(index uint64) (*types.PooledBuffer, error) {
 	return own(r.SegmentReader.GetLog(index))
 }
 
-// own copies what lies in a pooled buffer; a record above raft-wal's 64 KiB has a
-// buffer of its own already.
+// own copies a record out of a pooled buffer. A record larger than 64 KiB needs no copy, because raft-wal does not pool
+// its buffer.
 func own(b *types.PooledBuffer, err error) (*types.PooledBuffer, error) {
 	if err != nil || b.CloseFn == nil {
 		return b, err

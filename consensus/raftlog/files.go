@@ -15,17 +15,16 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// files is raft-wal's view of the file system: what its own does, with a seam before
-// and after each operation, segments that are full of zeros and durable before their
-// first use, and data-only syncs.
+// files is the file system that raft-wal uses. Unlike raft-wal's default, it lets tests inject faults around each
+// operation. It also makes segments durable and full of zeros before their first use, and syncs only file data.
 type files struct {
 	seam     fault.Seam
-	spare    *spare // nil: none is prepared
+	spare    *spare // prepares the next segment file; may be nil
 	unsynced *unsynced
 
 	mu        sync.Mutex
-	tail      *segmentFile // the newest one that was opened for appends
-	recovered int64        // where the first tail ends
+	tail      *segmentFile // the segment that was last opened for appends
+	recovered int64        // offset at which the tail's data ended when the log was opened
 }
 
 var _ types.VFS = (*files)(nil)
@@ -45,8 +44,7 @@ func (fs *files) ListDir(dir string) ([]string, error) {
 	return names, nil
 }
 
-// Create implements types.VFS. When it returns, the file is durable under its name
-// with size zero bytes in it.
+// Create implements types.VFS. When it returns, the file and its name are durable, and its size bytes are all zeros.
 func (fs *files) Create(dir, name string, size uint64) (types.WritableFile, error) {
 	path := filepath.Join(dir, name)
 	zeroed, err := fs.spare.take(path, int64(size))
@@ -91,7 +89,7 @@ func (fs *files) OpenWriter(dir, name string) (types.WritableFile, error) {
 	return fs.openTail(filepath.Join(dir, name), false)
 }
 
-// openTail opens a segment for appends. zeroed: all of its zeros are known to be written.
+// openTail opens a segment for appends. zeroed is true if the whole file is known to be filled with written zeros.
 func (fs *files) openTail(path string, zeroed bool) (types.WritableFile, error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -115,8 +113,8 @@ func (fs *files) openTail(path string, zeroed bool) (types.WritableFile, error) 
 	return tail, nil
 }
 
-// limitTail sets the size beyond which the recovered tail is full. Its file is larger if the
-// batch that was to fill it was torn.
+// limitTail sets the size at which the recovered tail segment is full. The file's own size cannot be used, because a
+// torn last batch may have extended the file.
 func (fs *files) limitTail(size int64) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
@@ -136,7 +134,7 @@ type segmentFile struct {
 	seam     fault.Seam
 	spare    *spare
 	unsynced *unsynced
-	size     int64        // of the segment, without what its last batch has beyond it
+	size     int64        // the segment's size limit; the last batch may exceed it
 	end      atomic.Int64 // end of the last batch
 	runway   runway
 }
@@ -161,8 +159,8 @@ func (f *segmentFile) WriteAt(b []byte, offset int64) (n int, err error) {
 	return n, nil
 }
 
-// Sync makes the last batch durable, or leaves that to others, see Log.Write. The batch that
-// fills the segment goes beyond its size; after it the file is closed.
+// Sync makes the last batch durable, or leaves that to the background goroutine (see Log.Write). The batch that exceeds
+// the segment's size is always synced here, because the file is closed next.
 func (f *segmentFile) Sync() error {
 	if f.end.Load() <= f.size && f.unsynced.takes(f) {
 		return nil
@@ -181,7 +179,7 @@ func (f *segmentFile) sync() error {
 	return nil
 }
 
-// zeroChunk is what one system call writes.
+// zeroChunk holds the zeros for one write call.
 var zeroChunk [256 << 10]byte
 
 // zero writes zeros between two offsets.
@@ -196,13 +194,13 @@ func zero(f *os.File, from, to int64) error {
 	return nil
 }
 
-// growZeroFile extends a file of zeros from one size to another, synced. From 0 it creates the
-// file, or empties it.
+// growZeroFile writes zeros between the offsets from and to, and syncs the file. If from is 0, it first creates or
+// truncates the file.
 func growZeroFile(seam fault.Seam, path string, from, to int64) error {
 	return growFile(seam, path, from == 0, func(f *os.File) error { return zero(f, from, to) })
 }
 
-// allocateFile creates a file that reads as size zeros without writing them, synced.
+// allocateFile creates and syncs a file of the given size. The file reads as zeros, but no zeros are written.
 func allocateFile(seam fault.Seam, path string, size int64) error {
 	return growFile(seam, path, true, func(f *os.File) error { return allocate(f, size) })
 }
@@ -279,7 +277,7 @@ func syncFile(seam fault.Seam, path string) error {
 	return nil
 }
 
-// makeDir creates dir, whose parent exists, if it does not.
+// makeDir creates dir if it does not exist. Its parent must exist.
 func makeDir(seam fault.Seam, dir string) error {
 	err := seam.Do(fault.OpCreate, dir, func() error { return os.Mkdir(dir, 0o700) })
 	if errors.Is(err, os.ErrExist) {

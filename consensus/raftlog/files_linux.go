@@ -17,7 +17,7 @@ func syncData(f *os.File) error {
 	}
 }
 
-// allocate gives an empty file a size, and reserves its space where the file system can.
+// allocate sets the size of an empty file, and reserves its space if the file system supports that.
 func allocate(f *os.File, size int64) error {
 	for {
 		switch err := unix.Fallocate(int(f.Fd()), 0, 0, size); err {

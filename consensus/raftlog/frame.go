@@ -8,25 +8,23 @@ import (
 )
 
 /*
-raft-wal's segment file, as far as it is read here. All little-endian.
+These are the parts of raft-wal's segment format that this package reads. Numbers are little-endian.
 
 	file    = header (32 bytes), batch, batch, …, zeros
 	header  = magic u32, zero u24, version u8, base index u64, segment id u64, codec u64
 	batch   = entry frame × n, [index frame, in the last batch of a full segment], commit frame
 	frame   = kind u8, zero u24, length or CRC u32, payload, zeros to a multiple of 8
 
-A commit frame has no payload; its CRC32C covers everything from the end of the one
-before it (the first one: from the start of the file) to its own start. A batch is
-written at once, and synced before the next one is written, but for those of a leader
-(unsynced.go).
+A commit frame has no payload. Its CRC32C covers all bytes since the previous commit frame, or since the start of the
+file. A batch is written in one call. It is synced before the next batch is written, except on a leader (unsynced.go).
 */
 const (
 	fileHeader  = 32
 	frameHeader = 8
 
-	// lineBytes is what a loss of power leaves whole or not at all. A disk writes larger
-	// sectors, but reads them from memory by cache lines, and the next batch may be written
-	// there meanwhile (unsynced.go).
+	// lineBytes is the size of a CPU cache line, the unit that a power loss leaves either fully written or unwritten. A
+	// disk writes larger sectors, but it reads them from memory line by line, while the next batch may be changing that
+	// memory (unsynced.go).
 	lineBytes = 64
 
 	walMagic = 0x58eb6b0d
@@ -39,12 +37,11 @@ const (
 
 type frame struct {
 	kind   byte
-	length uint32 // of the payload; 0 for a commit frame
-	crc    uint32 // of a commit frame
+	length uint32 // payload size; 0 for a commit frame
+	crc    uint32 // set only for a commit frame
 }
 
-// parseFrame reads a frame header. ok is false where it is none; kind is frameNone
-// where all of it is zero.
+// parseFrame reads a frame header. ok is false if the header is invalid. A header of zeros has the kind frameNone.
 func parseFrame(b []byte) (f frame, ok bool) {
 	if len(b) < frameHeader || b[1] != 0 || b[2] != 0 || b[3] != 0 {
 		return frame{}, false
@@ -88,8 +85,8 @@ func allZero(b []byte) bool {
 	return bytes.Equal(b, zeroChunk[:len(b)])
 }
 
-// hasHole reports whether a line that overlaps [lo, hi) was not written: is zero
-// where it lies at or beyond begin.
+// hasHole reports whether any line (see lineBytes) that overlaps [lo, hi) was not written, and so is all zeros. It
+// ignores the bytes before begin, which belong to an earlier batch.
 func hasHole(b []byte, begin, lo, hi int64) bool {
 	for line := lo &^ (lineBytes - 1); line < hi; line += lineBytes {
 		from, to := max(line, begin), min(line+lineBytes, int64(len(b)))

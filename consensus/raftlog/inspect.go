@@ -12,19 +12,19 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// Report is what Inspect found.
+// Report is the result of Inspect.
 type Report struct {
-	// First and Last are indexes of entries; both 0: there are none.
+	// First and Last are the indexes of the oldest and the newest entry. Both are 0 if the log is empty.
 	First, Last uint64
 	Segments    int
-	Bytes       int64 // of the entries, rounded up by at most 32 KiB
+	Bytes       int64 // total size of the entries, rounded up by at most 32 KiB
 	Term        uint64
 	Torn        bool // the last batch was being written when the machine stopped
-	// Damage is what Open would complain of.
+	// Damage lists the corruption that would make Open fail.
 	Damage []error
 }
 
-// Inspect reads the log in dir, which nobody has open, and changes nothing.
+// Inspect checks the log in dir without changing it. The log must not be open.
 func Inspect(dir string) (Report, error) {
 	i := inspection{dir: dir, count: recovery{sizes: &sizes{}}}
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
@@ -48,10 +48,10 @@ type inspection struct {
 	Report
 	dir   string
 	state *metaState
-	count recovery // for the sizes
+	count recovery // used only to add up the entries' sizes
 }
 
-// note takes damage down; other errors it returns.
+// note records err in i.Damage if it is about corruption. It returns any other error.
 func (i *inspection) note(err error) error {
 	if errors.Is(err, ErrCorrupt) {
 		i.Damage = append(i.Damage, err)
@@ -60,7 +60,7 @@ func (i *inspection) note(err error) error {
 	return err
 }
 
-// segments reads all segments: damage in one does not hide that of another.
+// segments checks every segment, and continues after a damaged segment.
 func (i *inspection) segments(found bool) error {
 	if !found {
 		left, err := filepath.Glob(filepath.Join(i.dir, "*.wal"))
@@ -73,7 +73,7 @@ func (i *inspection) segments(found bool) error {
 	for n, info := range list {
 		tail := n == len(list)-1
 		if tail && !i.state.isCreated(info.ID) {
-			break // it has a name, and was not made yet
+			break // the segment is listed, but its file was not created yet
 		}
 		i.Segments++
 		path := filepath.Join(i.dir, segment.FileName(info))

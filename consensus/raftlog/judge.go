@@ -6,20 +6,19 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// judgeRest decides what the bytes beyond the last whole batch of a tail are: nil for
-// batches that were being written when the machine stopped, ErrCorrupt for anything else.
+// judgeRest classifies the bytes after the last complete batch of the tail segment. It returns nil for a torn write:
+// batches that were being written when the machine stopped. It returns ErrCorrupt for anything else.
 //
-// A batch is written once, over zeros. If it is torn, then some of its lines (lineBytes) are
-// still zero, and behind it there are only batches that were written before it was synced, which
-// say so. So it is damage, not a tear, where
+// A batch is written once, over zeros. So a torn batch has some lines (see lineBytes) that are still zero. Any later
+// batches were written before it was synced, and their records say so. The bytes are therefore corrupt, not torn, if
 //
-//   - a header is neither whole nor missing, or those of frame and record disagree;
+//   - a header is neither complete nor missing, or the frame's and the record's headers disagree;
 //   - a record, or the batch, fails its CRC though none of its lines is missing;
-//   - a record of a later batch says that the torn one was on the disk before.
+//   - a record of a later batch says that the incomplete batch had already been synced.
 //
-// What this cannot tell from a tear: a flipped bit in a batch behind which none says that it
-// was synced, in a record that itself holds 64 zeros. (After an orderly stop even
-// that is found: the meta file then says where the tail ends.)
+// One kind of corruption looks like a torn write: a flipped bit in a record whose data has 64 zero bytes, if no later
+// batch says that the record was synced. After a clean shutdown even that is detected, because the meta file then
+// records where the tail ends.
 func judgeRest(path string, b []byte, info types.SegmentInfo, s *scan) error {
 	torn := info.BaseIndex + uint64(len(s.offsets))
 	j := judge{path: path, b: b, base: info.BaseIndex, torn: torn, next: torn}
@@ -43,20 +42,20 @@ type judge struct {
 	torn uint64 // index of the first entry that is lost
 	next uint64 // index of the next entry
 
-	// Of the batch that is being judged.
-	begin  int64  // zeros from here on were there before it
+	// These fields describe the batch that is being checked.
+	begin  int64  // offset of the batch; the file had only zeros from here on before it was written
 	first  uint64 // index of its first entry
-	broken bool   // a missing line was met
+	broken bool   // the batch has an unwritten line
 }
 
 func (j *judge) corrupt(pos int64, format string, args ...any) error {
 	return corruptf(j.path, pos, format, args...)
 }
 
-// hole reports whether a line that overlaps [lo, hi) is missing.
+// hole reports whether any line (see lineBytes) that overlaps [lo, hi) was not written.
 func (j *judge) hole(lo, hi int64) bool { return hasHole(j.b, j.begin, lo, hi) }
 
-// batch judges the batch at begin and returns where it ends. more: another one follows.
+// batch checks the batch at the offset begin, and returns its end. more is true if another batch follows.
 func (j *judge) batch(begin int64) (end int64, more bool, err error) {
 	j.begin, j.first, j.broken = begin, j.next, false
 	pos := max(begin, fileHeader)
@@ -85,7 +84,7 @@ func (j *judge) batch(begin int64) (end int64, more bool, err error) {
 	return 0, false, nil
 }
 
-// entry judges an entry frame. done: there is nothing to judge behind it.
+// entry checks an entry frame. done is true if nothing after it remains to be checked.
 func (j *judge) entry(pos int64, f frame) (done bool, err error) {
 	head, end := pos+frameHeader, f.end(pos)
 	if f.length%8 != 0 || f.length < recordHeader+recordTrailer || f.length > maxRecordBytes {
@@ -96,7 +95,7 @@ func (j *judge) entry(pos int64, f frame) (done bool, err error) {
 	}
 	size, ok := recordLength(j.b[head:])
 	switch {
-	case !ok && !j.hole(head, head+frameHeader): // its first 8 bytes are in one line
+	case !ok && !j.hole(head, head+frameHeader): // the record's first 8 bytes cannot be partly written
 		return true, j.corrupt(pos, "record header is damaged")
 	case !ok || size != int(f.length):
 		if !j.hole(head, head+recordHeader) {
@@ -123,14 +122,13 @@ func (j *judge) entry(pos int64, f frame) (done bool, err error) {
 	return false, nil
 }
 
-// explained reports whether the entry that is lost may have been in memory alone when this
-// record's batch was written.
+// explained reports whether the first lost entry may still have been unsynced when this record's batch was written.
 func (j *judge) explained(record []byte) bool {
 	_, unsynced := recordBatch(record)
 	return unsynced <= j.torn
 }
 
-// index judges an index frame.
+// index checks an index frame.
 func (j *judge) index(pos int64, f frame) (done bool, err error) {
 	if uint64(f.length) != 4*(j.next-j.base) {
 		return true, j.corrupt(pos, "index frame has %d bytes for %d entries", f.length, j.next-j.base)
@@ -142,7 +140,7 @@ func (j *judge) index(pos int64, f frame) (done bool, err error) {
 	return false, nil
 }
 
-// commit judges the end of a batch.
+// commit checks the CRC in a batch's commit frame, unless the batch is known to be torn.
 func (j *judge) commit(pos int64, f frame) error {
 	if !j.broken && crc32.Checksum(j.b[j.begin:pos], castagnoli) != f.crc {
 		return j.corrupt(j.begin, "batch of %d bytes has not its CRC", pos-j.begin)
@@ -150,9 +148,8 @@ func (j *judge) commit(pos int64, f frame) error {
 	return nil
 }
 
-// gap judges what follows from pos on, where a header should be but zeros are: they
-// must reach to the end of the line, and whole records behind them must be of this
-// batch, or of one that was written before the lost entry was synced.
+// gap checks the rest of the file after zeros were found at pos instead of a header. The zeros must reach the end of
+// the line. Any complete record after them must have been written before the first lost entry was synced.
 func (j *judge) gap(pos int64) error {
 	edge := min((pos+lineBytes)&^(lineBytes-1), int64(len(j.b)))
 	if pos < edge && !allZero(j.b[pos:edge]) {

@@ -20,14 +20,12 @@ import (
 
 // Config configures a Log. The zero value works; production sets Fatal and Leading.
 type Config struct {
-	// Fatal is called, once, before an error is returned after which the log must not
-	// be used: code is ExitStorage, ExitCorrupt or ExitStall. In production it ends
-	// the process and does not return. Nil does nothing.
+	// Fatal is called once, at the first error that makes the log unusable, before that error is returned. code is
+	// ExitStorage, ExitCorrupt or ExitStall. In production, Fatal exits the process. It may be nil.
 	Fatal func(code int, err error)
 
-	// Leading reports whether this node leads and a quorum of the others is reachable,
-	// so that another could take over. It is asked while a write has taken StallAfter.
-	// Nil: stalls are not watched.
+	// Leading reports whether this node leads and can reach a quorum of other nodes, so that another node could take
+	// over. It is called once a write has taken StallAfter. If it is nil, stalls are not detected.
 	Leading func() bool
 
 	// StallAfter is how long a write may take on a leader. Default 3 s.
@@ -38,10 +36,10 @@ type Config struct {
 	// deleted entries longer, small ones rotate more often.
 	SegmentBytes int
 
-	// Seam sees every file operation. Nil in production.
+	// Seam lets tests inject faults into file operations. It is nil in production.
 	Seam fault.Seam
 
-	// Logger gets what an operator may want to know. Default: discarded.
+	// Logger receives warnings for operators. By default they are discarded.
 	Logger *slog.Logger
 }
 
@@ -50,7 +48,7 @@ const (
 	minSegmentBytes     = 64 << 10
 	maxSegmentBytes     = 1 << 30
 
-	// spareFromBytes: for smaller segments no next file is prepared in advance.
+	// spareFromBytes is the smallest segment size for which the next file is prepared in advance.
 	spareFromBytes = 1 << 20
 )
 
@@ -86,15 +84,15 @@ type Log struct {
 
 	unsynced *unsynced
 
-	// deleted is the end of the prefix that was deleted since Open: raft-wal goes on
-	// reading what of it lies in the tail. An emptied log may begin again before it.
+	// deleted is the last index of the prefix that was deleted since Open. GetLog needs it, because raft-wal still
+	// returns deleted entries that lie in the tail segment. An emptied log may restart at a lower index.
 	deleted atomic.Uint64
 
 	failed atomic.Bool // Fatal was called
 	broken chan struct{}
 
-	// changing holds a token while the log is changed. A mutex would stop the time of
-	// simulations in which a sync takes time.
+	// changing is a lock that is held while the log is changed. It is a channel, because waiting for a mutex would stop
+	// the virtual clock in simulations with slow syncs.
 	changing chan struct{}
 	closed   bool
 }
@@ -104,10 +102,9 @@ var (
 	_ raft.MonotonicLogStore = (*Log)(nil)
 )
 
-// Open opens, or creates, the log and the stable store in dir, which nobody else may
-// use. Every byte of the log is read and checked first. An
-// error that is ErrCorrupt is not to be repaired here; ExitCode has the exit code of
-// each. Fatal is not called by Open.
+// Open opens or creates the log and the stable store in dir, which nothing else may use. It first reads and checks the
+// whole log. It does not repair corruption, but returns ErrCorrupt. Open never calls Fatal: use ExitCode to get the
+// exit code for its error.
 func Open(dir string, cfg Config) (*Log, error) {
 	if err := cfg.normalise(); err != nil {
 		return nil, fmt.Errorf("open raft log: %w", err)
@@ -154,7 +151,7 @@ func (l *Log) open(dir string) (err error) {
 		wal.WithMetaStore(l.meta),
 		wal.WithSegmentFiler(l.filer),
 		wal.WithSegmentSize(cfg.SegmentBytes),
-		wal.WithLogger(hclog.NewNullLogger())) // what it logs comes to fail as well
+		wal.WithLogger(hclog.NewNullLogger())) // the errors that raft-wal would log also reach l.fail
 	if err != nil {
 		l.stall.close()
 		l.unsynced.close()
@@ -167,7 +164,7 @@ func (l *Log) open(dir string) (err error) {
 	return nil
 }
 
-// Stable is the stable store next to the log. It is closed with it.
+// Stable returns the store for Raft's term and vote. Closing the log also closes that store.
 func (l *Log) Stable() *Stable { return l.stable }
 
 // IsMonotonic implements raft.MonotonicLogStore: without it raft leaves a gap after a
@@ -180,8 +177,8 @@ func (l *Log) FirstIndex() (uint64, error) { return l.wal.FirstIndex() }
 // LastIndex implements raft.LogStore.
 func (l *Log) LastIndex() (uint64, error) { return l.wal.LastIndex() }
 
-// GetLog implements raft.LogStore; raft.ErrLogNotFound where the log has no such
-// entry. The entry's bytes are the caller's.
+// GetLog implements raft.LogStore. It returns raft.ErrLogNotFound if the log has no such entry. The caller owns the
+// entry's bytes.
 func (l *Log) GetLog(index uint64, entry *raft.Log) error {
 	if index <= l.deleted.Load() {
 		return raft.ErrLogNotFound
@@ -213,7 +210,7 @@ func (l *Log) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{e
 // StoreLogs implements raft.LogStore: one write and one sync for all entries.
 func (l *Log) StoreLogs(entries []*raft.Log) error { return l.store(entries, false) }
 
-// store stores entries; later: their sync may be left to another goroutine.
+// store appends entries to the log. If later is true, it may leave their sync to the background goroutine.
 func (l *Log) store(entries []*raft.Log, later bool) error {
 	if len(entries) == 0 {
 		return nil
@@ -245,7 +242,8 @@ func (l *Log) store(entries []*raft.Log, later bool) error {
 	}
 	l.codec.arena.reset(size)
 	l.codec.first, l.codec.unsynced = first, l.unsynced.before(first)
-	// Only an emptied log takes such entries, and raft-wal has removed its segments.
+	// Only an emptied log can get entries at or below l.deleted. Lowering l.deleted is safe then, because raft-wal has
+	// removed the old segments.
 	l.deleted.Store(min(l.deleted.Load(), first-1))
 	if err := l.wal.StoreLogs(entries); err != nil {
 		return l.fail(fmt.Errorf("store raft log: %w", err))
@@ -256,7 +254,7 @@ func (l *Log) store(entries []*raft.Log, later bool) error {
 	return nil
 }
 
-// DeleteRange implements raft.LogStore: a prefix or a suffix of the log.
+// DeleteRange implements raft.LogStore. The range must be a prefix or a suffix of the log.
 func (l *Log) DeleteRange(first, last uint64) error {
 	l.changing <- struct{}{}
 	defer func() { <-l.changing }()
@@ -291,16 +289,16 @@ func (l *Log) DeleteRange(first, last uint64) error {
 	return nil
 }
 
-// TrailingCount is the number of newest entries that take at most bytes, rounded down
-// by the entries in at most 32 KiB of log.
+// TrailingCount returns how many of the newest entries fit in the given number of bytes. The estimate may miss up to 32
+// KiB of entries.
 func (l *Log) TrailingCount(bytes int64) uint64 { return l.sizes.trailing(bytes) }
 
 // BytesSince is the size of the entries after index, rounded up by at most 32 KiB and
 // one entry.
 func (l *Log) BytesSince(index uint64) int64 { return l.sizes.since(index) }
 
-// Oldest is the index of the first entry in the log's files. Entries that were deleted stay there
-// until the file that they are in is complete, and its last entry deleted.
+// Oldest returns the index of the oldest entry that is still on disk. A deleted entry stays on disk until its file is
+// full and all entries of that file are deleted.
 func (l *Log) Oldest() uint64 {
 	l.meta.mu.Lock()
 	defer l.meta.mu.Unlock()
@@ -310,8 +308,8 @@ func (l *Log) Oldest() uint64 {
 	return 0
 }
 
-// Stalled returns for how long the write in progress has taken, 0 without one. It
-// is not watched where Config.Leading is nil.
+// Stalled returns how long the current write has taken. It returns 0 if no write is in progress, or if Config.Leading
+// is nil.
 func (l *Log) Stalled() time.Duration { return l.stall.stalled() }
 
 // Close ends all work on the log and the stable store. It may be called twice.
@@ -322,7 +320,7 @@ func (l *Log) Close() error {
 		return nil
 	}
 	l.closed = true
-	_ = l.unsynced.settle() // who failed has told
+	_ = l.unsynced.settle() // a failed sync has already been reported
 	l.stall.close()
 	l.unsynced.close()
 	l.filer.awaitRotation(l.broken)
@@ -337,7 +335,7 @@ func (l *Log) Close() error {
 	return nil
 }
 
-// fail reports the first error after which the log must not be used, and returns err.
+// fail marks the log as unusable and returns err. The first call also calls Config.Fatal.
 func (l *Log) fail(err error) error {
 	if l.failed.CompareAndSwap(false, true) {
 		l.cfg.Fatal(ExitCode(err), err)
@@ -348,8 +346,8 @@ func (l *Log) fail(err error) error {
 	return err
 }
 
-// ended reports whether the log has failed, when Fatal has returned. In production it does not,
-// so that Raft never goes on while the process ends.
+// ended reports whether the log has failed. After a failure it blocks until Fatal has returned. In production Fatal
+// never returns, so Raft cannot continue while the process exits.
 func (l *Log) ended() bool {
 	if !l.failed.Load() {
 		return false
@@ -358,7 +356,7 @@ func (l *Log) ended() bool {
 	return true
 }
 
-// locate names the file and the offset of the damage that a read of index met.
+// locate returns an error with the file and offset of the corruption that was found while reading the entry at index.
 func (l *Log) locate(index uint64, cause error) error {
 	for _, info := range l.meta.segments() {
 		if index < info.BaseIndex || (info.MaxIndex != 0 && index > info.MaxIndex) {

@@ -27,13 +27,12 @@ type metaState struct {
 	Version int                   `json:"version"`
 	State   types.PersistentState `json:"state"`
 
-	// Created is one more than the id of the newest segment whose file is known to be
-	// durable with its full size. Only a tail with another id may be missing: the
-	// crash came between naming it and creating it.
+	// Created is one more than the id of the newest segment whose file is known to be durable with its full size. Only
+	// a newer tail segment may lack its file, after a crash between listing the segment and creating the file.
 	Created uint64 `json:"created"`
 
-	// Clean is set by an orderly Close and removed by the next Open, before anything
-	// is written: the tail then ends exactly there.
+	// Clean records exactly where the tail ends. A clean Close sets it, and the next Open removes it before anything is
+	// appended.
 	Clean *cleanMark `json:"clean,omitempty"`
 }
 
@@ -44,9 +43,8 @@ type cleanMark struct {
 
 // metaStore implements types.MetaStore over one file that is replaced whole.
 //
-// raft-wal's own keeps the list in bbolt, without a CRC: a flipped bit in the list,
-// or in the newer of bbolt's two meta pages, is a list that misses the newest
-// segment, and raft-wal deletes segments that its list misses.
+// raft-wal's default store keeps the list of segments in bbolt, without a CRC. A flipped bit in the list, or in bbolt's
+// newer meta page, can drop the newest segment from the list. raft-wal would then delete that segment.
 type metaStore struct {
 	path string
 	seam fault.Seam
@@ -58,7 +56,7 @@ type metaStore struct {
 
 var _ types.MetaStore = (*metaStore)(nil)
 
-// openMeta reads the meta file of dir; found is false where there is none.
+// openMeta reads the meta file in dir. found is false if the file does not exist.
 func openMeta(dir string, seam fault.Seam) (m *metaStore, found bool, err error) {
 	m = &metaStore{path: filepath.Join(dir, metaName), seam: seam}
 	b, err := os.ReadFile(m.path)
@@ -121,8 +119,8 @@ func (m *metaStore) Load(string) (types.PersistentState, error) {
 	return m.state.State, nil
 }
 
-// CommitState implements types.MetaStore. raft-wal v0.4.0 labels every segment with
-// its built-in codec; here they get the one that they are written with.
+// CommitState implements types.MetaStore. raft-wal v0.4.0 labels every segment with its built-in codec, so CommitState
+// replaces that label with codecID.
 func (m *metaStore) CommitState(state types.PersistentState) error {
 	segments := make([]types.SegmentInfo, len(state.Segments))
 	for i, si := range state.Segments {
@@ -135,14 +133,14 @@ func (m *metaStore) CommitState(state types.PersistentState) error {
 		m.mu.Lock()
 		fatal := m.fatal
 		m.mu.Unlock()
-		if fatal != nil { // raft-wal only logs what goes wrong in its rotation
+		if fatal != nil { // raft-wal would only log an error during rotation
 			return fatal(err)
 		}
 	}
 	return err
 }
 
-// setFatal sets who is told, from now on, that the list could not be written.
+// setFatal sets the function to call if the list of segments cannot be written.
 func (m *metaStore) setFatal(fatal func(error) error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -156,7 +154,7 @@ func (m *metaStore) segments() []types.SegmentInfo {
 	return m.state.State.Segments
 }
 
-// markClean records an orderly end: the tail's last batch ends at end.
+// markClean records a clean shutdown, with the offset at which the tail's last batch ends.
 func (m *metaStore) markClean(end int64) error {
 	segments := m.segments()
 	tail := segments[len(segments)-1]
@@ -171,7 +169,7 @@ func (m *metaStore) created(segment uint64) error {
 // isCreated reports whether the file of the segment must be there. Ids begin at 0.
 func (s *metaState) isCreated(segment uint64) bool { return segment < s.Created }
 
-// GetStable implements types.MetaStore. The stable store is another one.
+// GetStable implements types.MetaStore. It always fails, because the type Stable stores these values.
 func (m *metaStore) GetStable([]byte) ([]byte, error) { return nil, errNoStable }
 
 // SetStable implements types.MetaStore.

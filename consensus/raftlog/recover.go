@@ -19,25 +19,23 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// recovery checks a log directory before raft-wal opens it, and leaves nothing for
-// raft-wal to repair: what raft-wal cannot explain it cuts away.
+// recovery checks and repairs a log directory before raft-wal opens it. It must leave nothing for raft-wal to repair,
+// because raft-wal silently truncates data that it cannot read.
 type recovery struct {
 	dir     string
 	seam    fault.Seam
 	logger  *slog.Logger
 	meta    *metaStore
-	size    uint32 // of new segments
+	size    uint32 // size of new segments
 	offsets map[uint64][]uint32
 	sizes   *sizes
 	tailEnd int64 // end of the last batch in the tail
 }
 
-// run checks everything. It changes the directory only where a crash left something
-// unfinished that was never acknowledged.
+// run checks the whole log. It repairs only operations that a crash interrupted before they were acknowledged.
 func (r *recovery) run(found bool) error {
-	// A file that raft-wal created may not have its name on disk yet, though it was
-	// appended to since: raft-wal syncs the directory once, on the handle that created
-	// the file.
+	// A segment's directory entry may not be durable, even if the segment has entries. raft-wal syncs the directory
+	// only once, through the handle that created the file.
 	if err := store.SyncDir(r.seam, r.dir); err != nil {
 		return err
 	}
@@ -72,8 +70,8 @@ func (r *recovery) run(found bool) error {
 	return nil
 }
 
-// checkNames looks for files that no state of this log explains. Segments that the
-// list does not name any more are left to raft-wal, which deletes them.
+// checkNames removes temporary files, and rejects segment files that this log cannot have created. It leaves old
+// segments that are no longer listed, because raft-wal deletes them.
 func (r *recovery) checkNames(found bool) error {
 	entries, err := os.ReadDir(r.dir)
 	if err != nil {
@@ -125,11 +123,11 @@ func (r *recovery) checkSealed(path string, info types.SegmentInfo) error {
 	})
 }
 
-// checkTail checks the segment that is appended to, and finishes what a crash
-// interrupted: its creation, its last batch, or the rotation to the next one.
+// checkTail checks the segment that takes appends. It cleans up after a crash during the segment's creation, its last
+// batch, or the rotation to the next segment.
 func (r *recovery) checkTail(path string, info types.SegmentInfo) error {
 	if !r.meta.state.isCreated(info.ID) {
-		// Nothing was appended to it. raft-wal creates it where it is missing.
+		// Nothing was appended to this segment, and raft-wal creates a missing file again.
 		return store.Remove(r.seam, path)
 	}
 	var s scan
@@ -169,14 +167,14 @@ func (r *recovery) checkTail(path string, info types.SegmentInfo) error {
 	return r.finishRotation(info, &s)
 }
 
-// writeAgain makes the end of the tail durable. The process may have been killed between a write
-// and its sync, or that sync failed: the page cache then has what the disk has not, and another
-// sync would succeed without writing anything. The last batch says how far back that may go.
+// writeAgain rewrites and syncs the last entries of the tail. The process may have been killed before their sync, or
+// the sync may have failed. After a failed sync the page cache has data that the disk lacks, and another sync alone
+// would succeed without writing it. The last batch records which entries may be affected.
 func (r *recovery) writeAgain(path string, b []byte, info types.SegmentInfo, s *scan) error {
 	if len(s.offsets) == 0 {
 		return nil
 	}
-	begin := int64(0) // with the file's header
+	begin := int64(0) // by default, rewrite the file's header too
 	_, unsynced := recordBatch(b[int64(s.offsets[len(s.offsets)-1])+frameHeader:])
 	if unsynced > info.BaseIndex {
 		begin = int64(s.offsets[unsynced-info.BaseIndex])
@@ -184,8 +182,8 @@ func (r *recovery) writeAgain(path string, b []byte, info types.SegmentInfo, s *
 	return overwrite(r.seam, path, slices.Clone(b[begin:s.end]), begin)
 }
 
-// finishRotation records that the tail is full and names the next one, as raft-wal
-// would have done; it does not look for this, and refuses every append.
+// finishRotation completes an interrupted rotation: it records that the tail is sealed, and lists the next segment.
+// raft-wal does not detect this situation, and would refuse every append.
 func (r *recovery) finishRotation(info types.SegmentInfo, s *scan) error {
 	r.tailEnd = 0
 	return r.meta.update(func(m *metaState) {
@@ -215,8 +213,8 @@ func (r *recovery) count(b []byte, info types.SegmentInfo, offsets []uint32, las
 	}
 }
 
-// mapSegment calls f with the file's bytes, valid during the call. The file's size
-// must be what it was created with, or more.
+// mapSegment maps a segment file into memory and calls f with its bytes, which are valid only during the call. A file
+// that is smaller than its initial size is corrupt.
 func mapSegment(path string, info types.SegmentInfo, f func([]byte) error) (err error) {
 	file, err := os.Open(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -237,7 +235,7 @@ func mapSegment(path string, info types.SegmentInfo, f func([]byte) error) (err 
 	if err != nil {
 		return fmt.Errorf("map segment %s: %w", path, err)
 	}
-	// A page that cannot be read is a fault at its address.
+	// An I/O error in a mapped file causes a memory fault. Turn that fault into an error.
 	old := debug.SetPanicOnFault(true)
 	defer func() {
 		debug.SetPanicOnFault(old)

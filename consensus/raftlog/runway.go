@@ -1,24 +1,24 @@
 package raftlog
 
 const (
-	// runwayBytes of zeros are written at a time. One sync has to wait for them.
+	// runwayBytes is how many zeros are written at a time. They delay one sync.
 	runwayBytes = 1 << 20
-	// largeBatchBytes is the mean size from which batches get no zeros: writing their bytes
-	// twice costs more than the metadata.
+	// If the mean batch size reaches largeBatchBytes, no zeros are written ahead. Writing those bytes twice would cost
+	// more than syncing the file system's metadata.
 	largeBatchBytes = 128 << 10
 )
 
-// runway keeps written zeros ahead of small batches in a segment that was only allocated, after
-// large batches. A sync of such space also writes the file system's metadata, which doubles its time.
+// runway writes zeros ahead of small batches in a segment that was only allocated. Syncing a write to merely allocated
+// space also writes the file system's metadata, which takes twice as long.
 type runway struct {
 	end  int64 // the file is written up to here
-	mean int64 // size of the recent batches
+	mean int64 // moving average of the batch size
 }
 
 func (r *runway) isLarge() bool { return r.mean >= largeBatchBytes }
 
-// extend notes a batch, and returns the part behind it that gets zeros with it. The part is
-// mostly empty, and never goes beyond the segment's size.
+// extend records a batch, and returns the range after it that the caller must fill with zeros. The range is usually
+// empty, and never exceeds the segment's size.
 func (r *runway) extend(offset, end, size int64) (from, to int64) {
 	if r.mean == 0 {
 		r.mean = end - offset

@@ -12,23 +12,20 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// ErrAbove: the damage is not below the entries that are still needed.
+// ErrAbove means that the log cannot be salvaged, because the damage may affect entries that the state has not applied.
 var ErrAbove = errors.New("raft log is damaged above what the state holds, or where it ends cannot be told")
 
 /*
-Salvage makes a log in the directory into, which must not exist, of what is intact in
-dir behind all damage, provided that this begins at the entry after applied or before:
-what is left out is in the state.
+Salvage copies the intact end of the damaged log in dir to a new log in the directory into, which must not exist. The
+intact part must begin at or before the index applied+1, so that the state has applied every dropped entry.
 
 	dir    ok  ok  DAMAGE  ok  ok  ok  ok  end
 	                       |-- salvaged --|
 	state  ───────────────────── ▲ applied
 
-The whole rest of the log from there on must be intact, batch by batch with their
-CRCs and with consecutive indexes up to a sound end, and so must the list of segments
-and the stable store, whose values are taken over. Else the error is ErrAbove, and
-into is not to be used. dir is only read. When Salvage returns, all of into is
-durable; the directory that holds it is not synced.
+From there to the log's end, all batches must have correct CRCs and consecutive indexes. The list of segments must be
+intact too, and so must the stable store, whose values are copied. Otherwise the error is ErrAbove, and the new log
+must not be used. Salvage does not change dir. It syncs the new log, but not the new log's parent directory.
 */
 func Salvage(dir, into string, applied uint64, cfg Config) (first, last uint64, err error) {
 	meta, found, err := openMeta(dir, nil)
@@ -61,15 +58,14 @@ type salvage struct {
 	parts       []salvagedPart // the newest first
 }
 
-// salvagedPart is the entries of one segment from an index on.
+// salvagedPart is the intact suffix of one segment, starting at the index first.
 type salvagedPart struct {
 	info    types.SegmentInfo
 	first   uint64
-	offsets []uint32 // of the entries from first on
+	offsets []uint32 // file offset of each entry, starting with first
 }
 
-// find looks through the segments from the newest to the oldest until the entry
-// after applied is found.
+// find collects intact entries, from the newest segment backwards, until it reaches the index s.applied+1.
 func (s *salvage) find(segments []types.SegmentInfo) error {
 	for i := len(segments) - 1; i >= 0; i-- {
 		info := segments[i]
@@ -93,7 +89,7 @@ func (s *salvage) find(segments []types.SegmentInfo) error {
 	return fmt.Errorf("the log begins at %d, the state ends at %d", s.first, s.applied)
 }
 
-// intact returns the entries of a segment behind all damage in it.
+// intact returns the entries of a segment that follow its last damaged batch.
 func (s *salvage) intact(info types.SegmentInfo, tail bool) (part salvagedPart, err error) {
 	path := filepath.Join(s.dir, segment.FileName(info))
 	err = mapSegment(path, info, func(b []byte) error {
@@ -103,7 +99,7 @@ func (s *salvage) intact(info types.SegmentInfo, tail bool) (part salvagedPart, 
 		}
 		first := info.BaseIndex
 		for at := int64(fileHeader); err != nil; {
-			// The damage is somewhere behind at: look for the next batch.
+			// There is damage after the offset at. Retry from the next batch.
 			begin, index := s.nextBatch(b, at)
 			if begin == 0 {
 				return err
@@ -131,7 +127,7 @@ func (s *salvage) intact(info types.SegmentInfo, tail bool) (part salvagedPart, 
 	return part, err
 }
 
-// sound reports whether a segment is whole up to its end, as recovery wants it.
+// sound returns an error unless a scan reached the valid end of the segment. It uses the same rules as recovery.
 func (s *salvage) sound(path string, b []byte, info types.SegmentInfo, found scan, tail bool) error {
 	switch {
 	case !tail && (found.rest || found.last(info) < info.MaxIndex || found.indexStart != info.IndexStart):
@@ -144,8 +140,8 @@ func (s *salvage) sound(path string, b []byte, info types.SegmentInfo, found sca
 	return nil
 }
 
-// nextBatch returns where the next batch begins behind an offset, and with which
-// index, 0 if there is none that the state reaches.
+// nextBatch returns the offset and first index of the next batch after an offset. It returns zeros if no such batch
+// begins at or before the index s.applied+1.
 func (s *salvage) nextBatch(b []byte, after int64) (begin int64, index uint64) {
 	for at := (after + 7) &^ 7; at+frameHeader < int64(len(b)); at += frameHeader {
 		f, ok := parseFrame(b[at:])

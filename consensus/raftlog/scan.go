@@ -6,12 +6,12 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// scan is what one pass over a segment file found.
+// scan is the result of one pass over a segment file.
 type scan struct {
-	offsets    []uint32 // of the frame of each entry in whole batches, from the base index
+	offsets    []uint32 // frame offset of each entry in a complete batch, starting at the base index
 	end        int64    // end of the last whole batch, 0 = there is none
 	indexStart uint64   // where the entries of the index frame begin, 0 = not sealed
-	rest       bool     // there is something beyond end
+	rest       bool     // non-zero bytes follow end
 }
 
 // last is the index of the last entry, 0 = none.
@@ -22,17 +22,16 @@ func (s *scan) last(info types.SegmentInfo) uint64 {
 	return info.BaseIndex + uint64(len(s.offsets)) - 1
 }
 
-// scanSegment reads the whole batches of the segment file b and checks each: its CRC,
-// and that its records are those of the expected indexes. It stops at the first
-// place that does not continue; what lies there is judged by judgeRest.
+// scanSegment reads the complete batches of the segment file b, and checks their CRCs and their records' indexes. It
+// stops at the first invalid or incomplete batch. judgeRest decides whether the rest is torn or corrupt.
 func scanSegment(path string, b []byte, info types.SegmentInfo) (scan, error) {
 	return scanFrom(path, b, info, scan{})
 }
 
-// scanFrom goes on behind what was scanned: at s.end a batch begins.
+// scanFrom continues a scan at s.end, where a batch must begin.
 func scanFrom(path string, b []byte, info types.SegmentInfo, s scan) (scan, error) {
 	var (
-		start   = s.end // of the batch
+		start   = s.end // offset of the current batch
 		pos     = max(s.end, int64(fileHeader))
 		entries []uint32
 		index   uint64

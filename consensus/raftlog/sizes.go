@@ -12,15 +12,15 @@ const sampleBytes = 16 << 10
 // 16 KiB of log.
 type sizes struct {
 	mu      sync.Mutex
-	samples []sizeSample // ascending; the first one is the base: what lies before the log
-	first   uint64       // oldest index; the base may lie before the one before it
+	samples []sizeSample // in ascending order; the first sample lies before the log's first entry
+	first   uint64       // oldest index; the first sample may lie several entries before it
 	last    uint64       // newest index
-	total   int64        // cumulative size up to and with last
+	total   int64        // cumulative size up to and including last
 }
 
 type sizeSample struct {
 	index uint64
-	total int64 // of all entries up to and with index
+	total int64 // cumulative size up to and including index
 }
 
 // add counts an entry; indexes ascend.
@@ -38,7 +38,7 @@ func (s *sizes) add(index uint64, bytes int64) {
 	}
 }
 
-// deletePrefix forgets the entries up to and with index.
+// deletePrefix forgets the entries up to and including index.
 func (s *sizes) deletePrefix(index uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -48,7 +48,7 @@ func (s *sizes) deletePrefix(index uint64) {
 	}
 	s.first = max(s.first, index+1)
 	i := sort.Search(len(s.samples), func(i int) bool { return s.samples[i].index > index })
-	if i > 1 { // the sample at or before index becomes the base
+	if i > 1 { // keep the last sample at or before index as the first sample
 		s.samples = append(s.samples[:0], s.samples[i-1:]...)
 	}
 }
@@ -63,14 +63,13 @@ func (s *sizes) deleteSuffix(index uint64) {
 		return
 	}
 	if i < len(s.samples) {
-		s.total = s.samples[i].total // rather too much than too little
+		s.total = s.samples[i].total // the exact size is unknown, so overestimate it
 	}
 	s.samples = s.samples[:i]
 	s.last = min(s.last, index-1)
 }
 
-// since is the size of the entries after index, at most two samples and one entry too
-// high.
+// since returns the size of the entries after index. It may overestimate by 2*sampleBytes plus one entry.
 func (s *sizes) since(index uint64) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,8 +80,7 @@ func (s *sizes) since(index uint64) int64 {
 	return s.total - s.samples[max(i-1, 0)].total
 }
 
-// trailing is the number of newest entries whose size is at most bytes, rounded down
-// by at most two samples.
+// trailing returns how many of the newest entries fit in bytes. It may miss up to 2*sampleBytes of entries.
 func (s *sizes) trailing(bytes int64) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

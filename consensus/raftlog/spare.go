@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	// sparePieceBytes are synced at a time. The log's own syncs wait behind them, and all nodes
-	// prepare their files at the same moment: a whole segment would hold up every commit.
+	// sparePieceBytes is how much of the next segment file is written and synced at a time. Syncing a whole segment
+	// would delay every commit: the log's syncs wait for it, and all nodes prepare their files at the same moment.
 	sparePieceBytes = 1 << 20
-	// spareSpeed is how many zeros are written for each byte in the second half of the tail.
-	// The file is complete when five sixths of the tail are full.
+	// Once the tail is half full, spareSpeed zeros are written to the next file for each appended byte. So that file is
+	// complete when five sixths of the tail are full.
 	spareSpeed = 3
 )
 
@@ -46,7 +46,7 @@ func startSpare(dir string, size int64, seam fault.Seam, warn func(error)) *spar
 	return s
 }
 
-// follow has the file grow in step with the tail, whose last batch ends at end. It never blocks.
+// follow requests that the next file grows in step with the tail, which is now filled up to end. It never blocks.
 func (s *spare) follow(end int64) {
 	if s == nil || end <= s.size/2 {
 		return
@@ -85,15 +85,15 @@ func (s *spare) run() {
 	}
 }
 
-// addPiece reports whether a piece was due and is written.
+// addPiece writes the next piece of the file if one is due, and reports whether it did.
 func (s *spare) addPiece() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.filled < s.due.Load() && s.growLocked(min(s.filled+sparePieceBytes, s.size))
 }
 
-// growLocked reports whether the file has grown to a size. After a failure it begins anew, since
-// nobody knows what the disk has of it.
+// growLocked extends the file to size, and reports success. After a failure the file is started again, because its
+// content on disk is unknown.
 func (s *spare) growLocked(size int64) bool {
 	if err := growZeroFile(s.seam, s.path, s.filled, size); err != nil {
 		s.filled = 0

@@ -26,11 +26,11 @@ const (
 	stableName    = "stable.db"
 	stableVersion = 1
 
-	// stableFirstTx is the bbolt transaction that writes the first row: an empty file
-	// has 0 and 1, raft-boltdb makes its buckets in 2.
+	// stableFirstTx is the id of the bbolt transaction that writes the first row. Creating the file uses the ids 0 and
+	// 1, and raft-boltdb creates its buckets in transaction 2.
 	stableFirstTx = 3
 
-	stableBucket = "conf" // raft-boltdb's, for what is set by key
+	stableBucket = "conf" // the bucket in which raft-boltdb's Set stores values
 
 	// Raft stores a vote by two calls: first this key, then the candidate. It acts on the vote
 	// only after both.
@@ -51,14 +51,13 @@ the next Set, which brings the candidate. That saves two syncs, and no crash lea
 
 	version u8, transaction u64, count u32, (key length u32, key, value length u32, value) × count, CRC32C u32
 
-The row is valid only in the transaction that it names, and both meta pages of the
-file must be valid: bbolt takes the older one where the newer is damaged, and a
-pointer with a flipped bit may lead to an old page that is whole. Either would be an
-old vote. (The 64 bytes of a meta page lie in one sector, so a crash does not tear
-them.)
+The row is valid only if it names the file's last transaction, and both meta pages must be valid. Without these
+checks, corruption could bring back an old vote: bbolt uses the older meta page if the newer is damaged, and a pointer
+with a flipped bit may lead to an intact old page. (The 64 bytes of a meta page lie in one sector, so a crash cannot
+tear them.)
 
-Open reads the row and writes it into a new file that replaces the old one. So what
-bbolt might trip over later, its list of free pages, is always its own of today.
+Open copies the row into a new file that replaces the old file. So bbolt never uses an old list of free pages, which
+could be damaged.
 */
 type Stable struct {
 	path  string
@@ -67,15 +66,15 @@ type Stable struct {
 	fatal func(error) error
 
 	mu     sync.Mutex
-	failed bool                  // a write of this store
+	failed bool                  // a write to this store has failed
 	db     *raftboltdb.BoltStore // nil after Close
-	tx     uint64                // of the last Set
+	tx     uint64                // id of the last bbolt transaction
 	values map[string][]byte
 }
 
 var _ raft.StableStore = (*Stable)(nil)
 
-// openStable opens the stable store in dir. fresh says that there may be none yet.
+// openStable opens the stable store in dir. If fresh is true, the log is new and the store need not exist.
 func openStable(dir string, fresh bool, seam fault.Seam, ended func() bool, fatal func(error) error) (*Stable, error) {
 	s := &Stable{path: filepath.Join(dir, stableName), seam: seam, ended: ended, fatal: fatal, values: map[string][]byte{}}
 	_, err := os.Stat(s.path)
@@ -98,7 +97,7 @@ func openStable(dir string, fresh bool, seam fault.Seam, ended func() bool, fata
 	return s, nil
 }
 
-// create makes a new file with s.values, under its name only when it is durable.
+// create writes s.values to a temporary file, and renames it to s.path once it is durable.
 func (s *Stable) create() error {
 	tmp := store.TempPath(s.path)
 	if err := os.RemoveAll(tmp); err != nil {
@@ -120,12 +119,12 @@ func (s *Stable) create() error {
 	return nil
 }
 
-// write stores the row. Held: mu, or nobody else knows s.
+// write stores the row. The caller holds mu, unless s is not shared yet.
 func (s *Stable) write(values map[string][]byte) error {
 	row := encodeStable(s.tx+1, values)
 	err := s.seam.Do(fault.OpCommit, s.path, func() error { return s.db.Set(stableKey, row) })
 	if err != nil {
-		return fmt.Errorf("%w: %w", store.ErrIO, err) // bbolt does not wrap all that the system says
+		return fmt.Errorf("%w: %w", store.ErrIO, err) // bbolt does not wrap every system error
 	}
 	s.tx++
 	return nil
@@ -133,7 +132,8 @@ func (s *Stable) write(values map[string][]byte) error {
 
 // Set implements raft.StableStore.
 func (s *Stable) Set(key, value []byte) error {
-	// Raft panics if it cannot store its term, and the process would end with another exit code.
+	// If the log has failed, block here while the process exits. An error would make Raft panic, and the process would
+	// exit with the wrong code.
 	_ = s.ended()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -153,7 +153,7 @@ func (s *Stable) Set(key, value []byte) error {
 	return nil
 }
 
-// Get implements raft.StableStore; nil where the key was never set.
+// Get implements raft.StableStore. It returns nil if the key was never set.
 func (s *Stable) Get(key []byte) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -168,7 +168,7 @@ func (s *Stable) SetUint64(key []byte, value uint64) error {
 	return s.Set(key, binary.BigEndian.AppendUint64(nil, value))
 }
 
-// GetUint64 implements raft.StableStore; 0 where the key was never set.
+// GetUint64 implements raft.StableStore. It returns 0 if the key was never set.
 func (s *Stable) GetUint64(key []byte) (uint64, error) {
 	value, err := s.Get(key)
 	if err != nil || len(value) == 0 {
@@ -195,8 +195,8 @@ func (s *Stable) close() error {
 	return nil
 }
 
-// readStable reads the row of the file at path, without bbolt, which asserts or reads
-// beside its pages where they are damaged.
+// readStable reads the stored values from the file at path. It does not use bbolt, which may panic or read out of
+// bounds if pages are damaged.
 func readStable(path string) (map[string][]byte, error) {
 	var row []byte
 	err := store.CheckBoltRows(context.Background(), path, func(bucket string, key, value []byte) error {
@@ -225,8 +225,8 @@ func readStable(path string) (map[string][]byte, error) {
 	return values, nil
 }
 
-// newestBoltTx is the number of the last transaction of a bbolt file, whose two meta
-// pages were checked:
+// newestBoltTx returns the id of the last transaction in a bbolt file. The caller has checked the file's two meta
+// pages, which have this layout:
 //
 //	page header 16 bytes; magic, version, page size, flags u32; root page, its
 //	sequence, freelist, high water, transaction u64; checksum u64

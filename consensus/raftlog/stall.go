@@ -6,18 +6,17 @@ import (
 	"time"
 )
 
-// task is what may take too long. There is one of each at a time.
+// task is a kind of disk operation that may stall. At most one operation of each kind runs at a time.
 type task int
 
 const (
 	storing task = iota // a change of the log
-	syncing             // of what Write has written
+	syncing             // the background sync after Write
 	tasks
 )
 
-// stallWatch notices a write that does not end. Raft keeps a leader in office whose
-// log write hangs, because its heartbeats go on: nothing commits, and nobody else is
-// elected. Exiting hands the work to the others.
+// stallWatch detects a write that hangs. A leader whose log write hangs keeps sending heartbeats, so nothing commits
+// and no other node is elected. Exiting the process lets another node take over.
 type stallWatch struct {
 	after   time.Duration
 	leading func() bool
@@ -27,8 +26,8 @@ type stallWatch struct {
 	done chan struct{}
 
 	mu    sync.Mutex
-	since [tasks]time.Time // when each began, zero = none
-	begun chan struct{}    // closed when the next one begins; nil: nobody waits for it
+	since [tasks]time.Time // when each running task began; zero if it is not running
+	begun chan struct{}    // closed when the next task begins; nil if nothing waits for that
 }
 
 func startStallWatch(after time.Duration, leading func() bool, fatal func(error) error) *stallWatch {
@@ -41,7 +40,7 @@ func startStallWatch(after time.Duration, leading func() bool, fatal func(error)
 // begin marks the start of a task.
 func (w *stallWatch) begin(what task) { w.mark(what, time.Now()) }
 
-// end marks its end.
+// end marks the end of a task.
 func (w *stallWatch) end(what task) { w.mark(what, time.Time{}) }
 
 func (w *stallWatch) mark(what task, since time.Time) {
@@ -85,8 +84,8 @@ func (w *stallWatch) stalled() (longest time.Duration) {
 	return longest
 }
 
-// run looks at the clock several times in each limit while there is a task. Whether this node leads, and
-// others could take over, is asked only when a write has taken too long.
+// run checks the running tasks eight times per stall limit. It calls w.leading only after a task has exceeded the
+// limit.
 func (w *stallWatch) run() {
 	defer close(w.done)
 	interval := w.after / 8
@@ -122,8 +121,8 @@ func (w *stallWatch) run() {
 	}
 }
 
-// pardon takes a time off all tasks in which not even the watch went on: the process was stopped,
-// or its machine slept.
+// pardon subtracts late from the duration of all running tasks. The watch itself did not run for that long, so the
+// process or its machine was suspended, and the disk is not at fault.
 func (w *stallWatch) pardon(late time.Duration, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -132,7 +131,7 @@ func (w *stallWatch) pardon(late time.Duration, now time.Time) {
 			continue
 		}
 		if w.since[i] = since.Add(late); w.since[i].After(now) {
-			w.since[i] = now // it began when the process went on
+			w.since[i] = now // the task began after the process resumed
 		}
 	}
 }

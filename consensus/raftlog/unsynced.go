@@ -9,24 +9,23 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Write stores entries as StoreLogs does, but returns when they are written, and leaves it
-// to another goroutine to make them durable. So a leader's disk works while the entries
-// travel to the followers, and not before:
+// Write is like StoreLogs, but returns before the entries are synced. A background goroutine syncs them. So a leader
+// can send the entries to the followers while its own disk syncs:
 //
 //	StoreLogs    write  sync ─────▶ send ──▶ the follower's sync ─────▶ committed
 //	Write        write  send ──▶ the follower's sync ─────▶ committed
 //	                    sync ─────▶
 //
-// Until AwaitDurable has returned, nothing may be made of these entries that holds after a
-// power loss: not applied, not told as committed, not acknowledged to another leader. All
-// other changes of the log wait until all of it is durable.
+// A power loss may lose these entries until AwaitDurable has returned. Until then the caller must not apply them,
+// report them as committed, or acknowledge them to another leader. All other changes of the log first wait until the
+// whole log is durable.
 func (l *Log) Write(entries []*raft.Log) error { return l.store(entries, true) }
 
 // AwaitDurable waits until the entries up to index are durable. An error says that they may
 // never be: the log has failed or is closed.
 func (l *Log) AwaitDurable(index uint64) error { return l.unsynced.await(index) }
 
-// Durable returns index, or the last entry before it that is known to be durable.
+// Durable returns the highest index, up to the given index, that is known to be durable.
 func (l *Log) Durable(index uint64) uint64 {
 	l.unsynced.mu.Lock()
 	defer l.unsynced.mu.Unlock()
@@ -36,8 +35,7 @@ func (l *Log) Durable(index uint64) uint64 {
 	return index
 }
 
-// unsynced is the end of the log that Write has written and that is not durable yet. One
-// goroutine syncs it.
+// unsynced tracks the entries that Write has written but that are not durable yet. One goroutine syncs them.
 type unsynced struct {
 	stall *stallWatch
 	fail  func(error) error
@@ -45,10 +43,10 @@ type unsynced struct {
 
 	mu          sync.Mutex
 	changed     sync.Cond
-	first, last uint64       // the entries; 0: all are durable
-	file        *segmentFile // that has them
-	writing     [2]uint64    // the entries that Write is writing; 0: none
-	ended       bool         // by a failure, or by close
+	first, last uint64       // index range of the unsynced entries; first is 0 if there are none
+	file        *segmentFile // the file that holds these entries
+	writing     [2]uint64    // index range that Write is writing now, or zeros
+	ended       bool         // the log has failed or is closed
 }
 
 func startUnsynced(stall *stallWatch, fail func(error) error) *unsynced {
@@ -68,14 +66,14 @@ func (u *unsynced) before(index uint64) uint64 {
 	return index - u.first
 }
 
-// write says which entries are written next, if their sync may be left to the goroutine.
+// write announces the range of entries that the caller writes next, and allows their sync in the background.
 func (u *unsynced) write(first, last uint64) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.writing = [2]uint64{first, last}
 }
 
-// takes reports whether the file's sync is left to the goroutine.
+// takes passes the sync of f to the background goroutine if a Log.Write is in progress, and reports whether it did.
 func (u *unsynced) takes(f *segmentFile) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -90,8 +88,8 @@ func (u *unsynced) takes(f *segmentFile) bool {
 	return true
 }
 
-// settle waits until everything is durable. The goroutine then has no file. After an error
-// nothing may be synced any more: it could seem to succeed.
+// settle waits until all entries are durable, so that the background goroutine uses no file. After an error the caller
+// must not sync again, because that sync could falsely succeed.
 func (u *unsynced) settle() error { return u.await(math.MaxUint64) }
 
 func (u *unsynced) await(index uint64) error {
@@ -123,7 +121,7 @@ func (u *unsynced) run() {
 		u.stall.begin(syncing)
 		err := file.sync()
 		u.stall.end(syncing)
-		metrics.MeasureSince([]string{"raft", "leader", "syncLog"}, begun) // beside Raft's own dispatchLog
+		metrics.MeasureSince([]string{"raft", "leader", "syncLog"}, begun) // complements Raft's metric dispatchLog
 		if err != nil {
 			err = u.fail(err)
 		}
@@ -140,7 +138,7 @@ func (u *unsynced) run() {
 	}
 }
 
-// end lets nobody wait any more.
+// end wakes all waiters, and tells the background goroutine to stop.
 func (u *unsynced) end() {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -75,10 +75,11 @@ func (a *Archiver) UploadAlone(ctx context.Context) error {
 	return nil
 }
 
-// Uploaded is Released, but also counts the entries that UploadAlone has uploaded or found in the archive.
+// Uploaded is like Released, but also counts the entries that UploadAlone has uploaded or found in the archive.
 func (a *Archiver) Uploaded() uint64 { return max(a.Released(), a.uploadedAlone.Load()) }
 
-// listChainAfter is listChain, but skips the objects up to an index that a leader has reported, unless it is 0.
+// listChainAfter is like listChain, but skips the objects up to the index uploaded, which a leader has reported. If
+// uploaded is 0, it skips nothing.
 func (t *Term) listChainAfter(ctx context.Context, uploaded uint64) (archive.Name, error) {
 	if uploaded > 0 {
 		t.chain.restart(uploaded)
@@ -95,7 +96,7 @@ func (t *Term) listChainAfter(ctx context.Context, uploaded uint64) (archive.Nam
 	return newest, err
 }
 
-// checkOwnership refuses an archive that another cluster has taken over, or has written the newest file of.
+// checkOwnership returns an error if another cluster has taken over the archive or has written its newest file.
 func (t *Term) checkOwnership(ctx context.Context, newest archive.Name) error {
 	foreign, err := t.isForeign(ctx, newest)
 	if err != nil {

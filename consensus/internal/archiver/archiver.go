@@ -19,7 +19,7 @@ import (
 const (
 	// pollInterval is how often the node's role and its applied index are looked at.
 	pollInterval = 100 * time.Millisecond
-	// patience is how long a fault lasts before it is an alarm.
+	// patience is how long a fault must last before it raises an alarm.
 	patience = time.Minute
 
 	lateAlarm     = "archive: lag"
@@ -31,14 +31,14 @@ type Config struct {
 	Node
 	Store objects.Store
 	Keys  *encryption.Keys // nil: new objects are not encrypted
-	Lag   time.Duration    // how long entries wait for more
-	// SegmentBytes is the size of a full segment. A base has the active one, so it may be as large.
+	Lag   time.Duration    // how long entries are collected before they are uploaded
+	// SegmentBytes is the size of a full segment. A base backup includes the active segment, so it may be this large.
 	SegmentBytes int64
 	CheckBudget  int64 // see keeper.Archive.Budget
 	Logger       *slog.Logger
 }
 
-// Archiver is one node's work for the archive.
+// Archiver uploads one node's data to the archive.
 type Archiver struct {
 	cfg    Config
 	stored objects.Store // cfg.Store without decryption
@@ -51,8 +51,8 @@ type Archiver struct {
 
 	mu       sync.Mutex
 	progress Progress
-	idle     Phase     // why the cluster may not write; empty: it may
-	began    time.Time // since when it may
+	idle     Phase     // why the cluster may not write to the archive; empty if it may
+	began    time.Time // since when the cluster has been allowed to write
 }
 
 // New returns an Archiver that does nothing before Run.

@@ -13,14 +13,15 @@ import (
 
 const (
 	baseInterval = 24 * time.Hour
-	// entriesPerBase bounds a replay: a base is due when the entries after the last have this many times its size.
+	// entriesPerBase limits how many entries a restore must replay. A new base backup is due when the entries after the
+	// last base are this many times as large as that base.
 	entriesPerBase = 4
 )
 
 var errErasure = errors.New("an erasure has begun")
 
-// uploadBaseIfDue takes a base daily unless nothing was written, and after a gap, an erasure, a change of
-// the key or many entries.
+// uploadBaseIfDue uploads a base backup once a day, unless nothing was written. It also uploads a base after a gap, an
+// erasure, a change of the encryption key, or many entries.
 func (t *Term) uploadBaseIfDue(ctx context.Context) error {
 	erasure, err := t.lastErasure()
 	if err != nil || t.State().Erased() < erasure { // the node's files still have erased events
@@ -28,7 +29,7 @@ func (t *Term) uploadBaseIfDue(ctx context.Context) error {
 	}
 	last, outgrown := t.chain.newestBase(t.SegmentBytes)
 	old := t.State().Meta().Stamp-last.Stamp >= int64(baseInterval)
-	wanted := t.baseWanted.Swap(false) // a wish that comes during the upload needs another base
+	wanted := t.baseWanted.Swap(false) // a request that arrives during the upload needs another base
 	if !outgrown && !old && last.Erasure >= erasure && last.Key == t.Keys.Current() && !wanted {
 		return nil
 	}
@@ -45,9 +46,11 @@ func (t *Term) takeBase(ctx context.Context, erasure event.Position) error {
 	if err := t.dropLostRows(ctx); err != nil {
 		return err
 	}
-	t.try(ctx, &t.segments, t.uploadSegments) // each segment without a row makes the base larger
+	// Upload the segments first, because the base must include each segment that is not archived.
+	t.try(ctx, &t.segments, t.uploadSegments)
 
-	// An erasure waits for the staged files, and must not wait for a slow archive.
+	// Cancel the upload if an erasure begins. The erasure cannot finish while the staged files exist, and it must not
+	// wait for a slow archive.
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -67,7 +70,8 @@ func (t *Term) takeBase(ctx context.Context, erasure event.Position) error {
 }
 
 func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
-	// An object with erased events must end before the base, or it would be kept with the base.
+	// Upload the pending entries first. An object that holds erased events must end before the base's index. Otherwise
+	// it would be kept for as long as the base.
 	if err := t.awaitEntries(ctx, t.State().Meta().Index); err != nil {
 		return err
 	}
@@ -79,7 +83,7 @@ func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
 	if err := t.checkErasure(erasure); err != nil {
 		return err
 	}
-	if err := t.awaitEntries(ctx, staged.Index); err != nil { // invariant 2
+	if err := t.awaitEntries(ctx, staged.Index); err != nil { // invariant 2 in doc.go
 		return err
 	}
 	spool, err := t.Spool()
@@ -103,14 +107,16 @@ func (t *Term) uploadBase(ctx context.Context, erasure event.Position) error {
 	t.archiver.uploadedBytes.Add(uint64(file.Size))
 	afterGap := t.chain.setBase(file)
 	if afterGap {
-		t.archiver.kept.Doubt() // the alarm about late writes ends now, but the gap stays
+		// The alarm about late writes ends now, so the keeper must find and report the gap.
+		t.archiver.kept.Doubt()
 	}
 	t.publish()
 	t.Logger.Info("uploaded a base to the archive", "index", file.Index, "position", file.Position, "bytes", file.Size)
 	return nil
 }
 
-// stageBase stages a backup that names each archived segment as an earlier backup.
+// stageBase stages an incremental backup. Its manifest refers to each archived segment as if that segment were an
+// earlier backup.
 func (t *Term) stageBase(ctx context.Context) (Staged, error) {
 	rows, err := t.validRows()
 	if err != nil {

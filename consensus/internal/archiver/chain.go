@@ -6,12 +6,12 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// chain is the newest run of uploaded entries without a gap, and the newest base. The chain can be
-// restored if the base is not before its start. Archiver.mu is taken before mu.
+// chain tracks the newest base backup, and the newest sequence of uploaded entries that has no gap. The chain can be
+// restored if the base's index is at least start. Lock order: Archiver.mu, then mu.
 type chain struct {
 	mu    sync.Mutex
-	start uint64 // the index before its first entry
-	// end is its last entry. The stamp is a time up to which it has all writes.
+	start uint64 // the index before the chain's first entry
+	// end is the chain's last entry. The chain has all writes up to the time end.Stamp.
 	end     archive.Point
 	current bool // nothing was applied after end
 
@@ -19,7 +19,7 @@ type chain struct {
 	sinceBase int64        // bytes of the entries after base
 }
 
-// begin makes a chain without entries.
+// begin resets the chain to a base backup with no entries after it.
 func (c *chain) begin(base archive.File) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -36,7 +36,7 @@ func (c *chain) restart(after uint64) {
 	c.end.Index = after
 }
 
-// add adds entries that follow or overlap the end, and ignores entries behind a gap.
+// add extends the chain with a file of entries that follows or overlaps its end. It ignores a file after a gap.
 func (c *chain) add(entries archive.File) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -49,7 +49,8 @@ func (c *chain) add(entries archive.File) {
 	c.sinceBase += entries.Size
 }
 
-// observe takes in that the node had applied no more than an index at a time.
+// observe records the node's applied index at the time now. If the chain reaches that index, it has all writes up to
+// that time.
 func (c *chain) observe(applied uint64, now int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -65,7 +66,7 @@ func (c *chain) last() archive.Point {
 	return c.end
 }
 
-// setBase reports whether a gap follows the previous base.
+// setBase records a new base backup. It reports whether entries after the previous base were lost.
 func (c *chain) setBase(base archive.File) (afterGap bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -75,7 +76,8 @@ func (c *chain) setBase(base archive.File) (afterGap bool) {
 	return afterGap
 }
 
-// newestBase also reports whether the chain needs another base: it cannot be restored, or its replay is long.
+// newestBase returns the newest base backup. outgrown reports whether another base is needed, because the chain cannot
+// be restored or would take too long to replay.
 func (c *chain) newestBase(leastSize int64) (base archive.File, outgrown bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

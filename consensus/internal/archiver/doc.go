@@ -1,8 +1,10 @@
-// Package archiver is a node's work for the archive. Package archive has the format.
+// Package archiver uploads a cluster's data to the archive, its continuous backup. Package archive defines the format.
+// A base is a backup to which a restore applies the later Raft entries. A segment's row is the record in the replicated
+// state that names the segment's object in the archive.
 //
-// Every node runs an Archiver. On the leader it runs a Term, which lists the archive and then works on
-// three goroutines. One uploads entries (entries.go). The second uploads segments and bases in turn
-// (segments.go, bases.go), so no upload spans a base. The third checks and deletes (keeping.go).
+// Every node runs an Archiver. On the leader it runs a Term, which lists the archive and then works on three
+// goroutines. One uploads entries (entries.go). The second uploads segments and bases in turn (segments.go, bases.go),
+// so no segment is uploaded while a base is taken. The third checks and deletes objects (keeping.go).
 //
 // The leader's Progress travels in its pulse. From it the other nodes learn which entries they may
 // delete, and which object they must see if they have the same archive (probe.go). A node that knows no
@@ -10,12 +12,12 @@
 //
 // # Invariants
 //
-//  1. Only applied entries are uploaded. So a leader that was deposed still writes true objects.
-//  2. A base gets its last piece after the entries before it are uploaded or lost. So a new leader needs
+//  1. Only applied entries are uploaded. So the objects that a deposed leader writes are still correct.
+//  2. The last piece of a base is uploaded only after all earlier entries are uploaded or lost. So a new leader needs
 //     to look only at the entries after the newest base.
 //  3. A write counts as archived when a base and an unbroken chain of entries lead to it.
-//  4. No write waits for this package, and no error leaves it. A failed step is repeated. If it fails
-//     for a minute, there is an alarm.
+//  4. No write waits for this package or fails because of it. A failed step is retried. If it fails for a minute, there
+//     is an alarm.
 //  5. An object is read from the journal's file, or from a temporary file. Only an encrypted object is
 //     held in memory, during its upload.
 //  6. A base and the segments that it names have the same key. So an old key is needed only until

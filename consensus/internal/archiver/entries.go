@@ -11,16 +11,16 @@ import (
 )
 
 const (
-	// entriesBytes of entries are uploaded without waiting for the lag. An object takes up to twice as
-	// many, so that it can end at the applied index, where the state hash is known.
+	// An upload starts without waiting for Config.Lag once entriesBytes of entries are pending. An object may hold
+	// twice as much, so that it can end at the applied index, where the state hash is known.
 	entriesBytes = 8 << 20
-	// An upload of entries gets putTimeout, and a second more for each slowestBytes. So one dead
-	// connection makes no write a minute late.
+	// The timeout for an upload of entries is putTimeout, plus one second for each slowestBytes. So a single dead
+	// connection cannot delay the upload by a minute.
 	putTimeout   = 20 * time.Second
 	slowestBytes = 128 << 10
 )
 
-// entriesLoop uploads the applied entries when the oldest has waited for the lag, or when there are many.
+// entriesLoop uploads the applied entries when the oldest has waited for Config.Lag, or when many are pending.
 func (t *Term) entriesLoop(ctx context.Context) {
 	var writer archive.EntriesWriter
 	var complete time.Time // all entries that were applied by then are uploaded
@@ -40,13 +40,13 @@ func (t *Term) entriesLoop(ctx context.Context) {
 			t.chain.observe(t.State().Meta().Index, now)
 			t.publish()
 		} else if uploaded {
-			continue // the upload is behind
+			continue // more entries are waiting, so do not pause
 		}
 		pause(ctx, pollInterval-time.Since(looked))
 	}
 }
 
-// uploadEntries uploads one object, which ends at or before the state that meta describes.
+// uploadEntries uploads one object with the next entries, at most up to meta.Index.
 func (t *Term) uploadEntries(ctx context.Context, w *archive.EntriesWriter, meta core.Meta) error {
 	file, err := t.putEntries(ctx, w, t.chain.last(), meta.Index, endOf(meta))
 	if errors.Is(err, ErrEntryGone) {
@@ -67,8 +67,8 @@ func endOf(meta core.Meta) *archive.End {
 	return &archive.End{Stamp: meta.Stamp, Position: meta.Mark.Last, State: archive.StateHash{Index: meta.Index, Hash: meta.Hash}}
 }
 
-// putEntries uploads one object with the entries after a point, and at most up to last. known
-// describes the state at last, or is nil.
+// putEntries uploads one object with the entries that follow after, at most up to the index last. If known is not nil,
+// it describes the state at that index.
 func (t *Term) putEntries(ctx context.Context, w *archive.EntriesWriter, after archive.Point, last uint64, known *archive.End) (archive.File, error) {
 	spool, err := t.Spool()
 	if err != nil {
@@ -126,7 +126,7 @@ func stampOf(e archive.Entry) int64 {
 	return command.Stamp
 }
 
-// awaitEntries has the entries up to an index uploaded at once. It fails if their upload fails.
+// awaitEntries requests an immediate upload of the entries up to index, and waits for it. It fails if the upload fails.
 func (t *Term) awaitEntries(ctx context.Context, index uint64) error {
 	t.urgent.Add(1)
 	defer t.urgent.Add(-1)

@@ -17,9 +17,10 @@ const (
 	lossAlarm  = "archive: loss"
 	keepAlarm  = "archive: check"
 	keeperNote = "keeper"
-	// UndoNote is the name of the note with keeper.State.Undo.
+	// UndoNote is the name under which the replicated state stores keeper.State.Undo.
 	UndoNote = "undo"
-	// lagsPerGuard makes a leader with the default lag look for another cluster once a minute.
+	// Every lagsPerGuard times Config.Lag, the leader checks whether another cluster writes to the archive. With the
+	// default lag, that is once a minute.
 	lagsPerGuard = 12
 )
 
@@ -32,7 +33,7 @@ func (a *Archiver) Report(ctx context.Context, brief bool) (keeper.Report, error
 	return a.kept.Report(ctx, uploaded, brief)
 }
 
-// Resume takes the archive over; see keeper.Archive.TakeOver. A stopped leader begins anew.
+// Resume makes this cluster the archive's writer; see keeper.Archive.TakeOver. The leader then restarts its uploads.
 func (a *Archiver) Resume(ctx context.Context, own func(earlier []event.Epoch) error) error {
 	t := a.term.Load()
 	err := a.kept.TakeOver(ctx, own)
@@ -42,7 +43,7 @@ func (a *Archiver) Resume(ctx context.Context, own func(earlier []event.Epoch) e
 	return a.cfg.explainKey(err)
 }
 
-// InheritedKeep is keeper.Archive.InheritedKeep.
+// InheritedKeep returns the retention period that a restored cluster should adopt; see keeper.Archive.InheritedKeep.
 func (a *Archiver) InheritedKeep(ctx context.Context, earlier []event.Epoch) (time.Duration, error) {
 	return a.kept.InheritedKeep(ctx, earlier)
 }
@@ -95,7 +96,8 @@ func (t *Term) beginKeeping(ctx context.Context) (err error) {
 	return t.stopForRival(t.keeper.Guard(ctx))
 }
 
-// keepLoop rests after each step as long as the step took, so that the daily check leaves room for clients.
+// keepLoop runs the keeper. A longer step is followed by a longer pause, so that the daily check does not slow down
+// clients.
 func (t *Term) keepLoop(ctx context.Context) {
 	for {
 		began := time.Now()

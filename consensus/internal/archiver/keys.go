@@ -29,7 +29,8 @@ func (t *Term) checkKeys(ctx context.Context) error {
 	return t.explainKey(t.archiver.kept.CheckKeys(ctx, slices.Concat(settings.Earlier, []event.Epoch{t.Epoch})))
 }
 
-// putBarrier must precede encrypted uploads, if the archive also has an unencrypted base. See archive.Barrier.
+// putBarrier writes an archive.Barrier if this node encrypts and the archive has an unencrypted base. Call it before
+// any encrypted upload.
 func (t *Term) putBarrier(ctx context.Context) error {
 	v := t.View()
 	settings, err := v.Archive()
@@ -49,7 +50,7 @@ func (t *Term) putBarrier(ctx context.Context) error {
 	return nil
 }
 
-// checkKey fails if this node lacks a key.
+// checkKey returns an error if this node lacks the encryption key with the given id.
 func (c *Config) checkKey(id encryption.KeyID) error { return c.explainKey(c.Keys.Check(id)) }
 
 // explainKey adds the remedy to an error about a missing key.

@@ -12,7 +12,8 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// listPages hands over the readable objects of a kind from an index on, in order.
+// listPages lists the objects of one kind in order, starting at the index from, and calls use for each page. It skips
+// objects in cold storage.
 func (t *Term) listPages(ctx context.Context, epoch event.Epoch, kind archive.Kind, from uint64, use func([]objects.Object)) error {
 	folder := fmt.Sprintf("%s/%s", epoch, kind)
 	pager := objects.Pager{Store: t.Store, Folder: folder, After: fmt.Sprintf("%s/%020d", folder, from)}
@@ -32,7 +33,8 @@ func (t *Term) listKind(ctx context.Context, epoch event.Epoch, kind archive.Kin
 	return archive.CatalogOf(epoch, list), err
 }
 
-// findChain makes the chain, and stops the Term if another history has written the chain's end.
+// findChain builds t.chain from the archive's listing. It stops the Term if a cluster with a different history wrote
+// the newest file.
 func (t *Term) findChain(ctx context.Context) error {
 	newest, err := t.listChain(ctx)
 	if err != nil {
@@ -48,8 +50,8 @@ func (t *Term) findChain(ctx context.Context) error {
 	return err
 }
 
-// listChain makes the chain of the newest base and the entries after it, and returns the newest file.
-// Without a base, the chain starts at the applied index, and the name is zero.
+// listChain builds t.chain from the newest base and the entries after it, and returns the name of the newest file. If
+// there is no base, the chain starts at the applied index and the name is zero.
 func (t *Term) listChain(ctx context.Context) (archive.Name, error) {
 	catalog, err := t.listKind(ctx, t.Epoch, archive.Base)
 	if err != nil {
@@ -65,7 +67,8 @@ func (t *Term) listChain(ctx context.Context) (archive.Name, error) {
 	return t.extendChain(ctx, base.Name)
 }
 
-// extendChain adds the archive's entries after the chain's end. It returns their last file, or else newest.
+// extendChain adds the archive's entries after the chain's end. It returns the name of their last file, or the argument
+// newest if there are no such entries.
 func (t *Term) extendChain(ctx context.Context, newest archive.Name) (archive.Name, error) {
 	err := t.listPages(ctx, t.Epoch, archive.Entries, t.chain.last().Index+1, func(page []objects.Object) {
 		for _, f := range archive.CatalogOf(t.Epoch, page).Entries {
@@ -76,8 +79,9 @@ func (t *Term) extendChain(ctx context.Context, newest archive.Name) (archive.Na
 	return newest, err
 }
 
-// isForeign reports whether the cluster made its entry with a file's index after that file. Then the
-// disks were set back to an earlier state, and the chain would join two histories.
+// isForeign reports whether a file belongs to a different history: this cluster has no entry at the file's index, or
+// that entry is newer than the file. This happens if the disks were reset to an earlier state. Continuing the chain
+// would then mix two histories.
 func (t *Term) isForeign(ctx context.Context, name archive.Name) (bool, error) {
 	switch applied := t.State().Meta().Index; {
 	case name.Index == 0:
@@ -90,15 +94,15 @@ func (t *Term) isForeign(ctx context.Context, name archive.Name) (bool, error) {
 	entries, err := t.Entries(ctx, name.Index, name.Index)
 	switch {
 	case errors.Is(err, ErrEntryGone):
-		return false, nil // a node deletes an entry only after its upload, or for a gap
+		return false, nil // a node deletes an entry only after its upload, or when it accepts a gap
 	case err != nil:
 		return false, err
 	}
 	return entries[0].Term > name.Term || stampOf(entries[0]) > name.Stamp, nil
 }
 
-// discard deletes the pieces of a failed upload. Each try has a new name, so the tries would fill the
-// archive, and leave no room for entries. After an error here, the rest stays until it expires.
+// discard deletes the pieces of a failed upload. Each attempt uses a new name, so failed attempts would otherwise fill
+// the archive and leave no room for entries. If a deletion fails, the remaining pieces stay until they expire.
 func (t *Term) discard(ctx context.Context, name archive.Name) {
 	var pieces []objects.Object
 	err := t.listPages(ctx, name.Epoch, name.Kind, name.Index, func(page []objects.Object) {
@@ -109,7 +113,7 @@ func (t *Term) discard(ctx context.Context, name archive.Name) {
 		}
 	})
 	if err != nil || len(archive.CatalogOf(name.Epoch, pieces).Bases) > 0 {
-		return // a whole base counts, even if the last answer was lost
+		return // keep a complete base, even if the store's last response was lost
 	}
 	for _, piece := range slices.Backward(pieces) {
 		if t.Store.Delete(ctx, piece.Name) != nil {

@@ -15,7 +15,7 @@ import (
 // ErrEntryGone says that no member's log has an entry any more.
 var ErrEntryGone = errors.New("no member has the entry")
 
-// Node is the node as an Archiver uses it. Any goroutine may call the functions.
+// Node has the functions of the node that an Archiver needs. Any goroutine may call them.
 type Node struct {
 	ID        string
 	State     func() *core.State
@@ -24,10 +24,11 @@ type Node struct {
 	LeadsIn   func() uint64 // the term in which the node leads, or 0
 	HasLeader func() bool   // whether the node knows a leader, which may be the node itself
 	Committed func() uint64 // Raft's commit index
-	// Propose returns when the node has applied a commit. The node proposes it in the term, or never.
+	// Propose proposes a commit and waits until the node has applied it. It proposes only in the given term.
 	Propose func(ctx context.Context, term uint64, build func(waiter uint64) []byte) error
 
-	// Entries returns one or more entries from first on, and none after last, which must be applied.
+	// Entries returns one or more entries from the range first to last, starting at first. The node must have applied
+	// last.
 	Entries func(ctx context.Context, first, last uint64) ([]archive.Entry, error)
 	// BytesAfter estimates the size of the entries after an index in the node's own log.
 	BytesAfter func(index uint64) int64

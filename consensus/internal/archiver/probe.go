@@ -18,8 +18,9 @@ const (
 
 var errOtherKey = errors.New("the leader uses another key, or no key")
 
-// probeLoop reads a byte of the leader's newest base now and then. Equal settings prove nothing: a
-// folder may not be shared, and a secret may be wrong. An idle leader would not notice a fault either.
+// probeLoop periodically reads one byte of the leader's newest base, to check that this node can access the same
+// archive. Equal settings do not prove that: a folder may not be shared, or a secret may be wrong. The probe also lets
+// an idle leader notice a fault.
 func (a *Archiver) probeLoop(ctx context.Context) {
 	lastGood := time.Now()
 	for pause(ctx, probeInterval) {

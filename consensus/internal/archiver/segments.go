@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// uploadSegments uploads the packed segments that have no valid row, the oldest first.
+// uploadSegments uploads the compressed segments that have no valid copy in the archive (see validRows), oldest first.
 func (t *Term) uploadSegments(ctx context.Context) error {
 	journal := t.State().Journal()
 	archived, err := t.validRows()
@@ -29,8 +29,8 @@ func (t *Term) uploadSegments(ctx context.Context) error {
 	return nil
 }
 
-// validRows returns the rows of the archived segments by digest. It leaves out a row whose object
-// has events that this node has erased, or is not encrypted with the current key.
+// validRows returns the state's records of archived segments, keyed by digest. It omits a record if its object has
+// events that this node has erased, or is not encrypted with the current key.
 func (t *Term) validRows() (map[[32]byte]core.ArchivedSegment, error) {
 	v := t.View()
 	defer v.Close()
@@ -45,8 +45,9 @@ func (t *Term) validRows() (map[[32]byte]core.ArchivedSegment, error) {
 	return valid, err
 }
 
-// uploadSegment takes all pieces from one open file, under a new name. Packed files with one digest
-// differ between nodes, and an erasure may replace the file meanwhile.
+// uploadSegment uploads a segment under a new name, reads it back, and records it in the state. All pieces must come
+// from one open file: compressed files with the same digest differ between nodes, and an erasure may replace the file
+// meanwhile.
 func (t *Term) uploadSegment(ctx context.Context, journal *log.Journal, info log.SegmentInfo) error {
 	erased := journal.ErasedBytes(info.First)
 	content, err := journal.OpenSealed(info.First, info.Digest)
@@ -58,7 +59,7 @@ func (t *Term) uploadSegment(ctx context.Context, journal *log.Journal, info log
 	}
 	defer content.Close()
 	if journal.ErasedBytes(info.First) != erased {
-		return nil // an erasure has replaced the file; the next round takes it
+		return nil // an erasure has replaced the file; the next pass uploads the new file
 	}
 	if _, err := log.CheckSegment(ctx, content, content.Size(), fmt.Sprintf("segment %d of %s", info.First, t.ID)); err != nil {
 		return err
@@ -85,8 +86,8 @@ func (t *Term) uploadSegment(ctx context.Context, journal *log.Journal, info log
 	return t.Commit(ctx, func(waiter uint64) []byte { return core.ArchiveSegmentCommit(row, waiter) })
 }
 
-// dropLostRows deletes the rows whose objects the archive lacks, so that no base names them. The
-// setting may name a new place, too.
+// dropLostRows deletes the state's records of segments that the archive lacks, so that no base refers to them. The
+// objects may be lost, or the setting may now name a different archive.
 func (t *Term) dropLostRows(ctx context.Context) error {
 	rows, err := t.validRows()
 	if err != nil {

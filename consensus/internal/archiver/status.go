@@ -15,14 +15,13 @@ type Phase string
 // The phases.
 const (
 	Off      Phase = "off"      // the node has no archive
-	Waiting  Phase = "waiting"  // for the feature level, or for the first base
-	Writing  Phase = "writing"  // or trying to
+	Waiting  Phase = "waiting"  // waits for the feature level, or for the first base
+	Writing  Phase = "writing"  // uploads are running or being retried
 	Restored Phase = "restored" // the cluster only reads until a person resumes the archive
 	Stopped  Phase = "stopped"  // another cluster has taken over
 )
 
-// Progress says how far the leader's uploads are. On the wire it is a protobuf message, with the
-// fields in this order.
+// Progress says how far the leader's uploads have come. It is sent as a protobuf message with the fields in this order.
 type Progress struct {
 	Index uint64 // the entries up to here are uploaded or lost; 0: not known
 	// Until is the cluster's time up to which all writes can be restored; 0: not known.
@@ -31,11 +30,11 @@ type Progress struct {
 	Base    string // the last object of the newest base
 	Stopped bool   // see Term.Stop
 
-	Key encryption.KeyID // of the new objects; zero: they are not encrypted
+	Key encryption.KeyID // key of new objects; zero if they are not encrypted
 	Gap bool             // entries after Base are lost, so later writes need another base
 }
 
-// Append appends the message.
+// Append appends the encoded Progress to dst.
 func (p Progress) Append(dst []byte) []byte {
 	dst = wire.AppendUint(dst, 1, p.Index)
 	dst = wire.AppendUint(dst, 2, uint64(p.Until))
@@ -73,14 +72,14 @@ func DecodeProgress(b []byte) (Progress, error) {
 	return p, f.Err()
 }
 
-// Status is a node's knowledge of the archive. A follower's is about a second old.
+// Status is what a node knows about the archive. On a follower it is about a second old.
 type Status struct {
 	Progress
 	Phase   Phase
 	Lag     time.Duration // age of the oldest write that cannot be restored yet
 	Problem string        // on the leader: why uploads fail
 
-	UploadedBytes, Failures, Gaps uint64 // by this node, since it started
+	UploadedBytes, Failures, Gaps uint64 // counted by this node since it started
 }
 
 // Status returns the status without a call to the archive.
@@ -98,7 +97,7 @@ func (a *Archiver) Status() Status {
 		return s
 	case s.Stopped:
 		s.Phase = Stopped
-		s.Problem = "" // it is from before the stop
+		s.Problem = "" // any problem dates from before the stop
 	case s.Until == 0:
 		s.Phase = Waiting
 	}
@@ -118,7 +117,8 @@ func (a *Archiver) Progress() Progress {
 	return a.progress
 }
 
-// Follow takes the progress of another node that leads. That node may know nothing yet.
+// Follow stores the progress that the leader reported. A new leader may not know Index and Until yet, so zeros do not
+// overwrite them.
 func (a *Archiver) Follow(told Progress) {
 	a.update(func(p *Progress) {
 		if a.term.Load() != nil {
@@ -130,7 +130,7 @@ func (a *Archiver) Follow(told Progress) {
 	})
 }
 
-// Released returns the index up to which the archive needs no entry of the node's log.
+// Released returns the index up to which the archive no longer needs the node's Raft log.
 func (a *Archiver) Released() uint64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()

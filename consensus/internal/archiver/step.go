@@ -7,17 +7,18 @@ import (
 	"time"
 )
 
-// step is work that a Term repeats. After each failure it waits twice as long. One goroutine tries it.
+// step is the retry state of a task that a Term repeats. The wait doubles after each failure. Only one goroutine runs
+// the task.
 type step struct {
-	name     string // a verb and a noun
+	name     string // for messages, such as "upload entries"
 	maxPause time.Duration
 
-	failure atomic.Pointer[string] // of the last try; nil: it succeeded
-	since   time.Time              // of the first failure in a row
-	next    time.Time              // of the next try
+	failure atomic.Pointer[string] // error of the last attempt; nil if it succeeded
+	since   time.Time              // when the current series of failures began
+	next    time.Time              // earliest time of the next attempt
 }
 
-// try does the work, unless it has failed just now. It reports whether the work was done.
+// try calls work, unless the step is still waiting after a failure. It reports whether work ran and succeeded.
 func (t *Term) try(ctx context.Context, s *step, work func(context.Context) error) bool {
 	if time.Now().Before(s.next) {
 		return false

@@ -20,7 +20,7 @@ const (
 	stoppedAlarm = "archive: stopped"
 )
 
-// Term is the work of one leadership.
+// Term does the leader's work for the archive during one Raft term.
 type Term struct {
 	Config
 	Epoch  event.Epoch
@@ -29,14 +29,14 @@ type Term struct {
 	archiver *Archiver
 	end      context.CancelFunc // ends the Term
 	stop     context.CancelFunc // ends its goroutines; the Term and its alarms stay
-	alarms   sync.Map           // its keys are the subjects that were raised
+	alarms   sync.Map           // the keys are the subjects of the alarms that this Term raised
 
 	entries, tending, deleting, segments, bases step
 
 	keeper     *keeper.Keeper
 	chain      chain
 	baseWanted atomic.Bool
-	urgent     atomic.Int32 // callers of awaitEntries
+	urgent     atomic.Int32 // number of callers that wait in awaitEntries
 }
 
 func newTerm(ctx context.Context, a *Archiver, number uint64) (*Term, context.Context) {
@@ -66,7 +66,7 @@ func (t *Term) Raise(subject, text string) {
 // Clear ends an alarm.
 func (t *Term) Clear(subject string) { t.Alarm(subject, "") }
 
-// WantBase asks for a base, after the segments that have no row.
+// WantBase requests a new base backup. Segments that are not archived yet are uploaded first.
 func (t *Term) WantBase() { t.baseWanted.Store(true) }
 
 // Stop ends all writing and deleting in this Term, with an alarm.
@@ -123,7 +123,8 @@ func (t *Term) begin(ctx context.Context) error {
 	return nil
 }
 
-// own notes in the state that this epoch writes the archive. A restored cluster finds the note.
+// own records in the state that this epoch writes to the archive. From that record, a restored cluster learns that it
+// is not the writer.
 func (t *Term) own(ctx context.Context) error {
 	v := t.View()
 	settings, err := v.Archive()
@@ -137,7 +138,7 @@ func (t *Term) own(ctx context.Context) error {
 	return t.Commit(ctx, func(waiter uint64) []byte { return core.OwnArchiveCommit(nil, waiter) })
 }
 
-// filesLoop uploads segments and bases in turn. While small objects fail, it tries no large ones.
+// filesLoop uploads segments and bases in turn. It skips these large uploads while the small uploads of entries fail.
 func (t *Term) filesLoop(ctx context.Context) {
 	for {
 		if t.entries.problem() == "" {
@@ -151,7 +152,7 @@ func (t *Term) filesLoop(ctx context.Context) {
 	}
 }
 
-// checkSteps raises an alarm if a step of the calling goroutine keeps failing.
+// checkSteps raises an alarm if one of the steps keeps failing. Call it from the goroutine that runs these steps.
 func (t *Term) checkSteps(subject string, steps ...*step) {
 	for _, s := range steps {
 		if s.problem() != "" && time.Since(s.since) >= patience {
@@ -166,7 +167,7 @@ func (t *Term) problem() string {
 	return cmp.Or(t.entries.problem(), t.tending.problem(), t.bases.problem(), t.segments.problem(), t.deleting.problem())
 }
 
-// publish shows the chain in the status and in the node's pulse.
+// publish copies the chain's progress to the status and to the node's pulse.
 func (t *Term) publish() {
 	t.archiver.update(func(p *Progress) {
 		t.chain.describe(p)
@@ -174,6 +175,6 @@ func (t *Term) publish() {
 	})
 }
 
-// nameTerm returns the term for the name of a base or of entries. A deposed leader may have applied
-// entries of a later term, and isForeign needs a name that is not older than its entries.
+// nameTerm returns the Raft term to put in the name of a base or of a file of entries. A deposed leader may have
+// applied entries of a later term, and isForeign requires that no entry has a higher term than its file's name.
 func (t *Term) nameTerm() uint64 { return max(t.Number, t.State().Meta().Term) }

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// pageTimeout is how long a short list may take.
+	// pageTimeout limits the time to list a folder with few objects.
 	pageTimeout = time.Minute
 	// reportPatience is how long a report waits for the archive's first answer.
 	reportPatience = 5 * time.Second
@@ -23,27 +23,28 @@ const (
 // Archive is a node's access to the archive. Any goroutine may call its methods.
 type Archive struct {
 	Store objects.Store
-	Keys  *encryption.Keys // with which Store decrypts; may be nil
+	Keys  *encryption.Keys // the keys with which Store decrypts; may be nil
 	State func() (State, error)
 	Now   func() int64 // the cluster's time
-	// Budget is how many bytes of checked objects are read again in a day. Default: defaultBudget.
+	// Budget is how many bytes a day may be read to verify objects that passed an earlier check. Default:
+	// defaultBudget.
 	Budget int64
 
-	manifests sync.Map // from a base's archive.ID to its []segmentName
-	summaries sync.Map // from an event.Epoch to the listing of its older entries
+	manifests sync.Map // maps a base's archive.ID to the []segmentName that it refers to
+	summaries sync.Map // maps an event.Epoch to the cached *listing of its older entries
 	deletions atomic.Uint64
-	doubted   atomic.Bool // a report has found a fault that has had no alarm
+	doubted   atomic.Bool // the Keeper must list the whole archive in its next step; see Doubt
 }
 
 // Report describes the archive. Times are nanoseconds since 1970.
 type Report struct {
 	Ranges         []Range
 	Objects, Bytes uint64
-	Checked        int64    // when the last round ended; 0: none has
-	ErasedUntil    int64    // about when the erased events are gone; 0: there are none
-	Faults         []string // the first of them
+	Checked        int64    // when the last round of checks ended; 0 if none has
+	ErasedUntil    int64    // estimated time when erased events leave the archive; 0 if it has none
+	Faults         []string // at most maxReportedFaults
 	Warnings       []string
-	// After the time to keep was shortened, PreviousKeep still holds until UndoUntil.
+	// After the retention period was shortened, the old period PreviousKeep still applies until UndoUntil.
 	PreviousKeep time.Duration
 	UndoUntil    int64
 }
@@ -60,8 +61,8 @@ const versionsWarning = "the bucket has versioning, so it keeps deleted objects 
 // maxReportedFaults keeps a report readable.
 const maxReportedFaults = 20
 
-// Report lists the bases, the segments and the newest entries, unless brief is true. uploaded is the last
-// entry that the archive must have.
+// Report describes the archive. Unless brief is true, it lists the bases, the segments and the newest entries. uploaded
+// is the last entry that the archive must have.
 func (a *Archive) Report(ctx context.Context, uploaded archive.Point, brief bool) (Report, error) {
 	deletions := a.deletions.Load()
 	r, err := a.report(ctx, uploaded, brief)
@@ -132,7 +133,7 @@ func (s *survey) erasedUntil(n *note, now int64) int64 {
 	if !remains {
 		return 0
 	}
-	clean := now // the time of the first base without the events
+	clean := now // the time of the first base without the erased events
 	for _, base := range own.sound.Bases {
 		if base.Erasure >= erasure.Position {
 			clean = base.Stamp
@@ -142,7 +143,7 @@ func (s *survey) erasedUntil(n *note, now int64) int64 {
 	return max(now, now+clean-n.cutoff(now, s.state.Keep)+int64(s.state.roundInterval()))
 }
 
-// list yields the objects of a folder whose names sort behind after. An error is the last that it yields.
+// list yields the objects of a folder whose names are greater than after. It stops once it has yielded an error.
 func (a *Archive) list(ctx context.Context, folder, after string) iter.Seq2[objects.Object, error] {
 	return func(yield func(objects.Object, error) bool) {
 		pager := objects.Pager{Store: a.Store, Folder: folder, After: after}

@@ -8,23 +8,26 @@ import (
 
 const (
 	defaultBudget = 1 << 30
-	// minCost is the least that a file takes from the budget, since each request has a price too.
+	// minCost is the minimum number of bytes that reading a file takes from the budget, because each request costs
+	// money too.
 	minCost = 16 << 10
 )
 
-// reread is the progress of a cycle that reads all old files again, in the order of the list. A cycle may
-// take many rounds.
+// reread is the progress of a cycle that verifies all old files again, in the order of their names. A cycle may take
+// many daily rounds.
 type reread struct {
 	// Credit is how many bytes may still be read. A large file makes it negative, and later rounds pay for that.
 	Credit int64 `json:"credit,omitempty"`
 	// Index is the cluster's index when the cycle began. Later files wait for the next cycle, so each cycle ends.
 	Index uint64 `json:"index,omitempty"`
-	// The files are read up to After, in the epoch with this number in State.epochs.
+	// Epoch and After say where the cycle continues. Epoch is an index into State.epochs, and After is the last file
+	// read.
 	Epoch int    `json:"epoch,omitempty"`
 	After string `json:"after,omitempty"`
 }
 
-// grant adds one round's part of the daily budget. If the last round had credit left, it has ended the cycle.
+// grant adds one round's share of the daily budget to the credit. Leftover credit means that the last round finished
+// the cycle, so a new cycle begins.
 func (r *reread) grant(budget int64, state *State) {
 	if r.Credit > 0 || r.Index == 0 {
 		*r = reread{Index: state.Index}

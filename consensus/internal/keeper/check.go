@@ -18,7 +18,8 @@ import (
 const (
 	// checkSlice is how long one step reads objects. Then it saves its progress.
 	checkSlice = 5 * time.Second
-	// maxDamaged bounds the note: beyond it, damaged entries are not noted. Bases and segments always are.
+	// maxDamaged limits the size of note.Damaged. Beyond it, damaged files of entries are not recorded, but damaged
+	// bases and segments still are.
 	maxDamaged = 1000
 )
 
@@ -45,7 +46,8 @@ func (k *Keeper) checkSome(ctx context.Context) (done bool, err error) {
 	return true, nil
 }
 
-// fillPage lists more objects if all listed objects are checked. The list lasts for many steps.
+// fillPage fetches the next page of the listing once all objects of the current page are checked. The listing continues
+// across steps.
 func (k *Keeper) fillPage(ctx context.Context, epoch string) (err error) {
 	if k.pager == nil {
 		k.pager = &objects.Pager{Store: k.Store, Folder: epoch, After: k.note.Round.After}
@@ -56,7 +58,8 @@ func (k *Keeper) fillPage(ctx context.Context, epoch string) (err error) {
 	return err
 }
 
-// checkObject checks the file that begins with an object, if the file is new, was damaged, or has its turn.
+// checkObject verifies the file whose first piece is object. It does so only if the file is new, was damaged at its
+// last check, or is next in the cycle of old files.
 func (k *Keeper) checkObject(ctx context.Context, object objects.Object) error {
 	name, _ := archive.ParseObject(object.Name)
 	file, whole := k.latest.files[name.ID]
@@ -125,7 +128,7 @@ func (a *Archive) openBase(ctx context.Context, base archive.File) (*backup.File
 	return file, err
 }
 
-// isDamage tells a fault of an object from a failure to reach it.
+// isDamage reports whether an error means that the object is unusable, and not merely that the store is unreachable.
 func isDamage(err error) bool {
 	kinds := []error{archive.ErrDamaged, backup.ErrNotBackup, store.ErrCorrupt, store.ErrFormat, fs.ErrNotExist, objects.ErrFrozen}
 	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// confirmInterval is how long a leader deletes before it confirms again that it may.
+	// confirmInterval is how often a leader confirms, while it deletes objects, that it is still allowed to.
 	confirmInterval = 5 * time.Second
-	// maxRefusals ends the deletions in one folder.
+	// maxRefusals is the number of failed deletions after which the rest of a folder is skipped.
 	maxRefusals = 20
 	// firstRetry is the pause after a refused deletion. Each further pause is twice as long.
 	firstRetry = 10 * time.Second
@@ -24,13 +24,13 @@ const (
 
 var errKeepRaised = errors.New("the time to keep was raised during the deletion")
 
-// plan is the one rule that deletes, applied to a survey.
+// plan says which of the surveyed objects must be kept. The package doc describes the rule.
 type plan struct {
 	keep   time.Duration
 	floors map[event.Epoch]uint64 // the index of each epoch's oldest kept base
-	needed map[archive.ID]bool    // the segments that kept bases and rows name
+	needed map[archive.ID]bool    // the segments that kept bases or the replicated state refer to
 
-	refusal error // of the first object that the store did not delete
+	refusal error // the error of the first deletion that failed
 }
 
 func newPlan(s *survey, state *State, cutoff int64) *plan {
@@ -49,7 +49,7 @@ func newPlan(s *survey, state *State, cutoff int64) *plan {
 	return p
 }
 
-// keepFrom keeps an epoch's bases from an index on, and all objects that they need.
+// keepFrom keeps an epoch's bases whose index is at least floor, and all objects that they need.
 func (p *plan) keepFrom(s *survey, e *epochSurvey, floor uint64) {
 	p.floors[e.sound.Epoch] = floor
 	for _, base := range e.bases {
@@ -62,7 +62,7 @@ func (p *plan) keepFrom(s *survey, e *epochSurvey, floor uint64) {
 	}
 }
 
-// oldestKept returns the index of the newest sound base that is not after the cutoff, or 0.
+// oldestKept returns the index of the newest restorable base at or before the cutoff time, or 0 if there is none.
 func (e *epochSurvey) oldestKept(cutoff int64) (index uint64) {
 	for _, base := range e.sound.Bases {
 		if base.Stamp > cutoff {
@@ -88,7 +88,7 @@ func (p *plan) isBefore(name archive.Name) bool {
 	return name.Index < p.floors[name.Epoch]
 }
 
-// plan applies the rule to the latest survey.
+// plan decides which objects of the latest survey must be kept.
 func (k *Keeper) plan(ctx context.Context) (*plan, error) {
 	now, err := k.readClock(ctx)
 	if err != nil {
@@ -98,11 +98,11 @@ func (k *Keeper) plan(ctx context.Context) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A base that is younger than the round may not be checked.
+	// A base made after the round began may not be verified yet, so it must not replace older bases.
 	return newPlan(k.latest, &state, min(k.note.cutoff(now, state.Keep), k.note.Round.Began)), nil
 }
 
-// deleteOld deletes the objects that no restore needs. If the store refuses, that is no error, but p.refusal.
+// deleteOld deletes the objects that no restore needs. A failed deletion is recorded in p.refusal, and is not returned.
 func (k *Keeper) deleteOld(ctx context.Context, p *plan) error {
 	s := k.latest
 	maps.DeleteFunc(k.note.Bases, func(_ string, base knownBase) bool { return base.Index < p.floors[s.state.Epoch] })
@@ -132,8 +132,8 @@ func (k *Keeper) deleteOld(ctx context.Context, p *plan) error {
 	return nil
 }
 
-// retireBases deletes the last piece of each old base, without which the base does not count. A base that
-// the store refuses to delete becomes the oldest kept base.
+// retireBases deletes the last piece of each old base, which makes restores ignore the base. If the store refuses, that
+// base becomes the oldest kept base.
 func (k *Keeper) retireBases(ctx context.Context, p *plan, e *epochSurvey) error {
 	oldestFirst := slices.SortedFunc(slices.Values(e.bases), func(a, b archive.File) int { return cmp.Compare(a.Index, b.Index) })
 	for _, base := range oldestFirst {
@@ -193,7 +193,7 @@ func (k *Keeper) delete(ctx context.Context, p *plan, object string) (deleted bo
 // Refusal returns why the last round has left old objects in the archive, or nil.
 func (k *Keeper) Refusal() error { return k.refusal }
 
-// noteRefusal takes in the result of the deletions, and sets the time of the next try.
+// noteRefusal records the result of the deletions, and schedules the next attempt.
 func (k *Keeper) noteRefusal(refusal error) {
 	if k.refusal == nil {
 		k.firstRefused = k.leader.Elapsed()
@@ -203,7 +203,8 @@ func (k *Keeper) noteRefusal(refusal error) {
 	k.note.Round.Refused = refusal != nil
 }
 
-// confirm makes sure that the plan still holds. The node may have been paused for any time.
+// confirm checks that this node still leads and that the plan is still valid. The process may have been suspended for
+// any length of time.
 func (k *Keeper) confirm(ctx context.Context, p *plan) error {
 	if err := k.save(ctx); err != nil {
 		return err

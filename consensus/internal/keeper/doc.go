@@ -3,26 +3,27 @@
 // The leader runs a Keeper beside its uploads. It has three duties:
 //
 //	each minute  look for another cluster that writes to the archive, and stop (owner.go)
-//	each hour    list new objects (survey.go); tell of losses, and have them uploaded again (mend.go)
+//	each hour    list new objects (survey.go); report lost objects and upload them again (mend.go)
 //	each day     a round: list all objects, read the new ones (check.go) and some old ones (budget.go),
 //	             then delete (delete.go)
 //
-// A new leader looks and lists at once. The round's progress and all findings are in a note of the
-// replicated state (note.go), so a round ends even if leaders change often.
+// A new leader does the first two duties at once. The round's progress and all findings are saved in the replicated
+// state (note.go), so a round finishes even if the leader changes often.
 //
-// # One rule deletes
+// # The rule for deleting
 //
-// The oldest kept base is the newest sound base that is older than the time to keep. An object from before
-// that base is deleted, unless a kept base or a row names it. An epoch that the cluster has taken over
-// follows the same rule. All of it counts as before the cluster's first base once its end is old enough too.
-// A shorter time to keep takes effect after a day (keep.go).
+// The oldest kept base is the newest restorable base that is older than the retention period (State.Keep). An object
+// from before that base is deleted, unless a kept base or the replicated state refers to it. The same rule applies to
+// an epoch that the cluster has taken over. Such an epoch is deleted completely once both its end and a base of the
+// cluster's own epoch are older than the retention period. A shorter retention period takes effect after a day
+// (keep.go).
 //
 // # Invariants
 //
 //  1. A Keeper deletes only in its own epoch, and in epochs that it has taken over.
-//  2. Marks stay, so a cluster that was taken over stays stopped.
+//  2. Takeover marks never expire, so a cluster that was taken over stays stopped.
 //  3. Bases are deleted first. So a crash leaves no base without its segments or entries.
-//  4. Time that a clock has skipped makes no object older.
-//  5. With a bucket, memory grows with the number of bases and segments, but not with the objects of entries.
-//  6. A base is deleted only in a round that has read the oldest kept base and found it sound (proof.go).
+//  4. A forward jump of the clock does not make objects expire sooner.
+//  5. With a bucket, memory grows with the number of bases and segments, but not with the number of entry files.
+//  6. A base is deleted only in a round that has read the oldest kept base and found it intact (proof.go).
 package keeper

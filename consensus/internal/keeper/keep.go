@@ -14,23 +14,24 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// This file guards against a time to keep that gets shorter by mistake, or by a restore.
+// This file protects the archive if its retention period is shortened by mistake, or by a restore.
 
 const (
-	// undoTime is how long the previous time to keep still holds after a person has shortened it.
+	// undoTime is how long the previous retention period still applies after an operator has shortened it.
 	undoTime = day
-	// keepRecord is the name of an object in EPOCH/keep: the index, and the time to keep in nanoseconds.
+	// keepRecord is the name format of the objects in EPOCH/keep: a Raft index, and the retention period in
+	// nanoseconds.
 	keepRecord = "%020d-%020d"
 )
 
 // undo is the content of State.Undo.
 type undo struct {
-	Keep  time.Duration `json:"keep"` // the previous time
+	Keep  time.Duration `json:"keep"` // the previous retention period
 	Since int64         `json:"since"`
 }
 
-// KeepInForce returns the time to keep by which objects are deleted. If that is still the previous time,
-// until says when it ends. Otherwise until is 0.
+// KeepInForce returns the retention period that applies now. If that is still the previous, longer period, until is the
+// time at which it stops applying. Otherwise until is 0.
 func (s *State) KeepInForce(now int64) (keep time.Duration, until int64, err error) {
 	if len(s.Undo) == 0 {
 		return s.Keep, 0, nil
@@ -47,7 +48,7 @@ func (s *State) KeepInForce(now int64) (keep time.Duration, until int64, err err
 	return u.Keep, now + left, err
 }
 
-// UndoFor returns the value that Undo must have before the time to keep changes to keep.
+// UndoFor returns the value to store in Undo before the retention period is changed to keep.
 func (s *State) UndoFor(keep time.Duration, now int64) ([]byte, error) {
 	inForce, _, err := s.KeepInForce(now)
 	if err != nil || keep >= s.Keep {
@@ -56,7 +57,7 @@ func (s *State) UndoFor(keep time.Duration, now int64) ([]byte, error) {
 	return json.Marshal(undo{Keep: inForce, Since: now})
 }
 
-// stateInForce returns the State with the Keep by which objects are deleted.
+// stateInForce returns the State, with Keep set to the retention period that applies now (see KeepInForce).
 func (k *Keeper) stateInForce() (State, error) {
 	state, err := k.State()
 	if err == nil {
@@ -65,8 +66,8 @@ func (k *Keeper) stateInForce() (State, error) {
 	return state, err
 }
 
-// recordKeep writes the time to keep into the archive. A cluster that is restored to an earlier time has
-// the setting of that time, and could not learn of a longer one otherwise.
+// recordKeep writes the retention period into the archive. A cluster that is restored to an earlier time gets the
+// setting of that time. Only this record tells it that the period was extended later.
 func (k *Keeper) recordKeep(ctx context.Context, state *State) error {
 	if k.recorded == state.Keep {
 		return nil
@@ -77,7 +78,7 @@ func (k *Keeper) recordKeep(ctx context.Context, state *State) error {
 	}
 	if recorded != state.Keep {
 		name := path.Join(keepFolder(state.Epoch), fmt.Sprintf(keepRecord, state.Index, state.Keep))
-		content := strings.NewReader(state.Keep.String()) // for people
+		content := strings.NewReader(state.Keep.String()) // only for human readers; the code parses the name
 		if err := k.Store.Put(ctx, name, content, content.Size()); err != nil {
 			return err
 		}
@@ -91,7 +92,7 @@ func (k *Keeper) recordKeep(ctx context.Context, state *State) error {
 	return nil
 }
 
-// recordedKeep returns the last recorded time to keep of an epoch, or 0, and the names of all records.
+// recordedKeep returns the last recorded retention period of an epoch, or 0, and the names of all records.
 func (a *Archive) recordedKeep(ctx context.Context, epoch event.Epoch) (last time.Duration, names []string, err error) {
 	list, err := a.listFew(ctx, keepFolder(epoch))
 	for _, object := range list {
@@ -105,9 +106,9 @@ func (a *Archive) recordedKeep(ctx context.Context, epoch event.Epoch) (last tim
 	return last, names, err
 }
 
-// InheritedKeep returns the time to keep of the cluster that last wrote to one of the epochs, if this cluster
-// was restored and has a shorter time. Otherwise it returns 0. If the last cluster to take the archive over has
-// recorded no time, the longest recorded time counts.
+// InheritedKeep returns the retention period that a restored cluster should adopt: the period of the cluster that last
+// wrote to one of the epochs. If that cluster recorded none, the longest recorded period is used. The result is 0 if
+// this cluster already owns the archive, or if its own period is at least as long.
 func (a *Archive) InheritedKeep(ctx context.Context, earlier []event.Epoch) (time.Duration, error) {
 	state, err := a.State()
 	if err != nil || state.Owner == state.Epoch {

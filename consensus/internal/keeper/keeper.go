@@ -19,17 +19,19 @@ const (
 // State is the part of the replicated state that concerns the archive.
 type State struct {
 	core.Archive
-	Epoch   event.Epoch
-	Index   uint64         // of the last committed entry, which another node may apply and upload first
-	Term    uint64         // of the last applied entry
-	First   event.Position // retention has ended the events before it
+	Epoch event.Epoch
+	// Index is the index of the last committed entry. Another node may apply and upload that entry before this node
+	// does.
+	Index   uint64
+	Term    uint64         // term of the last applied entry
+	First   event.Position // retention has deleted the events before this position
 	Erasure core.Erasure
 	Rows    []core.ArchivedSegment
 	Note    []byte
-	Undo    []byte // the previous time to keep; see KeepInForce
+	Undo    []byte // the previous retention period; see KeepInForce
 }
 
-// epochs returns the epochs whose objects the cluster looks after, and its own epoch last.
+// epochs returns the epochs whose objects this cluster checks and deletes. Its own epoch comes last.
 func (s *State) epochs() []event.Epoch {
 	epochs := append([]event.Epoch(nil), s.Earlier...)
 	if s.Owner != s.Epoch && !s.Owner.IsZero() {
@@ -38,10 +40,10 @@ func (s *State) epochs() []event.Epoch {
 	return append(epochs, s.Epoch)
 }
 
-// roundInterval is a day, unless objects are kept for less.
+// roundInterval returns the time between two rounds of checks: a day, or the retention period if that is shorter.
 func (s *State) roundInterval() time.Duration { return min(day, s.Keep) }
 
-// Leader is one leadership, as a Keeper uses it. All fields are required.
+// Leader has the functions of the leading node that a Keeper needs. All fields are required.
 type Leader struct {
 	// SaveNote and DropRow change the State. They fail if the node no longer leads.
 	SaveNote func(ctx context.Context, note []byte) error
@@ -55,33 +57,33 @@ type Leader struct {
 	Alarm func(text string)
 	// Elapsed reads a monotonic clock.
 	Elapsed func() time.Duration
-	// GuardInterval is the time between two looks for another cluster.
+	// GuardInterval is the time between two checks for another cluster that writes to the archive.
 	GuardInterval time.Duration
 }
 
-// Keeper is the work of one leadership. One goroutine calls Guard and Step.
+// Keeper checks and deletes the archive's objects during one leader's term. Call Guard and Step from one goroutine.
 type Keeper struct {
 	*Archive
 	leader Leader
 	note   note
 
 	latest   *survey    // nil: the next step lists the archive
-	seenBase archive.ID // the newest base before that survey
-	mending  bool       // by that survey, the archive needs a base
+	seenBase archive.ID // the newest base when the latest survey began
+	mending  bool       // the latest survey found that the archive needs a new base
 
-	pager *objects.Pager   // of the round's check; nil: it continues from the note
+	pager *objects.Pager   // lists the objects to check; if nil, listing resumes at note.Round.After
 	page  []objects.Object // listed, and not checked yet
 
-	recorded time.Duration // the time to keep that the archive is known to have a record of
+	recorded time.Duration // the retention period that is known to be recorded in the archive
 
-	guarded, surveyed, saved time.Duration // when each was last done, by Leader.Elapsed
-	clockOffset              int64         // the cluster's time less Leader.Elapsed; 0: not read yet
+	guarded, surveyed, saved time.Duration // the last Guard, survey and save, as values of Leader.Elapsed
+	clockOffset              int64         // the cluster's time minus Leader.Elapsed; 0 before the first reading
 
 	refusal               error         // see Refusal
-	firstRefused, retryAt time.Duration // by Leader.Elapsed
+	firstRefused, retryAt time.Duration // values of Leader.Elapsed
 }
 
-// New returns a Keeper that goes on from the note of the last leader.
+// New returns a Keeper that continues from the progress that the previous leader saved.
 func New(a *Archive, leader Leader) (*Keeper, error) {
 	state, err := a.State()
 	if err != nil {
@@ -92,8 +94,8 @@ func New(a *Archive, leader Leader) (*Keeper, error) {
 	return &Keeper{Archive: a, leader: leader, note: n}, err
 }
 
-// Step does the work that is due. Call it about once a second. After a *RivalError, the cluster
-// must not write to the archive. Other errors may pass.
+// Step does the work that is due. Call it about once a second. After a *RivalError, the cluster must not write to the
+// archive. Other errors may be temporary.
 func (k *Keeper) Step(ctx context.Context) error {
 	now, err := k.readClock(ctx)
 	if err != nil {
@@ -109,11 +111,11 @@ func (k *Keeper) Step(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// An archive that is full must still be checked and emptied.
+	// Continue even if recordKeep fails: a full archive must still be checked, and its old objects deleted.
 	return errors.Join(k.recordKeep(ctx, &state), k.tend(ctx, &state, now))
 }
 
-// tend surveys, checks and deletes, as far as each is due.
+// tend lists, checks and deletes objects, if these tasks are due.
 func (k *Keeper) tend(ctx context.Context, state *State, now int64) error {
 	if k.note.roundIsDue(state, now) {
 		k.note.Round = round{Began: now, Keep: state.Keep, Open: true}

@@ -11,24 +11,24 @@ import (
 )
 
 const (
-	// Each survey lists at least the newest freshEntries objects of entries, so that their loss shows at once.
+	// Each survey lists at least the newest freshEntries files of entries, so that their loss is noticed at once.
 	freshEntries = 200
-	// summaryAge is how long a summary holds if no round replaces it, as in a restored copy.
+	// summaryAge is how long a cached listing stays valid. It matters if no daily round runs, as in a restored cluster.
 	summaryAge = day + time.Hour
 )
 
-// listing sums up the objects of an epoch that a list has shown so far. Most objects hold entries, so the
-// listing of the older entries is kept as a summary, and the next survey continues from there.
+// listing summarizes the objects of an epoch that have been listed so far. Most objects hold entries. So the listing of
+// the older entries is cached as a summary, and the next survey continues from its end.
 type listing struct {
-	began int64  // the cluster's time
-	after string // the last object
+	began int64  // the cluster's time when the listing began
+	after string // name of the last listed object
 
-	runs       []archive.File   // sound entries; each stands for many objects without a gap
-	pieces     []objects.Object // of bases and segments
+	runs       []archive.File   // ranges of intact entries; each merges consecutive objects
+	pieces     []objects.Object // the objects that make up bases and segments
 	damaged    []archive.Name
 	unfinished []string
 	frozen     string        // one of the objects in cold storage
-	end        archive.Point // of the entries
+	end        archive.Point // the last listed entry
 	newest     archive.Name  // the name with the highest term
 
 	objects, bytes uint64
@@ -42,7 +42,8 @@ func (l *listing) clone() *listing {
 	return &c
 }
 
-// listEpoch lists the bases first. A base is uploaded last, so the later lists have the objects that it needs.
+// listEpoch adds the objects of an epoch to the survey. It lists the bases first: a base is uploaded after the objects
+// that it needs, so the later listings are sure to include them.
 func (a *Archive) listEpoch(ctx context.Context, s *survey, n *note, epoch event.Epoch) error {
 	bases, err := a.listFew(ctx, folder(epoch, archive.Base))
 	if err != nil {
@@ -72,7 +73,7 @@ func (a *Archive) listEntries(ctx context.Context, s *survey, n *note, epoch eve
 		summary = old
 	}
 	l, next := summary.clone(), summary
-	settled := true // no object so far is newer than the list
+	settled := true // no object so far was uploaded after the survey began
 	for object, err := range a.list(ctx, folder(epoch, archive.Entries), summary.after) {
 		if err != nil {
 			return nil, err
@@ -115,7 +116,7 @@ func (l *listing) add(s *survey, n *note, object objects.Object) {
 	}
 	if object.Frozen {
 		l.frozen = max(l.frozen, object.Name)
-		object.Size = 0 // as useless as an empty object
+		object.Size = 0 // an object in cold storage cannot be read, so treat it as empty
 	}
 	if name.Kind == archive.Entries {
 		l.addEntries(name, object.Size > 0 && !damaged)
@@ -124,7 +125,7 @@ func (l *listing) add(s *survey, n *note, object objects.Object) {
 	}
 }
 
-// addEntries takes objects in the order of their last index, and joins neighbours.
+// addEntries adds a file of entries, and merges adjacent ranges. Files must come in the order of their last index.
 func (l *listing) addEntries(name archive.Name, sound bool) {
 	l.end = archive.Point{Index: name.Index, Stamp: max(l.end.Stamp, name.Stamp)}
 	if !sound {

@@ -9,10 +9,11 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// maxKnownBases bounds the note, which is one commit. It has the oldest bases, whose loss leaves no gap.
+// maxKnownBases limits note.Bases, because the note must fit in one commit. The note keeps the oldest bases, because
+// their loss leaves no gap that would reveal it.
 const maxKnownBases = 500
 
-// mend lists the archive, tells of new faults, and has the lost objects uploaded again.
+// mend lists the archive, records new faults for the alarm, and makes the leader upload lost objects again.
 func (k *Keeper) mend(ctx context.Context, full bool) error {
 	k.latest = nil
 	uploaded, base := k.leader.Uploaded()
@@ -35,7 +36,7 @@ func (k *Keeper) mend(ctx context.Context, full bool) error {
 			return err
 		}
 	}
-	asked := k.mending && k.seenBase == base || base == archive.ID{} // the first base comes by itself
+	asked := k.mending && k.seenBase == base || base == archive.ID{} // the first base is uploaded without a request
 	k.mending, k.seenBase = s.own().needsBase(), base
 	if k.mending && !asked {
 		k.leader.WantBase()
@@ -47,8 +48,8 @@ func (k *Keeper) mend(ctx context.Context, full bool) error {
 	return nil
 }
 
-// dropRows deletes the rows of segments that retention has ended, and of lost objects. The leader
-// uploads each segment that has no row.
+// dropRows deletes the state's record of an archived segment if retention has deleted the segment or its object is
+// lost. The leader uploads each existing segment that has no record.
 func (k *Keeper) dropRows(ctx context.Context, s *survey) error {
 	for _, row := range s.state.Rows {
 		name, _ := archive.ParseName(row.Object)
@@ -56,7 +57,7 @@ func (k *Keeper) dropRows(ctx context.Context, s *survey) error {
 		if !ended && s.segments[name.ID] {
 			continue
 		}
-		// A restored cluster may have another archive than its rows.
+		// A missing object of another epoch is no fault: a restored cluster may use a different archive.
 		if !ended && name.Epoch == s.state.Epoch {
 			s.fault(lostSegment, name)
 		}
@@ -67,7 +68,7 @@ func (k *Keeper) dropRows(ctx context.Context, s *survey) error {
 	return nil
 }
 
-// needsBase reports whether the newest base is unsound, or does not lead to the present.
+// needsBase reports whether the newest base cannot be restored, or entries after it are missing.
 func (e *epochSurvey) needsBase() bool {
 	spans := e.sound.Spans()
 	if len(spans) == 0 || spans[len(spans)-1].To.Index < e.end.Index {
@@ -83,13 +84,13 @@ type hole struct {
 	last  uint64
 }
 
-// refill uploads the lost entries that the nodes still have. These are the newest.
+// refill uploads lost entries again, newest first. It stops at the first range that no node has any more.
 func (k *Keeper) refill(ctx context.Context, e *epochSurvey) error {
 	for _, h := range slices.Backward(e.holes()) {
 		if had, err := k.leader.Refill(ctx, h.after, h.last); !had || err != nil {
 			return err
 		}
-		// The new objects sort among the old ones.
+		// The names of the new objects sort between old names, so that part must be listed and checked again.
 		k.summaries.Delete(e.sound.Epoch)
 		entries := folder(e.sound.Epoch, archive.Entries)
 		k.note.Read[entries] = min(k.note.Read[entries], fmt.Sprintf("%s/%020d", entries, h.after.Index+1))
@@ -97,8 +98,8 @@ func (k *Keeper) refill(ctx context.Context, e *epochSurvey) error {
 	return nil
 }
 
-// holes returns the lost entries after the first sound base. No hole spans a base, so entries from before
-// an erasure never share an object with entries that are kept for longer.
+// holes returns the ranges of lost entries after the first restorable base. It splits the ranges at each base, so that
+// entries from before an erasure never share an object with entries that are kept longer.
 func (e *epochSurvey) holes() []hole {
 	if len(e.sound.Bases) == 0 {
 		return nil
@@ -126,7 +127,7 @@ func (e *epochSurvey) holes() []hole {
 	return holes
 }
 
-// takeIn notes a survey's findings. It reports whether the next leader must know them.
+// takeIn copies a survey's findings into the note. It reports whether the note must be saved now for the next leader.
 func (n *note) takeIn(s *survey, now int64) (urgent bool) {
 	n.Damaged = s.damaged
 	for _, base := range s.own().bases {
@@ -149,7 +150,7 @@ func (n *note) takeIn(s *survey, now int64) (urgent bool) {
 	return urgent
 }
 
-// untold returns the first fault that has had no alarm, or "".
+// untold returns the first fault that has not raised an alarm yet, or "".
 func (n *note) untold(faults []string) string {
 	for _, fault := range faults {
 		if !slices.Contains(n.Told, crc32.ChecksumIEEE([]byte(fault))) {
@@ -159,8 +160,8 @@ func (n *note) untold(faults []string) string {
 	return ""
 }
 
-// alarm returns the text of the alarm, or "". It lasts for a day even if the leader has mended the
-// loss, since the cause needs a person. It lasts longer while the archive still needs a base.
+// alarm returns the text of the alarm about lost data, or "". The alarm lasts for a day even if the leader has repaired
+// the loss, because an operator must find the cause. It lasts longer while the archive still needs a base.
 func (k *Keeper) alarm(now int64) string {
 	recent := max(now-k.note.FaultAt, k.note.FaultAt-now) < int64(day)
 	if k.note.Fault == "" || !recent && !k.mending {

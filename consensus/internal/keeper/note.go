@@ -11,36 +11,37 @@ import (
 // minJump is the smallest change of the clock that counts as a jump.
 const minJump = int64(time.Minute)
 
-// note is the knowledge that a leader hands on to the next. Times are the cluster's, in
-// nanoseconds since 1970. Files are known by their IDs.
+// note holds the Keeper's progress and findings. It is saved in the replicated state for the next leader. Times are the
+// cluster's time in nanoseconds since 1970. Files are identified by their IDs.
 type note struct {
 	Saved   int64  `json:"saved"`
 	Round   round  `json:"round"`
 	Checked int64  `json:"checked,omitempty"` // when the last round ended
 	Jumps   []jump `json:"jumps,omitempty"`   // oldest first
 
-	Bases      map[string]knownBase `json:"bases,omitempty"`      // of the own epoch; they must exist
+	Bases      map[string]knownBase `json:"bases,omitempty"`      // bases of this epoch that must exist
 	Damaged    map[string]bool      `json:"damaged,omitempty"`    // files that failed their last check
-	Unfinished []string             `json:"unfinished,omitempty"` // temporary files at the last round
-	Foreign    string               `json:"foreign,omitempty"`    // an object that this history did not make
+	Unfinished []string             `json:"unfinished,omitempty"` // temporary files that the last round saw
+	Foreign    string               `json:"foreign,omitempty"`    // an object written by a different history
 
-	// Read has the last object of each folder that a round has read. The objects after it are new.
+	// Read maps each folder to the last object that has been verified. The objects after it are new.
 	Read   map[string]string `json:"read,omitempty"`
 	Reread reread            `json:"reread,omitzero"`
 
-	Told    []uint32 `json:"told,omitempty"` // checksums of the faults that have had their alarm
+	Told    []uint32 `json:"told,omitempty"` // checksums of the faults that have raised an alarm
 	Fault   string   `json:"fault,omitempty"`
 	FaultAt int64    `json:"faultAt,omitempty"`
 }
 
-// round is the current or the last round.
+// round is the progress of the current or last pass that checks the archive and deletes old objects.
 type round struct {
 	Began int64         `json:"began"` // 0: there is no base yet
 	Keep  time.Duration `json:"keep"`
 	Open  bool          `json:"open,omitempty"`
 	// Refused is true if the round has ended, but the store has not deleted all old objects.
 	Refused bool `json:"refused,omitempty"`
-	// The objects are checked up to After, in the epoch with this number in State.epochs.
+	// Epoch and After say where the round continues. Epoch is an index into State.epochs, and After is the last checked
+	// object.
 	Epoch int    `json:"epoch,omitempty"`
 	After string `json:"after,omitempty"`
 	Proof proof  `json:"proof,omitzero"`
@@ -51,7 +52,7 @@ type knownBase struct {
 	Stamp int64  `json:"stamp"`
 }
 
-// jump is a time that no leader has seen pass: the clock has skipped it, or the cluster was down.
+// jump is a period that no leader saw pass, because the clock jumped forward or the cluster was down.
 type jump struct {
 	To int64 `json:"to"`
 	By int64 `json:"by"`
@@ -87,8 +88,8 @@ func (n *note) roundIsDue(state *State, now int64) bool {
 	return age >= int64(state.roundInterval()) || age < -minJump || state.Keep < n.Round.Keep
 }
 
-// readClock returns the cluster's time, and notes a jump ahead. A new leader has no monotonic
-// clock to compare with. It knows only that a running cluster saves the note in each round.
+// readClock returns the cluster's time, and records any forward jump of it. A new leader has no earlier reading to
+// compare with. It uses the age of the note instead, because a running cluster saves the note in each round.
 func (k *Keeper) readClock(ctx context.Context) (int64, error) {
 	now, elapsed := k.Now(), int64(k.leader.Elapsed())
 	skipped := now - elapsed - k.clockOffset
@@ -106,9 +107,11 @@ func (k *Keeper) readClock(ctx context.Context) (int64, error) {
 	return now, k.save(ctx)
 }
 
-// cutoff returns the earliest time that a restore must reach. It forgets the jumps that no longer count.
+// cutoff returns the earliest time that must remain restorable. Clock jumps do not count toward the retention period.
+// It also drops the jumps that no longer matter.
 func (n *note) cutoff(now int64, keep time.Duration) int64 {
-	n.Jumps = slices.DeleteFunc(n.Jumps, func(j jump) bool { return j.To > now+minJump }) // the clock is back
+	// Drop the jumps that were undone by setting the clock back.
+	n.Jumps = slices.DeleteFunc(n.Jumps, func(j jump) bool { return j.To > now+minJump })
 	cutoff := now - int64(keep)
 	for i, j := range slices.Backward(n.Jumps) {
 		if j.To <= cutoff {

@@ -15,8 +15,8 @@ type RivalError struct{ why string }
 
 func (e *RivalError) Error() string { return e.why }
 
-// Guard returns a *RivalError if the archive has a mark of another cluster, or an object that this
-// cluster's history cannot have made.
+// Guard returns a *RivalError if the archive has another cluster's takeover mark, or an object that this cluster cannot
+// have written.
 func (k *Keeper) Guard(ctx context.Context) error {
 	state, err := k.State()
 	if err != nil {
@@ -70,7 +70,7 @@ func (a *Archive) checkOwner(ctx context.Context, state *State, n *note) error {
 	return a.checkForeign(ctx, state.Epoch, n.Foreign)
 }
 
-// checkOrigin refuses a listed file of the own epoch that is ahead of the cluster.
+// checkOrigin rejects a file of this cluster's epoch whose index or term the cluster has not reached.
 func (k *Keeper) checkOrigin(ctx context.Context, name archive.Name) error {
 	state, err := k.State()
 	if err != nil || name.Index <= state.Index && name.Term <= state.Term {
@@ -79,20 +79,20 @@ func (k *Keeper) checkOrigin(ctx context.Context, name archive.Name) error {
 	return k.Disown(ctx, name)
 }
 
-// Disown returns a *RivalError for a file that this cluster's history has not made. The note remembers
-// the file, since a later leader may be unable to tell.
+// Disown returns a *RivalError for a file that this cluster did not write. It saves the file's name in the note,
+// because a later leader may no longer be able to recognize the file as foreign.
 func (k *Keeper) Disown(ctx context.Context, name archive.Name) error {
 	k.note.Foreign = name.String()
-	if err := k.save(ctx); err != nil { // it fails if the file is a later leader's
+	if err := k.save(ctx); err != nil { // if a newer leader wrote the file, this save fails
 		k.note.Foreign = ""
 		return err
 	}
 	return errForeign(k.note.Foreign)
 }
 
-// checkForeign refuses the archive as long as it has the foreign file of the note.
+// checkForeign returns a *RivalError as long as the archive still has the file that Disown recorded.
 func (a *Archive) checkForeign(ctx context.Context, epoch event.Epoch, name string) error {
-	if !strings.HasPrefix(name, epoch.String()) { // a restored cluster has the note of another epoch
+	if !strings.HasPrefix(name, epoch.String()) { // a restored cluster inherits the note of another epoch
 		return nil
 	}
 	next, err := a.Store.ListAfter(ctx, epoch.String(), name[:len(name)-1], 1)
@@ -127,9 +127,9 @@ func (a *Archive) CheckKeys(ctx context.Context, epochs []event.Epoch) error {
 	return nil
 }
 
-// TakeOver makes the cluster the only writer among all clusters that share its history. It marks their
-// epochs, calls own to commit them as core.Archive.Earlier, and deletes the marks in its own epoch.
-// After an error, it may be repeated.
+// TakeOver makes this cluster the only writer among all clusters that share its history. It writes a takeover mark into
+// each of their epochs, and calls own to commit these epochs as core.Archive.Earlier. Then it deletes the marks in its
+// own epoch. It is safe to retry after an error.
 func (a *Archive) TakeOver(ctx context.Context, own func(earlier []event.Epoch) error) error {
 	state, err := a.State()
 	if err != nil {
@@ -145,7 +145,7 @@ func (a *Archive) TakeOver(ctx context.Context, own func(earlier []event.Epoch) 
 	var earlier, unmarked []event.Epoch
 	var against []archive.File
 	epochs := state.epochs()
-	for i := 0; i < len(epochs); i++ { // marks add epochs
+	for i := 0; i < len(epochs); i++ { // the loop appends the epochs that the marks name
 		marks, err := a.marks(ctx, epochs[i])
 		if err != nil {
 			return err
@@ -164,7 +164,8 @@ func (a *Archive) TakeOver(ctx context.Context, own func(earlier []event.Epoch) 
 			unmarked = append(unmarked, epochs[i])
 		}
 	}
-	if err := a.CheckKeys(ctx, epochs); err != nil { // a cluster that cannot write must not stop the writer
+	// A cluster that lacks a key cannot write, so it must not stop the current writer.
+	if err := a.CheckKeys(ctx, epochs); err != nil {
 		return err
 	}
 	for _, epoch := range unmarked {

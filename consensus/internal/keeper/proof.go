@@ -11,14 +11,15 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// proof is a round's progress in reading the files that replace the files it is about to delete.
+// Before a round deletes old files, it verifies the files that restores will use instead. proof is the progress of that
+// verification.
 type proof struct {
-	Files string `json:"files"` // a hash of their IDs
-	Read  int    `json:"read"`  // how many of them
+	Files string `json:"files"` // a hash of the IDs of the files to verify
+	Read  int    `json:"read"`  // how many of these files have been read
 }
 
-// provenPlan returns a plan whose replacements this round has read and found sound, whatever the budget.
-// It returns nil if the reading needs another step.
+// provenPlan returns a plan for deleting, after this round has verified the files that replace the deleted files. These
+// reads ignore the daily budget. It returns nil if the verification needs another step.
 func (k *Keeper) provenPlan(ctx context.Context) (*plan, error) {
 	began, progress := k.leader.Elapsed(), &k.note.Round.Proof
 	for surveyed := false; ; surveyed = true {
@@ -42,13 +43,13 @@ func (k *Keeper) provenPlan(ctx context.Context) (*plan, error) {
 				return nil, k.save(ctx)
 			}
 		}
-		if err := k.mend(ctx, true); err != nil { // damage changes the plan
+		if err := k.mend(ctx, true); err != nil { // list again, because newly found damage changes the plan
 			return nil, err
 		}
 	}
 }
 
-// replacements returns the files on which a restore depends more after the deletions than before, sorted by name.
+// replacements returns the files that restores will use instead of the files that the plan deletes, sorted by name.
 func (p *plan) replacements(s *survey) []archive.File {
 	files := map[archive.ID]archive.File{}
 	for _, e := range s.epochs {
@@ -70,8 +71,8 @@ func (p *plan) replacements(s *survey) []archive.File {
 	return slices.SortedFunc(maps.Values(files), func(a, b archive.File) int { return strings.Compare(a.String(), b.String()) })
 }
 
-// replacementsOfBases returns the oldest kept base and its segments, if the plan deletes a base of the epoch.
-// It leaves out the segments that all those old bases name too: if one is damaged, they are of no use either.
+// replacementsOfBases returns the oldest kept base and its segments, if the plan deletes a base of the epoch. It omits
+// the segments that all deleted bases need too. If such a segment is damaged, keeping the old bases would not help.
 func (p *plan) replacementsOfBases(s *survey, e *epochSurvey) []archive.ID {
 	old := slices.DeleteFunc(slices.Clone(e.bases), func(base archive.File) bool { return !p.isBefore(base.Name) })
 	if len(old) == 0 {
@@ -87,7 +88,7 @@ func (p *plan) replacementsOfBases(s *survey, e *epochSurvey) []archive.ID {
 			namedBy[segment]++
 		}
 	}
-	// If the whole epoch goes, the cluster's own epoch has the oldest kept base.
+	// If the whole epoch is deleted, the oldest kept base is in the cluster's own epoch.
 	sound := slices.Concat(e.sound.Bases, s.own().sound.Bases)
 	kept := sound[slices.IndexFunc(sound, func(base archive.File) bool { return !p.isBefore(base.Name) })]
 	ids := []archive.ID{kept.ID}

@@ -11,36 +11,37 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// survey is the result of one list of the cluster's epochs.
+// survey is the result of listing the archive's objects in all of the cluster's epochs.
 type survey struct {
-	state    State  // from before the list
-	uploaded uint64 // the index of the last uploaded entry before the list; 0: not known
+	state    State  // the replicated state before the listing began
+	uploaded uint64 // index of the last entry uploaded before the listing began; 0 if unknown
 	full     bool   // all entries were listed
 	epochs   []*epochSurvey
 
 	files    map[archive.ID]archive.File  // the bases and segments that have all their pieces
-	segments map[archive.ID]bool          // the sound segments
-	twins    map[content]archive.ID       // the newest sound segment with each content
-	named    map[archive.ID][]segmentName // by each base whose manifest can be read
+	segments map[archive.ID]bool          // the intact segments
+	twins    map[content]archive.ID       // the newest intact segment with each content
+	named    map[archive.ID][]segmentName // the segments that each readable base refers to
 
 	damaged        map[string]bool // the part of note.Damaged that still exists
 	unfinished     []string
-	faults         []string // each keeps its text from survey to survey
+	faults         []string // a fault must have the same text in every survey
 	objects, bytes uint64
 }
 
 type epochSurvey struct {
-	// sound has the bases that can be restored. Each of its entries stands for many objects without a gap.
+	// sound has the bases that can be restored, and the ranges of intact entries. Each range merges consecutive
+	// objects.
 	sound  archive.Catalog
-	bases  []archive.File // all that were finished
-	end    archive.Point  // the latest moment that the epoch is known to have had
+	bases  []archive.File // all bases whose upload finished, including damaged bases
+	end    archive.Point  // the latest point that the epoch is known to have reached
 	newest archive.Name   // the name with the highest term
 }
 
-// segmentName is shared by the many bases that name one segment.
+// segmentName is an interned name, which saves memory because many bases refer to the same segment.
 type segmentName = unique.Handle[archive.Name]
 
-// content is equal for segments that a restore can take in place of each other.
+// content identifies a segment's data. Segments with equal content are interchangeable in a restore.
 type content struct {
 	digest [32]byte
 	erased int64
@@ -54,7 +55,7 @@ func (s *survey) fault(format string, args ...any) {
 	s.faults = append(s.faults, fmt.Sprintf(format, args...))
 }
 
-// survey lists the archive. Unless full is true, an earlier list stands for the older entries.
+// survey lists the archive. Unless full is true, it uses a cached listing for the older entries.
 func (a *Archive) survey(ctx context.Context, state State, n *note, uploaded archive.Point, full bool) (*survey, error) {
 	s := &survey{
 		state: state, full: full, uploaded: uploaded.Index, files: map[archive.ID]archive.File{}, segments: map[archive.ID]bool{},
@@ -81,8 +82,8 @@ func (a *Archive) survey(ctx context.Context, state State, n *note, uploaded arc
 	return s, nil
 }
 
-// isNewerThanList reports whether the leader has uploaded a base or entries since the list began. A
-// folder's list may show such a file and lack the file before it, which would look like a loss.
+// isNewerThanList reports whether a base or a file of entries was uploaded after the survey began. A listing may show
+// such a file but miss the file before it, which would look like a loss.
 func (s *survey) isNewerThanList(name archive.Name) bool {
 	own := name.Epoch == s.state.Epoch && name.Term == s.state.Term
 	return own && name.Kind != archive.Segment && s.uploaded > 0 && name.Index > s.uploaded
@@ -175,7 +176,8 @@ func (s *survey) findGaps(e *epochSurvey) {
 	}
 }
 
-// findLostBases needs the note, since the oldest objects leave no gap when they vanish.
+// findLostBases reports the bases that the note knows but the archive lacks. The listing alone is not enough, because
+// the loss of the oldest objects leaves no gap.
 func (s *survey) findLostBases(n *note) {
 	lost := maps.Clone(n.Bases)
 	for _, base := range s.own().bases {
