@@ -40,12 +40,12 @@ func (f *files) flushLoop() {
 		due := true
 		select {
 		case <-ticker.C:
-			due = time.Since(last) >= gatherTime || !f.gathers()
+			due = time.Since(last) >= gatherTime || !f.shouldPostponeFlush()
 		case <-f.flushNow:
 		case <-f.closing:
 			return
 		}
-		work := f.tidy
+		work := f.sealAndDelete
 		if due {
 			last, work = time.Now(), f.flushSome
 		}
@@ -61,8 +61,8 @@ func (f *files) flushLoop() {
 	}
 }
 
-// gathers reports whether the next flush should wait for more rows.
-func (f *files) gathers() bool {
+// shouldPostponeFlush reports whether the next flush should wait for more rows.
+func (f *files) shouldPostponeFlush() bool {
 	f.applying.Lock()
 	defer f.applying.Unlock()
 	leaves := f.core.Load().DirtyLeaves()
@@ -103,7 +103,7 @@ func (f *files) flushSome() (more bool, err error) {
 	f.applying.Unlock()
 	wakeup.Send(f.flushBegan)
 	if flush == nil {
-		return f.tidyLocked()
+		return f.sealAndDeleteLocked()
 	}
 	if err := flush.Run(); err != nil {
 		return false, err
@@ -111,15 +111,15 @@ func (f *files) flushSome() (more bool, err error) {
 	return true, core.RemoveRetained()
 }
 
-// tidy does the deferred work of flushSome without a flush. Erasures and the archive wait for that work, so it must
-// continue while a flush is postponed.
-func (f *files) tidy() (more bool, err error) {
+// sealAndDelete does the deferred work of flushSome without a flush. Erasures and the archive wait for that work, so it
+// must continue while a flush is postponed.
+func (f *files) sealAndDelete() (more bool, err error) {
 	f.flushing.Lock()
 	defer f.flushing.Unlock()
-	return f.tidyLocked()
+	return f.sealAndDeleteLocked()
 }
 
-func (f *files) tidyLocked() (more bool, err error) {
+func (f *files) sealAndDeleteLocked() (more bool, err error) {
 	core := f.core.Load()
 	more, err = core.SealSome()
 	if err != nil {

@@ -136,7 +136,7 @@ func (m fsm) Snapshot() (raft.FSMSnapshot, error) {
 // Restore implements raft.FSM: it switches to the snapshot that was just received. It does not use the reader, because
 // ReceiveSnapshot has already written the files.
 func (m fsm) Restore(snapshot io.ReadCloser) error {
-	if err := m.files.putInForce(); err != nil {
+	if err := m.files.switchToReceived(); err != nil {
 		return err
 	}
 	return snapshot.Close()

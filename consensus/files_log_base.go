@@ -47,9 +47,9 @@ var (
 	_ raft.MonotonicLogStore = (*baseLog)(nil)
 )
 
-// onlyTerm is the type of a placeholder entry. Raft cannot apply this type. So if a placeholder were ever replicated as
-// a real entry, the receiver would stop instead of diverging.
-const onlyTerm raft.LogType = 0xff
+// placeholderEntry is the type of a placeholder entry. Raft cannot apply this type. So if a placeholder were ever
+// replicated as a real entry, the receiver would stop instead of diverging.
+const placeholderEntry raft.LogType = 0xff
 
 var errLogGap = errors.New("the entry does not follow the installed snapshot")
 
@@ -68,10 +68,10 @@ func (l *baseLog) GetLog(index uint64, entry *raft.Log) error {
 	}
 	switch {
 	case index == base.Index:
-		*entry = raft.Log{Index: index, Term: base.Term, Type: onlyTerm}
+		*entry = raft.Log{Index: index, Term: base.Term, Type: placeholderEntry}
 		return nil
 	case index > base.Index && index <= l.gone.Load():
-		*entry = raft.Log{Index: index, Type: onlyTerm}
+		*entry = raft.Log{Index: index, Type: placeholderEntry}
 		return nil
 	}
 	return err

@@ -49,7 +49,7 @@ func TestBaseLogStandsInForATailBeyondTheSnapshot(t *testing.T) {
 	}
 	var entry raft.Log
 	for index, term := range map[uint64]uint64{7: 4, 8: 0, 9: 0} {
-		if err := l.GetLog(index, &entry); err != nil || entry.Index != index || entry.Term != term || entry.Type != onlyTerm {
+		if err := l.GetLog(index, &entry); err != nil || entry.Index != index || entry.Term != term || entry.Type != placeholderEntry {
 			t.Errorf("entry %d: got %+v, %v", index, entry, err)
 		}
 	}

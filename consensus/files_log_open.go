@@ -35,9 +35,9 @@ func (f *files) openLog(generation string, applied uint64) (*raftlog.Log, error)
 	if err != nil {
 		return nil, fmt.Errorf("open raft log: %w", err)
 	}
-	join := func() error { return f.joinLog(l, generation, applied) }
+	join := func() error { return f.reconcileLog(l, generation, applied) }
 	if f.resyncing() {
-		join = func() error { return f.measureLog(l) }
+		join = func() error { return f.setResyncFloor(l) }
 	}
 	if err := join(); err != nil {
 		_ = l.Close() // the earlier error is more useful
@@ -46,17 +46,17 @@ func (f *files) openLog(generation string, applied uint64) (*raftlog.Log, error)
 	return l, nil
 }
 
-// joinLog checks that log and state belong together:
+// reconcileLog checks that log and state belong together:
 //
 //	log   first ───────────────────────── last
 //	state            applied ▲
 //
 // Entries are written before they are committed and applied. So the log ends at or after the applied index, and begins
 // at most one entry after it. The exception is a state that came from another node: the log may end before that state
-// until the leader sends more entries. Raft would then append with a gap, so joinLog empties such a log. It also
+// until the leader sends more entries. Raft would then append with a gap, so reconcileLog empties such a log. It also
 // empties a log that conflicts with an installed state, which happens if a crash kept Raft from removing the log. The
 // conflicting entries were never committed.
-func (f *files) joinLog(l *raftlog.Log, generation string, applied uint64) error {
+func (f *files) reconcileLog(l *raftlog.Log, generation string, applied uint64) error {
 	first, err := l.FirstIndex()
 	if err != nil {
 		return fmt.Errorf("read raft log: %w", err)

@@ -47,7 +47,7 @@ func (f *files) salvageLog(applied uint64, damage error, cfg raftlog.Config) err
 	if f.resyncing() {
 		return fmt.Errorf("%w, and so is the state: %w", damage, ErrReplace)
 	}
-	if err := f.gens.refuseMore(); err != nil {
+	if err := f.gens.checkQuarantineRoom(); err != nil {
 		return fmt.Errorf("%w: %w", err, damage)
 	}
 	current, next := filepath.Join(f.gens.dir, raftDir), filepath.Join(f.gens.dir, newLogDir)

@@ -115,8 +115,8 @@ func (g generations) quarantineMarked(keep string) error {
 	return nil
 }
 
-// refuseMore fails when the quarantine is full.
-func (g generations) refuseMore() error {
+// checkQuarantineRoom fails when the quarantine is full.
+func (g generations) checkQuarantineRoom() error {
 	count, err := g.quarantined()
 	if err != nil {
 		return err

@@ -51,7 +51,7 @@ func (f *files) openState(hasPeers bool) (generation string, state *core.State, 
 	case !errors.Is(err, store.ErrCorrupt) || !hasPeers:
 		return "", nil, fmt.Errorf("open state: %w", err)
 	}
-	if full := f.gens.refuseMore(); full != nil {
+	if full := f.gens.checkQuarantineRoom(); full != nil {
 		return "", nil, fmt.Errorf("open state: %w: %w", full, err)
 	}
 	if marking := f.markDamagedAtOpen(generation, err); marking != nil {
@@ -94,8 +94,8 @@ func (f *files) markDamagedAtOpen(generation string, why error) error {
 	return f.gens.mark(generation, why)
 }
 
-// measureLog records the minimum index that a fetched state must have applied.
-func (f *files) measureLog(l *raftlog.Log) error {
+// setResyncFloor records the minimum index that a fetched state must have applied.
+func (f *files) setResyncFloor(l *raftlog.Log) error {
 	first, err := l.FirstIndex()
 	if err != nil {
 		return fmt.Errorf("read raft log: %w", err)
@@ -120,10 +120,10 @@ func (f *files) measureLog(l *raftlog.Log) error {
 // replaceDamaged replaces the damaged state with a state received from another node.
 func (f *files) replaceDamaged(received *installed, from string) error {
 	f.install.Store(received)
-	if err := f.putInForce(); err != nil {
+	if err := f.switchToReceived(); err != nil {
 		return err
 	}
-	if err := errors.Join(f.joinLog(f.log, received.path, received.index), f.gens.quarantineMarked(received.path)); err != nil {
+	if err := errors.Join(f.reconcileLog(f.log, received.path, received.index), f.gens.quarantineMarked(received.path)); err != nil {
 		f.fail(err)
 		return err
 	}

@@ -79,7 +79,7 @@ func (f *files) fetchArchived(ctx context.Context, s manifestSegment, path strin
 	_, err := f.stageSegment(ctx, s.name(), "the archive", path, func(w io.Writer) (int64, error) {
 		return io.Copy(w, archive.Checked(name, content))
 	})
-	if err == nil || isOwnFailure(err) {
+	if err == nil || isLocalDiskFailure(err) {
 		return err == nil, err
 	}
 	f.logger.Warn("the archive did not give a segment, so the members are asked", "first", s.First, "error", err)

@@ -61,7 +61,7 @@ func (f *files) fetchOnce(ctx context.Context, s transport.Segment, sources []ra
 		if err == nil {
 			return size, nil
 		}
-		if ctx.Err() != nil || isOwnFailure(err) {
+		if ctx.Err() != nil || isLocalDiskFailure(err) {
 			return 0, err
 		}
 		if errors.Is(err, store.ErrCorrupt) || errors.Is(err, transport.ErrSegmentDamaged) {
@@ -92,9 +92,9 @@ func (f *files) stageSegment(ctx context.Context, s transport.Segment, source, p
 	return size, store.Rename(f.gens.seam, temp, path)
 }
 
-// isOwnFailure reports whether an error comes from this node's disk, and not from a
+// isLocalDiskFailure reports whether an error comes from this node's disk, and not from a
 // peer's data.
-func isOwnFailure(err error) bool { return store.IsStorageFailure(err) }
+func isLocalDiskFailure(err error) bool { return store.IsStorageFailure(err) }
 
 // segmentSources returns the nodes that may have the segments of a snapshot: its sender and the other members of its
 // configuration.

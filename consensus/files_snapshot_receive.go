@@ -77,7 +77,7 @@ func (f *files) ReceiveSnapshot(ctx context.Context, stream io.Reader, req *raft
 // state is untouched, and the node can still vote.
 func (f *files) notReceived(req *raft.InstallSnapshotRequest, err error) {
 	full := errors.Is(err, syscall.ENOSPC)
-	if isOwnFailure(err) && !full || errors.Is(err, core.ErrUndecodable) {
+	if isLocalDiskFailure(err) && !full || errors.Is(err, core.ErrUndecodable) {
 		f.fail(err)
 		return
 	}
@@ -219,7 +219,7 @@ func (r *reception) provide(ctx context.Context, s manifestSegment, sources []ra
 		if err := r.fetch(ctx, s, sources, staged); err != nil {
 			return err
 		}
-		f.staged.setSound(name)
+		f.staged.setStagedChecked(name)
 	}
 	return linkFile(f.gens.seam, staged, target)
 }
@@ -252,12 +252,12 @@ func (r *reception) reuseOwn(ctx context.Context, s manifestSegment, target stri
 		return false, nil
 	}
 	path := filepath.Join(r.ownDir, filepath.FromSlash(segmentFile(own.First)))
-	if !f.staged.isGood(name) {
+	if !f.staged.isOwnChecked(name) {
 		if _, err := log.CheckSealed(ctx, path, own.First, own.Digest); err != nil {
 			f.logger.Warn("this node's segment is not reused", "first", s.First, "error", err)
 			return false, context.Cause(ctx)
 		}
-		f.staged.setGood(name)
+		f.staged.setOwnChecked(name)
 	}
 	err := linkFile(f.gens.seam, path, target)
 	if errors.Is(err, os.ErrNotExist) {

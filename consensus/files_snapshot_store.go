@@ -92,9 +92,9 @@ func (s *snapshotSink) Close() error {
 // Cancel implements raft.SnapshotSink.
 func (s *snapshotSink) Cancel() error { return nil }
 
-// putInForce replaces the current state with the received state, which has the same history plus later entries. New
-// readers get the new state. Open views of the old state keep working.
-func (f *files) putInForce() error {
+// switchToReceived replaces the current state with the received state, which has the same history plus later entries.
+// New readers get the new state. Open views of the old state keep working.
+func (f *files) switchToReceived() error {
 	received := f.install.Swap(nil)
 	if received == nil {
 		return errors.New("no snapshot was received")

@@ -69,7 +69,7 @@ func (s *staging) take(ctx context.Context, segment transport.Segment) (sound bo
 	_, err = log.CheckSealed(ctx, s.path(segment), event.Position(segment.First), segment.Digest)
 	switch {
 	case err == nil:
-		s.setSound(segment)
+		s.setStagedChecked(segment)
 		return true, nil, nil
 	case errors.Is(err, store.ErrCorrupt), errors.Is(err, store.ErrFormat):
 		return false, err, store.Remove(s.seam, s.path(segment))
@@ -77,8 +77,8 @@ func (s *staging) take(ctx context.Context, segment transport.Segment) (sound bo
 	return false, nil, err
 }
 
-// setSound notes that a staged segment was checked.
-func (s *staging) setSound(segment transport.Segment) {
+// setStagedChecked notes that a staged segment was checked.
+func (s *staging) setStagedChecked(segment transport.Segment) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.sound[segment] = struct{}{}
@@ -131,15 +131,15 @@ func (s *staging) clearLocked() error {
 	return nil
 }
 
-// isGood reports whether the journal's own segment was checked before.
-func (s *staging) isGood(segment transport.Segment) bool {
+// isOwnChecked reports whether the journal's own segment was checked before.
+func (s *staging) isOwnChecked(segment transport.Segment) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, ok := s.good[segment]
 	return ok
 }
 
-func (s *staging) setGood(segment transport.Segment) {
+func (s *staging) setOwnChecked(segment transport.Segment) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.good[segment] = struct{}{}

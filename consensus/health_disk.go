@@ -19,7 +19,7 @@ const (
 type diskSpace struct {
 	free, total uint64 // total is 0 if the space is unknown
 	reserve     uint64
-	tight       bool // free space fell below the reserve, and has not yet reached enoughAgain
+	tight       bool // free space fell below the reserve, and has not yet reached recoveryThreshold
 }
 
 // low reports whether free space is below the reserve, or has not yet recovered by a safe margin.
@@ -30,13 +30,13 @@ func (d diskSpace) shortage() string {
 	if d.free < d.reserve {
 		return fmt.Sprintf("below its reserve of %d MiB", d.reserve>>20)
 	}
-	return fmt.Sprintf("but fell below its reserve of %d MiB and needs %d MiB to recover", d.reserve>>20, d.enoughAgain()>>20)
+	return fmt.Sprintf("but fell below its reserve of %d MiB and needs %d MiB to recover", d.reserve>>20, d.recoveryThreshold()>>20)
 }
 
-// enoughAgain returns the free space at which a low disk counts as recovered: the reserve plus a margin. Without the
-// margin, each truncated file would admit writes for a second, and the leadership would keep moving between nearly full
-// nodes.
-func (d diskSpace) enoughAgain() uint64 { return d.reserve + d.reserve/diskMarginFraction }
+// recoveryThreshold returns the free space at which a low disk counts as recovered: the reserve plus a margin. Without
+// the margin, each truncated file would admit writes for a second, and the leadership would keep moving between nearly
+// full nodes.
+func (d diskSpace) recoveryThreshold() uint64 { return d.reserve + d.reserve/diskMarginFraction }
 
 // disk measures the data directory's file system.
 type disk struct {
@@ -71,7 +71,7 @@ func (d *disk) measure(self raft.ServerID) diskSpace {
 		reserve = min(maxDiskReserve, total/diskReserveFraction)
 	}
 	now := diskSpace{free: free, total: total, reserve: reserve}
-	now.tight = d.latest.Load().low() && free < now.enoughAgain()
+	now.tight = d.latest.Load().low() && free < now.recoveryThreshold()
 	d.latest.Store(&now)
 	return now
 }

@@ -13,8 +13,8 @@ import (
 
 const spaceAlarm = "disk of " // followed by a server id
 
-// spaceOf summarizes the free disk space of the voters.
-type spaceOf struct {
+// voterSpace summarizes the free disk space of the voters.
+type voterSpace struct {
 	voters  int
 	keeping []raft.Server // the other voters that are known to have their reserve free
 	self    bool          // this node has its reserve free
@@ -51,7 +51,7 @@ func (h *health) checkSpace(servers []raft.Server, reports map[raft.ServerID]rep
 }
 
 // enough reports whether a majority of the voters have their reserve free. This node need not be among them.
-func (s *spaceOf) enough() bool {
+func (s *voterSpace) enough() bool {
 	keeping := len(s.keeping)
 	if s.self {
 		keeping++
@@ -60,11 +60,11 @@ func (s *spaceOf) enough() bool {
 }
 
 // String describes the voters that are low on space.
-func (s *spaceOf) String() string { return strings.Join(s.low, "; ") }
+func (s *voterSpace) String() string { return strings.Join(s.low, "; ") }
 
 // space counts the voters that have their reserve free, and raises an alarm for each member that is low on space.
-func (h *health) space(servers []raft.Server, reports map[raft.ServerID]report) *spaceOf {
-	s := &spaceOf{self: !h.disk.latest.Load().low()}
+func (h *health) space(servers []raft.Server, reports map[raft.ServerID]report) *voterSpace {
+	s := &voterSpace{self: !h.disk.latest.Load().low()}
 	now := time.Now()
 	var subjects []string
 	for _, server := range servers {

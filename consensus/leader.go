@@ -28,7 +28,7 @@ type leader struct {
 	writes     leaderWrites
 	// Only the goroutine of Node.maintain uses these fields.
 	old   oldStreams
-	looks ruleLooks
+	looks ruleCheckTimes
 }
 
 func newLeader(s shared, cfg Config, writes leaderWrites, health leaderHealth) *leader {

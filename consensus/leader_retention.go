@@ -39,18 +39,19 @@ const (
 	ruleStep  = time.Minute
 )
 
-// ruleLooks has the time at which each retention rule was last evaluated. A rule whose age was changed counts as new.
-type ruleLooks map[core.Rule]int64
+// ruleCheckTimes has the time at which each retention rule was last evaluated. A rule whose age was changed counts as
+// new.
+type ruleCheckTimes map[core.Rule]int64
 
-// passRules applies the retention rules: for each rule, the leader proposes the position up to which its events have
-// expired.
-func (l *leader) passRules() {
+// applyRetentionRules applies the retention rules: for each rule, the leader proposes the position up to which its
+// events have expired.
+func (l *leader) applyRetentionRules() {
 	if !l.leads() || l.core.Load().Paused() {
 		return
 	}
 	view, now := l.core.View(), l.health.Now()
 	defer view.Close()
-	looks, before := ruleLooks{}, map[core.Rule]event.Position{}
+	looks, before := ruleCheckTimes{}, map[core.Rule]event.Position{}
 	due, err := view.DueRules(now, func(r *core.Rule) bool {
 		rule := *r
 		rule.Through = 0

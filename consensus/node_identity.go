@@ -108,7 +108,7 @@ func (i identity) confirm(dir string, servers []raft.ServerID) (known bool, err 
 		return true, nil
 	}
 	for _, s := range servers {
-		if isAlmost(string(s), string(i.ServerID())) {
+		if areSimilarIDs(string(s), string(i.ServerID())) {
 			return false, &store.CorruptError{Path: filepath.Join(dir, identityFile),
 				Detail: fmt.Sprintf("it says that this is %s, the state knows %s", i.ServerID(), s)}
 		}
@@ -116,8 +116,8 @@ func (i identity) confirm(dir string, servers []raft.ServerID) (known bool, err 
 	return false, nil
 }
 
-// isAlmost reports whether two server ids have the same length and differ in at most two bytes.
-func isAlmost(a, b string) bool {
+// areSimilarIDs reports whether two server ids have the same length and differ in at most two bytes.
+func areSimilarIDs(a, b string) bool {
 	if len(a) != len(b) {
 		return false
 	}

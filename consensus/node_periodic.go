@@ -36,7 +36,7 @@ func (n *Node) maintain() {
 			}
 		case <-retention.C:
 			n.leader.retain()
-			n.leader.passRules()
+			n.leader.applyRetentionRules()
 			n.leader.dropStreams()
 		case <-n.closing:
 			return

@@ -99,7 +99,7 @@ func Restore(ctx context.Context, cfg RestoreConfig) (Restored, error) {
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return Restored{}, fmt.Errorf("create data directory: %w", err)
 	}
-	if err := refuseContent(cfg.Dir); err != nil {
+	if err := requireEmptyDir(cfg.Dir); err != nil {
 		return Restored{}, err
 	}
 	lock, err := store.LockDir(cfg.Dir)
@@ -110,9 +110,9 @@ func Restore(ctx context.Context, cfg RestoreConfig) (Restored, error) {
 	return restored, errors.Join(err, lock.Unlock())
 }
 
-// refuseContent returns ErrNotEmpty if a directory holds anything but the lock, a marker
+// requireEmptyDir returns ErrNotEmpty if a directory holds anything but the lock, a marker
 // that was never completed, a file system's own lost+found, and the node's secrets.
-func refuseContent(dir string) error {
+func requireEmptyDir(dir string) error {
 	if err := refuseHalfRestored(dir); err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func refuseContent(dir string) error {
 }
 
 func (cfg *RestoreConfig) restore(ctx context.Context) (Restored, error) {
-	if err := refuseContent(cfg.Dir); err != nil { // check again, now that the directory is locked
+	if err := requireEmptyDir(cfg.Dir); err != nil { // check again, now that the directory is locked
 		return Restored{}, err
 	}
 	marker := filepath.Join(cfg.Dir, restoringFile)

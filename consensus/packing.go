@@ -103,7 +103,7 @@ func (p *packing) written(ctx context.Context, state *core.State, err error) err
 	switch {
 	case err == nil, ctx.Err() != nil, p.core.Load() != state:
 		return nil
-	case errors.Is(err, store.ErrCorrupt), isOwnFailure(err) && !errors.Is(err, syscall.ENOSPC):
+	case errors.Is(err, store.ErrCorrupt), isLocalDiskFailure(err) && !errors.Is(err, syscall.ENOSPC):
 		p.fail(err)
 	default:
 		p.logger.Warn("a file was not written anew", "error", err)

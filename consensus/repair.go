@@ -128,7 +128,7 @@ func (rp *repair) fetchStateFrom(address string) error {
 	rp.setWaiting("state or journal was damaged; they are fetched from " + in.ServerID)
 	received, err := rp.receiveState(raft.ServerID(in.ServerID), address, rp.sourcesAmong(in))
 	if err != nil {
-		if isOwnFailure(err) {
+		if isLocalDiskFailure(err) {
 			rp.fail(err)
 		}
 		return err

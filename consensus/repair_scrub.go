@@ -52,7 +52,7 @@ func (s *scrub) status() Scrub {
 func (rp *repair) scrubLoop() {
 	defer rp.tasks.Done()
 	state := rp.core.Load()
-	if err := rp.scrubbedFile(state, state.Journal().CheckRest(rp.lifetime)); err != nil && rp.lifetime.Err() == nil {
+	if err := rp.handleScrubError(state, state.Journal().CheckRest(rp.lifetime)); err != nil && rp.lifetime.Err() == nil {
 		rp.logger.Warn("old segments were not checked", "error", err)
 	}
 	timer := time.NewTimer(min(scrubDelay, rp.scrubInterval))
@@ -91,10 +91,10 @@ func (rp *repair) scrubRound(ctx context.Context) error {
 	for _, s := range state.Journal().Segments() {
 		if s.Sealed && ctx.Err() == nil {
 			pace := rp.scrubPace(state, rp.scrubRate)
-			errs = append(errs, rp.scrubbedFile(state, state.Journal().Scrub(ctx, s.First, pace)))
+			errs = append(errs, rp.handleScrubError(state, state.Journal().Scrub(ctx, s.First, pace)))
 		}
 	}
-	return errors.Join(append(errs, rp.scrubbedFile(state, rp.scrubState(ctx, state)))...)
+	return errors.Join(append(errs, rp.handleScrubError(state, rp.scrubState(ctx, state)))...)
 }
 
 func (rp *repair) scrubState(ctx context.Context, state *core.State) error {
@@ -116,8 +116,8 @@ func (rp *repair) scrubPace(state *core.State, rate int64) store.Pace {
 	}
 }
 
-// scrubbedFile handles the result of checking one file. It stops the node if the file is corrupt.
-func (rp *repair) scrubbedFile(state *core.State, err error) error {
+// handleScrubError handles the result of checking one file. It stops the node if the file is corrupt.
+func (rp *repair) handleScrubError(state *core.State, err error) error {
 	switch {
 	case err == nil, event.CodeOf(err) == event.CodeNotFound:
 		return nil // the file is intact, or retention has deleted it

@@ -78,7 +78,7 @@ func (p *permit) check(commit []byte) error {
 	if p.view == nil {
 		return nil
 	}
-	if err := p.fitAll(commit); err != nil || p.grants == nil {
+	if err := p.validateEvents(commit); err != nil || p.grants == nil {
 		return err
 	}
 	var refused *event.Error
@@ -125,8 +125,8 @@ func (p *permit) allowsInstead(r core.Right) bool {
 	return ok && p.grants.Allows(other)
 }
 
-// fitAll validates each event of a commit against its type, and records the violations in the seal.
-func (p *permit) fitAll(commit []byte) error {
+// validateEvents validates each event of a commit against its type, and records the violations in the seal.
+func (p *permit) validateEvents(commit []byte) error {
 	if p.fits == nil {
 		return nil
 	}

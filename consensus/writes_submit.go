@@ -77,15 +77,15 @@ func (w *writes) route(s *submission, items []queued) {
 	}
 	err := w.admit()
 	if err == nil {
-		items, err = w.handOn(s, items)
+		items, err = w.passToLeader(s, items)
 	}
 	if err != nil {
 		refuseAll(items, w.nameLeader(err))
 	}
 }
 
-// handOn passes commits to the leader. On an error, it also returns the commits that the caller must refuse.
-func (w *writes) handOn(s *submission, items []queued) ([]queued, *event.Error) {
+// passToLeader passes commits to the leader. On an error, it also returns the commits that the caller must refuse.
+func (w *writes) passToLeader(s *submission, items []queued) ([]queued, *event.Error) {
 	r := w.raft.Load()
 	if r == nil {
 		return items, event.Errorf(event.CodeUnavailable, "the node is starting")

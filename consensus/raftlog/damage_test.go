@@ -294,7 +294,7 @@ func TestDamagedLastBatchWithZerosIsNoticedAfterClose(t *testing.T) {
 	if _, err := Open(dir, cfg); !errors.Is(err, ErrCorrupt) {
 		t.Fatalf("closed: got %v, want ErrCorrupt", err)
 	}
-	// After a kill it cannot be told; see judgeRest.
+	// After a kill it cannot be told; see checkTornTail.
 	flipInFiles(t, killed, last.Data[:14])
 	wantEntries(t, mustOpen(t, killed, cfg), 1, 3, 100)
 }

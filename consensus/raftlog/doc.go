@@ -41,7 +41,7 @@
 // Raft syncs a leader's entries before it sends them. Log.Write returns before the sync, so that the leader and the
 // followers sync in parallel (unsynced.go). After a power loss, several batches at the end may therefore be torn
 // (partly written), and complete batches may follow torn batches. Each batch records which earlier entries were not
-// synced yet, so corruption can still be distinguished from a torn write (judge.go).
+// synced yet, so corruption can still be distinguished from a torn write (torn_tail.go).
 //
 // # Segment files
 //
@@ -51,7 +51,7 @@
 // segment's zeros are written in small pieces while the tail (the last segment) fills (spare.go).
 //
 // Large batches use the disk's full bandwidth, and zeros would double the bytes written. So after large batches, the
-// next segment is only allocated. If small batches follow, zeros are written just ahead of them (runway.go).
+// next segment is only allocated. If small batches follow, zeros are written just ahead of them (zero_ahead.go).
 //
 // # Concurrency
 //

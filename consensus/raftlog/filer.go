@@ -93,8 +93,8 @@ func (f *filer) fail(err error) error {
 	return fatal(err)
 }
 
-// rotates records that the tail segment is full. raft-wal's goroutine will now create the next segment.
-func (f *filer) rotates() {
+// beginRotation records that the tail segment is full. raft-wal's goroutine will now create the next segment.
+func (f *filer) beginRotation() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.rotating == nil {
@@ -134,11 +134,11 @@ type writer struct {
 }
 
 // Sealed implements types.SegmentWriter. raft-wal asks it after every append, and
-// rotates when the answer is yes.
+// beginRotation when the answer is yes.
 func (w writer) Sealed() (bool, uint64, error) {
 	sealed, indexStart, err := w.SegmentWriter.Sealed()
 	if sealed && err == nil {
-		w.filer.rotates()
+		w.filer.beginRotation()
 	}
 	return sealed, indexStart, err
 }

@@ -71,7 +71,7 @@ func (fs *files) Create(dir, name string, size uint64) (types.WritableFile, erro
 func (fs *files) hasLargeBatches() bool {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	return fs.tail != nil && fs.tail.runway.isLarge()
+	return fs.tail != nil && fs.tail.zeroAhead.isLarge()
 }
 
 // Delete implements types.VFS.
@@ -102,7 +102,7 @@ func (fs *files) openTail(path string, zeroed bool) (types.WritableFile, error) 
 	}
 	tail := &segmentFile{File: f, seam: fs.seam, spare: fs.spare, unsynced: fs.unsynced, size: info.Size()}
 	if zeroed {
-		tail.runway.end = tail.size
+		tail.zeroAhead.end = tail.size
 	}
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
@@ -131,12 +131,12 @@ func (fs *files) tailEnd() int64 {
 // segmentFile is an open tail segment.
 type segmentFile struct {
 	*os.File
-	seam     fault.Seam
-	spare    *spare
-	unsynced *unsynced
-	size     int64        // the segment's size limit; the last batch may exceed it
-	end      atomic.Int64 // end of the last batch
-	runway   runway
+	seam      fault.Seam
+	spare     *spare
+	unsynced  *unsynced
+	size      int64        // the segment's size limit; the last batch may exceed it
+	end       atomic.Int64 // end of the last batch
+	zeroAhead zeroAhead
 }
 
 // WriteAt writes one batch.
@@ -145,7 +145,7 @@ func (f *segmentFile) WriteAt(b []byte, offset int64) (n int, err error) {
 		if n, err = f.File.WriteAt(b, offset); err != nil {
 			return err
 		}
-		from, to := f.runway.extend(offset, offset+int64(n), f.size)
+		from, to := f.zeroAhead.extend(offset, offset+int64(n), f.size)
 		return zero(f.File, from, to)
 	})
 	if err != nil {
@@ -153,7 +153,7 @@ func (f *segmentFile) WriteAt(b []byte, offset int64) (n int, err error) {
 	}
 	end := offset + int64(n)
 	f.end.Store(end)
-	if !f.runway.isLarge() {
+	if !f.zeroAhead.isLarge() {
 		f.spare.follow(end)
 	}
 	return n, nil

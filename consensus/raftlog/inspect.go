@@ -102,7 +102,7 @@ func (i *inspection) segment(path string, b []byte, info types.SegmentInfo, tail
 	case clean != nil && (clean.Segment != info.ID || clean.End != s.end || s.rest):
 		return corruptf(path, s.end, "log was closed with segment %d ending at %d", clean.Segment, clean.End)
 	case s.rest:
-		if err := judgeRest(path, b, info, &s); err != nil {
+		if err := checkTornTail(path, b, info, &s); err != nil {
 			return err
 		}
 		i.Torn = true

@@ -140,7 +140,7 @@ func (r *recovery) checkTail(path string, info types.SegmentInfo) error {
 			return corruptf(path, s.end, "log was closed with segment %d ending at %d", clean.Segment, clean.End)
 		}
 		if s.rest {
-			if err := judgeRest(path, b, info, &s); err != nil {
+			if err := checkTornTail(path, b, info, &s); err != nil {
 				return err
 			}
 		}

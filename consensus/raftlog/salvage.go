@@ -135,7 +135,7 @@ func (s *salvage) sound(path string, b []byte, info types.SegmentInfo, found sca
 	case tail && s.clean != nil && (s.clean.Segment != info.ID || s.clean.End != found.end || found.rest):
 		return corruptf(path, found.end, "log was closed with segment %d ending at %d", s.clean.Segment, s.clean.End)
 	case tail && found.rest:
-		return judgeRest(path, b, info, &found)
+		return checkTornTail(path, b, info, &found)
 	}
 	return nil
 }

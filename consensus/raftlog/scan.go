@@ -23,7 +23,7 @@ func (s *scan) last(info types.SegmentInfo) uint64 {
 }
 
 // scanSegment reads the complete batches of the segment file b, and checks their CRCs and their records' indexes. It
-// stops at the first invalid or incomplete batch. judgeRest decides whether the rest is torn or corrupt.
+// stops at the first invalid or incomplete batch. checkTornTail decides whether the rest is torn or corrupt.
 func scanSegment(path string, b []byte, info types.SegmentInfo) (scan, error) {
 	return scanFrom(path, b, info, scan{})
 }

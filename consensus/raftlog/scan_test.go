@@ -51,7 +51,7 @@ var testSegment = types.SegmentInfo{ID: 3, BaseIndex: 10, MinIndex: 10, Codec: c
 func inspect(b []byte, info types.SegmentInfo) (last uint64, torn bool, err error) {
 	s, err := scanSegment("segment", b, info)
 	if err == nil && s.rest {
-		err = judgeRest("segment", b, info, &s)
+		err = checkTornTail("segment", b, info, &s)
 	}
 	return s.last(info), s.rest, err
 }

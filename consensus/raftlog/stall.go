@@ -108,7 +108,7 @@ func (w *stallWatch) run() {
 		case <-tick.C:
 			now := time.Now()
 			if late := now.Sub(last) - interval; late > interval {
-				w.pardon(late, now)
+				w.discountSuspension(late, now)
 			}
 			last = now
 			stalled := w.stalled()
@@ -121,9 +121,9 @@ func (w *stallWatch) run() {
 	}
 }
 
-// pardon subtracts late from the duration of all running tasks. The watch itself did not run for that long, so the
-// process or its machine was suspended, and the disk is not at fault.
-func (w *stallWatch) pardon(late time.Duration, now time.Time) {
+// discountSuspension subtracts late from the duration of all running tasks. The watch itself did not run for that long,
+// so the process or its machine was suspended, and the disk is not at fault.
+func (w *stallWatch) discountSuspension(late time.Duration, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for i, since := range w.since {

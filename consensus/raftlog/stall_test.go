@@ -104,7 +104,7 @@ func TestThePauseOfAProcessIsNoStall(t *testing.T) {
 	w := &stallWatch{}
 	w.mark(storing, now.Add(-9*time.Second)) // 7 of which the process was stopped
 	w.mark(syncing, now.Add(-time.Second))
-	w.pardon(7*time.Second, now)
+	w.discountSuspension(7*time.Second, now)
 	if got := w.stalled(); got < 2*time.Second || got > 3*time.Second {
 		t.Errorf("the write has taken %s, want 2s", got)
 	}
@@ -113,7 +113,7 @@ func TestThePauseOfAProcessIsNoStall(t *testing.T) {
 		t.Errorf("the sync has taken %s, want 0s", got)
 	}
 	w.end(syncing)
-	w.pardon(time.Second, now)
+	w.discountSuspension(time.Second, now)
 	if got := w.stalled(); got != 0 {
 		t.Errorf("no write has taken %s", got)
 	}

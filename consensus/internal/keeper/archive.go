@@ -30,10 +30,10 @@ type Archive struct {
 	// defaultBudget.
 	Budget int64
 
-	manifests sync.Map // maps a base's archive.ID to the []segmentName that it refers to
-	summaries sync.Map // maps an event.Epoch to the cached *listing of its older entries
-	deletions atomic.Uint64
-	doubted   atomic.Bool // the Keeper must list the whole archive in its next step; see Doubt
+	manifests    sync.Map // maps a base's archive.ID to the []segmentName that it refers to
+	summaries    sync.Map // maps an event.Epoch to the cached *listing of its older entries
+	deletions    atomic.Uint64
+	surveyWanted atomic.Bool // the Keeper must list the whole archive in its next step; see Doubt
 }
 
 // Report describes the archive. Times are nanoseconds since 1970.
@@ -112,14 +112,14 @@ func (a *Archive) report(ctx context.Context, uploaded archive.Point, brief bool
 			r.Ranges = append(r.Ranges, Range{e.sound.Epoch.String(), span})
 		}
 	}
-	if n.untold(s.faults) != "" {
+	if n.firstNewFault(s.faults) != "" {
 		a.Doubt()
 	}
 	return r, nil
 }
 
 // Doubt makes the Keeper list the archive in its next step.
-func (a *Archive) Doubt() { a.doubted.Store(true) }
+func (a *Archive) Doubt() { a.surveyWanted.Store(true) }
 
 // erasedUntil estimates when the last object from before the last erasure is deleted.
 func (s *survey) erasedUntil(n *note, now int64) int64 {

@@ -76,7 +76,7 @@ func (e *epochSurvey) oldestKept(cutoff int64) (index uint64) {
 func (p *plan) need(s *survey, segment archive.Name) {
 	p.needed[segment.ID] = true
 	if !s.segments[segment.ID] {
-		p.needed[s.twins[contentOf(segment)]] = true
+		p.needed[s.byContent[contentOf(segment)]] = true
 	}
 }
 

@@ -3,7 +3,7 @@
 // The leader runs a Keeper beside its uploads. It has three duties:
 //
 //	each minute  look for another cluster that writes to the archive, and stop (owner.go)
-//	each hour    list new objects (survey.go); report lost objects and upload them again (mend.go)
+//	each hour    list new objects (survey.go); report lost objects and upload them again (repair.go)
 //	each day     a round: list all objects, read the new ones (check.go) and some old ones (budget.go),
 //	             then delete (delete.go)
 //

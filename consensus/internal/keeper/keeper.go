@@ -67,9 +67,9 @@ type Keeper struct {
 	leader Leader
 	note   note
 
-	latest   *survey    // nil: the next step lists the archive
-	seenBase archive.ID // the newest base when the latest survey began
-	mending  bool       // the latest survey found that the archive needs a new base
+	latest     *survey    // nil: the next step lists the archive
+	seenBase   archive.ID // the newest base when the latest survey began
+	baseNeeded bool       // the latest survey found that the archive needs a new base
 
 	pager *objects.Pager   // lists the objects to check; if nil, listing resumes at note.Round.After
 	page  []objects.Object // listed, and not checked yet
@@ -112,18 +112,18 @@ func (k *Keeper) Step(ctx context.Context) error {
 		return err
 	}
 	// Continue even if recordKeep fails: a full archive must still be checked, and its old objects deleted.
-	return errors.Join(k.recordKeep(ctx, &state), k.tend(ctx, &state, now))
+	return errors.Join(k.recordKeep(ctx, &state), k.runDueTasks(ctx, &state, now))
 }
 
-// tend lists, checks and deletes objects, if these tasks are due.
-func (k *Keeper) tend(ctx context.Context, state *State, now int64) error {
+// runDueTasks lists, checks and deletes objects, if these tasks are due.
+func (k *Keeper) runDueTasks(ctx context.Context, state *State, now int64) error {
 	if k.note.roundIsDue(state, now) {
 		k.note.Round = round{Began: now, Keep: state.Keep, Open: true}
 		k.note.Reread.grant(k.Budget, state)
 		k.latest = nil
 	}
-	if full := k.doubted.Swap(false) || k.latest == nil; full || k.surveyIsDue() {
-		if err := k.mend(ctx, full); err != nil {
+	if full := k.surveyWanted.Swap(false) || k.latest == nil; full || k.surveyIsDue() {
+		if err := k.surveyAndRepair(ctx, full); err != nil {
 			return err
 		}
 	}
@@ -136,7 +136,7 @@ func (k *Keeper) tend(ctx context.Context, state *State, now int64) error {
 
 func (k *Keeper) surveyIsDue() bool {
 	_, base := k.leader.Uploaded()
-	return k.since(k.surveyed) >= surveyInterval || k.mending && base != k.seenBase
+	return k.since(k.surveyed) >= surveyInterval || k.baseNeeded && base != k.seenBase
 }
 
 func (k *Keeper) continueRound(ctx context.Context) error {
@@ -144,7 +144,7 @@ func (k *Keeper) continueRound(ctx context.Context) error {
 	if err != nil || !done {
 		return err
 	}
-	p, err := k.provenPlan(ctx)
+	p, err := k.verifiedPlan(ctx)
 	if err != nil || p == nil {
 		return err
 	}

@@ -18,9 +18,9 @@ type proof struct {
 	Read  int    `json:"read"`  // how many of these files have been read
 }
 
-// provenPlan returns a plan for deleting, after this round has verified the files that replace the deleted files. These
-// reads ignore the daily budget. It returns nil if the verification needs another step.
-func (k *Keeper) provenPlan(ctx context.Context) (*plan, error) {
+// verifiedPlan returns a plan for deleting, after this round has verified the files that replace the deleted files.
+// These reads ignore the daily budget. It returns nil if the verification needs another step.
+func (k *Keeper) verifiedPlan(ctx context.Context) (*plan, error) {
 	began, progress := k.leader.Elapsed(), &k.note.Round.Proof
 	for surveyed := false; ; surveyed = true {
 		p, err := k.plan(ctx)
@@ -43,7 +43,7 @@ func (k *Keeper) provenPlan(ctx context.Context) (*plan, error) {
 				return nil, k.save(ctx)
 			}
 		}
-		if err := k.mend(ctx, true); err != nil { // list again, because newly found damage changes the plan
+		if err := k.surveyAndRepair(ctx, true); err != nil { // list again, because newly found damage changes the plan
 			return nil, err
 		}
 	}
@@ -57,14 +57,14 @@ func (p *plan) replacements(s *survey) []archive.File {
 			files[id] = s.files[id]
 		}
 	}
-	losesTwin := map[content]bool{}
+	losesCopy := map[content]bool{}
 	for id := range s.segments {
 		if segment := s.files[id]; !p.needed[id] && p.isBefore(segment.Name) {
-			losesTwin[contentOf(segment.Name)] = true
+			losesCopy[contentOf(segment.Name)] = true
 		}
 	}
 	for id := range s.segments {
-		if segment := s.files[id]; p.needed[id] && losesTwin[contentOf(segment.Name)] {
+		if segment := s.files[id]; p.needed[id] && losesCopy[contentOf(segment.Name)] {
 			files[id] = segment
 		}
 	}
@@ -98,7 +98,7 @@ func (p *plan) replacementsOfBases(s *survey, e *epochSurvey) []archive.ID {
 		case s.segments[name.ID]:
 			ids = append(ids, name.ID)
 		default:
-			ids = append(ids, s.twins[contentOf(name)])
+			ids = append(ids, s.byContent[contentOf(name)])
 		}
 	}
 	return ids

@@ -18,10 +18,10 @@ type survey struct {
 	full     bool   // all entries were listed
 	epochs   []*epochSurvey
 
-	files    map[archive.ID]archive.File  // the bases and segments that have all their pieces
-	segments map[archive.ID]bool          // the intact segments
-	twins    map[content]archive.ID       // the newest intact segment with each content
-	named    map[archive.ID][]segmentName // the segments that each readable base refers to
+	files     map[archive.ID]archive.File  // the bases and segments that have all their pieces
+	segments  map[archive.ID]bool          // the intact segments
+	byContent map[content]archive.ID       // the newest intact segment with each content
+	named     map[archive.ID][]segmentName // the segments that each readable base refers to
 
 	damaged        map[string]bool // the part of note.Damaged that still exists
 	unfinished     []string
@@ -59,7 +59,7 @@ func (s *survey) fault(format string, args ...any) {
 func (a *Archive) survey(ctx context.Context, state State, n *note, uploaded archive.Point, full bool) (*survey, error) {
 	s := &survey{
 		state: state, full: full, uploaded: uploaded.Index, files: map[archive.ID]archive.File{}, segments: map[archive.ID]bool{},
-		twins: map[content]archive.ID{}, named: map[archive.ID][]segmentName{}, damaged: map[string]bool{},
+		byContent: map[content]archive.ID{}, named: map[archive.ID][]segmentName{}, damaged: map[string]bool{},
 	}
 	for _, epoch := range state.epochs() {
 		if err := a.listEpoch(ctx, s, n, epoch); err != nil {
@@ -68,7 +68,7 @@ func (a *Archive) survey(ctx context.Context, state State, n *note, uploaded arc
 	}
 	s.own().reach(uploaded)
 	for _, e := range s.epochs {
-		if err := a.judgeBases(ctx, s, e); err != nil {
+		if err := a.findRestorableBases(ctx, s, e); err != nil {
 			return nil, err
 		}
 		s.findGaps(e)
@@ -101,7 +101,7 @@ func (s *survey) addFiles(e *epochSurvey, catalog *archive.Catalog) {
 		s.files[f.ID] = f
 		if f.Kind == archive.Segment && !s.damaged[f.ID.String()] {
 			s.segments[f.ID] = true
-			s.twins[contentOf(f.Name)] = f.ID
+			s.byContent[contentOf(f.Name)] = f.ID
 		}
 	}
 	for _, f := range catalog.Broken {
@@ -112,8 +112,8 @@ func (s *survey) addFiles(e *epochSurvey, catalog *archive.Catalog) {
 	}
 }
 
-// judgeBases finds the bases that can be restored.
-func (a *Archive) judgeBases(ctx context.Context, s *survey, e *epochSurvey) error {
+// findRestorableBases finds the bases that can be restored.
+func (a *Archive) findRestorableBases(ctx context.Context, s *survey, e *epochSurvey) error {
 	lost := map[segmentName]bool{}
 	for _, base := range e.bases {
 		if _, whole := s.files[base.ID]; !whole || s.damaged[base.ID.String()] {
@@ -130,7 +130,7 @@ func (a *Archive) judgeBases(ctx context.Context, s *survey, e *epochSurvey) err
 		s.named[base.ID] = named
 		sound := true
 		for _, segment := range named {
-			if _, ok := s.twins[contentOf(segment.Value())]; !ok {
+			if _, ok := s.byContent[contentOf(segment.Value())]; !ok {
 				sound = false
 			}
 			if !s.segments[segment.Value().ID] && !lost[segment] {

@@ -29,7 +29,7 @@ func TestTheNoteKnowsOnlyTheOldestOfManyBases(t *testing.T) {
 		own.bases = append(own.bases, archive.File{Name: archive.NewName(archive.Base, own.sound.Epoch, index+1, 1)})
 	}
 	n := note{Bases: map[string]knownBase{}}
-	n.takeIn(&survey{epochs: []*epochSurvey{&own}}, 1)
+	n.recordSurvey(&survey{epochs: []*epochSurvey{&own}}, 1)
 	if oldest := n.Bases[own.bases[0].ID.String()]; len(n.Bases) != maxKnownBases || oldest.Index != 1 {
 		t.Errorf("the note has %d bases, and %+v for the oldest", len(n.Bases), oldest)
 	}

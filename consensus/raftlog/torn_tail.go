@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// judgeRest classifies the bytes after the last complete batch of the tail segment. It returns nil for a torn write:
-// batches that were being written when the machine stopped. It returns ErrCorrupt for anything else.
+// checkTornTail classifies the bytes after the last complete batch of the tail segment. It returns nil for a torn
+// write: batches that were being written when the machine stopped. It returns ErrCorrupt for anything else.
 //
 // A batch is written once, over zeros. So a torn batch has some lines (see lineBytes) that are still zero. Any later
 // batches were written before it was synced, and their records say so. The bytes are therefore corrupt, not torn, if
@@ -19,9 +19,9 @@ import (
 // One kind of corruption looks like a torn write: a flipped bit in a record whose data has 64 zero bytes, if no later
 // batch says that the record was synced. After a clean shutdown even that is detected, because the meta file then
 // records where the tail ends.
-func judgeRest(path string, b []byte, info types.SegmentInfo, s *scan) error {
+func checkTornTail(path string, b []byte, info types.SegmentInfo, s *scan) error {
 	torn := info.BaseIndex + uint64(len(s.offsets))
-	j := judge{path: path, b: b, base: info.BaseIndex, torn: torn, next: torn}
+	j := tornTailCheck{path: path, b: b, base: info.BaseIndex, torn: torn, next: torn}
 	if s.end == 0 && !validHeader(b, info) && !j.hole(0, fileHeader) {
 		return j.corrupt(0, "file header is not that of segment %d", info.ID)
 	}
@@ -34,8 +34,8 @@ func judgeRest(path string, b []byte, info types.SegmentInfo, s *scan) error {
 	return nil
 }
 
-// judge is the state of judgeRest.
-type judge struct {
+// tornTailCheck is the state of checkTornTail.
+type tornTailCheck struct {
 	path string
 	b    []byte
 	base uint64 // index of the segment's first entry
@@ -48,15 +48,15 @@ type judge struct {
 	broken bool   // the batch has an unwritten line
 }
 
-func (j *judge) corrupt(pos int64, format string, args ...any) error {
+func (j *tornTailCheck) corrupt(pos int64, format string, args ...any) error {
 	return corruptf(j.path, pos, format, args...)
 }
 
 // hole reports whether any line (see lineBytes) that overlaps [lo, hi) was not written.
-func (j *judge) hole(lo, hi int64) bool { return hasHole(j.b, j.begin, lo, hi) }
+func (j *tornTailCheck) hole(lo, hi int64) bool { return hasHole(j.b, j.begin, lo, hi) }
 
 // batch checks the batch at the offset begin, and returns its end. more is true if another batch follows.
-func (j *judge) batch(begin int64) (end int64, more bool, err error) {
+func (j *tornTailCheck) batch(begin int64) (end int64, more bool, err error) {
 	j.begin, j.first, j.broken = begin, j.next, false
 	pos := max(begin, fileHeader)
 	for pos < int64(len(j.b)) {
@@ -85,7 +85,7 @@ func (j *judge) batch(begin int64) (end int64, more bool, err error) {
 }
 
 // entry checks an entry frame. done is true if nothing after it remains to be checked.
-func (j *judge) entry(pos int64, f frame) (done bool, err error) {
+func (j *tornTailCheck) entry(pos int64, f frame) (done bool, err error) {
 	head, end := pos+frameHeader, f.end(pos)
 	if f.length%8 != 0 || f.length < recordHeader+recordTrailer || f.length > maxRecordBytes {
 		return true, j.corrupt(pos, "entry frame of %d bytes", f.length)
@@ -115,21 +115,22 @@ func (j *judge) entry(pos int64, f frame) (done bool, err error) {
 		return true, j.corrupt(pos, "record %d of the batch that begins at %d, expected %d of %d",
 			recordIndex(record), first, j.next, j.first)
 	}
-	if !j.hole(head, head+recordHeader) && !j.explained(record) {
+	if !j.hole(head, head+recordHeader) && !j.writtenBeforeSync(record) {
 		return true, j.corrupt(pos, "the batch of entry %d is not whole, though it was synced before that of entry %d was written", j.torn, j.first)
 	}
 	j.next++
 	return false, nil
 }
 
-// explained reports whether the first lost entry may still have been unsynced when this record's batch was written.
-func (j *judge) explained(record []byte) bool {
+// writtenBeforeSync reports whether the first lost entry may still have been unsynced when this record's batch was
+// written.
+func (j *tornTailCheck) writtenBeforeSync(record []byte) bool {
 	_, unsynced := recordBatch(record)
 	return unsynced <= j.torn
 }
 
 // index checks an index frame.
-func (j *judge) index(pos int64, f frame) (done bool, err error) {
+func (j *tornTailCheck) index(pos int64, f frame) (done bool, err error) {
 	if uint64(f.length) != 4*(j.next-j.base) {
 		return true, j.corrupt(pos, "index frame has %d bytes for %d entries", f.length, j.next-j.base)
 	}
@@ -141,7 +142,7 @@ func (j *judge) index(pos int64, f frame) (done bool, err error) {
 }
 
 // commit checks the CRC in a batch's commit frame, unless the batch is known to be torn.
-func (j *judge) commit(pos int64, f frame) error {
+func (j *tornTailCheck) commit(pos int64, f frame) error {
 	if !j.broken && crc32.Checksum(j.b[j.begin:pos], castagnoli) != f.crc {
 		return j.corrupt(j.begin, "batch of %d bytes has not its CRC", pos-j.begin)
 	}
@@ -150,7 +151,7 @@ func (j *judge) commit(pos int64, f frame) error {
 
 // gap checks the rest of the file after zeros were found at pos instead of a header. The zeros must reach the end of
 // the line. Any complete record after them must have been written before the first lost entry was synced.
-func (j *judge) gap(pos int64) error {
+func (j *tornTailCheck) gap(pos int64) error {
 	edge := min((pos+lineBytes)&^(lineBytes-1), int64(len(j.b)))
 	if pos < edge && !allZero(j.b[pos:edge]) {
 		return j.corrupt(pos, "frame header is missing")
@@ -161,7 +162,7 @@ func (j *judge) gap(pos int64) error {
 			continue
 		}
 		record := j.b[at+frameHeader : at+frameHeader+int64(f.length)]
-		if checkRecord(record) == nil && !j.explained(record) {
+		if checkRecord(record) == nil && !j.writtenBeforeSync(record) {
 			return j.corrupt(j.begin, "batch is incomplete, and another one follows it at offset %d", at)
 		}
 	}

@@ -1,25 +1,25 @@
 package raftlog
 
 const (
-	// runwayBytes is how many zeros are written at a time. They delay one sync.
-	runwayBytes = 1 << 20
+	// zeroAheadBytes is how many zeros are written at a time. They delay one sync.
+	zeroAheadBytes = 1 << 20
 	// If the mean batch size reaches largeBatchBytes, no zeros are written ahead. Writing those bytes twice would cost
 	// more than syncing the file system's metadata.
 	largeBatchBytes = 128 << 10
 )
 
-// runway writes zeros ahead of small batches in a segment that was only allocated. Syncing a write to merely allocated
-// space also writes the file system's metadata, which takes twice as long.
-type runway struct {
+// zeroAhead writes zeros ahead of small batches in a segment that was only allocated. Syncing a write to merely
+// allocated space also writes the file system's metadata, which takes twice as long.
+type zeroAhead struct {
 	end  int64 // the file is written up to here
 	mean int64 // moving average of the batch size
 }
 
-func (r *runway) isLarge() bool { return r.mean >= largeBatchBytes }
+func (r *zeroAhead) isLarge() bool { return r.mean >= largeBatchBytes }
 
 // extend records a batch, and returns the range after it that the caller must fill with zeros. The range is usually
 // empty, and never exceeds the segment's size.
-func (r *runway) extend(offset, end, size int64) (from, to int64) {
+func (r *zeroAhead) extend(offset, end, size int64) (from, to int64) {
 	if r.mean == 0 {
 		r.mean = end - offset
 	}
@@ -27,6 +27,6 @@ func (r *runway) extend(offset, end, size int64) (from, to int64) {
 	if end <= r.end || r.isLarge() {
 		return end, end
 	}
-	r.end = max(end, min(end+runwayBytes, size))
+	r.end = max(end, min(end+zeroAheadBytes, size))
 	return end, r.end
 }

@@ -9,7 +9,7 @@ import (
 func TestOnlySmallBatchesGetZerosAhead(t *testing.T) {
 	t.Parallel()
 	const size = 32 << 20
-	var r runway
+	var r zeroAhead
 	var offset int64
 	// write returns how many zeros were written for batches of a size, up to an offset.
 	write := func(batch, until int64) (zeros int64) {
@@ -28,7 +28,7 @@ func TestOnlySmallBatchesGetZerosAhead(t *testing.T) {
 	if got := write(1000, 16<<20); got < 7<<20 || got > 9<<20 {
 		t.Errorf("8 MiB of small batches after large ones got %d zeros", got)
 	}
-	if got := write(512<<10, 24<<20); got > runwayBytes { // the mean takes some batches to rise
+	if got := write(512<<10, 24<<20); got > zeroAheadBytes { // the mean takes some batches to rise
 		t.Errorf("large batches after small ones got %d zeros", got)
 	}
 	write(1000, size+1)
@@ -37,7 +37,7 @@ func TestOnlySmallBatchesGetZerosAhead(t *testing.T) {
 func TestZerosAheadLeaveEntriesWhole(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	dir, cfg := t.TempDir(), Config{SegmentBytes: 3 * runwayBytes}
+	dir, cfg := t.TempDir(), Config{SegmentBytes: 3 * zeroAheadBytes}
 	const entries, bytes = 50, 30_000
 	for start := range uint64(3) { // a reopened tail does not know where its zeros end
 		l := mustOpen(t, dir, cfg)
@@ -53,14 +53,14 @@ func TestZerosAheadLeaveEntriesWhole(t *testing.T) {
 
 func TestSegmentsAfterLargeBatchesAreOnlyAllocated(t *testing.T) {
 	t.Parallel()
-	dir, cfg := t.TempDir(), Config{SegmentBytes: 2 * runwayBytes}
+	dir, cfg := t.TempDir(), Config{SegmentBytes: 2 * zeroAheadBytes}
 	l := mustOpen(t, dir, cfg)
 	const entries, bytes = 12, 2 * largeBatchBytes
 	for i := range uint64(entries) {
 		mustStore(t, l, 1+i, 1, bytes)
 	}
 	l.filer.awaitRotation(l.broken)
-	if n, zeros := len(l.meta.segments()), l.files.tail.runway.end; n != 2 || zeros != 0 {
+	if n, zeros := len(l.meta.segments()), l.files.tail.zeroAhead.end; n != 2 || zeros != 0 {
 		t.Errorf("got %d segments, the last with %d zeros; want 2, the last with none", n, zeros)
 	}
 	if err := l.Close(); err != nil {

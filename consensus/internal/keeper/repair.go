@@ -13,8 +13,8 @@ import (
 // their loss leaves no gap that would reveal it.
 const maxKnownBases = 500
 
-// mend lists the archive, records new faults for the alarm, and makes the leader upload lost objects again.
-func (k *Keeper) mend(ctx context.Context, full bool) error {
+// surveyAndRepair lists the archive, records new faults for the alarm, and makes the leader upload lost objects again.
+func (k *Keeper) surveyAndRepair(ctx context.Context, full bool) error {
 	k.latest = nil
 	uploaded, base := k.leader.Uploaded()
 	state, err := k.stateInForce()
@@ -31,14 +31,14 @@ func (k *Keeper) mend(ctx context.Context, full bool) error {
 	if err := k.dropRows(ctx, s); err != nil {
 		return err
 	}
-	if k.note.takeIn(s, k.Now()) {
+	if k.note.recordSurvey(s, k.Now()) {
 		if err := k.save(ctx); err != nil {
 			return err
 		}
 	}
-	asked := k.mending && k.seenBase == base || base == archive.ID{} // the first base is uploaded without a request
-	k.mending, k.seenBase = s.own().needsBase(), base
-	if k.mending && !asked {
+	asked := k.baseNeeded && k.seenBase == base || base == archive.ID{} // the first base is uploaded without a request
+	k.baseNeeded, k.seenBase = s.own().needsBase(), base
+	if k.baseNeeded && !asked {
 		k.leader.WantBase()
 	}
 	if err := k.refill(ctx, s.own()); err != nil {
@@ -127,8 +127,9 @@ func (e *epochSurvey) holes() []hole {
 	return holes
 }
 
-// takeIn copies a survey's findings into the note. It reports whether the note must be saved now for the next leader.
-func (n *note) takeIn(s *survey, now int64) (urgent bool) {
+// recordSurvey copies a survey's findings into the note. It reports whether the note must be saved now for the next
+// leader.
+func (n *note) recordSurvey(s *survey, now int64) (urgent bool) {
 	n.Damaged = s.damaged
 	for _, base := range s.own().bases {
 		if len(n.Bases) < maxKnownBases {
@@ -139,7 +140,7 @@ func (n *note) takeIn(s *survey, now int64) (urgent bool) {
 		n.Round = round{Began: now, Keep: s.state.Keep}
 		urgent = true
 	}
-	if fault := n.untold(s.faults); fault != "" {
+	if fault := n.firstNewFault(s.faults); fault != "" {
 		n.Fault, n.FaultAt = fault, now
 		urgent = true
 	}
@@ -150,8 +151,8 @@ func (n *note) takeIn(s *survey, now int64) (urgent bool) {
 	return urgent
 }
 
-// untold returns the first fault that has not raised an alarm yet, or "".
-func (n *note) untold(faults []string) string {
+// firstNewFault returns the first fault that has not raised an alarm yet, or "".
+func (n *note) firstNewFault(faults []string) string {
 	for _, fault := range faults {
 		if !slices.Contains(n.Told, crc32.ChecksumIEEE([]byte(fault))) {
 			return fault
@@ -164,7 +165,7 @@ func (n *note) untold(faults []string) string {
 // the loss, because an operator must find the cause. It lasts longer while the archive still needs a base.
 func (k *Keeper) alarm(now int64) string {
 	recent := max(now-k.note.FaultAt, k.note.FaultAt-now) < int64(day)
-	if k.note.Fault == "" || !recent && !k.mending {
+	if k.note.Fault == "" || !recent && !k.baseNeeded {
 		return ""
 	}
 	return fmt.Sprintf("the archive has lost data, as found at %s: %s; 'edri archive status' shows the times that can be restored",
