@@ -35,28 +35,27 @@ type Role struct {
 	ReadyMade bool
 }
 
-// Grant allows each of its verbs on each of its names, if the verb applies to that kind of object.
-// The verbs are append, read, write, define, control, consume, respond, produce, start, signal and
-// work.
+// Grant allows each of its verbs on each of its names, if the verb applies to that kind of object. The verbs are
+// append, read, write, define, control, consume, respond, produce, start, signal, work, connect, push and use.
 //
-// The keys of Names are the kinds of objects: streams, sources, subscriptions, keys (BUCKET/KEY),
-// schedules, workflows, producers, cluster. A name is exact, or a prefix followed by *.
+// The keys of Names are the kinds of objects: streams, sources, subscriptions, keys (BUCKET/KEY), schedules, workflows,
+// queues, links, producers, types, urls, secrets, cluster. A name is exact, or a prefix followed by *.
 type Grant struct {
 	May   []string
 	Names map[string][]string
 }
 
-// RoleLimit is a rate limit, per node and second, that all callers with the role share; 0: no
-// limit. The node refuses calls above the limit with overloaded, and the client retries them.
+// RoleLimit is a rate limit, per node and second, that all callers with the role share. 0 means no limit. The node
+// refuses calls above the limit with overloaded, and the client retries them.
 type RoleLimit struct {
 	Requests uint64 // each commit counts as one request
-	Bytes    uint64 // of requests and answers
+	Bytes    uint64 // total size of requests and responses
 }
 
 // AccessList has the roles, tokens and revoked keys of a cluster.
 type AccessList struct {
-	Roles    []Role              // the ready-made ones first
-	Bindings map[string][]string // the roles of each principal that has some
+	Roles    []Role              // built-in roles come first
+	Bindings map[string][]string // maps each principal to its roles
 	Tokens   []TokenInfo
 	Revoked  []RevokedKey
 	People   []Person // the users of single sign-on, in the order of their principals
@@ -67,14 +66,14 @@ type TokenInfo struct {
 	ID   string // unique, even among tokens with the same name
 	Name string // its principal is token/NAME
 	Made time.Time
-	Ends time.Time // zero: never
+	Ends time.Time // when the token expires; zero means never
 	hash []byte
 }
 
 // RevokedKey is a public key whose certificates all nodes refuse.
 type RevokedKey struct {
 	Key  [32]byte // SHA-256 of the certificates' RawSubjectPublicKeyInfo
-	Name string   // for people
+	Name string   // a label for display
 	At   time.Time
 }
 
@@ -144,7 +143,7 @@ func (c *Client) RestoreKey(ctx context.Context, key [32]byte) error {
 	return changeAccess(ctx, c.once, &edriv1.RevokedKey{Key: key[:]}, accessRestoreKey)
 }
 
-// changeAccess calls a procedure by repeat or once.
+// changeAccess calls an access control procedure with a retry policy: Client.repeat or Client.once.
 func changeAccess[Req any](ctx context.Context, by retryPolicy,
 	request *Req, procedure unary[Req, edriv1.AccessChanged],
 ) error {

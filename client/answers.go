@@ -15,7 +15,8 @@ const maxResponse = 64 << 20
 
 var answerLimit = strconv.Itoa(maxResponse)
 
-// limitClient tells the server maxResponse, so that it sends a page or an error in place of a larger answer.
+// limitClient sends maxResponse in a request header. The server then returns a smaller page or an error instead of a
+// larger response.
 type limitClient struct{ next connect.HTTPClient }
 
 // Do implements connect.HTTPClient.
@@ -24,8 +25,8 @@ func (c limitClient) Do(r *http.Request) (*http.Response, error) {
 	return c.next.Do(r)
 }
 
-// oversized reports whether the client has refused a message above maxResponse, which only an older server sends.
-// Connect gives the same code to a reset by an overloaded proxy.
+// oversized reports whether the client has refused a message above maxResponse, which only an older server sends. It
+// also checks the error's text, because Connect uses the same code when an overloaded proxy resets the stream.
 func oversized(err error) bool {
 	return connect.CodeOf(err) == connect.CodeResourceExhausted && !connect.IsWireError(err) &&
 		strings.Contains(err.Error(), "larger than configured max")

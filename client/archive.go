@@ -15,7 +15,8 @@ const (
 	archiveResume unary[edriv1.ResumeArchiveRequest, edriv1.ResumeArchiveResponse] = edriv1connect.ArchiveResumeProcedure
 )
 
-// Archive shows and controls the cluster's continuous backup. Only the nodes' settings name its place.
+// Archive shows and controls the cluster's continuous backup. The backup's location can be set only in the nodes'
+// settings.
 type Archive struct{ c *Client }
 
 // ArchiveStatus is the leader's report on the archive. A time that is not known is zero.
@@ -66,7 +67,7 @@ type RestorableRange struct {
 	ToPosition   event.Position `json:"toPosition,string"`
 }
 
-// Archive returns the calls on the archive.
+// Archive returns a handle for managing the cluster's continuous backup.
 func (c *Client) Archive() Archive { return Archive{c} }
 
 // Status asks the leader for its report. The leader lists the newest objects for it, unless brief is true.
@@ -91,8 +92,8 @@ func (a Archive) Status(ctx context.Context, brief bool) (ArchiveStatus, error) 
 	return status, nil
 }
 
-// SetKeep sets how far back a restore can go: from a second to 100 years. The leader deletes older
-// objects for good. A shorter time takes effect after a day, so a second call can undo it. It is safe to repeat.
+// SetKeep sets how far back a restore can go: from a second to 100 years. The leader deletes older objects permanently.
+// A shorter time takes effect after a day, so a second call can undo it. It is safe to repeat.
 func (a Archive) SetKeep(ctx context.Context, keep time.Duration) error {
 	_, err := invoke(ctx, a.c.repeat, archiveSet, &edriv1.SetArchiveRequest{Keep: int64(keep)})
 	return err

@@ -25,12 +25,12 @@ type PendingEvent struct {
 	// Attempts counts the failed attempts. Last is the latest of them, if any.
 	Attempts int
 	Last     Attempt
-	// Next is when the next attempt may be made; zero: now.
+	// Next is when the next attempt may be made; zero means now.
 	Next time.Time
 	// InFlight is true while a member has the event.
 	InFlight bool
-	// Behind is the event with the same ordering key that must be done first; 0: none. Held is true
-	// if that event is a dead letter.
+	// Behind is the position of an event with the same ordering key that must be done first, or 0. Held is true if that
+	// event is a dead letter.
 	Behind event.Position
 	Held   bool
 }

@@ -11,40 +11,39 @@ import (
 	"github.com/edri-io/edri/internal/base/timing"
 )
 
-// Bounds of the wait before another try. Writes are quicker: a failover takes
-// about a second, and every caller waits for it.
+// Limits on the delay between retries. Writes retry sooner than reads, because a failover takes about a second and
+// blocks every caller.
 const (
 	firstWait    = 5 * time.Millisecond
 	maxWriteWait = 100 * time.Millisecond
 	maxReadWait  = 1 * time.Second
-	maxAskedWait = 1 * time.Minute // by a server
+	maxAskedWait = 1 * time.Minute // upper limit for a server's RetryAfter
 )
 
-// noticeAfter is the time without success after which a line is logged.
+// noticeAfter is how long retries may fail before the client logs a warning.
 const noticeAfter = 3 * time.Second
 
-// backoff is how long to wait between tries: doubling, with jitter, and how long
-// it has been without success.
+// backoff implements exponential backoff with jitter, and tracks how long the retries have been failing.
 type backoff struct {
 	pauses timing.Backoff
-	giveUp time.Duration // 0: never
-	vain   func() bool   // to try again: then it gives up earlier, if at all
+	giveUp time.Duration // Config.GiveUpAfter; 0 means never give up
+	vain   func() bool   // reports that retries cannot succeed; ignored if giveUp is 0
 	logger *slog.Logger
-	since  time.Time // of the first failure since the last success
-	told   bool      // the log, since then
+	since  time.Time // time of the first failure since the last success
+	told   bool      // a warning was logged since the last success
 }
 
 func (c *Client) newBackoff(max time.Duration) backoff {
 	return backoff{pauses: timing.Backoff{First: firstWait, Max: max}, giveUp: c.cfg.GiveUpAfter, vain: c.servers.allRefuse, logger: c.cfg.Logger}
 }
 
-// succeeded starts over.
+// succeeded resets the backoff after a successful call.
 func (b *backoff) succeeded() {
 	b.pauses.Reset()
 	b.since, b.told = time.Time{}, false
 }
 
-// callLength says how long a working node may hold a call.
+// callLength says how long a working node may take to answer a call.
 type callLength bool
 
 const (
@@ -52,8 +51,9 @@ const (
 	lasting callLength = true // the answer waits for other programs
 )
 
-// try makes a call. An outage is over when a node that knows a leader holds a lasting call. The
-// length of the call alone would not prove that: a node that stands still holds calls too.
+// try makes one attempt at a call. If earlier attempts failed and the call is long-running, try also polls the node's
+// status, and resets the backoff once the node knows a leader. An open call alone does not prove that the outage is
+// over, because a frozen node also keeps calls open.
 func (b *backoff) try(ctx context.Context, n *server, length callLength, call func(context.Context, *server) error) error {
 	if length == brief || b.since.IsZero() {
 		return call(ctx, n)
@@ -77,8 +77,8 @@ func (b *backoff) try(ctx context.Context, n *server, length callLength, call fu
 	return call(ctx, n)
 }
 
-// pause waits before the next try; the last failed with err, which may say how long to wait. It
-// returns false, at once, when ctx has ended or it is time to give up.
+// pause waits before the next attempt. err is the last attempt's error, whose RetryAfter may extend the wait. pause
+// returns false immediately if ctx has ended or it is time to give up.
 func (b *backoff) pause(ctx context.Context, err *event.Error) bool {
 	now := time.Now()
 	if b.since.IsZero() {
@@ -91,13 +91,13 @@ func (b *backoff) pause(ctx context.Context, err *event.Error) bool {
 		b.told = true
 		b.logger.Warn("no server serves yet, trying again", "error", err)
 	}
-	// Half fixed, half random, so that clients that failed together part.
+	// Half of the delay is random, so that clients that failed together do not retry together.
 	wait := timing.Jitter(b.pauses.Next())
 	if asked := min(err.RetryAfter, maxAskedWait); asked > 0 {
 		wait = max(wait, asked+rand.N(asked/4+1))
 	}
 	if b.giveUp > 0 {
-		wait = min(wait, b.giveUp-now.Sub(b.since)) // the last try is at its end
+		wait = min(wait, b.giveUp-now.Sub(b.since)) // make the last attempt when giveUp expires
 	}
 	return timing.Sleep(ctx, wait) == nil
 }

@@ -15,17 +15,17 @@ const adminBackup download[edriv1.BackupRequest, edriv1.BackupResponse] = edriv1
 type BackupOptions struct {
 	// Since lists earlier backups. Their segments are left out, and restoring needs them too.
 	Since []EarlierBackup
-	// Rate limits the bytes that the node reads in a second; 0: no limit.
+	// Rate limits the bytes that the node reads in a second; 0 means no limit.
 	Rate int64
 	// Stale backs up the node's applied state, even without a leader. Otherwise the backup has
 	// every write that was acknowledged before the call.
 	Stale bool
 }
 
-// EarlierBackup is a backup with the sealed segments that are in its file.
+// EarlierBackup identifies an earlier backup, and lists the digests of the sealed segments in its file.
 type EarlierBackup struct {
 	ID      string
-	Name    string // of its file, to find it again
+	Name    string // file name, so that a restore can find the backup
 	Digests [][32]byte
 }
 
@@ -41,7 +41,7 @@ func (c *Client) Backup(ctx context.Context, o BackupOptions, begin func() (io.W
 		}
 		request.Since = append(request.Since, earlier)
 	}
-	var failed error // of the writer: no other node helps
+	var failed error // the writer's error, which a retry at another node cannot fix
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
 		w, err := begin()
 		if err != nil {
@@ -64,7 +64,7 @@ func (c *Client) backupFrom(ctx context.Context, n *server, request *edriv1.Back
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = stream.Close() }() // unread messages are not wanted
+	defer func() { _ = stream.Close() }() // discard unread messages
 	for stream.Receive() {
 		if _, err := w.Write(stream.Msg().Data); err != nil {
 			return err, nil

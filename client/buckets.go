@@ -21,11 +21,11 @@ type BucketConfig struct {
 	// History is how many changes of a key are kept, the last included; default 1, at
 	// most 1,000.
 	History int
-	// TTL is the time to live of keys that are put without one; 0: they never expire.
+	// TTL is the time to live of keys that are put without one; 0 means that they never expire.
 	TTL time.Duration
 	// MaxValueBytes is the size of the largest value; default and at most 1 MiB.
 	MaxValueBytes int
-	// MaxKeys is the maximum number of keys; 0: no limit.
+	// MaxKeys is the maximum number of keys; 0 means no limit.
 	MaxKeys uint64
 	// KeepDeleted is how long the history of a key stays after the key is gone; default one
 	// day.
@@ -109,13 +109,13 @@ func (c *Client) BucketInfo(ctx context.Context, name string, o KeyReadOptions) 
 	return newBucketInfo(response), nil
 }
 
-// Buckets returns the buckets whose names begin with prefix, in the order of their names'
-// bytes. The sequence ends after the first error.
+// Buckets returns the buckets whose names begin with prefix, sorted by name in byte order. The sequence ends after the
+// first error.
 func (c *Client) Buckets(ctx context.Context, prefix string, o KeyReadOptions) iter.Seq2[BucketInfo, error] {
 	return c.BucketsAfter(ctx, prefix, "", o)
 }
 
-// BucketsAfter is like Buckets, but returns only names that sort behind after.
+// BucketsAfter is like Buckets, but returns only names that are greater than after.
 func (c *Client) BucketsAfter(ctx context.Context, prefix, after string, o KeyReadOptions) iter.Seq2[BucketInfo, error] {
 	return func(yield func(BucketInfo, error) bool) {
 		request := &edriv1.ListBucketsRequest{Prefix: prefix, After: after, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}

@@ -4,35 +4,32 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// call is one commit from its caller to its result. Its fields belong to the
-// pool until a lane has taken it, then to that lane (and its mu), and when done
-// is closed to the caller.
+// call tracks one commit until it has a result. The pool owns its fields until a lane takes it. Then the lane's mu
+// guards them. After done is closed, they belong to the caller.
 type call struct {
-	ops  []byte // encoded
+	ops  []byte // the encoded operations
 	n    int    // how many operations
 	each bool
-	// unsearched is where the caller ended to look for the events in the history; 0: it
-	// did not look.
+	// unsearched is the first position that the caller has not searched for duplicates. It is 0 if there was no search.
 	unsearched event.Position
 
-	// first and last are the sequences it consumes; 0 until the lane gives it one,
-	// unless a producer chose them.
+	// first and last are the range of sequences that the commit consumes. A Producer sets them itself. Otherwise they
+	// are 0 until the lane assigns a sequence.
 	first, last uint64
-	// sends counts the streams that it was written to, void those of them that had no
-	// effect: there was no connection, or the node has said so.
+	// sends counts how often the commit was written to a stream. void counts the sends that certainly had no effect,
+	// because there was no connection or because the node said so.
 	sends, void int
 	// heard is the value of sends when a stream last answered the call.
 	heard int
-	// settled: the caller has an answer.
+	// settled is true once the caller has a result or an error.
 	settled bool
-	// finished: the cluster has given its answer too, or cannot any more. The lane
-	// need not send the call again; it stays in the queue until those before it
-	// are finished too.
+	// finished is true once the cluster has answered, or can no longer answer, so the lane need not resend the call.
+	// The call stays in the queue until all earlier calls are finished too.
 	finished bool
-	// abandoned: the caller is gone, with outcome_unknown if it may have been executed.
+	// abandoned is true if the caller no longer waits. It got outcome_unknown if the commit may have been executed.
 	abandoned bool
 
-	lane *lane // under pool.mu
+	lane *lane // guarded by pool.mu
 	done chan struct{}
 	// Set before done is closed.
 	result Result
@@ -43,7 +40,7 @@ func newCall(ops []byte, n int) *call {
 	return &call{ops: ops, n: n, done: make(chan struct{})}
 }
 
-// mayBeExecuted reports whether a node may have executed the call, or will yet.
+// mayBeExecuted reports whether a node may have executed the call, or may still execute it.
 func (c *call) mayBeExecuted() bool { return c.sends > c.void }
 
 func (c *call) settle(result Result, err error) {
@@ -54,7 +51,7 @@ func (c *call) settle(result Result, err error) {
 	close(c.done)
 }
 
-// finish settles the call and lets its lane forget it.
+// finish gives the caller its result, and marks the call for removal from the lane's queue.
 func (c *call) finish(result Result, err error) {
 	c.settle(result, err)
 	c.finished = true

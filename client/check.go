@@ -14,13 +14,13 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// noCluster stands in for the cluster in a program that only replays histories
-// (workflows.CheckEnv): it is empty, accepts each change and keeps none. So the program
-// reaches its Runner.Run as usual, and no request leaves it.
+// noCluster is a fake transport for a program that only replays histories (workflows.CheckEnv). It acts as an empty
+// cluster that accepts every change and stores nothing. So the program reaches its Runner.Run as usual, without sending
+// anything over the network.
 type noCluster struct{}
 
-// waiting are the procedures whose answers wait for others. Here there are none, so the
-// client tries again until the caller's context ends.
+// waiting lists the procedures whose responses depend on other programs. noCluster fails them with unavailable, so the
+// client retries until the caller's context ends.
 var waiting = map[string]bool{
 	edriv1connect.EventsCommitStreamProcedure: true, edriv1connect.EventsTailProcedure: true,
 	edriv1connect.SubscriptionsDeliverProcedure: true, edriv1connect.KeysWatchProcedure: true,
@@ -35,7 +35,7 @@ var waiting = map[string]bool{
 // RoundTrip implements http.RoundTripper.
 func (noCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Body != nil {
-		_ = r.Body.Close() // nobody reads it
+		_ = r.Body.Close() // the request is discarded
 	}
 	var failed *event.Error
 	switch procedure := r.URL.Path[max(0, strings.LastIndex(r.URL.Path, "/edri.")):]; {
@@ -48,7 +48,7 @@ func (noCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 	response := &http.Response{StatusCode: http.StatusOK, Proto: "HTTP/2.0", ProtoMajor: 2, Request: r}
 	var body []byte
 	switch stream := strings.HasPrefix(contentType, "application/connect+"); {
-	case stream: // its end, in an envelope
+	case stream: // send only Connect's end-of-stream message
 		const last = 2
 		end := []byte("{}")
 		if failed != nil {
@@ -64,7 +64,7 @@ func (noCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-// connectError is an error as a node sends it, in the JSON of connect.
+// connectError encodes an error as a node would send it, in the JSON format of the Connect protocol.
 func connectError(e *event.Error) []byte {
 	detail := base64.RawStdEncoding.EncodeToString(event.AppendError(nil, e))
 	return fmt.Appendf(nil, `{"code":"unavailable","details":[{"type":"edri.v1.Error","value":%q}]}`, detail)

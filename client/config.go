@@ -63,7 +63,7 @@ type Config struct {
 	// your program, such as "/shop". Default: "/edri/client".
 	Source string
 
-	err error // of FromEnv
+	err error // an error from FromEnv, which New returns
 }
 
 func (cfg Config) normalised() (Config, error) {
@@ -108,7 +108,7 @@ func (cfg Config) normalised() (Config, error) {
 	return cfg, nil
 }
 
-// memberURL returns where to call a member that the cluster names, normalised as Servers are.
+// memberURL converts a member's advertised URL to the URL that this client must call, normalised like Servers.
 func (cfg Config) memberURL(named string) (string, error) {
 	base, err := cfg.normaliseServer(named)
 	if err != nil || slices.Contains(cfg.Servers, base) {
@@ -123,7 +123,7 @@ func (cfg Config) memberURL(named string) (string, error) {
 	return base, nil
 }
 
-// socketScheme begins the addresses of sockets.
+// socketScheme is the prefix of a Unix socket's address.
 const socketScheme = "unix:"
 
 func isSocket(server string) bool { return strings.HasPrefix(server, socketScheme) }

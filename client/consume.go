@@ -21,14 +21,14 @@ const (
 	defaultGrace         = 5 * time.Second
 )
 
-// settleTimeout is how long the end of Consume waits for the results of its last
-// settlements, which may need another leader.
+// settleTimeout is how long Consume waits at shutdown for the results of its last settlements. It leaves time for a
+// change of leader.
 const settleTimeout = 10 * time.Second
 
 // maxConcurrency is the highest Concurrency of a Consumer.
 const maxConcurrency = 100_000
 
-// errTimeout and errEnding are why the context of a handle ended.
+// errTimeout and errEnding are the causes with which a handler's context is canceled.
 var (
 	errTimeout = errors.New("the time for the delivery is over")
 	errEnding  = errors.New("the member leaves")
@@ -62,10 +62,10 @@ func (c *Client) Consume(ctx context.Context, subscription string, k managers.Co
 	}
 }
 
-// consume is a member until ctx ends, or the cluster has another epoch. No delivery outlives
-// that: a restored cluster may have another event at its position, and would take its token.
+// consume runs one member until ctx ends or the cluster's epoch changes. Its deliveries must end with the epoch. A
+// restored cluster may have a different event at the same position, and would accept the old token for it.
 func (c *Client) consume(ctx context.Context, subscription string, k managers.Consumer) (*member, error) {
-	// Its streams outlive ctx: handled deliveries are still to be settled.
+	// The member's streams outlive ctx, because handled deliveries must still be settled.
 	life, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	release := context.AfterFunc(c.ctx, func() { stop(ErrClosed) })
 	defer release()
@@ -103,7 +103,7 @@ func normaliseConsumer(k managers.Consumer) (managers.Consumer, error) {
 	return k, nil
 }
 
-// run serves the member until it has left, one stream after another.
+// run keeps the member connected until it has left, and opens a new stream after each failure.
 func (m *member) run() error {
 	pause := m.client.newBackoff(maxWriteWait)
 	var tried tries
@@ -132,8 +132,8 @@ func (m *member) run() error {
 	return nil
 }
 
-// lateEnd returns Consume's error if its last settlements have no result: nil if Consume
-// was asked to end, since these deliveries come again or were settled.
+// lateEnd returns the error of Consume if the member stops before its last settlements have results. It returns nil if
+// the caller asked Consume to stop, because these deliveries were either settled or will be redelivered.
 func (m *member) lateEnd() error {
 	if m.asked.Err() == nil || m.client.ctx.Err() != nil {
 		return withCause(event.Errorf(event.CodeUnavailable, "consumer stopped"), context.Cause(m.life))
@@ -141,8 +141,8 @@ func (m *member) lateEnd() error {
 	return nil
 }
 
-// leaveWith ends the member when it is asked to: it takes no new deliveries, has Grace for
-// its handles, and then settleTimeout to settle them.
+// leaveWith shuts the member down when the context of Consume ends. The member takes no new deliveries, waits up to
+// Grace for its handlers, and then waits up to settleTimeout for their settlements.
 func (m *member) leaveWith(stop context.CancelCauseFunc) {
 	select {
 	case <-m.asked.Done():

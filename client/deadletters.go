@@ -31,7 +31,7 @@ type DeadLetter struct {
 	Hidden bool
 }
 
-// Attempt is why and when a delivery failed.
+// Attempt records when and why a delivery failed.
 type Attempt struct {
 	Stamp  time.Time
 	Reason string

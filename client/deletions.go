@@ -18,7 +18,7 @@ const (
 
 // DeletionPreview says what a deletion would do now.
 type DeletionPreview struct {
-	// Events counts the events that it selects. If More is true, there are too many to count.
+	// Events counts the events that the deletion selects. If More is true, there are too many to count.
 	Events uint64 `json:"events"`
 	More   bool   `json:"more,omitempty"`
 	// Losses are the first 1,000 readers that still need some of these events. Unlisted counts the others.
@@ -28,36 +28,36 @@ type DeletionPreview struct {
 	Unreached []Unreached `json:"unreached,omitempty"`
 }
 
-// Loss is what one reader still needs of the events of a deletion.
+// Loss describes the events of a deletion that one reader still needs.
 type Loss struct {
 	// Kind is "subscription", "push", "dead_letter", "request", "link", "run" or "tunnel".
 	Kind string `json:"kind"`
-	// Name is that of the subscription or link, the id of the run, or the position of the request or tunnel.
-	// It is empty for a run whose workflow the caller may not read.
+	// Name is the name of the subscription or link, the id of the run, or the position of the request or tunnel. It is
+	// empty for a run whose workflow the caller may not read.
 	Name string `json:"name"`
 	// Events counts the events. If More is true, there may be others.
 	Events uint64 `json:"events"`
 	More   bool   `json:"more,omitempty"`
-	// From and To bound their positions, both included.
+	// From and To bound the positions of the events, both included.
 	From event.Position `json:"from,string"`
 	To   event.Position `json:"to,string"`
 	// Held is true if retention still waits for the reader. A purge never waits.
 	Held bool `json:"held,omitempty"`
 }
 
-// Unreached is a place that a purge or an erasure does not reach.
+// Unreached is a place with data that a purge or an erasure does not delete.
 type Unreached struct {
 	// Kind is "link" for the other side of a link, "delayed" for delayed events of purged streams, "queue" for
 	// keys with limits of their own, or "hidden" for streams of a prefix that the caller may not read.
 	// It is "requests" for old requests whose responses were not found, and "responses" for responses to deleted requests.
 	Kind string `json:"kind"`
-	// Name is that of the link or queue, or the position of the first request or response.
+	// Name is the name of the link or queue, or the position of the first request or response.
 	Name string `json:"name,omitempty"`
 	// Count is the number of events, keys or streams.
 	Count uint64 `json:"count,omitempty"`
 }
 
-// PreviewPurge is the dry run of PurgeStream. Each dry run needs the rights of its call, and changes nothing.
+// PreviewPurge is the dry run of PurgeStream. Each dry run needs the same rights as the real call, and changes nothing.
 func (c *Client) PreviewPurge(ctx context.Context, stream string, before event.Revision) (DeletionPreview, error) {
 	purge := &edriv1.PurgeStreamRequest{Stream: stream, Before: uint64(before)}
 	return c.previewDeletion(ctx, &edriv1.PreviewDeletionRequest{Deletion: &edriv1.PreviewDeletionRequest_Purge{Purge: purge}})
@@ -100,8 +100,8 @@ func (c *Client) previewDeletion(ctx context.Context, request *edriv1.PreviewDel
 	return p, nil
 }
 
-// withoutCopied drops the links that have copied their events. The state has a link's cursor some seconds
-// later than its status.
+// withoutCopied removes the losses of links that have already copied the events. The preview uses a link's stored
+// cursor, which is some seconds behind the cursor in the link's status.
 func (c *Client) withoutCopied(ctx context.Context, losses []Loss) []Loss {
 	if !slices.ContainsFunc(losses, func(l Loss) bool { return l.Kind == "link" }) {
 		return losses
@@ -114,8 +114,8 @@ func (c *Client) withoutCopied(ctx context.Context, losses []Loss) []Loss {
 	return slices.DeleteFunc(losses, func(l Loss) bool { return l.Kind == "link" && cursors[l.Name] >= l.To })
 }
 
-// LinkBacklog counts the events that wait for the other side of a link, which Link or Links has returned.
-// After DeleteLink they are never copied.
+// LinkBacklog counts the events that are not yet copied to the other side of a link. Take l from Link or Links. After
+// DeleteLink, these events are never copied.
 func (c *Client) LinkBacklog(ctx context.Context, l Link) (Loss, error) {
 	m, err := askIfKnown(ctx, c, deletionsLinkBacklog, &edriv1.LinkBacklogRequest{Name: l.Name, After: uint64(l.Sent.Cursor)})
 	if err != nil {

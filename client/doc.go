@@ -61,17 +61,17 @@
 //
 // # Silent streams
 //
-// One loop, in package duplex, runs every two-way stream and watches it for silence. Reads of keys and
-// settlements are as patient as commits. A call, a wait for a run and a worker may get no frame for any
-// time. After 12 s without one, the client asks the node for its status. It gives the stream up if the
-// node does not answer or knows no leader, twice in a row.
+// One loop, in package duplex, runs every two-way stream and watches it for silence. Reads of keys and settlements have
+// the same timeouts as commits. A call, a wait for a run and a worker may get no frame for any time. After 12 s without
+// one, the client asks the node for its status. It gives the stream up if the node does not answer or knows no leader,
+// twice in a row.
 //
 // # Lost hosts
 //
-// The connections to a lost host stay open. So while a request is open at a node, the client asks
-// another node to tell it when the cluster has lost the first; see monitor.go. All requests at that
-// node then go on elsewhere, as after a broken connection. If the client reaches no other node, it
-// ends the connection after 4 s without a byte.
+// If a host fails, connections to it stay open. So while a request is open at a node, the client asks a second node to
+// report when the cluster loses contact with the first node; see monitor.go. All requests at the lost node then move to
+// other nodes, as after a broken connection. If the client reaches no other node, it ends the connection after 4 s
+// without a byte.
 //
 // # Which servers are asked
 //
@@ -87,7 +87,7 @@
 // or written that stream or key in the new epoch. A commit in doubt stays outcome_unknown, since the
 // backup may have it.
 //
-// # Who calls
+// # Authentication
 //
 // A cluster knows its callers by a certificate ([Config.TLS], [TLSFolder]), by a token
 // ([Config.Token], [TokenFile]), or by the socket in a node's data directory, which only the
@@ -113,9 +113,9 @@
 //
 // # How tunnels travel
 //
-// [OpenTunnel] opens a conversation with one handler. All tunnels of a client, its managers' too, share one
-// Connect stream to any node. If that stream breaks, each tunnel joins again on the next stream, and its
-// ends resend what the other lacks. A kept tunnel's messages are commits, and travel in lanes.
+// [OpenTunnel] opens a conversation with one handler. All tunnels of a client, including the tunnels of its managers,
+// share one Connect stream to any node. If that stream breaks, each tunnel joins again on the next stream, and its ends
+// resend what the other lacks. A kept tunnel's messages are commits, and travel in lanes.
 //
 // # Concurrency
 //

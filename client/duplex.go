@@ -35,7 +35,7 @@ func (a *alarm) set(d time.Duration) {
 	}
 }
 
-// rang reports whether the time is over, and disarms the alarm if so.
+// rang reports whether the timer has fired, and disarms the alarm if so.
 func (a *alarm) rang() bool {
 	if !a.fired.CompareAndSwap(true, false) {
 		return false

@@ -15,19 +15,22 @@ import (
 // epochHeader has the epoch of the node that answers.
 const epochHeader = "Edri-Epoch"
 
-// maxSeen bounds each half of the names that epochs remembers. A forgotten name must be read again.
+// maxSeen limits the size of each of the maps epochs.seen and epochs.older. If a stream or key is evicted, the program
+// must read it again before it can expect a revision.
 const maxSeen = 50_000
 
-// epochs notices when the client moves to another epoch. A restored cluster gives old revisions to new
-// changes. So from then on, epochs remembers the highest revision of each stream and key that the client has
-// seen there. The cluster itself refuses a lower one.
+// epochs detects when the cluster's epoch changes, as after a restore. A restored cluster reuses revision numbers for
+// new changes. So after a change, epochs records the highest revision that the client has seen of each stream and key
+// in the new epoch. The client refuses a higher expected revision, and the cluster refuses a lower one.
 type epochs struct {
 	logger *slog.Logger
 	moves  atomic.Uint64
 
-	mu          sync.Mutex
-	current     event.Epoch
-	seen, older map[revised]uint64 // in the current epoch; nil before the first move
+	mu      sync.Mutex
+	current event.Epoch
+	// seen and older hold the highest revisions seen in the current epoch. When seen is full, it replaces older. Both
+	// are nil until the epoch first changes.
+	seen, older map[revised]uint64
 }
 
 // meet notes the epoch in which a server has answered.
@@ -46,8 +49,8 @@ func (e *epochs) meet(n *server, epoch event.Epoch) {
 	}
 }
 
-// of returns the epoch in which a server has answered last. Older nodes tell it only in their status,
-// and count as of the current epoch until then.
+// of returns the epoch of a server's last response. Older nodes report their epoch only in their status. Until then,
+// they are assumed to have the current epoch.
 func (e *epochs) of(n *server) event.Epoch {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -59,7 +62,7 @@ func (e *epochs) of(n *server) event.Epoch {
 
 func (e *epochs) moved() bool { return e.moves.Load() > 0 }
 
-// saw notes that the program gets a revision from an epoch.
+// saw records that the program has received a revision of a stream or key in the given epoch.
 func (e *epochs) saw(epoch event.Epoch, r revised, revision uint64) {
 	if !e.moved() {
 		return
@@ -75,7 +78,7 @@ func (e *epochs) saw(epoch event.Epoch, r revised, revision uint64) {
 	e.seen[r] = max(revision, e.seen[r], e.older[r])
 }
 
-// highest returns 0 if the client has seen no revision in an epoch.
+// highest returns the highest revision of r that the client has seen in an epoch, or 0.
 func (e *epochs) highest(epoch event.Epoch, r revised) uint64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -85,7 +88,8 @@ func (e *epochs) highest(epoch event.Epoch, r revised) uint64 {
 	return max(e.seen[r], e.older[r])
 }
 
-// stay is for work of several calls. It returns a function that fails once the client has moved.
+// stay returns a function that fails with epoch_changed if the epoch has changed since stay was called. Use it for work
+// that spans several calls.
 func (e *epochs) stay(consequence string) (check func() error) {
 	moves := e.moves.Load()
 	return func() error {
@@ -101,7 +105,7 @@ func epochOf(encoded []byte) (epoch event.Epoch) {
 	return epoch
 }
 
-// epochClient tells a server's epochs the epoch of each answer.
+// epochClient reads the epoch header of each response, and reports it to server.epochs.
 type epochClient struct {
 	server *server
 	next   connect.HTTPClient

@@ -17,8 +17,8 @@ const clusterErase unary[edriv1.EraseRequest, edriv1.EraseResponse] = edriv1conn
 // erasedPoll is how often WaitErased asks.
 const erasedPoll = 500 * time.Millisecond
 
-// Erase deletes purged events, and those that retention has removed, from the disks of all nodes.
-// Each node does this in the background. To wait for it, pass the returned position to WaitErased.
+// Erase deletes purged events, and events that retention has removed, from the disks of all nodes. Each node does this
+// in the background. To wait for it, pass the returned position to WaitErased.
 func (c *Client) Erase(ctx context.Context) (position event.Position, err error) {
 	response, err := invoke(ctx, c.repeat, clusterErase, &edriv1.EraseRequest{})
 	return event.Position(response.GetPosition()), err

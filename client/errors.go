@@ -13,8 +13,7 @@ import (
 // ErrClosed is wrapped by the error of a call on a closed client.
 var ErrClosed = errors.New("client is closed")
 
-// fromRPC turns an error of connect into one of edri's vocabulary. Whatever kept the
-// answer from arriving is unavailable.
+// fromRPC converts a Connect error to an *event.Error. Any failure to receive a response becomes unavailable.
 func fromRPC(err error) *event.Error {
 	var own *event.Error
 	if errors.As(err, &own) {
@@ -55,8 +54,8 @@ func answered(err error) bool {
 	return errors.As(err, &own) || wire.ErrorDetail(err) != nil
 }
 
-// fromStatus is for a status that carries no error of edri's: connect's own on
-// the server, or that of something between.
+// fromStatus maps a Connect code to an edri code. It is used for errors without edri's details, which come from the
+// server's Connect library or from a proxy.
 func fromStatus(code connect.Code) event.Code {
 	switch code {
 	case connect.CodeInvalidArgument, connect.CodeOutOfRange:
@@ -75,8 +74,7 @@ func fromStatus(code connect.Code) event.Code {
 	}
 }
 
-// retryable reports whether another try, elsewhere or later, may succeed where
-// one ended with this code and had no effect.
+// retryable reports whether a call that failed with this code, and had no effect, may succeed later or at another node.
 func retryable(code event.Code) bool {
 	switch code {
 	case event.CodeNotLeader, event.CodeUnavailable, event.CodeOverloaded, event.CodeDeadlineExceeded:
@@ -85,7 +83,7 @@ func retryable(code event.Code) bool {
 	return false
 }
 
-// decodeError decodes the error of a result; one that cannot be decoded is internal.
+// decodeError decodes the error in a result. If decoding fails, it returns an error with the code internal.
 func decodeError(b []byte) *event.Error {
 	e, err := event.DecodeError(b)
 	if err != nil {
@@ -94,7 +92,7 @@ func decodeError(b []byte) *event.Error {
 	return e
 }
 
-// withCause keeps both: errors.As finds e, errors.Is finds the cause.
+// withCause wraps both errors, so that errors.As finds e and errors.Is finds cause.
 func withCause(e *event.Error, cause error) error {
 	if cause == nil {
 		return e

@@ -15,18 +15,18 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// The messages that carry a piece are frames, which saves a copy and its garbage.
+// Messages with file data are passed as raw bytes (anyFrame), which saves a copy and an allocation.
 const (
 	filesOffer unary[anyFrame, edriv1.OfferFilesResponse] = edriv1connect.FilesOfferProcedure
 	filesRead  unary[edriv1.ReadFileRequest, anyFrame]    = edriv1connect.FilesReadProcedure
 )
 
 const (
-	// pieceBytes is large, because calls cost processor time.
+	// pieceBytes is how much of a file one call transfers. It is large, because each call costs CPU time.
 	pieceBytes = 1 << 20
 	// slowPieceBytes is how much one call asks for after a piece has not come in time.
 	slowPieceBytes = 256 << 10
-	// piecesAhead is how many pieces of a file are on their way at a time.
+	// piecesAhead is how many pieces of a file are requested concurrently.
 	piecesAhead = 4
 	// pieceTimeout limits one call. A working node answers within 15 s.
 	pieceTimeout = 20 * time.Second
@@ -56,7 +56,7 @@ func (c *Client) OfferFiles(ctx context.Context, stream, key string, files map[s
 				wish, err = callForFile(offering, line, filesOffer, &encoded)
 			}
 			request.Id, request.Data = 0, nil
-			if err == nil && wish.Id == 0 { // the next reader may come in an hour
+			if err == nil && wish.Id == 0 { // no reader is waiting, so free the buffers
 				buffer, encoded.Bytes = nil, nil
 			} else if err == nil {
 				if first && wish.Offset > 0 { // a small file needs only one waiting call
@@ -82,7 +82,8 @@ func (c *Client) OfferFiles(ctx context.Context, stream, key string, files map[s
 	return context.Cause(offering)
 }
 
-// readPiece returns the piece that a reader wishes, in the memory of buffer. It is empty if file is nil or too short.
+// readPiece returns the piece of the file that a reader requested, reusing buffer. It is empty if file is nil or too
+// short.
 func readPiece(buffer []byte, file io.ReaderAt, wish *edriv1.OfferFilesResponse) ([]byte, error) {
 	if file == nil {
 		return nil, nil
@@ -98,7 +99,7 @@ func readPiece(buffer []byte, file io.ReaderAt, wish *edriv1.OfferFilesResponse)
 	return buffer[:n], err
 }
 
-// fileLine is the way of one holder's or reader's calls to the cluster.
+// fileLine is the state that is shared by the calls of one OfferFiles or OpenFile.
 type fileLine struct {
 	client *Client
 	slow   atomic.Bool // the network may be too slow for large frames and pieces
@@ -132,8 +133,8 @@ func callForFile[Req, Res any](ctx context.Context, l *fileLine, p unary[Req, Re
 // OpenFile reads an uploaded file from the gateway that holds it. Handlers use managers.File.Open, which
 // calls OpenFile and checks the digest. Close the reader when done.
 //
-// subscription has delivered the request, and key is the request's attribute httpfiles. The reader reads
-// 4 MiB ahead. It fails with unavailable if nobody offers the file for a minute.
+// subscription is the subscription that delivered the request, and key is the request's attribute httpfiles. The reader
+// reads 4 MiB ahead. It fails with unavailable if nobody offers the file for a minute.
 func (c *Client) OpenFile(ctx context.Context, subscription, key, sha256 string, size int64) io.ReadCloser {
 	r := &fileReader{line: fileLine{client: c}, subscription: subscription, key: key, sha256: sha256, size: size}
 	r.ctx, r.cancel = context.WithCancel(ctx)
@@ -144,15 +145,15 @@ func (c *Client) OpenFile(ctx context.Context, subscription, key, sha256 string,
 // fileReader reads the pieces of a file in order.
 type fileReader struct {
 	line                      fileLine
-	progress                  func() // nil: the reader is not in a handler
+	progress                  func() // restarts the handler's timeout; nil outside a handler
 	subscription, key, sha256 string
 	size                      int64
 	ctx                       context.Context
 	cancel                    context.CancelFunc
 
-	asked   int64        // up to where pieces were asked for
+	asked   int64        // offset of the next piece to request
 	pending []chan piece // in the file's order; each has a goroutine that ends with ctx
-	piece                // the rest of the present piece
+	piece                // the unread part of the current piece
 }
 
 type piece struct {

@@ -77,7 +77,7 @@ func (f forwarding) Forward(ctx context.Context, r *forward.Request) (event.Reco
 	}
 	var outcome Outcome
 	err = c.repeatAt(ctx, c.servers.towardsLeader, lasting, func(ctx context.Context, n *server) error {
-		request.Timeout = int64(timeLeft(ctx)) // a retry has less
+		request.Timeout = int64(timeLeft(ctx)) // each retry has less time left
 		encoded, err := c.callsOf(n).call(ctx, &sendFrame{Bytes: wire.AppendSendRequest(nil, &request)})
 		if err == nil {
 			outcome, err = newOutcome(encoded)

@@ -45,13 +45,13 @@ func (c *Client) Get(ctx context.Context, position event.Position, o ReadOptions
 // Stream describes a stream and its last event.
 type Stream struct {
 	Name string
-	// Revision and Position are those of its last event.
+	// Revision and Position belong to the stream's last event.
 	Revision event.Revision
 	Position event.Position
 }
 
-// Streams returns the streams whose names begin with prefix, in the order of their names' bytes.
-// The sequence ends after the first error. A stream that is created meanwhile may be missing.
+// Streams returns the streams whose names begin with prefix, sorted by name in byte order. The sequence ends after the
+// first error. A stream that is created meanwhile may be missing.
 func (c *Client) Streams(ctx context.Context, prefix string) iter.Seq2[Stream, error] {
 	return func(yield func(Stream, error) bool) {
 		request := &edriv1.ListStreamsRequest{Prefix: prefix}
@@ -89,7 +89,7 @@ func (c *Client) Stream(ctx context.Context, name string, o ReadOptions) (Stream
 	if err := event.CheckStream("stream", name); err != nil {
 		return Stream{}, err
 	}
-	// The name itself is the first of those that begin with it.
+	// An exact match sorts first among the names with this prefix.
 	page, err := c.listStreams(ctx, &edriv1.ListStreamsRequest{
 		Prefix: name, Limit: 1,
 		Consistency: o.Consistency.wire(), MinPosition: uint64(o.MinPosition),
@@ -122,14 +122,14 @@ func newStream(s *edriv1.Stream) Stream {
 	return Stream{Name: s.Name, Revision: event.Revision(s.Revision), Position: event.Position(s.Position)}
 }
 
-// ask calls one server after another until one answers, or the error will not
-// pass, or ctx ends. Only for calls without effect.
+// ask tries one server after another until the call succeeds, the error is permanent, or ctx ends. Use it only for
+// calls without side effects.
 func (c *Client) ask(ctx context.Context, call func(context.Context, *server) error) error {
 	return c.askFrom(ctx, c.servers.any, call)
 }
 
-// askLeader is ask for news: the leader has them first, and a follower only with the next message
-// of the leader. Where the leader is not known, any server will do.
+// askLeader is like ask, but prefers the leader, which sees changes before the followers do. If the leader is unknown,
+// it uses any server.
 func (c *Client) askLeader(ctx context.Context, call func(context.Context, *server) error) error {
 	return c.askFrom(ctx, c.servers.towardsLeader, call)
 }
@@ -138,7 +138,7 @@ func (c *Client) askFrom(ctx context.Context, next func() *server, call func(con
 	return c.retry(ctx, next, brief, call)
 }
 
-// await is askFrom for a call whose answer may take any time, such as the end of a run.
+// await is like askFrom, for a call that may wait indefinitely, such as for the end of a run.
 func (c *Client) await(ctx context.Context, next func() *server, call func(context.Context, *server) error) error {
 	return c.retry(ctx, next, lasting, call)
 }

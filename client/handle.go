@@ -13,11 +13,11 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// beginLocked takes a delivery that came at now.
+// beginLocked starts or queues a new delivery. now is the time at which it arrived.
 func (m *member) beginLocked(d *delivery, now time.Time) {
 	m.credits = max(0, m.credits-1)
 	if old := m.held[d.Position]; old != nil {
-		// The cluster has given the earlier attempt up.
+		// The event was redelivered, so the earlier attempt is no longer valid.
 		m.goneLocked(old, event.Errorf(event.CodeStaleToken, "position %d was delivered again", d.Position))
 	}
 	d.renewed = now
@@ -82,7 +82,7 @@ func (m *member) work(w worker) {
 		isHosted := s.Hosted.Ops() != nil
 		if isHosted {
 			effects = s.Hosted.Ops()
-		} else if err == nil { // a hosted handler reads with a client of its own
+		} else if err == nil { // a hosted handler reads through its own client, so its revisions are unknown here
 			err = m.client.epochs.checkEffects(effects)
 		}
 		m.settle(w, d, s, m.traceEffects(d, effects, isHosted || len(s.Effects.Runs) > 0), err)
@@ -138,7 +138,7 @@ func respondOp(request event.Position, e event.Event) Op {
 	return Op{encoded: wire.AppendRespondOp(nil, uint64(request), encoded)}
 }
 
-// withKind returns the event with a kind if it has none.
+// withKind sets the event's kind attribute, unless it is already set.
 func withKind(e event.Event, kind string) event.Event {
 	if _, ok := e.Extensions[event.AttrKind]; ok {
 		return e

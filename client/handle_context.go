@@ -11,12 +11,12 @@ import (
 // wait for anything, so lazyContext makes that child only when somebody needs it.
 type lazyContext struct {
 	parent   context.Context
-	deadline time.Time // zero: none
+	deadline time.Time // zero means none
 
 	mu       sync.Mutex
-	child    context.Context // nil: nobody has needed it
+	child    context.Context // nil until it is first needed
 	stop     context.CancelCauseFunc
-	finished bool // canceled without a cause
+	finished bool // cancel was called
 }
 
 var _ context.Context = (*lazyContext)(nil)
@@ -32,7 +32,8 @@ func (c *lazyContext) Deadline() (time.Time, bool) {
 // Done implements context.Context.
 func (c *lazyContext) Done() <-chan struct{} { return c.made().Done() }
 
-// Value implements context.Context. Package context asks it for the cause, and for the child itself.
+// Value implements context.Context. It needs the child, because package context calls Value to find the cancellation
+// cause and the cancelable context.
 func (c *lazyContext) Value(key any) any { return c.made().Value(key) }
 
 // Err implements context.Context.
@@ -60,7 +61,7 @@ func (c *lazyContext) cancel(cause error) {
 	}
 }
 
-// made returns the child.
+// made returns the child context, and creates it on first use.
 func (c *lazyContext) made() context.Context {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,10 +8,11 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// limitTime returns the context of a handle, which ends with errTimeout. The lease is extended until then.
+// limitTime returns a handler's context, which is canceled with errTimeout after Consumer.Timeout. The lease is
+// extended until then.
 //
-// If the request has uploaded files, each read starts the time anew. The context then has no deadline, since
-// a deadline must not move.
+// If the request has uploaded files, each read restarts the timeout. The context then has no deadline, since a deadline
+// must not move.
 func (m *member) limitTime(base context.Context, d *delivery) (context.Context, context.CancelFunc) {
 	timeout := m.consumer.Timeout
 	if _, hasFiles := d.Extensions[managers.FilesAttribute]; !hasFiles {

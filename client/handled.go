@@ -38,7 +38,7 @@ func (c *Client) WaitHandled(ctx context.Context, subscription string, position 
 			return err
 		}
 		m := response
-		request.Position = m.Position // of the first answer, if the next try asks again
+		request.Position = m.Position // a retry would wait for the same position
 		h = Handled{Position: event.Position(m.Position)}
 		for _, p := range m.Dead {
 			h.Dead = append(h.Dead, event.Position(p))

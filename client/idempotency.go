@@ -54,7 +54,7 @@ func (o *Once) message() (*edriv1.Once, error) {
 	return &edriv1.Once{Key: o.Key, Digest: o.Digest, Keep: int64(o.Keep)}, nil
 }
 
-// encode returns the field of a SendRequest, nil without a key.
+// encode returns the encoded Once field of a SendRequest, or nil if o is nil.
 func (o *Once) encode() ([]byte, error) {
 	if o == nil {
 		return nil, nil

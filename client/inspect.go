@@ -20,9 +20,9 @@ const (
 type Identity struct {
 	// Principal is token/NAME, client/NAME, cert/NAME, oidc/NAME, node/NAME, local or anonymous.
 	Principal string
-	// Roles are its roles and the roles of anonymous, in the order of their names.
+	// Roles are the principal's roles and the roles of anonymous, sorted by name.
 	Roles []string
-	// Everything is true if it may do everything. Otherwise Grants say what it may do.
+	// Everything is true if the principal may do everything. Otherwise Grants say what it may do.
 	Everything bool
 	Grants     []Grant
 	// Person is zero unless the client uses single sign-on.
@@ -43,7 +43,7 @@ type RateSample struct {
 	End      time.Time
 	Interval time.Duration
 	Events   uint64
-	// Deliveries are finished attempts. FailedDeliveries are among them, and DeadLetters among those.
+	// Deliveries counts finished attempts. It includes FailedDeliveries, which includes DeadLetters.
 	Deliveries, FailedDeliveries, DeadLetters uint64
 	// RunsFailed includes runs that timed out.
 	RunsStarted, RunsCompleted, RunsFailed uint64
@@ -69,8 +69,8 @@ func (c *Client) Rates(ctx context.Context) ([]RateSample, error) {
 
 // RunCounts has the numbers of the runs that the cluster knows.
 type RunCounts struct {
-	Counts []RunCount // by workflow, then by status; none is 0
-	// Complete is false while the node still counts after its start. The counts are too low then.
+	Counts []RunCount // sorted by workflow, then by status; counts of 0 are omitted
+	// Complete is false while the node is still counting runs after startup. The counts are too low then.
 	Complete bool
 }
 

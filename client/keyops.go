@@ -17,11 +17,11 @@ const NoTTL = managers.NoTTL
 
 // PutOptions are the optional settings of a put.
 type PutOptions struct {
-	// ContentType is a media type; empty: none.
+	// ContentType is a media type, or empty if there is none.
 	ContentType string
-	// TTL is the key's time to live; 0: that of the bucket; or NoTTL.
+	// TTL is the key's time to live. 0 means the bucket's TTL, and NoTTL means that the key never expires.
 	TTL time.Duration
-	// Expected, if not nil, is the revision that the key must have; 0: it must not exist.
+	// Expected, if not nil, is the revision that the key must have; 0 means that it must not exist.
 	Expected *event.Position
 }
 
@@ -35,9 +35,9 @@ type DeleteOptions struct {
 
 // KeyChanged is the result of a put or a delete.
 type KeyChanged struct {
-	// Revision of the change; 0: the key to delete was not there.
+	// Revision of the change; 0 means that the key to delete was not there.
 	Revision event.Position
-	// Previous is the revision before; 0: the key was not there.
+	// Previous is the revision before; 0 means that the key was not there.
 	Previous event.Position
 }
 
@@ -65,7 +65,7 @@ func deleteMessage(bucket, key string, o DeleteOptions) *edriv1.DeleteKey {
 // KeyCondition is a condition of a commit or a transaction on a key.
 type KeyCondition struct{ message *edriv1.CompareKey }
 
-// KeyAt holds if the key is at the revision; 0: if it does not exist.
+// KeyAt holds if the key is at the revision. With revision 0, it holds if the key does not exist.
 func KeyAt(bucket, key string, revision event.Position) KeyCondition {
 	return KeyCondition{&edriv1.CompareKey{Bucket: bucket, Key: key, Condition: &edriv1.CompareKey_Revision{Revision: uint64(revision)}}}
 }
@@ -110,7 +110,7 @@ func GetKey(bucket, key string) KeyStep {
 
 // KeyTxnResult is the result of a transaction.
 type KeyTxnResult struct {
-	// Succeeded: the conditions held, and Then was done.
+	// Succeeded is true if the conditions held and Then was executed.
 	Succeeded bool
 	// Steps has one entry for each step that was done, in order.
 	Steps []KeyStepResult
@@ -140,7 +140,7 @@ func keyTxnMessage(t KeyTxn) *edriv1.KeyTransaction {
 	return m
 }
 
-// newKeyTxn is the other way of keyTxnMessage.
+// newKeyTxn is the inverse of keyTxnMessage.
 func newKeyTxn(m *edriv1.KeyTransaction) *KeyTxn {
 	t := &KeyTxn{}
 	for _, c := range m.GetCompare() {

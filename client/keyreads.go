@@ -13,39 +13,37 @@ import (
 )
 
 const (
-	// maxKeyBatches are without an answer at a time: while one is on its way back, another
-	// may be on its way there.
+	// maxKeyBatches is how many batches may be in flight. With 2, a request can travel while a response returns.
 	maxKeyBatches = 2
-	// maxKeyBatch is how many keys one asks for.
+	// maxKeyBatch is the maximum number of keys in a batch.
 	maxKeyBatch = 256
 )
 
-// keyReads has the linearizable reads that are asked for while others are under way go
-// together, over one stream: a batch costs a node as much as one wait for its quorum,
-// whatever it asks for. A lone read goes at once.
+// keyReads batches concurrent linearizable reads of keys over one stream. A node needs only one quorum round for a
+// batch, however many keys it has. A single read is sent without delay.
 //
-// Reads move from waiting to a batch of sent, and back where the stream breaks or the
-// answer has only the first of a batch.
+// A read moves from waiting to a batch in sent. It moves back if the stream breaks, or if the response covers only the
+// first part of the batch.
 type keyReads struct {
 	client *Client
-	wake   chan struct{} // capacity 1: there may be something to send
+	wake   chan struct{} // wakes the sender; capacity 1
 	patience
-	epoch event.Epoch // of the present stream; its receiver owns it
+	epoch event.Epoch // epoch of the current stream; only its receiver uses this field
 
 	mu      sync.Mutex
 	started bool
 	closed  bool
-	// waiting is bounded by the number of callers, each of whom waits for his own.
+	// waiting holds the unsent reads. It is bounded, because each caller blocks until its read is done.
 	waiting []*keyRead
-	sent    [][]*keyRead // without an answer, in order
-	spare   []*keyRead   // memory of an answered batch
-	tried   tries        // since the last answer
+	sent    [][]*keyRead // unanswered batches, oldest first
+	spare   []*keyRead   // slice to reuse for the next batch
+	tried   tries        // failures since the last response
 }
 
-// keyRead is one read. Its result is set before done gets its token.
+// keyRead is one read. Its result is set before done is signaled.
 type keyRead struct {
 	bucket, key string
-	abandoned   bool          // under mu: nobody waits for it
+	abandoned   bool          // the caller no longer waits; guarded by keyReads.mu
 	done        chan struct{} // capacity 1
 	entry       KeyEntry
 	err         error
@@ -75,7 +73,7 @@ func (r *keyReads) get(ctx context.Context, bucket, key string) (KeyEntry, error
 	}
 }
 
-// submit has a read be sent, or settles it: the client is closed.
+// submit queues a read, or fails it if the client is closed.
 func (r *keyReads) submit(read *keyRead) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -94,8 +92,8 @@ func notSentErr() error {
 	return withCause(event.Errorf(event.CodeUnavailable, "not sent"), ErrClosed)
 }
 
-// take moves the waiting reads into a batch, and appends the GetManyKeysRequest for it to
-// dst; empty if none wait, or enough batches are under way.
+// take moves the waiting reads into a batch, and appends the GetManyKeysRequest for it to dst. It appends nothing if no
+// reads wait, or if maxKeyBatches are in flight.
 func (r *keyReads) take(dst []byte) []byte {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -120,8 +118,8 @@ func (r *keyReads) take(dst []byte) []byte {
 	return wire.AppendGetConsistency(dst, int32(edriv1.Consistency_CONSISTENCY_LINEARIZABLE))
 }
 
-// accept settles the batch that was sent first. Reads left unanswered, since the values of
-// the others are many bytes, wait again.
+// accept delivers the results of the oldest batch. If the values are large, the server answers only the first reads.
+// The remaining reads are queued again.
 func (r *keyReads) accept(found []wire.KeyFound) *event.Error {
 	r.mu.Lock()
 	if len(r.sent) == 0 || len(found) == 0 || len(found) > len(r.sent[0]) {
@@ -153,7 +151,7 @@ func (r *keyReads) broke(f failure) *event.Error {
 	return r.tried.explain(f.err)
 }
 
-// rewind has all that was sent wait again: the stream is broken. It reports whether anybody waits.
+// rewind requeues all sent reads after the stream has broken. It reports whether any caller still waits.
 func (r *keyReads) rewind() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -169,7 +167,7 @@ func (r *keyReads) rewind() bool {
 	return len(all) > 0
 }
 
-// fail settles all reads with an error that will not pass.
+// fail ends all waiting reads with a permanent error.
 func (r *keyReads) fail(err error) {
 	r.mu.Lock()
 	reads := r.waiting
@@ -180,7 +178,7 @@ func (r *keyReads) fail(err error) {
 	}
 }
 
-// close settles all reads, and those to come.
+// close fails all current and future reads.
 func (r *keyReads) close() {
 	r.mu.Lock()
 	r.closed = true

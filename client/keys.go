@@ -22,12 +22,12 @@ const (
 type KeyEntry struct {
 	Key   string
 	Value []byte
-	// ContentType is a media type; empty: none was given.
+	// ContentType is a media type; empty means that none was given.
 	ContentType string
 	// Revision is the position of the change. Created is the revision that created the key; a watch
 	// does not set it.
 	Revision, Created event.Position
-	// Stamp is when it was committed, Expires when it expires; zero: never.
+	// Stamp is when the change was committed. Expires is when the key expires, or zero if it never does.
 	Stamp, Expires time.Time
 	Kind           KeyKind
 }
@@ -65,7 +65,7 @@ type KeyReadOptions struct {
 	// MinPosition makes the server wait until it has applied the position. The read may then miss
 	// later writes.
 	MinPosition event.Position
-	// At asks for the key as it was at this position; 0: now. Only for Get.
+	// At asks for the key as it was at this position; 0 means now. Only for Get.
 	At event.Position
 }
 
@@ -95,14 +95,14 @@ func (b *Bucket) Put(ctx context.Context, key string, value []byte, o PutOptions
 	return b.change(ctx, PutKeyOp(b.name, key, value, o))
 }
 
-// CompareAndSet sets a key if it is at the revision; 0: if it does not exist. Else the
-// error is revision_conflict, which has the actual revision.
+// CompareAndSet sets a key if it is at the revision. Revision 0 means that the key must not exist. Otherwise the error
+// is revision_conflict, which has the actual revision.
 func (b *Bucket) CompareAndSet(ctx context.Context, key string, revision event.Position, value []byte, o PutOptions) (event.Position, error) {
 	o.Expected = &revision
 	return b.change(ctx, PutKeyOp(b.name, key, value, o))
 }
 
-// Delete deletes a key and returns the revision of the deletion; 0: the key did not exist.
+// Delete deletes a key and returns the revision of the deletion; 0 means that the key did not exist.
 func (b *Bucket) Delete(ctx context.Context, key string, o DeleteOptions) (event.Position, error) {
 	return b.change(ctx, DeleteKeyOp(b.name, key, o))
 }
@@ -156,7 +156,7 @@ func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEn
 	return e, err
 }
 
-// saw notes that a server has just told the revisions of keys.
+// saw records the revisions of keys that a server has just returned; see epochs.
 func (b *Bucket) saw(n *server, entries ...KeyEntry) {
 	b.client.epochs.sawKeys(b.client.epochs.of(n), b.name, entries...)
 }
@@ -233,7 +233,7 @@ func (b *Bucket) List(ctx context.Context, prefix string, o KeyReadOptions) iter
 			if !page.More || len(page.Keys) == 0 {
 				return
 			}
-			o.MinPosition = max(o.MinPosition, page.Position) // never back
+			o.MinPosition = max(o.MinPosition, page.Position) // the next page must not come from an older state
 		}
 	}
 }

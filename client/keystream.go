@@ -7,8 +7,7 @@ import (
 	"github.com/edri-io/edri/internal/format/duplex"
 )
 
-// run serves the reads until the client is closed: one stream after another, each when
-// something is to be sent.
+// run sends reads until the client is closed. It opens a new stream whenever reads are waiting and no stream is open.
 func (r *keyReads) run() {
 	ctx := r.client.ctx
 	pause := r.client.newBackoff(maxReadWait)
@@ -20,7 +19,7 @@ func (r *keyReads) run() {
 				return
 			case <-r.wake:
 			}
-			pause.succeeded() // a time without reads is no outage
+			pause.succeeded() // idle time must not count toward GiveUpAfter
 		}
 		progress, f := r.serve(ctx)
 		if ctx.Err() != nil {
@@ -41,7 +40,7 @@ func (r *keyReads) run() {
 	}
 }
 
-// serve moves reads and answers over one stream until it breaks. It always returns why.
+// serve sends reads and receives their results over one stream until it breaks. f says why it broke.
 func (r *keyReads) serve(ctx context.Context) (progress bool, f failure) {
 	r.client.learnMembers()
 	n := r.client.servers.any()

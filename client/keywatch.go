@@ -14,9 +14,9 @@ const keysWatch download[edriv1.WatchKeysRequest, edriv1.WatchKeysResponse] = ed
 
 // WatchOptions select the keys of a watch and its beginning.
 type WatchOptions struct {
-	// Key or Prefix; neither: all keys of the bucket.
+	// Set either Key or Prefix. If both are empty, the watch covers all keys of the bucket.
 	Key, Prefix string
-	// From is the first position whose changes are returned; 0: from now on.
+	// From is the first position whose changes are returned; 0 means from now on.
 	From event.Position
 	// Cursor, instead of From, continues an earlier watch of the same keys.
 	Cursor string
@@ -45,14 +45,14 @@ func (b *Bucket) Watch(ctx context.Context, o WatchOptions) *KeyWatch {
 // KeyWatch is an open watch. Only Close may be called from other goroutines.
 type KeyWatch struct {
 	client  *Client
-	request edriv1.WatchKeysRequest // where it goes on: cursor and min position move
+	request edriv1.WatchKeysRequest // resumes the watch; Cursor and MinPosition advance
 	pause   backoff
-	tried   tries // since the last answer
+	tried   tries // failures since the last response
 	ctx     context.Context
 	cancel  func()
 
 	server *server
-	epoch  event.Epoch // of the first answer; the cursor keeps the watch there
+	epoch  event.Epoch // epoch of the first response; the cursor is valid in no other epoch
 	stream *connect.ServerStreamForClient[edriv1.WatchKeysResponse]
 
 	changes  []KeyEntry
@@ -108,7 +108,7 @@ func (w *KeyWatch) accept(m *edriv1.WatchKeysResponse) {
 	}
 	w.client.epochs.sawKeys(w.epoch, w.request.Bucket, w.changes...)
 	w.request.From, w.request.Cursor = 0, m.Cursor
-	// Another server must have come as far as this one.
+	// After a reconnect, the next server must have applied at least this position.
 	w.request.MinPosition = max(w.request.MinPosition, m.Position)
 }
 
@@ -129,7 +129,7 @@ func (w *KeyWatch) connect() bool {
 }
 
 func (w *KeyWatch) disconnect() {
-	_ = w.stream.Close() // unread messages are not wanted
+	_ = w.stream.Close() // discard unread messages
 	w.stream = nil
 }
 

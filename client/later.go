@@ -43,8 +43,6 @@ func (c *Client) AppendLater(ctx context.Context, stream string, e event.Event, 
 	return duplicate, err
 }
 
-// ops.AppendLater is the number of the operation in edri.v1.Op.
-
 // AppendLaterOp returns the operation of AppendLater. It can be part of any commit.
 func AppendLaterOp(stream string, e event.Event, at time.Time) Op {
 	m, err := laterMessage(stream, e, at)

@@ -21,7 +21,7 @@ type DelayedEvent struct {
 	At     time.Time
 }
 
-// DelayedQuery selects delayed events by their streams. An empty field does not restrict.
+// DelayedQuery selects delayed events by their streams. An empty field matches all events.
 type DelayedQuery struct {
 	Stream, StreamPrefix string      // events of this stream, or of all streams with this prefix
 	Consistency          Consistency // how fresh the answer must be; default Stale

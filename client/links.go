@@ -21,7 +21,8 @@ const (
 	linksDelete unary[edriv1.LinkRequest, edriv1.DeleteLinkResponse]     = edriv1connect.LinksDeleteProcedure
 )
 
-// LinkConfig has the settings of a link to another cluster. A pattern is a type, whole or ending in *.
+// LinkConfig has the settings of a link to another cluster. A pattern is an exact event type, or a prefix followed by
+// *.
 type LinkConfig struct {
 	// To has the addresses of the other cluster. The link dials no other address. The default port is 7420.
 	// The default scheme is https, but http for this machine if CA and Cert are empty.
@@ -34,7 +35,8 @@ type LinkConfig struct {
 	// Ask and Answer are the patterns of the requests that the other side answers, and that this side
 	// answers for it.
 	Ask, Answer []string
-	// Share has patterns for all four, by demand.
+	// Share has patterns for Send, Receive, Ask and Answer together. They apply to the types that subscriptions ask
+	// for.
 	Share []string
 	// StreamPrefix narrows the copies to the streams that begin with it.
 	StreamPrefix string
@@ -42,7 +44,7 @@ type LinkConfig struct {
 	Prefix string
 	// As is the link's name at the other side. Default: the name of the token or certificate.
 	As string
-	// Rate bounds the compressed bytes a second in each direction; 0: no limit.
+	// Rate bounds the compressed bytes a second in each direction; 0 means no limit.
 	Rate int64
 	// MaxHoldAge and MaxHoldBytes bound the events that a side keeps from retention because the other side
 	// lacks them. Defaults: 7 days and 10 GiB.
@@ -50,7 +52,8 @@ type LinkConfig struct {
 	MaxHoldBytes int64
 }
 
-// linkFields names the settings that LinkConfig has. An update leaves a newer server's others alone.
+// linkFields names the settings that LinkConfig has. An update does not change additional settings that a newer server
+// may have.
 var linkFields = []string{
 	"to", "token", "ca", "cert", "key", "send", "receive", "ask", "answer", "share",
 	"stream_prefix", "prefix", "as", "rate", "max_hold_age", "max_hold_bytes",
@@ -63,7 +66,7 @@ type LinkState string
 const (
 	LinkConnecting LinkState = "connecting"
 	LinkConnected  LinkState = "connected"
-	LinkDown       LinkState = "down"    // it tries again
+	LinkDown       LinkState = "down"    // the link keeps trying to reconnect
 	LinkStopped    LinkState = "stopped" // a person must act
 	LinkPaused     LinkState = "paused"
 )
@@ -73,37 +76,40 @@ type Link struct {
 	Name string
 	// Config has the directions swapped, and neither addresses nor secrets, if the other side dials.
 	Config LinkConfig
-	// Accepted says that the other side dials.
+	// Accepted is true if the other side opens the connection.
 	Accepted bool
-	// Actor is the principal who set the config, or as whom the other side calls; empty: anonymous.
+	// Actor is the principal that set the config, or the principal that the other side authenticates as. It is empty if
+	// anonymous.
 	Actor string
 	// Cluster and Peer are the ids of this cluster and of the other side. Peer is empty before the first contact.
 	Cluster, Peer string
 	// PeerName is the link's name at the other side.
 	PeerName string
 	State    LinkState
-	// Since is when the state began, at the earliest when the leader began.
+	// Since is when the link entered State. It is never earlier than the start of the current leader's term.
 	Since time.Time
 	// Reason says why the link is not connected, or why a connected link is stalled.
 	Reason         string
 	Sent, Received LinkFlow
-	// PausedBy is the principal who has paused it; empty: nobody with a name.
+	// PausedBy is the principal that paused the link. It is empty if the caller was anonymous.
 	PausedBy string
 }
 
-// LinkFlow is one direction of a link. Its positions are the source's.
+// LinkFlow is one direction of a link. Its positions refer to the source cluster's journal.
 type LinkFlow struct {
-	// Cursor is up to where the destination has all chosen events. End is the source's last position.
+	// Cursor is the position up to which the destination has all chosen events. End is the source's last position.
 	Cursor, End event.Position
-	// Behind counts the positions from the oldest event that waits to End, chosen or not; 0: none waits.
+	// Behind counts the positions from the oldest waiting event to End, including events that the link does not select.
+	// It is 0 if no event waits.
 	Behind uint64
 	// Lag is the age of the oldest event that waits.
 	Lag time.Duration
 	// Rate is in events a second.
 	Rate float64
-	// Events and Bytes count since the leader of the dialling side began. The bytes are compressed.
+	// Events and Bytes are totals since the current leader of the dialling side took over. Bytes is the compressed
+	// size.
 	Events, Bytes uint64
-	// Refused is the event that stops this direction; nil: none.
+	// Refused is the event that stops this direction, or nil if there is none.
 	Refused *LinkRefusal
 }
 
@@ -147,7 +153,7 @@ func (c *Client) Links(ctx context.Context) (list []Link, cluster string, err er
 	return list, response.Cluster, nil
 }
 
-// PauseLink stops a link. The note says why, for whoever looks.
+// PauseLink stops a link. The note tells operators why.
 func (c *Client) PauseLink(ctx context.Context, name, note string) (Link, error) {
 	return callLinks(ctx, c.repeat, linksPause, &edriv1.PauseLinkRequest{Name: name, Note: note})
 }
@@ -158,8 +164,8 @@ func (c *Client) ResumeLink(ctx context.Context, name string) (Link, error) {
 	return callLinks(ctx, c.repeat, linksResume, &edriv1.LinkRequest{Name: name})
 }
 
-// SkipLinkEvent passes the refused event at a position of its source; 0: whichever event is refused. The
-// destination gets the event edri.link.skipped in its place.
+// SkipLinkEvent skips the refused event at a position in the source cluster. Position 0 skips whichever event is
+// refused. The destination gets the event edri.link.skipped in its place.
 func (c *Client) SkipLinkEvent(ctx context.Context, name string, position event.Position) (Link, error) {
 	return callLinks(ctx, c.once, linksSkip, &edriv1.SkipLinkEventRequest{Name: name, Position: uint64(position)})
 }

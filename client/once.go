@@ -11,9 +11,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// once calls one server after another, as ask does, for a call that must not have its
-// effect twice: it is tried again only while it had none for certain. Else the error
-// is outcome_unknown.
+// once is the retry policy for a call that must not take effect twice. It retries like ask, but only if the last
+// attempt certainly had no effect. Otherwise the error is outcome_unknown.
 func (c *Client) once(ctx context.Context, call func(context.Context, *server) error) error {
 	var unknown error
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
@@ -30,9 +29,8 @@ func (c *Client) once(ctx context.Context, call func(context.Context, *server) e
 	return err
 }
 
-// deleteOnce is once for a call that deletes something by its name: a repeat could delete
-// another thing of that name, made since. After a lost answer, one that find does not find
-// counts as deleted.
+// deleteOnce deletes an object by name with the retry policy once, because a retry could delete a new object with the
+// same name. If the response is lost, it calls find, and reports success if the object no longer exists.
 func (c *Client) deleteOnce(ctx context.Context, call func(context.Context, *server) error, find func(context.Context) error) error {
 	err := c.once(ctx, call)
 	if event.CodeOf(err) == event.CodeOutcomeUnknown && event.CodeOf(find(ctx)) == event.CodeNotFound {
@@ -41,14 +39,13 @@ func (c *Client) deleteOnce(ctx context.Context, call func(context.Context, *ser
 	return err
 }
 
-// repeat calls one server after another, as ask does, for a call that has an effect
-// but may be repeated: an outcome that is not known is found out by the next try.
-// When it gives up after such, the error is outcome_unknown.
+// repeat is the retry policy for an idempotent write. It retries like ask, even if an attempt's outcome is unknown. If
+// it gives up after such an attempt, the error is outcome_unknown.
 func (c *Client) repeat(ctx context.Context, call func(context.Context, *server) error) error {
 	return c.repeatAt(ctx, c.servers.any, brief, call)
 }
 
-// repeatAt is repeat at the servers that next returns.
+// repeatAt is like repeat, but calls next to choose the server for each attempt.
 func (c *Client) repeatAt(ctx context.Context, next func() *server, length callLength, call func(context.Context, *server) error) error {
 	unknown := false
 	err := c.retry(ctx, next, length, func(ctx context.Context, n *server) error {
@@ -56,10 +53,11 @@ func (c *Client) repeatAt(ctx context.Context, next func() *server, length callL
 		if err == nil {
 			return nil
 		}
-		if oversized(err) { // as the next answer would be
+		if oversized(err) { // the response to a retry would be too large as well
 			return outcomeUnknown("it may have taken effect: "+fromRPC(err).Error(), nil)
 		}
-		if e := fromRPC(err); e.Code == event.CodeOutcomeUnknown && e.Size > e.Max { // the server has held that answer back
+		// Do not retry if the server withheld an oversized response.
+		if e := fromRPC(err); e.Code == event.CodeOutcomeUnknown && e.Size > e.Max {
 			return e
 		}
 		if mayHaveHappened(err) {
@@ -71,7 +69,7 @@ func (c *Client) repeatAt(ctx context.Context, next func() *server, length callL
 		return err
 	})
 	if err != nil && unknown && retryable(fromRPC(err).Code) {
-		last := fromRPC(err) // it gave up by itself
+		last := fromRPC(err) // the client gave up before the context ended
 		if g, ok := errors.AsType[*gaveUp](err); ok {
 			last = g.last
 		}
@@ -80,8 +78,8 @@ func (c *Client) repeatAt(ctx context.Context, next func() *server, length callL
 	return err
 }
 
-// mayHaveHappened reports whether a call that ended with err may have had its effect
-// nevertheless: the server says so, or its answer is lost.
+// mayHaveHappened reports whether a call that failed with err may still have taken effect. That is true if the server
+// says so, or if the response was lost.
 func mayHaveHappened(err error) bool {
 	if err == nil {
 		return false
@@ -90,13 +88,12 @@ func mayHaveHappened(err error) bool {
 	case event.CodeOutcomeUnknown, event.CodeDeadlineExceeded:
 		return true
 	case event.CodeUnauthenticated, event.CodeDenied, event.CodeInternal:
-		return false // a proxy says so before it passes a call on
+		return false // a proxy returns these errors before it forwards a call
 	}
 	return !answered(err) && !neverSent(err)
 }
 
-// tookEffect is the error of a call that had its effect, and whose answer cannot be told
-// because of err.
+// tookEffect returns the error for a change that succeeded, but whose result could not be read because of err.
 func tookEffect(err error) error {
 	if err == nil {
 		return nil
@@ -104,21 +101,21 @@ func tookEffect(err error) error {
 	return outcomeUnknown("the change took effect, but its result could not be read; do not repeat it", err)
 }
 
-// neverSent reports whether the call had no bytes, or no connection on which it could have gone.
+// neverSent reports whether the call failed before it was sent, because it could not be encoded or had no connection.
 func neverSent(err error) bool {
 	var unsent *unsentError
 	var dial *net.OpError
 	return errors.Is(err, wire.ErrUnencodable) || errors.As(err, &unsent) || errors.As(err, &dial) && dial.Op == "dial" || refusalOfTLS(err) != nil
 }
 
-// unsentError is why a call failed that had no connection yet.
+// unsentError wraps the error of a call that failed before it had a connection.
 type unsentError struct{ error }
 
 func (e *unsentError) Unwrap() error { return e.error }
 
-// tellUnsent makes the error of a call without a connection an *unsentError: where the
-// caller's time ended first, the error is the context's, whatever was sent. An HTTP client
-// of the caller may have sent anything unless it says that it looked for a connection.
+// tellUnsent makes a call, and wraps its error in *unsentError if the call never got a connection. The error alone
+// cannot show that, because a context's error is the same whether or not the call was sent. With a custom HTTP client,
+// the call counts as unsent only if httptrace reported an attempt to get a connection.
 func (c *Client) tellUnsent(ctx context.Context, n *server, call func(context.Context, *server) error) error {
 	ctx, unsent := c.watchConnection(ctx)
 	err := call(ctx, n)

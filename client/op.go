@@ -12,7 +12,7 @@ import (
 
 // Op is one operation of a commit.
 type Op struct {
-	encoded []byte // as field ops of Commit
+	encoded []byte // encoded as the field ops of edri.v1.Commit
 	err     error
 }
 
@@ -51,7 +51,7 @@ func (o Op) Appends() (stream string, e event.Event, ok bool) {
 type Appended struct {
 	Position event.Position
 	Revision event.Revision
-	// Duplicate: the event was there already, at Position; Revision is then 0.
+	// Duplicate is true if the event was already stored, at Position. Revision is then 0.
 	Duplicate bool
 }
 
@@ -59,7 +59,7 @@ type Appended struct {
 // the other fields. Err is set only by Producer.Commit with each set to true.
 type OpResult struct {
 	Appended
-	// Key is the result of a put or delete of a key, Txn that of a transaction.
+	// Key is the result of a put or delete of a key. Txn is the result of a transaction.
 	Key KeyChanged
 	Txn *KeyTxnResult
 	// Run is the run's number, for a start, a signal or another operation on a run. Started is true
@@ -68,10 +68,10 @@ type OpResult struct {
 	Started bool
 	Err     *event.Error
 
-	warning    string        // of a start
-	timeLeft   time.Duration // of a claimed request
-	call       string        // the same
-	bulkRepair uint64        // its number
+	warning    string        // the cluster's warning about the start of a run
+	timeLeft   time.Duration // time until the deadline of a claimed request
+	call       string        // id of the call that a claimed request belongs to
+	bulkRepair uint64        // number of the started bulk repair
 }
 
 // Result is the result of a commit.
@@ -113,8 +113,8 @@ func newResult(r *wire.CommitResult) (Result, error) {
 	return result, nil
 }
 
-// joinOps checks the operations and the limits that every node has at most, and
-// returns them as one.
+// joinOps concatenates the encoded operations. It fails if an operation is invalid, or if the commit exceeds the
+// highest limits that a node can have.
 func joinOps(ops []Op) ([]byte, error) {
 	limits := event.DefaultLimits()
 	if len(ops) > limits.Ops {

@@ -11,8 +11,8 @@ const outageAdvice = "If most nodes are down or cannot reach each other, see doc
 // lastFailures has each node's last failure in one call, by URL.
 type lastFailures map[string]failure
 
-// outage lists what each node answered, if the cluster may lack a majority: a node misses its leader, or most of
-// several nodes are not reached. Otherwise it returns "".
+// outage lists what each node answered, if the cluster may lack a majority: a node has no leader, or most nodes are
+// unreachable. Otherwise it returns "".
 func (all lastFailures) outage() string {
 	var answers []string
 	leaderless, unreached := false, 0

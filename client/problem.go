@@ -14,10 +14,10 @@ const problemType = "application/problem+json"
 
 // Problem is a response that says why a request was not done, as RFC 9457 describes it.
 type Problem struct {
-	// Type is a URI reference of the kind of problem; empty: about:blank.
+	// Type is a URI reference of the kind of problem; empty means about:blank.
 	Type     string `json:"type,omitempty"`
 	Title    string `json:"title,omitempty"`
-	Status   int    `json:"status,omitempty"` // HTTP status; 0: not given
+	Status   int    `json:"status,omitempty"` // HTTP status; 0 means not given
 	Detail   string `json:"detail,omitempty"`
 	Instance string `json:"instance,omitempty"`
 	// Response is the event, with the rest of its data.
@@ -56,7 +56,7 @@ func AsProblem(r *event.Recorded) error {
 		"type": &p.Type, "title": &p.Title, "status": &p.Status, "detail": &p.Detail, "instance": &p.Instance,
 	} {
 		if raw, ok := members[name]; ok {
-			_ = json.Unmarshal(raw, member) // then it stays empty
+			_ = json.Unmarshal(raw, member) // a member of the wrong type stays empty
 		}
 	}
 	return p

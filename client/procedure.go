@@ -10,12 +10,12 @@ import (
 	"github.com/edri-io/edri/internal/base/abort"
 )
 
-// A procedure is a constant: its value is the name, and its type has the kind and the messages. The
-// constant stands in the file that calls the procedure.
+// Each RPC procedure is a constant of one of these types. Its value is the procedure's name, and its type gives the
+// kind of call and the message types. The constant is declared in the file that calls the procedure.
 //
-// No field or method that a Client reaches may have these types. Go compiles the methods of every generic
-// type that a Client refers to again in each package that uses a Client. With a connect.Client for each
-// procedure, that would be 7,000 functions for every package of a user's program.
+// Do not use these types in any field or method that is reachable from Client. Go recompiles the methods of every such
+// generic type in each package that uses a Client. With a connect.Client for each procedure, that would add 7,000
+// functions to every package of a user's program.
 type (
 	unary[Req, Res any]    string // one request, one response
 	download[Req, Res any] string // one request, a stream of responses
@@ -89,7 +89,7 @@ func exchange(ctx context.Context, c *connect.Client[anyFrame, anyFrame], reques
 		return err
 	}
 	if own, ok := response.(*anyFrame); ok {
-		own.Bytes = answer.Msg.Bytes // without another copy
+		own.Bytes = answer.Msg.Bytes // avoid copying the response
 		return nil
 	}
 	if err := codec.Unmarshal(answer.Msg.Bytes, response); err != nil {

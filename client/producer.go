@@ -18,10 +18,10 @@ import (
 type Producer struct {
 	name  string
 	lane  *lane
-	last  uint64 // when it was opened
+	last  uint64 // last executed sequence at the time the producer was opened
 	epoch event.Epoch
 	room  chan struct{}
-	// checking: it accepts each commit and sends none, see noCluster.
+	// If checking is true, the producer accepts every commit and sends nothing; see noCluster.
 	checking bool
 
 	mu   sync.Mutex
@@ -65,7 +65,7 @@ func (c *Client) Producer(ctx context.Context, name string) (*Producer, error) {
 // Name is the producer's name.
 func (p *Producer) Name() string { return p.name }
 
-// Last is the last sequence that had been executed when it was opened; 0: none.
+// Last returns the last sequence that had been executed when the producer was opened, or 0.
 func (p *Producer) Last() uint64 { return p.last }
 
 // Commit sends the operations under the sequences first to last. Sequences have no gaps: the first
@@ -135,7 +135,7 @@ func (p *Producer) Close() {
 // Pending is a commit that a Producer has accepted for sending.
 type Pending struct {
 	call *call
-	// FirstSequence and LastSequence are those of the commit.
+	// FirstSequence and LastSequence are the commit's range of sequences.
 	FirstSequence, LastSequence uint64
 }
 

@@ -18,14 +18,14 @@ const (
 // ProducerInfo describes a named producer.
 type ProducerInfo struct {
 	Name string
-	// Last is the last sequence that was executed; 0: none.
+	// Last is the last sequence that was executed, or 0 if there is none.
 	Last uint64
 	// Used is the time of the producer's last commit, or of its creation if it has none.
 	Used time.Time
 }
 
-// Producers returns the producers whose names begin with prefix, in the order of their
-// names' bytes. The sequence ends after the first error.
+// Producers returns the producers whose names begin with prefix, sorted by name in byte order. The sequence ends after
+// the first error.
 func (c *Client) Producers(ctx context.Context, prefix string, consistency Consistency) iter.Seq2[ProducerInfo, error] {
 	return func(yield func(ProducerInfo, error) bool) {
 		request := &edriv1.ListProducersRequest{Prefix: prefix, Consistency: consistency.wire()}
@@ -68,7 +68,7 @@ func (c *Client) DeleteProducer(ctx context.Context, name string) error {
 		_, err := eventsDeleteProducer.call(ctx, n, request)
 		return err
 	}, func(ctx context.Context) error {
-		// The name itself is the first of those that begin with it.
+		// An exact match sorts first among the names with this prefix.
 		page, err := c.listProducers(ctx, &edriv1.ListProducersRequest{Prefix: name, Limit: 1, Consistency: Linearizable.wire()})
 		if err == nil && (len(page.Producers) == 0 || page.Producers[0].Name != name) {
 			return event.Errorf(event.CodeNotFound, "producer %q does not exist", name)

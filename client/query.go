@@ -23,16 +23,16 @@ const (
 type Query struct {
 	Stream       string // events of this stream
 	StreamPrefix string // events of all streams with this prefix, such as "account/"
-	// StreamPrefixes selects the events of all streams that begin with one of them. It uses no
-	// index, so it is meant for tails.
+	// StreamPrefixes selects the events of all streams that begin with one of the prefixes. It uses no index, so it is
+	// meant for tails.
 	StreamPrefixes Prefixes
-	Type           string // exact
+	Type           string // events of exactly this type
 	Types          Types  // events of any of these types, and of Type if that is given too
 	TypePrefix     string // events whose type starts with this prefix
 	Subject        string // events with this subject
 	Source         string // events with this source
 	Correlation    string // events with this correlation id
-	Actor          string // the principal who appended them
+	Actor          string // events that this principal appended
 	// EventID selects the events with this id. It uses no index, so narrow the read in other ways too.
 	EventID string
 	// HideOwn leaves out edri's own events, such as the histories of runs and the changes of keys.
@@ -43,7 +43,7 @@ type Query struct {
 	Since, Until time.Time
 	// Reverse reads from the newest to the oldest; not for a tail.
 	Reverse bool
-	// Limit is the maximum number of events to read; 0: all.
+	// Limit is the maximum number of events to read; 0 means all.
 	Limit uint64
 	// Cursor continues another reader of the same filter and direction, see Reader.Cursor.
 	Cursor string
@@ -52,8 +52,7 @@ type Query struct {
 	Epoch event.Epoch
 
 	Consistency Consistency // how fresh the answer must be; default Stale
-	// MinPosition makes the read wait until the node has applied the position, such as that of your
-	// own write.
+	// MinPosition makes the read wait until the node has applied the position, such as the position of your own write.
 	MinPosition event.Position
 
 	// Where is a condition that the node checks for each event that the other fields select. It uses no index.
@@ -75,7 +74,7 @@ type Query struct {
 // Types is a list of event types. It is not a slice, so that Query values can be compared with ==.
 type Types struct{ joined string }
 
-// separator is in no name, since it is not UTF-8.
+// separator joins names in Types and Prefixes. No name contains it, because it is not valid UTF-8.
 const separator = "\xff"
 
 // TypesOf returns the types as a Query takes them.
@@ -105,7 +104,7 @@ func PrefixesOf(prefixes ...string) Prefixes {
 func (q *Query) request() *edriv1.ReadRequest {
 	typ, types := q.Type, q.Types.list()
 	if typ == "" && len(types) == 1 {
-		typ, types = types[0], nil // which servers of every release understand
+		typ, types = types[0], nil // older servers understand Type, but not Types
 	}
 	request := &edriv1.ReadRequest{
 		Stream: q.Stream, StreamPrefix: q.StreamPrefix, StreamPrefixes: split(q.StreamPrefixes.joined), Type: typ, Types: types, TypePrefix: q.TypePrefix,
@@ -136,5 +135,5 @@ func nanoseconds(t time.Time) int64 {
 	return t.UnixNano()
 }
 
-// Programs compare queries and use them as keys.
+// Query must stay comparable, because programs compare queries and use them as map keys.
 var _ = map[Query]struct{}{}

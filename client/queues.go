@@ -15,8 +15,8 @@ const (
 	queuesList unary[edriv1.ListQueuesRequest, edriv1.ListQueuesResponse] = edriv1connect.QueuesListProcedure
 )
 
-// SetQueue creates a queue, or changes its limits. A limit of 0 stays as it is, and workflows.NoLimit removes it.
-// Permits that are held beyond a lowered limit stay valid.
+// SetQueue creates a queue, or changes its limits. A value of 0 leaves a limit unchanged, and workflows.NoLimit removes
+// it. Permits that are held beyond a lowered limit stay valid.
 func (c *Client) SetQueue(ctx context.Context, name string, limits workflows.Limits) error {
 	_, err := c.commitOne(ctx, keyOp(ops.SetQueue, &edriv1.SetQueue{Name: name, Limits: runwire.LimitsMessage(limits)}))
 	return err
@@ -28,7 +28,7 @@ func (c *Client) SetQueueKey(ctx context.Context, name, key string, limits workf
 	return err
 }
 
-// PauseQueue stops a queue's grants. Work that has a permit goes on, and new work waits.
+// PauseQueue stops a queue from granting permits. Work that has a permit goes on, and new work waits.
 func (c *Client) PauseQueue(ctx context.Context, name string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.PauseQueue, &edriv1.PauseQueue{Name: name, Paused: true}))
 	return err

@@ -50,25 +50,25 @@ func (c *Client) OpenTail(ctx context.Context, q Query) *Reader { return newRead
 type Reader struct {
 	client *Client
 	tail   bool
-	query  Query // the rest of the read: cursor, limit and min position move
+	query  Query // the rest of the read; Cursor, Limit and MinPosition change with each batch
 	pause  backoff
-	tried  tries    // since the last batch
+	tried  tries    // failures since the last batch
 	older  []string // URLs of the servers that have refused Where since the last batch
 
 	ctx    context.Context
 	cancel func()
 
 	server *server
-	epoch  event.Epoch // of the first batch; the cursor keeps the read there
+	epoch  event.Epoch // epoch of the first batch; the cursor is valid in no other epoch
 	stream *connect.ServerStreamForClient[responseFrame]
 
-	// batch[at:] was received and not yet returned; query.Cursor stands after it,
-	// before stands before it.
+	// batch[at:] has the events that were received but not yet returned. before is the cursor at the start of the
+	// batch, and query.Cursor is the cursor at its end.
 	batch  [][]byte
 	at     int
 	before string
 
-	// progress is told of looked, the last position that the server has looked at.
+	// progress is the callback of OnProgress. It receives looked, the last position that the server has scanned.
 	progress func(event.Position)
 	looked   event.Position
 
@@ -78,7 +78,7 @@ type Reader struct {
 	current event.Recorded
 	err     error
 	full    bool // the limit is reached with this batch
-	done    bool // closed
+	done    bool // Close was called
 }
 
 func newReader(ctx context.Context, c *Client, q Query, tail bool) *Reader {
@@ -104,8 +104,7 @@ func (r *Reader) Next() bool {
 	return r.fill() && r.decode()
 }
 
-// fill reports whether the batch has a further event, and gets the next batch where it
-// has none.
+// fill receives batches until an unread event is available. It returns false when the read has ended.
 func (r *Reader) fill() bool {
 	for !r.done && r.at == len(r.batch) {
 		if r.progress != nil && r.looked > 0 {
@@ -119,19 +118,20 @@ func (r *Reader) fill() bool {
 	return !r.done
 }
 
-// OnProgress has Next call f with a position whenever the caller has all matching events up to it.
-// In a tail, f is also called within about 20 ms after an event that does not match. Call
-// OnProgress before Next. Older servers report no progress, so f is not called.
+// OnProgress makes Next call f with a position whenever the caller has all matching events up to it. In a tail, f is
+// also called within about 20 ms after an event that does not match. Call OnProgress before Next. Older servers report
+// no progress, so f is not called.
 func (r *Reader) OnProgress(f func(event.Position)) { r.progress = f }
 
-// OnWarning has Next call f if retention or a purge has deleted the beginning of the
-// query's Stream, or may have deleted events after its Since, From or Cursor, also during the read.
-// Without f, Config.Logger gets the warning. To get an error for a Stream instead, set From. Call OnWarning before Next.
+// OnWarning makes Next call f if deleted events affect the read. That is the case if retention or a purge has deleted
+// the beginning of the query's Stream. It is also the case if they may have deleted events after Since, From or Cursor,
+// even during the read. Without f, Config.Logger gets the warning. To get an error for a Stream instead, set From. Call
+// OnWarning before Next.
 func (r *Reader) OnWarning(f func(warning string)) { r.warn = f }
 
-// OnWhereWarnings has Next call f if no event had a path of the query's Where, or if values could not be
-// compared. That happens at the end of a read, or when a tail has caught up. The counts include the events
-// before the query's Cursor. Without f, Config.Logger gets the warnings. Call OnWhereWarnings before Next.
+// OnWhereWarnings makes Next call f if a path in the query's Where was missing from every event, or if values could not
+// be compared. That happens at the end of a read, or when a tail has caught up. The counts include the events before
+// the query's Cursor. Without f, Config.Logger gets the warnings. Call OnWhereWarnings before Next.
 func (r *Reader) OnWhereWarnings(f func(warnings []string)) { r.warnOfWhere = f }
 
 // Event returns the current event.
@@ -160,7 +160,7 @@ func (r *Reader) Close() {
 
 func (r *Reader) disconnect() {
 	if r.stream != nil {
-		_ = r.stream.Close() // unread messages are not wanted
+		_ = r.stream.Close() // discard unread messages
 		r.stream = nil
 	}
 }
@@ -191,8 +191,8 @@ func (r *Reader) decode() bool {
 	return true
 }
 
-// receive gets the next batch, connecting where there is no stream. False: the
-// read is over, with err or without.
+// receive gets the next batch, and connects first if no stream is open. It returns false if the read has ended or
+// failed.
 func (r *Reader) receive() bool {
 	if r.full {
 		return false
@@ -239,7 +239,7 @@ func (r *Reader) connect() bool {
 	return true
 }
 
-// accept takes a ReadResponse in and moves the query behind it.
+// accept decodes a ReadResponse as the current batch, and advances the query past it.
 func (r *Reader) accept(b []byte) bool {
 	batch, cursor, end, looked, err := wire.SplitResponse(r.batch[:0], b)
 	if err == nil && uint64(len(batch)) > r.query.Limit && r.query.Limit > 0 {
@@ -272,11 +272,11 @@ func (r *Reader) accept(b []byte) bool {
 	r.batch, r.at, r.looked = batch, 0, event.Position(looked)
 	r.before, r.query.Cursor = r.query.Cursor, cursor
 	if !r.query.Reverse {
-		// Another server must have come as far as this one.
+		// After a reconnect, the next server must have applied at least this position.
 		r.query.MinPosition = max(r.query.MinPosition, event.Position(last.Position), event.Position(end))
 	}
 	if first := max(r.query.From, 1); event.Position(end) >= first {
-		// Nor may it go further: later events were not there when the read began.
+		// After a reconnect, the read must not include events that were appended after it began.
 		r.query.To = event.Position(end)
 	}
 	if r.query.Limit > 0 {
@@ -286,7 +286,7 @@ func (r *Reader) accept(b []byte) bool {
 	return true
 }
 
-// again waits before another server is tried. False: the error is final.
+// again waits before another server is tried. It returns false if the error is final.
 func (r *Reader) again(e *event.Error, answered bool) bool {
 	if r.query.Where != "" && e.Code == event.CodeInvalid && strings.HasSuffix(e.Message, "bytes of unknown fields") {
 		e = r.refusedByOlder()

@@ -11,11 +11,11 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// RequestID names a request for good. A position alone does not: a restored cluster gives the positions
-// after its backup to other events.
+// RequestID identifies a request permanently. A position alone does not: a restored cluster gives the positions after
+// its backup to other events.
 type RequestID struct {
 	Position event.Position
-	// Epoch is the one in which the request was made. Zero is the cluster's first epoch.
+	// Epoch is the epoch in which the request was made. Zero is the cluster's first epoch.
 	Epoch event.Epoch
 }
 
@@ -27,7 +27,7 @@ func (id RequestID) String() string {
 	return id.Position.String() + "@" + id.Epoch.String()
 }
 
-// ParseRequestID is the inverse of RequestID.String. Its error is invalid.
+// ParseRequestID is the inverse of RequestID.String. Its errors have the code invalid.
 func ParseRequestID(text string) (RequestID, error) {
 	number, epoch, hasEpoch := strings.Cut(text, "@")
 	position, err := strconv.ParseUint(number, 10, 64)
@@ -75,7 +75,7 @@ func (c *Client) attach(ctx context.Context, request event.Position, epoch []byt
 	return outcome, err
 }
 
-// sentKept is for how many of its last requests a client knows the epochs, at least.
+// sentKept is the minimum number of recent requests whose epochs the client remembers.
 const sentKept = 4096
 
 // sentRequests has the epochs of the requests that Send has made.

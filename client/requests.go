@@ -26,7 +26,7 @@ const DefaultRequestTimeout = 30 * time.Second
 // maxGather is how many responses a request may ask for.
 const maxGather = 1000
 
-// callSlack is how much longer than its request a call waits for the cluster.
+// callSlack is how long a call waits for the cluster after the request's own timeout.
 const callSlack = 5 * time.Second
 
 // CallOptions say how a request is made.
@@ -42,7 +42,7 @@ type CallOptions struct {
 // RequestState is the state of a request.
 type RequestState int
 
-// The states.
+// The states of a request.
 const (
 	RequestOpen     RequestState = iota // responses may come
 	RequestAnswered                     // all requested responses have arrived
@@ -66,7 +66,7 @@ type Outcome struct {
 	// the client resent it after a lost answer. Only CallOutcome sets Replayed.
 	Replayed bool
 
-	epoch []byte // of the request; nil if the node did not say
+	epoch []byte // the request's epoch; nil if the node did not report it
 }
 
 // Call sends e as a request and returns the first response. It sets the event's kind itself. If the
@@ -146,8 +146,8 @@ func (c *Client) sendID(ctx context.Context, stream string, e event.Event, o Cal
 // as Call. The cluster keeps an outcome until one hour after the deadline. After that the error is
 // not_found. It is also not_found if the position has no request or is beyond the journal's end.
 //
-// If a restore loses the request during the wait, or after this client has sent it, the error is
-// epoch_changed. So it is for a request that another principal has sent since a restore: see AttachID.
+// If a restore loses the request during the wait, or after this client has sent it, the error is epoch_changed. The
+// same error occurs for a request that another principal has sent since a restore: see AttachID.
 func (c *Client) Attach(ctx context.Context, request event.Position) (event.Recorded, error) {
 	outcome, err := c.RequestOutcome(ctx, request)
 	if err == nil && outcome.State == RequestOpen {
@@ -175,21 +175,21 @@ func (c *Client) call(ctx context.Context, stream string, e event.Event, o CallO
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout+callSlack)
 	defer cancel()
-	// The leader has the response first.
+	// Prefer the leader, because it sees the response before the followers do.
 	err = c.repeatAt(ctx, c.servers.towardsLeader, lasting, func(ctx context.Context, n *server) error {
 		encoded, err := c.callsOf(n).call(ctx, request)
 		if err == nil {
 			outcome, err = newOutcome(encoded)
 		}
 		if err == nil {
-			err = outcome.openError(event.CodeOutcomeUnknown) // it was made
+			err = outcome.openError(event.CodeOutcomeUnknown) // the request is already stored
 		}
 		return err
 	})
 	return outcome, err
 }
 
-// sendRequest makes the message of which each copy is the same request.
+// sendRequest encodes a request. It fixes the event's id, so that the cluster treats all retries as one request.
 func sendRequest(stream string, e event.Event, o CallOptions, n int, call bool) (*sendFrame, time.Duration, error) {
 	if o.Timeout < 0 {
 		return nil, 0, event.Errorf(event.CodeInvalid, "timeout %v is negative", o.Timeout)
@@ -238,8 +238,8 @@ func newOutcome(b []byte) (Outcome, error) {
 	return o, nil
 }
 
-// openError is the error of a request that has no outcome yet, though the server waits no
-// longer. Its code has the server be asked again.
+// openError returns an error if the server stopped waiting while the request is still open. The caller passes a code
+// that triggers a retry.
 func (o *Outcome) openError(code event.Code) error {
 	if o.State == RequestOpen {
 		return event.Errorf(code, "request %d is still open", o.Request)
@@ -247,7 +247,7 @@ func (o *Outcome) openError(code event.Code) error {
 	return nil
 }
 
-// response is the first of the outcome, or why there is none.
+// response returns the first response, or an error that says why there is none.
 func (o *Outcome) response() (event.Recorded, error) {
 	if len(o.Responses) == 0 && o.State == RequestAnswered {
 		return event.Recorded{}, event.Errorf(event.CodeNotFound, "request %d was answered, but you may not read its response, or it is deleted", o.Request)

@@ -20,7 +20,7 @@ const (
 // Retention has the limits on the history, and the range of positions that is still kept. A limit
 // of 0 means no limit.
 type Retention struct {
-	// Age is how old an event may become, by the time of its commit.
+	// Age is the maximum age of an event, measured from its commit.
 	Age time.Duration
 	// Bytes limits the size of the records in the journal's files. Only whole files are deleted.
 	Bytes uint64
@@ -114,7 +114,8 @@ func (c *Client) PurgeStreams(ctx context.Context, prefix string) (purged int, e
 // warnOfHidden warns if streams with a prefix have events, and the caller cannot list them.
 func (c *Client) warnOfHidden(ctx context.Context, prefix string) {
 	left, err := c.PreviewPurges(ctx, prefix)
-	if err != nil && event.CodeOf(err) != event.CodeInternal { // internal: the node is too old to tell
+	// The code internal means that the node is too old for previews.
+	if err != nil && event.CodeOf(err) != event.CodeInternal {
 		c.urgent.Warn("could not check whether a purge has left streams", "prefix", prefix, "error", err)
 	}
 	for _, u := range left.Unreached {
@@ -124,7 +125,7 @@ func (c *Client) warnOfHidden(ctx context.Context, prefix string) {
 	}
 }
 
-// purgeAll purges streams whole, and stops after an error.
+// purgeAll purges all events of the streams, and stops after an error.
 func (c *Client) purgeAll(ctx context.Context, streams []*edriv1.Stream) (int, error) {
 	var workers sync.WaitGroup
 	var next, purged atomic.Int64
@@ -140,7 +141,7 @@ func (c *Client) purgeAll(ctx context.Context, streams []*edriv1.Stream) (int, e
 				switch {
 				case err == nil:
 					purged.Add(1)
-				case event.CodeOf(err) != event.CodeNotFound: // else it went meanwhile
+				case event.CodeOf(err) != event.CodeNotFound: // ignore a stream that was deleted in the meantime
 					failed.CompareAndSwap(nil, &err)
 				}
 			}

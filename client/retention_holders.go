@@ -7,22 +7,23 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// RetentionHolder keeps events that are old enough to be deleted.
+// RetentionHolder is a reader that prevents the deletion of events that are past retention.
 type RetentionHolder struct {
-	// StreamPrefix and TypePrefix name the rule that waits. Both are empty if the retention of the
-	// whole history waits.
+	// StreamPrefix and TypePrefix identify the blocked rule. Both are empty if the retention of the whole history is
+	// blocked.
 	StreamPrefix, TypePrefix string
-	// Position is that of the first event that is kept.
+	// Position is the position of the first event that is kept.
 	Position event.Position
 	// Kind is "subscription", "dead_letter", "request" or "run".
 	Kind string
-	// Name is the subscription's name, also for a dead letter; the request's position; or the run's
-	// id. It is empty if the caller may not read that thing. Control of retention shows all names but those of runs.
+	// Name is the subscription's name, also for a dead letter; the request's position; or the run's id. It is empty if
+	// the caller may not read that object. A caller with the right to control retention sees all names except the ids
+	// of runs.
 	Name string
 }
 
-// RetentionHolders returns what retention waits for: the first holder of the whole history, and of
-// each rule. If one lets go, the next may take its place.
+// RetentionHolders returns the readers that block retention: the first holder for the whole history, and for each rule.
+// When a holder releases its events, another holder may take its place.
 func (c *Client) RetentionHolders(ctx context.Context, consistency Consistency) (holders []RetentionHolder, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire(), Holders: true}
 	response, err := invoke(ctx, c.ask, clusterGetRetention, request)

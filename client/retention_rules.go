@@ -16,8 +16,8 @@ type RetentionRule struct {
 	// StreamPrefix and TypePrefix select events by stream and type. An empty prefix matches all,
 	// but at least one must be set. Together they identify the rule.
 	StreamPrefix, TypePrefix string
-	// Age is how old such an event may become, by the time of its commit. 0: the rule was unset,
-	// and removes no more events.
+	// Age is the maximum age of a matching event, measured from its commit. 0 means that the rule was unset, and
+	// removes no more events.
 	Age time.Duration
 	// Through is the position up to which the rule has removed its events, 0 if it has not begun.
 	Through event.Position

@@ -14,7 +14,7 @@ import (
 // revised names something that has revisions: a key, or a stream if bucket is empty.
 type revised struct {
 	bucket, name string
-	// refused stands for the refusal of its revision, see sawEmptyRead.
+	// refused marks a separate entry, which records the highest revision that the client has refused; see sawEmptyRead.
 	refused bool
 }
 
@@ -32,18 +32,20 @@ func (r revised) String() string {
 	return fmt.Sprintf("key %q of bucket %q", r.name, r.bucket)
 }
 
-// expectation is the revision that an operation expects; 0: any, or none yet.
+// expectation is the revision that an operation expects of a stream or key. It is 0 if the operation accepts any
+// revision, or expects that the stream or key does not exist.
 type expectation struct {
 	of       revised
 	revision uint64
 }
 
-// checkRevisions refuses operations for an epoch if they expect a revision that may be from another.
+// checkRevisions fails with epoch_changed if an operation expects a revision that the client has not seen in the given
+// epoch. Such a revision may come from before a restore.
 func (e *epochs) checkRevisions(epoch event.Epoch, encoded []byte) (err error) {
 	if !e.moved() {
 		return nil
 	}
-	earlier := map[revised]uint64{} // appends of this commit
+	earlier := map[revised]uint64{} // counts this commit's earlier appends to each stream
 	for _, op := range decodeOps(encoded) {
 		for _, x := range expectationsOf(op) {
 			if x.revision > e.highest(epoch, x.of)+earlier[x.of] {
@@ -70,7 +72,8 @@ func (e *epochs) checkEffects(encoded []byte) error {
 	return e.checkRevisions(epoch, encoded)
 }
 
-// sawEffects notes the revisions that a handler can count from its committed appends.
+// sawEffects records the stream revisions that result from a handler's committed appends. The handler can compute these
+// revisions without another read.
 func (e *epochs) sawEffects(epoch event.Epoch, encoded []byte) {
 	if !e.moved() {
 		return
@@ -85,15 +88,16 @@ func (e *epochs) sawEffects(epoch event.Epoch, encoded []byte) {
 	}
 }
 
-// sawEmptyRead notes a read of a stream that finds nothing, as after a snapshot. That allows only a revision
-// which was refused before: the snapshot may be from the old epoch, so the program must hear of the restore once.
+// sawEmptyRead records a read of a stream that found no events, such as a read after an aggregate's snapshot. Such a
+// read only permits a revision that the client has already refused once. The snapshot may be from the old epoch, so the
+// program must get one error that tells it about the restore.
 func (e *epochs) sawEmptyRead(epoch event.Epoch, stream string) {
 	if e.moved() {
 		e.saw(epoch, revisedStream(stream), e.highest(epoch, revised{name: stream, refused: true}))
 	}
 }
 
-// sawResult notes the revisions that the result of a commit tells.
+// sawResult records the revisions in the result of a commit.
 func (e *epochs) sawResult(epoch event.Epoch, encoded []byte, results []OpResult) {
 	if !e.moved() {
 		return

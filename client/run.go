@@ -11,7 +11,7 @@ import (
 // leaveTimeout bounds the closing of a session when the client is closed.
 const leaveTimeout = 300 * time.Millisecond
 
-// run serves the lane until it is stopped: one stream after another.
+// run sends the lane's commits until the lane is stopped, and opens a new stream after each failure.
 func (l *lane) run() {
 	pause := l.client.newBackoff(maxWriteWait)
 	for {
@@ -22,7 +22,7 @@ func (l *lane) run() {
 				return
 			case <-l.wake:
 			}
-			pause.succeeded() // a time without commits is no outage
+			pause.succeeded() // idle time must not count toward GiveUpAfter
 		}
 		progress, f := l.serve(l.ctx)
 		if l.ctx.Err() != nil {
@@ -57,8 +57,8 @@ func (l *lane) broke(progress bool, f failure) *event.Error {
 	return l.tried.explain(f.err)
 }
 
-// leave closes the session, so that it does not stand open until it expires, if
-// nothing is under way. It is worth one try.
+// leave makes one attempt to close the lane's session, so that it does not stay open until it expires. It does nothing
+// for a producer, or if commits are still pending.
 func (l *lane) leave() {
 	l.mu.Lock()
 	n, head := l.server, wire.CommitHead{Epoch: l.epoch, Session: l.session, Sequence: l.next, AckedThrough: l.acked}
@@ -74,14 +74,14 @@ func (l *lane) leave() {
 	l.client.cfg.Logger.Debug("session closed", "session", head.Session, "error", err)
 }
 
-// renews reports whether the error ended the session and not the lane.
+// renews reports whether the error only ends the session, so that the lane can continue with a new session.
 func renews(code event.Code) bool {
 	return code == event.CodeSessionExpired || code == event.CodeEpochChanged ||
 		code == event.CodeOutcomeUnknown
 }
 
-// serve finds the leader, opens the session if there is none, and moves commits
-// and results over one stream until it breaks. It always returns why.
+// serve finds the leader, opens the session if there is none, and moves commits and results over one stream until it
+// breaks. f says why it broke.
 func (l *lane) serve(ctx context.Context) (progress bool, f failure) {
 	n, epoch, err := l.client.locate(ctx)
 	if err != nil {
@@ -111,12 +111,12 @@ func (l *lane) open(ctx context.Context, n *server, epoch []byte) error {
 	if l.producer != "" {
 		op = wire.AppendOpenProducerOp(nil, l.producer)
 	}
-	// Without a session: should the answer be lost, a session stands idle until
-	// it expires, or a producer is opened twice, which is the same as once.
+	// This commit has no session, so a retry executes it again. That is harmless: an extra session stays idle until it
+	// expires, and opening a producer is idempotent.
 	opened, err := n.openSession(ctx, l.patienceNow(), epoch, op)
 	if err != nil {
 		if fromRPC(err).Code == event.CodeDeadlineExceeded {
-			l.growPatience() // or each try leaves a session behind
+			l.growPatience() // allow more time, or each retry would leak a session
 		}
 		return err
 	}

@@ -28,20 +28,20 @@ type RunWaiter struct {
 	client *Client
 
 	mu     sync.Mutex
-	stream *waitStream // nil: none is open
+	stream *waitStream // nil until the first wait
 	closed bool
 }
 
-// waitStream is one WaitMany.
+// waitStream is one stream of the WaitMany procedure.
 type waitStream struct {
 	abort context.CancelCauseFunc
-	wake  chan struct{} // has a token when there is something to send
+	wake  chan struct{} // wakes the sender when there is something to send
 
 	mu    sync.Mutex
 	tags  uint64
 	out   []byte                 // the WaitRunsRequest to send next
-	waits map[uint64]chan waited // each has room for one
-	err   *event.Error           // why it has ended
+	waits map[uint64]chan waited // result channels by tag, each with capacity 1
+	err   *event.Error           // why the stream ended; nil while it is open
 }
 
 type waited struct {
@@ -79,7 +79,7 @@ func (w *RunWaiter) Close() {
 	}
 }
 
-// open returns the stream that is open, or one to n.
+// open returns the current stream. If no stream is open, it opens a stream to n.
 func (w *RunWaiter) open(n *server) (*waitStream, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -119,7 +119,8 @@ func (s *waitStream) wait(ctx context.Context, run RunID) (*edriv1.RunOutcome, e
 	request, err := wire.Binary{}.Marshal(&edriv1.WaitRunRequest{Id: run.ID, Number: run.Number, Tag: tag})
 	if err != nil {
 		s.mu.Unlock()
-		return nil, connect.NewError(connect.CodeInternal, fmt.Errorf("marshal message: %w", err)) // as for WaitRun
+		// The same error as from WaitRun.
+		return nil, connect.NewError(connect.CodeInternal, fmt.Errorf("marshal message: %w", err))
 	}
 	s.waits[tag] = done
 	s.out = wire.AppendMessage(s.out, 1, request)
@@ -154,7 +155,7 @@ func (s *waitStream) take(dst []byte) ([]byte, bool) {
 	return takeFrame(&s.out, dst)
 }
 
-// waitError is why the cluster cannot wait for a run.
+// waitError returns the error with which the cluster refused to wait for a run.
 func waitError(m *edriv1.RunOutcome) error {
 	e, err := runwire.ParseError(m.Error)
 	if err != nil || e == nil {
@@ -163,7 +164,7 @@ func waitError(m *edriv1.RunOutcome) error {
 	return event.Errorf(event.Code(e.Type[len("edri."):]), "%s", e.Message)
 }
 
-// accept hands outcomes to their waits.
+// accept passes each outcome in a frame to the caller that waits for it.
 func (s *waitStream) accept(frame []byte) error {
 	var m edriv1.RunOutcomes
 	if err := proto.Unmarshal(frame, &m); err != nil {

@@ -18,7 +18,7 @@ const (
 	OverlapBufferOne           // at most one fire waits for the open action to end
 	OverlapBufferAll           // up to 1,000 fires wait
 	OverlapCancelOther         // the open action is canceled; a run has time to clean up first
-	OverlapAllow               // it fires
+	OverlapAllow               // the new action runs concurrently with the open action
 )
 
 var overlaps = []string{"default", "skip", "buffer-one", "buffer-all", "cancel-other", "allow"}
@@ -40,7 +40,7 @@ const (
 	CatchUpDefault CatchUp = iota
 	CatchUpNone
 	CatchUpLast
-	CatchUpAll // the newest, up to CatchUpCap
+	CatchUpAll // the newest missed times fire, up to CatchUpCap
 )
 
 var catchUps = []string{"default", "none", "last", "all"}
@@ -73,8 +73,8 @@ func indexOf(what string, names []string, s string) (int, error) {
 // ScheduleSpec has a schedule's times and its action. Exactly one of Cron, Every and At is
 // given.
 type ScheduleSpec struct {
-	// Cron has five fields, six with the second before them, or is a descriptor such as
-	// @daily.
+	// Cron is a cron expression with five fields, or with six if the first is the second. It may also be a descriptor
+	// such as @daily.
 	Cron string
 	// Every is at least 1 s; it counts from Start, or from the creation of the schedule.
 	Every time.Duration
@@ -88,15 +88,15 @@ type ScheduleSpec struct {
 	ExcludeCron []string
 	// Jitter is the longest delay of a fire, up to 24 h.
 	Jitter time.Duration
-	// Start and End are the earliest and the latest time to fire, both included; zero: no limit.
+	// Start and End are the earliest and the latest time to fire, both included; zero means no limit.
 	Start, End time.Time
-	// Limit is the highest number of fires; 0: no limit.
+	// Limit is the highest number of fires; 0 means no limit.
 	Limit   uint64
 	Overlap Overlap // applies if the previous request or run has not ended
 	CatchUp CatchUp // which missed times still fire
 	// CatchUpCap is for CatchUpAll: default 100, at most 1,000.
 	CatchUpCap int
-	// CatchUpWindow is how late a missed fire may still be made; 0: at any time.
+	// CatchUpWindow is how late a missed fire may still be made. 0 means no limit.
 	CatchUpWindow time.Duration
 	Description   string         // shown to operators
 	Action        ScheduleAction // what the schedule does when it fires
@@ -110,7 +110,7 @@ type ScheduleAction struct {
 	Start *workflows.Start
 	// Keys, if not nil, is a transaction that changes keys; leave the other fields empty.
 	Keys *KeyTxn
-	// Stream is as for Append.
+	// Stream is the stream of the event, with the same default as in Client.Append.
 	Stream string
 	// Event must have neither ID nor Time: it gets the fire's id and time. Default source:
 	// /edri/schedules.
@@ -129,7 +129,7 @@ type Schedule struct {
 	Created               time.Time
 	Paused                bool
 	Note                  string // why it is paused
-	Actor                 string // principal who set the spec; empty: anonymous
+	Actor                 string // principal who set the spec; empty means anonymous
 	// Ended is true if no scheduled time is left.
 	Ended bool
 	// Next is the next scheduled time, and Due is Next plus the jitter. They are zero if there is
@@ -144,7 +144,7 @@ type Schedule struct {
 	Running, Buffered int
 	// Backfills are the backfills in progress.
 	Backfills []Backfill
-	// PausedBy is the principal who has paused it; empty: nobody with a name.
+	// PausedBy is the principal that paused the schedule. It is empty if the caller was anonymous.
 	PausedBy string
 }
 
@@ -160,9 +160,9 @@ const ReasonConditions = "conditions do not hold"
 
 // Fired is the result of a fire.
 type Fired struct {
-	// ID is that of the fire's event.
+	// ID is the id of the fire's event.
 	ID string
-	// Position is that of the event, or of the last change of keys; 0: there is none.
+	// Position is the position of the event, or of the last change of a key. It is 0 if there is neither.
 	Position event.Position
 	// Reason, unless empty or ReasonConditions, says why it did not fire: "overlap", "buffer
 	// is full", "buffered", or why it failed.

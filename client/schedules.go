@@ -81,8 +81,8 @@ func (c *Client) pauseSchedule(ctx context.Context, request *edriv1.PauseSchedul
 	return s, err
 }
 
-// changeSchedule is repeat for calls that answer with the schedule. unsure: an answer was
-// lost on the way.
+// changeSchedule calls an idempotent procedure that returns the schedule. unsure is true if a failed attempt may have
+// taken effect.
 func changeSchedule[Req any](ctx context.Context, c *Client,
 	procedure unary[Req, edriv1.Schedule], request *Req,
 ) (s Schedule, unsure bool, err error) {
@@ -133,8 +133,8 @@ func (c *Client) Backfill(ctx context.Context, name string, from, to time.Time) 
 
 // BackfillOptions are the options of a backfill.
 type BackfillOptions struct {
-	// Overlap says whether its requests or runs wait for each other: OverlapBufferAll or
-	// OverlapAllow; by default they do unless the schedule has OverlapAllow.
+	// Overlap is OverlapBufferAll if the backfill's requests or runs must wait for each other, or OverlapAllow. By
+	// default they wait, unless the schedule has OverlapAllow.
 	Overlap Overlap
 }
 
@@ -153,7 +153,7 @@ func (c *Client) StopBackfill(ctx context.Context, name string, batch uint64) (S
 	request := &edriv1.StopBackfill{Name: name, Batch: batch}
 	s, unsure, err := changeSchedule(ctx, c, schedulesStopBackfill, request)
 	if unsure && event.CodeOf(err) == event.CodeNotFound {
-		return c.Schedule(ctx, name, Linearizable) // an earlier try ended it
+		return c.Schedule(ctx, name, Linearizable) // an earlier attempt stopped the backfill
 	}
 	return s, err
 }
@@ -175,13 +175,13 @@ func (c *Client) schedule(ctx context.Context, name string, consistency Consiste
 	return invoke(ctx, c.ask, schedulesGet, request)
 }
 
-// Schedules returns the schedules whose names begin with prefix, in the order of their
-// names' bytes. The sequence ends after the first error.
+// Schedules returns the schedules whose names begin with prefix, sorted by name in byte order. The sequence ends after
+// the first error.
 func (c *Client) Schedules(ctx context.Context, prefix string, consistency Consistency) iter.Seq2[Schedule, error] {
 	return c.SchedulesAfter(ctx, prefix, "", consistency)
 }
 
-// SchedulesAfter is like Schedules, but returns only names that sort behind after.
+// SchedulesAfter is like Schedules, but returns only names that are greater than after.
 func (c *Client) SchedulesAfter(ctx context.Context, prefix, after string, consistency Consistency) iter.Seq2[Schedule, error] {
 	return func(yield func(Schedule, error) bool) {
 		request := &edriv1.ListSchedulesRequest{Prefix: prefix, After: after, Consistency: consistency.wire()}

@@ -10,7 +10,7 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// placeholder stands for the id, and source, that an event of a schedule does not have.
+// placeholder temporarily fills the empty id and source of a schedule's event, so that the event passes validation.
 const placeholder = "none"
 
 func specMessage(s ScheduleSpec) (*edriv1.ScheduleSpec, error) {
@@ -53,7 +53,7 @@ func specMessage(s ScheduleSpec) (*edriv1.ScheduleSpec, error) {
 	return m, nil
 }
 
-// templateMessage makes the message of an event without id, and maybe without source.
+// templateMessage converts a schedule's event to protobuf. The event has no id, and may have no source.
 func templateMessage(e event.Event) (*edriv1.CloudEvent, error) {
 	sourced := e.Source != ""
 	e.ID = placeholder
@@ -75,7 +75,7 @@ func templateMessage(e event.Event) (*edriv1.CloudEvent, error) {
 	return m, nil
 }
 
-// templateOf is the other way of templateMessage.
+// templateOf is the inverse of templateMessage.
 func templateOf(m *edriv1.CloudEvent) (event.Event, error) {
 	sourced := m.GetSource() != ""
 	m = proto.CloneOf(m)

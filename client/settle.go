@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// resolve settles the calls that the results answer. A non-nil error asks for another
-// stream; progress says that some result was final.
+// resolve passes results to their calls. If err is not nil, the lane must open a new stream. progress is true if at
+// least one result was final.
 func (l *lane) resolve(results [][]byte, r *wire.CommitResult) (progress bool, err *event.Error) {
 	l.mu.Lock()
 	before := len(l.queue)
@@ -34,12 +34,12 @@ func (l *lane) resolve(results [][]byte, r *wire.CommitResult) (progress bool, e
 		l.resetPatience()
 	}
 	l.dropLocked()
-	room := len(l.queue) < before // a session that ends makes room too
+	room := len(l.queue) < before // an expired session also removes calls from the queue
 	if l.draining {
 		wakeup.Send(l.wake)
 	}
 	if err != nil {
-		l.draining = true // a commit written now would only be written again
+		l.draining = true // stop sending, since further commits would have to be resent
 	}
 	l.mu.Unlock()
 	if room {
@@ -73,13 +73,13 @@ func (l *lane) resolveLocked(i int, r *wire.CommitResult) (final bool, again *ev
 	case retryable(e.Code) || r.Open && e.Code == event.CodeOutcomeUnknown:
 		return false, e
 	case r.Open && l.producer != "":
-		// No other call may have its sequence, which stands for this one's operations.
+		// Fail the whole producer. The sequence identifies this commit's operations, so no other commit may use it.
 		c.finish(Result{}, e)
 		l.failLocked(e)
 		return false, e
 	case r.Open:
 		if c.mayBeExecuted() {
-			// Another node, with other limits, may have taken it.
+			// A node with different limits may have accepted an earlier attempt.
 			c.settle(Result{}, outcomeUnknown("the commit may have taken effect, but its retry was refused: "+e.Error(), nil))
 		} else {
 			c.settle(Result{}, e)
@@ -87,8 +87,8 @@ func (l *lane) resolveLocked(i int, r *wire.CommitResult) (final bool, again *ev
 		c.abandoned, l.refused = true, true
 		return false, event.Errorf(event.CodeUnavailable, "sequence %d is open: %v", c.last, e)
 	case l.producer != "" && (e.Code == event.CodeInvalid || e.Code == event.CodeCompacted):
-		// Someone else uses the name, with other sequences, or the caller must search more of the
-		// history and send the commit again: later commits are out of turn for ever.
+		// Either another program uses the producer's name with different sequences, or the caller must search more of
+		// the history and resend the commit. In both cases, later commits can never be in sequence.
 		c.finish(Result{}, e)
 		l.failLocked(e)
 		return false, e
@@ -98,19 +98,18 @@ func (l *lane) resolveLocked(i int, r *wire.CommitResult) (final bool, again *ev
 	}
 }
 
-// expireLocked gives up the session, which was not there when the call at i
-// arrived, nor will it be again.
+// expireLocked abandons the session, after the call at index i found that it no longer exists.
 //
-// A call before i without a result may have been executed before it expired. One
-// from i on that was written once was not executed: a stream's commits are executed in
-// order. One that was written to an earlier stream too may have been.
+// An unanswered call before i may have been executed before the session expired. A call from i on was not executed on
+// this stream, because a stream's commits are executed in order. But it may have been executed if it was also sent on
+// an earlier stream.
 func (l *lane) expireLocked(i int, e *event.Error) {
 	for j, c := range l.queue[:l.assigned] {
 		switch {
 		case c.finished:
 		case l.producer == "" && !c.abandoned && j >= i && (c.sends == 0 || c.sends == 1 && j < l.sent):
-			// Written once at most, and that on this stream, behind the call that
-			// found no session. A commit on an earlier stream may have been executed.
+			// This call was never sent, or was sent only on this stream after the session had ended. So it was not
+			// executed, and can be resent in a new session.
 			c.first, c.last, c.sends, c.void, c.heard = 0, 0, 0, 0, 0
 		default:
 			c.finish(Result{}, outcomeUnknown("commit was sent before its session ended: "+e.Error(), nil))
@@ -123,7 +122,7 @@ func (l *lane) expireLocked(i int, e *event.Error) {
 	l.forgetLocked()
 }
 
-// forgetLocked leaves the session; the calls still in the queue begin another.
+// forgetLocked drops the session and the finished calls. The remaining calls will be sent in a new session.
 func (l *lane) forgetLocked() {
 	l.session, l.next, l.acked, l.sent, l.assigned = 0, 0, 0, 0, 0
 	kept := l.queue[:0]
@@ -139,7 +138,7 @@ func (l *lane) forgetLocked() {
 	l.queue = kept
 }
 
-// unsent notes that the stream had no connection: nobody has the calls written to it.
+// unsent records that the stream never had a connection, so no node received the calls written to it.
 func (l *lane) unsent() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -148,7 +147,7 @@ func (l *lane) unsent() {
 	}
 }
 
-// dropLocked removes the calls at the queue's head that are over.
+// dropLocked removes the finished calls from the front of the queue, and reports whether there were any.
 func (l *lane) dropLocked() bool {
 	n := 0
 	for n < l.assigned && l.queue[n].finished {
@@ -171,14 +170,14 @@ func (l *lane) abandon(ctx context.Context, c *call) {
 	room := false
 	switch {
 	case c.settled:
-	case c.mayBeExecuted() || c.sends > 0 && l.producer != "": // a producer's is sent again
+	case c.mayBeExecuted() || c.sends > 0 && l.producer != "": // a producer's commit will still be resent
 		c.abandoned = true
 		why := "commit was sent, and no result came in time"
 		if outage := l.tried.nodes.outage(); outage != "" {
 			why += ": " + outage
 		}
 		c.settle(Result{}, outcomeUnknown(why, context.Cause(ctx)))
-	case c.sends > 0: // it has a sequence, which an empty commit consumes
+	case c.sends > 0: // an empty commit will consume the call's sequence
 		c.abandoned = true
 		c.settle(Result{}, ended(ctx, l.tried.last))
 	default:
@@ -202,8 +201,8 @@ func (l *lane) removeLocked(c *call) bool {
 	return true
 }
 
-// fail settles all calls of the lane, because e will not pass: those sent are
-// outcome_unknown. An anonymous lane lives on, with another session.
+// fail ends all calls of the lane with the permanent error e. Calls that may have been executed get outcome_unknown. A
+// producer's lane is closed, and any other lane continues with a new session.
 func (l *lane) fail(e *event.Error) {
 	l.mu.Lock()
 	l.failLocked(e)
@@ -225,7 +224,7 @@ func (l *lane) failLocked(e *event.Error) {
 	}
 }
 
-// close ends the lane; its calls are settled as by fail.
+// close shuts the lane down and fails its calls. Calls that may have been executed get outcome_unknown.
 func (l *lane) close(cause error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

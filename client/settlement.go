@@ -12,11 +12,11 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// maxReason is where the cluster cuts a reason.
+// maxReason is the length in bytes to which the cluster truncates a settlement's reason.
 const maxReason = 8 << 10
 
-// settle takes the result of a handle, and releases its worker. If err prevents the settlement, the
-// delivery is to come again.
+// settle queues a handler's settlement, and releases its worker. If err is not nil, it queues a nak instead, so that
+// the event is redelivered.
 func (m *member) settle(w worker, d *delivery, s managers.Settlement, effects []byte, err error) {
 	m.mu.Lock()
 	switch {
@@ -27,7 +27,7 @@ func (m *member) settle(w worker, d *delivery, s managers.Settlement, effects []
 	case s.Hosted.GivesBack():
 		m.giveBackLocked(d)
 	case m.late && s.Verb == managers.Nak:
-		m.giveBackLocked(d) // it was cut short, which is no failure
+		m.giveBackLocked(d) // shutdown interrupted the handler, so this is not a failed attempt
 	case err != nil:
 		m.queueLocked(d, managers.Settlement{Verb: managers.Nak, Reason: err.Error()}, nil)
 		d.refused = true
@@ -35,7 +35,7 @@ func (m *member) settle(w worker, d *delivery, s managers.Settlement, effects []
 		m.queueLocked(d, s, effects)
 	}
 	if err != nil {
-		// Refused may take long, and the worker cannot begin another delivery meanwhile.
+		// The Refused callback may be slow, so call it without the lock, and before the worker gets another delivery.
 		m.mu.Unlock()
 		d.ctx.cancel(nil)
 		wakeup.Send(m.wake)
@@ -48,7 +48,7 @@ func (m *member) settle(w worker, d *delivery, s managers.Settlement, effects []
 	wakeup.Send(m.wake)
 }
 
-// queueLocked makes the settlement be written.
+// queueLocked queues a settlement for the stream's sender.
 func (m *member) queueLocked(d *delivery, s managers.Settlement, effects []byte) {
 	m.lastID++
 	d.id, d.verb, d.reason, d.delay, d.effects, d.sends = m.lastID, s.Verb, cutReason(s.Reason), s.Delay, effects, 0
@@ -73,7 +73,7 @@ type refusal struct {
 	err      error
 }
 
-// accept takes the contents of a frame. progress: it had a delivery or a final result.
+// accept processes a frame from the server. progress is true if the frame had a delivery or a final result.
 func (m *member) accept(frame *wire.Deliveries) (progress bool, bad *event.Error) {
 	now := time.Now()
 	deliveries, bad := m.decode(frame.Deliveries, now)
@@ -91,7 +91,7 @@ func (m *member) accept(frame *wire.Deliveries) (progress bool, bad *event.Error
 		bad = worse
 	}
 	if len(frame.Results) > 0 || len(frame.Lost) > 0 || len(deliveries) > 0 {
-		wakeup.Send(m.wake) // for credits, leases and the end
+		wakeup.Send(m.wake) // the sender may need to send credits, renew leases or end the stream
 	}
 	for _, r := range refused {
 		m.consumer.Refused(r.delivery, r.err)
@@ -99,7 +99,7 @@ func (m *member) accept(frame *wire.Deliveries) (progress bool, bad *event.Error
 	return progress || len(deliveries) > 0, bad
 }
 
-// decode decodes deliveries that came at now.
+// decode decodes deliveries. now is the time at which they arrived.
 func (m *member) decode(encoded [][]byte, now time.Time) ([]*delivery, *event.Error) {
 	if len(encoded) == 0 {
 		return nil, nil
@@ -119,7 +119,7 @@ func (m *member) decode(encoded [][]byte, now time.Time) ([]*delivery, *event.Er
 			Recorded: recorded, Subscription: m.subscription, EffectKey: w.EffectKey, EventKey: w.EventKey,
 			Generation: w.Generation, Attempt: int(w.Attempt), Last: w.Last, Lease: now.Add(time.Duration(w.Lease)),
 		}, lease: time.Duration(w.Lease)}
-		d.token = append(d.space[:0], w.Token...) // the frame is not kept
+		d.token = append(d.space[:0], w.Token...) // copy the token, because the frame is not kept
 		if w.Deadline != 0 {
 			d.Deadline = time.Unix(0, w.Deadline).UTC()
 		}
@@ -128,8 +128,8 @@ func (m *member) decode(encoded [][]byte, now time.Time) ([]*delivery, *event.Er
 	return deliveries, nil
 }
 
-// loseLocked ends deliveries that the member has lost. Those already settled wait for
-// their results, which are to come.
+// loseLocked cancels the deliveries whose leases the member has lost. A settlement that is already queued still waits
+// for its result.
 func (m *member) loseLocked(lost [][]byte) *event.Error {
 	for _, b := range lost {
 		var h wire.Held
@@ -145,7 +145,7 @@ func (m *member) loseLocked(lost [][]byte) *event.Error {
 	return nil
 }
 
-// resolveLocked takes the results of settlements.
+// resolveLocked processes the results of settlements.
 func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bool, bad *event.Error) {
 	for _, b := range results {
 		var s wire.Settled
@@ -154,7 +154,7 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 		}
 		d := m.unanswered[s.ID]
 		if d == nil {
-			continue // of an earlier write, whose result came before
+			continue // a second result for a settlement that was resent
 		}
 		if s.Error == nil {
 			m.client.epochs.sawEffects(m.epoch, d.effects)
@@ -165,13 +165,13 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 		e := ofSettle(decodeError(s.Error))
 		switch {
 		case retryable(e.Code) || e.Code == event.CodeOutcomeUnknown || e.Code == event.CodeNoSpace:
-			// A full disk is no failure of the handle: the settlement waits for space.
+			// Resend the settlement later. This includes a full disk, which is not a failure of the handler.
 			m.again = append(m.again, d)
 			continue
 		case e.Code == event.CodeAlreadyAcked && d.sends > 1:
-			// By an earlier write of the same, as far as anyone can tell.
+			// Assume that an earlier send of this settlement succeeded.
 		case d.refused:
-			// The program was told of it; the lease is the cluster's affair now.
+			// The program was already told of a refusal. Leave the lease to the cluster.
 		default:
 			refused = append(refused, refusal{d.Delivery, e})
 		}
@@ -189,9 +189,8 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 	return refused, progress, bad
 }
 
-// ofSettle returns the error of the settlement itself, which stands first in its commit:
-// with effects the commit's error is always check_failed. If the settlement holds, it
-// returns the commit's error, which is that of the effects.
+// ofSettle extracts the settlement's own error from a commit's error. A commit with effects fails with check_failed,
+// and the settlement is its first operation. If only effects failed, ofSettle returns e unchanged.
 func ofSettle(e *event.Error) *event.Error {
 	if len(e.Violations) > 0 && e.Violations[0].Op == 0 {
 		return e.Violations[0].Err

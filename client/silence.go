@@ -8,27 +8,28 @@ import (
 )
 
 const (
-	// firstPatience is how often the client looks at a stream. It notices silence after one to two looks.
+	// firstPatience is the interval between checks of a stream. Silence is detected after one or two intervals.
 	firstPatience = 3 * time.Second
-	// maxPatience is a number of looks. They take longer than the 10 s in which a node answers a commit.
+	// maxPatience is the maximum number of silent intervals. Together they exceed the 10 s within which a node answers
+	// a commit.
 	maxPatience = 4
 )
 
-// silenceWatch decides when to give up a stream that owes results and brings no frames.
+// silenceWatch decides when to abandon a stream that receives no frames while results are outstanding.
 //
-// Sending everything again elsewhere helps if the node is cut off from its cluster or stands still. It
-// harms if the cluster is only slow: each try puts the same commits into the log once more. So the
-// client first asks the node for its status, and stays while the node knows a leader.
+// Sending everything again elsewhere helps if the node is cut off from its cluster or frozen. It does harm if the
+// cluster is only slow: each try puts the same commits into the log once more. So the client first asks the node for
+// its status, and stays while the node knows a leader.
 type silenceWatch struct {
 	server *server
-	look   time.Duration // see firstPatience
+	look   time.Duration // interval between checks, see firstPatience
 	// owes reports whether anybody waits for a frame.
 	owes func() bool
-	// patience is set if a working node answers within maxPatience looks, if only with outcome_unknown.
-	// The stream is given up after that time, whatever the node says.
+	// patience is set for streams on which a working node always answers within maxPatience intervals, at least with
+	// outcome_unknown. After that time, the stream is abandoned whatever the node's status is.
 	//
-	// It is nil if a frame may take any time, as the end of a run does. The client then asks the node once
-	// in maxPatience looks, and gives up if it gets no good answer at two looks in a row.
+	// patience is nil if a frame may take any time, as when waiting for the end of a run. The client then asks for the
+	// node's status every maxPatience intervals. It abandons the stream if two checks in a row fail.
 	patience *patience
 }
 
@@ -85,8 +86,8 @@ func (p *patience) patienceNow() time.Duration {
 	return *p.first * min(time.Duration(1)<<p.doublings.Load(), maxPatience)
 }
 
-// growPatience is for a try that ended without any result.
+// growPatience doubles the timeout, up to a limit. Call it after an attempt that got no result.
 func (p *patience) growPatience() { p.doublings.Store(min(p.doublings.Load()+1, maxPatience)) }
 
-// resetPatience is for a result.
+// resetPatience restores the initial timeout. Call it when a result arrives.
 func (p *patience) resetPatience() { p.doublings.Store(0) }

@@ -32,8 +32,7 @@ type Status struct {
 	LastStamp time.Time
 
 	Members []Member
-	// Ready: a leader is known and the node has caught up; else Reason says why
-	// not.
+	// Ready is true if a leader is known and the node has caught up. Otherwise Reason says why it is not ready.
 	Ready  bool
 	Reason string
 
@@ -46,9 +45,9 @@ type Status struct {
 	Alarms []string
 	// FeatureLevel is the cluster's feature level. It decides which commands may be in the log.
 	FeatureLevel uint32
-	// Diverged: some member's state differs from this node's.
+	// Diverged is true if some member's state differs from this node's state.
 	Diverged bool
-	// Paused: the cluster was restored and does nothing by itself until ResumeCluster.
+	// Paused is true if the cluster was restored and does nothing by itself until ResumeCluster.
 	Paused bool
 	// Lineage has the cluster's epochs, and the position of each restore. It is empty if the node is
 	// too old to report it.
@@ -81,15 +80,15 @@ type Pulse struct {
 	// ClockSkew is how far the member's clock is ahead of the cluster's time.
 	ClockKnown bool
 	ClockSkew  time.Duration
-	// Stalled: a write of its raft log hangs.
+	// Stalled is true if a write to the member's Raft log hangs.
 	Stalled bool
 	// The disk of the member's data directory, in bytes; all 0 if unknown. The leader and a
 	// majority of the voters must have their reserve free, or appends fail with no_space.
 	DiskFree, DiskTotal, DiskReserve uint64
 	// FeatureLevel is the highest level that the member's binary supports.
 	FeatureLevel uint32
-	// StateHash is the hash of the member's state at StateIndex, the latest entry at which nodes
-	// compare their states; 0: none yet.
+	// StateHash is the hash of the member's state at StateIndex, the latest entry at which nodes compare their states;
+	// both are 0 before the first comparison.
 	StateIndex, StateHash uint64
 	// Erased is the position of the last erasure that the member has finished since it started; see
 	// Erase.

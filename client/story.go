@@ -15,8 +15,8 @@ const inspectStory unary[edriv1.StoryRequest, edriv1.StoryResponse] = edriv1conn
 
 // Story has the causes of an event, the event, and all that followed from it.
 type Story struct {
-	// Events are in the order of positions, so each stands after its cause. There are at most 1,000:
-	// the events that are the fewest causal steps away from the chosen event.
+	// Events are in the order of positions, so each event comes after its cause. There are at most 1,000: the events
+	// that are the fewest causal steps away from the chosen event.
 	Events []StoryEvent
 	// Missing counts the story's other events. If More is true, the node stopped its search, and even
 	// more may be missing.
@@ -26,16 +26,16 @@ type Story struct {
 	DeletedCause event.Position
 }
 
-// StoryEvent is an event in a story. Get returns all of it.
+// StoryEvent is the summary of an event in a story. Client.Get returns the full event.
 type StoryEvent struct {
 	Position event.Position
-	Parent   event.Position // its cause; 0 for the first event
+	Parent   event.Position // position of the event's cause; 0 for the first event
 	Stamp    time.Time
 
 	Stream, Type, ID, Source, Subject string
-	Kind                              string // its attribute edrikind
+	Kind                              string // the event's edrikind attribute
 	Actor                             string
-	Origin                            string // CLUSTER:POSITION, if a link has brought it
+	Origin                            string // CLUSTER:POSITION, if a link copied the event from another cluster
 	Data                              []byte // the first 512 bytes
 
 	// Subscription and Schedule say what made the event, as far as that is known.
@@ -54,7 +54,8 @@ type StoryEvent struct {
 	RunError string
 	Failing  []FailingStep
 
-	// Open are up to 20 subscriptions that still owe the event or gave it up. MoreOpen counts the others.
+	// Open lists up to 20 subscriptions that have not handled the event yet, or made it a dead letter. MoreOpen counts
+	// any further such subscriptions.
 	Open     []OpenDelivery
 	MoreOpen int
 }
@@ -62,9 +63,9 @@ type StoryEvent struct {
 // OpenDelivery is an event that a subscription has not handled.
 type OpenDelivery struct {
 	Subscription string
-	Dead         bool // it is a dead letter; otherwise the subscription still owes it
+	Dead         bool // the event is a dead letter; otherwise it is still to be handled
 	Paused       bool // the subscription is paused
-	// Behind counts the positions from the subscription's cursor to the event; 0: the cursor has passed it.
+	// Behind counts the positions from the subscription's cursor to the event; 0 means that the cursor has passed it.
 	Behind uint64
 	// Attempts counts the failed attempts. Last is the latest of them, with the beginning of its reason.
 	Attempts int

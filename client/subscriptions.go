@@ -32,15 +32,14 @@ type SubscriptionInfo struct {
 	Generation uint64
 	Paused     bool
 	Note       string // why it is paused
-	Actor      string // principal who set the config; empty: anonymous
-	// Cursor: each event at or below it that matches is done, pending or dead.
+	Actor      string // principal who set the config; empty means anonymous
+	// Cursor is the position up to which every matching event is done, pending or a dead letter.
 	Cursor event.Position
 	// Behind counts the positions between the cursor and the journal's end, whether
 	// they match or not.
 	Behind        uint64
 	Pending, Dead int
-	// OldestPosition and OldestStamp describe the oldest event that is not done; zero: none is
-	// pending.
+	// OldestPosition and OldestStamp describe the oldest event that is not done; zero means that none is pending.
 	OldestPosition event.Position
 	OldestStamp    time.Time
 
@@ -58,17 +57,17 @@ type SubscriptionInfo struct {
 	// Where that no event had, and the values that it could not compare.
 	Warnings []string
 
-	// TargetError says why the leader cannot hand events to the Target at present; empty: it can.
+	// TargetError says why the leader cannot hand events to the Target at present. It is empty if there is no problem.
 	TargetError string
 
-	// LastFailure is the latest failed attempt at a pending event or at the last dead letter, with the
-	// beginning of its reason. LastFailed is the position of that event; 0: there is none.
+	// LastFailure is the latest failed attempt at a pending event or at the last dead letter, with the beginning of its
+	// reason. LastFailed is the position of that event; 0 means that there is none.
 	LastFailure Attempt
 	LastFailed  event.Position
 
 	// Backlog is set only by SubscriptionBacklog.
 	Backlog *Backlog
-	// PausedBy is the principal who has paused it; empty: nobody with a name.
+	// PausedBy is the principal that paused the subscription. It is empty if the caller was anonymous.
 	PausedBy string
 }
 
@@ -97,7 +96,8 @@ func (c *Client) EnsureSubscription(ctx context.Context, s event.Subscription, s
 	return info, err
 }
 
-// ensureSubscription also returns the subscription as it was before; nil: there was none to be seen.
+// ensureSubscription is like EnsureSubscription, but also returns the previous subscription. That result is nil if the
+// subscription did not exist or could not be read.
 func (c *Client) ensureSubscription(ctx context.Context, s event.Subscription, start managers.Start) (SubscriptionInfo, *edriv1.Subscription, error) {
 	config, was, err := c.replacingConfig(ctx, s)
 	if err != nil {
@@ -108,7 +108,8 @@ func (c *Client) ensureSubscription(ctx context.Context, s event.Subscription, s
 	return info, was, err
 }
 
-// replacingConfig checks s, and returns the config that replaces the one of the subscription was.
+// replacingConfig validates s, and returns its config and the existing subscription. The config keeps the existing
+// settings that this client does not know.
 func (c *Client) replacingConfig(ctx context.Context, s event.Subscription) (config *edriv1.SubscriptionConfig, was *edriv1.Subscription, err error) {
 	if _, err := s.Normalised(); err != nil {
 		return nil, nil, err
@@ -134,7 +135,7 @@ func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start mana
 	if err != nil || was == nil || was.Config.GetVersion() != s.Version {
 		return err
 	}
-	before, _ := newSubscriptionInfo(was) // only the filter can fail, and it is not among the fields
+	before, _ := newSubscriptionInfo(was) // only decoding the filter can fail, and Fields omits the filter
 	now := made.Fields()
 	for i, field := range before.Fields() {
 		if !reflect.DeepEqual(field.Value, now[i].Value) {
@@ -203,7 +204,8 @@ func (c *Client) DeleteSubscription(ctx context.Context, name string) error {
 	})
 }
 
-// warnOfMembers ignores errors: a caller may delete a subscription that it cannot read.
+// warnOfMembers logs a warning if the subscription has members. It ignores errors, because a caller may be allowed to
+// delete a subscription that it cannot read.
 func (c *Client) warnOfMembers(ctx context.Context, name string) {
 	if !c.cfg.Logger.Enabled(ctx, slog.LevelWarn) {
 		return
@@ -216,8 +218,8 @@ func (c *Client) warnOfMembers(ctx context.Context, name string) {
 	}
 }
 
-// changeSubscription is repeat for calls that answer with the subscription. unsure: an
-// answer was lost on the way.
+// changeSubscription calls an idempotent procedure that returns the subscription. unsure is true if a failed attempt
+// may have taken effect.
 func changeSubscription[Req any](ctx context.Context, c *Client,
 	procedure unary[Req, edriv1.Subscription], request *Req,
 ) (info SubscriptionInfo, unsure bool, err error) {
@@ -267,13 +269,13 @@ func (c *Client) getSubscription(ctx context.Context, request *edriv1.GetSubscri
 	return info, err
 }
 
-// Subscriptions returns the subscriptions whose names begin with prefix, in the order
-// of their names' bytes. The sequence ends after the first error.
+// Subscriptions returns the subscriptions whose names begin with prefix, sorted by name in byte order. The sequence
+// ends after the first error.
 func (c *Client) Subscriptions(ctx context.Context, prefix string, consistency Consistency) iter.Seq2[SubscriptionInfo, error] {
 	return c.SubscriptionsAfter(ctx, prefix, "", consistency)
 }
 
-// SubscriptionsAfter is like Subscriptions, but returns only names that sort behind after.
+// SubscriptionsAfter is like Subscriptions, but returns only names that are greater than after.
 func (c *Client) SubscriptionsAfter(ctx context.Context, prefix, after string, consistency Consistency) iter.Seq2[SubscriptionInfo, error] {
 	return func(yield func(SubscriptionInfo, error) bool) {
 		request := &edriv1.ListSubscriptionsRequest{Prefix: prefix, After: after, Consistency: consistency.wire()}

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// configMessage leaves defaults to the cluster.
+// configMessage converts a subscription to protobuf. It leaves unset fields for the cluster to fill with defaults.
 func configMessage(s event.Subscription) *edriv1.SubscriptionConfig {
 	m := &edriv1.SubscriptionConfig{
 		OrderingKey:      s.OrderingKey,
@@ -28,7 +28,7 @@ func configMessage(s event.Subscription) *edriv1.SubscriptionConfig {
 		StreamPrefix:     s.StreamPrefix,
 		Where:            s.Where,
 	}
-	if s.OnDead != event.OnDeadContinue { // the default, which earlier releases do not know
+	if s.OnDead != event.OnDeadContinue { // omit the default, because earlier releases do not know this field
 		m.OnDead = s.OnDead
 	}
 	if t := s.Target; t != nil {
@@ -37,7 +37,7 @@ func configMessage(s event.Subscription) *edriv1.SubscriptionConfig {
 			StartWorkflow: t.StartWorkflow, Signal: t.Signal, RunId: t.RunID, Maker: t.Maker,
 		}
 	}
-	if filter, err := json.Marshal(s.Filter); err == nil && string(filter) != "{}" { // a Filter is always JSON
+	if filter, err := json.Marshal(s.Filter); err == nil && string(filter) != "{}" { // encoding a Filter cannot fail
 		m.Filter = string(filter)
 	}
 	for _, wait := range s.Backoff {
@@ -110,7 +110,7 @@ func newSubscriptionInfo(m *edriv1.Subscription) (SubscriptionInfo, error) {
 	return info, nil
 }
 
-// sameConfig reports whether two configs are the same with their defaults.
+// sameConfig reports whether two configs are equal after defaults are applied.
 func sameConfig(a, b event.Subscription) bool {
 	a, errA := a.Normalised()
 	b, errB := b.Normalised()

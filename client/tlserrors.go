@@ -12,10 +12,10 @@ import (
 	"github.com/edri-io/edri/internal/pki"
 )
 
-// errExpectsTLS is why a connection without TLS ends.
+// errExpectsTLS means that the server closed a plain connection because it requires TLS.
 var errExpectsTLS = errors.New("the server requires TLS")
 
-// tlsError has the cause for which a connection failed, and the remedy.
+// tlsError is a failure to connect because of TLS. Its message gives the cause and how to fix it.
 type tlsError struct {
 	address string
 	err     error
@@ -23,7 +23,7 @@ type tlsError struct {
 
 func (e *tlsError) Unwrap() error { return e.err }
 
-// lasts reports whether another try is in vain until a person changes something.
+// lasts reports whether retries will keep failing until somebody changes the configuration.
 func (e *tlsError) lasts() bool {
 	var plain tls.RecordHeaderError
 	var certificate *tls.CertificateVerificationError
@@ -59,18 +59,18 @@ func (e *tlsError) Error() string {
 	return fmt.Sprintf("%s did not complete the TLS handshake; check that it uses TLS: %v", e.address, e.err)
 }
 
-// reverseProxyAdvice follows the error of a server without HTTP/2.
+// reverseProxyAdvice is appended to the error for a server without HTTP/2.
 const reverseProxyAdvice = "a reverse proxy must pass HTTP/2 on, as nginx does with http2 and grpc_pass"
 
-// errNotServed is why a connection by TLS ends that the server closes after the handshake.
+// errNotServed means that the server closed a TLS connection right after the handshake.
 var errNotServed = errors.New("the connection was closed")
 
 // wantsCertificate explains why a server refuses a client. The reason is not always known.
 const wantsCertificate = "wants a certificate that it trusts. This client has none in --tls, EDRI_TLS or client.TLSFolder, " +
 	"or one that is expired, revoked or of another authority: "
 
-// refusalOfTLS returns why a server refuses a connection before it looks at any call; nil:
-// err is something else. Of a client's certificate a server only judges after the handshake.
+// refusalOfTLS returns the TLS error that ended a connection before the server read any call, or nil for other errors.
+// It also checks for alerts, because the server rejects a client certificate only after the handshake.
 func refusalOfTLS(err error) error {
 	if e, ok := errors.AsType[*tlsError](err); ok {
 		return e
@@ -81,11 +81,10 @@ func refusalOfTLS(err error) error {
 	return nil
 }
 
-// isAlert reports whether the server ended TLS with a reason.
+// isAlert reports whether err is a TLS alert from the server.
 func isAlert(err error) bool { return alertOf(err) != nil }
 
-// alertOf returns the reason with which a server ended TLS, whose type the standard library
-// does not export; nil: err is something else.
+// alertOf returns the server's TLS alert in err, or nil. The standard library does not export the alert's type.
 func alertOf(err error) error {
 	if remote, ok := errors.AsType[*net.OpError](err); ok && remote.Op == "remote error" {
 		return remote.Err

@@ -30,13 +30,13 @@ func withToken(h *http.Client, token func(context.Context) (string, error)) *htt
 
 // RoundTrip implements http.RoundTripper.
 func (t *tokenTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if r.Response != nil { // a server sent the client elsewhere: the token is not for that one
+	if r.Response != nil { // never send the token to the target of a redirect
 		return t.next.RoundTrip(r)
 	}
 	token, err := t.get(r)
 	if err != nil {
 		if r.Body != nil {
-			_ = r.Body.Close() // as a RoundTripper must
+			_ = r.Body.Close() // a RoundTripper must close the body, even after an error
 		}
 		return nil, err
 	}
@@ -44,10 +44,10 @@ func (t *tokenTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil || response.StatusCode != http.StatusUnauthorized || r.GetBody == nil {
 		return response, err
 	}
-	// A call may wait for longer than its token lasts. It had no effect, so it goes on with a newer token.
+	// The token may have expired while the call waited. The call had no effect, so retry it if there is a newer token.
 	if newer, err := t.get(r); err == nil && newer != token {
 		if body, err := r.GetBody(); err == nil {
-			_ = response.Body.Close() // nobody reads it
+			_ = response.Body.Close() // discard the first response
 			return t.send(r, body, newer)
 		}
 	}
@@ -75,12 +75,12 @@ func (t *tokenTransport) get(r *http.Request) (string, error) {
 	return token, nil
 }
 
-// CloseIdleConnections is for http.Client.
+// CloseIdleConnections forwards http.Client.CloseIdleConnections to the wrapped transport.
 func (t *tokenTransport) CloseIdleConnections() {
 	(&http.Client{Transport: t.next}).CloseIdleConnections()
 }
 
-// checkToken refuses a token that a header cannot have. The error does not show it.
+// checkToken rejects a token that is not valid in an HTTP header. The error does not include the token.
 func checkToken(token string) error {
 	odd := func(r rune) bool { return r <= ' ' || r > '~' }
 	if token == "" || strings.ContainsFunc(token, odd) {
@@ -89,7 +89,7 @@ func checkToken(token string) error {
 	return nil
 }
 
-// guarded reports whether nobody on the way to a server can read a request.
+// guarded reports whether requests to a server are safe from eavesdropping: over https, a Unix socket or loopback.
 func guarded(server string) bool {
 	u, err := url.Parse(server)
 	return err == nil && (u.Scheme == "https" || isSocket(server) || isLoopback(u.Hostname()))

@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/base/textfile"
 )
 
-// tokenLook is how long a changed file may go unnoticed.
+// tokenLook is how long a token is cached before its file is read again.
 const tokenLook = time.Second
 
 // TokenFile returns a [Config.Token] that reads a file, with or without a newline at its end, in

@@ -12,13 +12,14 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// A start with a trace waits levelPatience for the cluster's feature level. A lower level is believed for lowLevelTime.
+// Before the client starts a run with a trace, it asks for the cluster's feature level. levelPatience is the timeout
+// for that request. A level that is too low for traces is cached for lowLevelTime.
 const (
 	levelPatience = 5 * time.Second
 	lowLevelTime  = time.Second
 )
 
-// tracesRuns reports whether the cluster takes a start with a trace. An older node would refuse it.
+// tracesRuns reports whether the cluster accepts a trace context in the start of a run. An older node would refuse it.
 func (c *Client) tracesRuns(ctx context.Context) bool {
 	s := c.servers
 	if asked := s.levelAsked.Load(); s.level.Load() < feature.Traces && (asked == nil || time.Since(*asked) > lowLevelTime) {
@@ -34,7 +35,7 @@ func (c *Client) tracesRuns(ctx context.Context) bool {
 	return s.level.Load() >= feature.Traces
 }
 
-// carry gives a trace to the events and starts among encoded operations; see spans.Carry.
+// carry adds a trace context to the encoded operations that append events or start runs; see spans.Carry.
 func (c *Client) carry(ctx context.Context, encoded []byte, trace, inherited spans.Context) []byte {
 	return spans.Carry(encoded, trace, inherited, func() bool { return c.tracesRuns(ctx) })
 }
@@ -53,7 +54,7 @@ func (c *Client) commitInSpan(ctx context.Context, encoded []byte, n int) (Resul
 	o := spans.Options{Name: "write", Kind: spans.Client}
 	switch typ, id := string(first.Type), string(first.ID); {
 	case count == 0 && current.IsZero():
-		return c.pool.do(ctx, newCall(encoded, n)) // a trace of one span tells nothing
+		return c.pool.do(ctx, newCall(encoded, n)) // a trace with only this span would be useless
 	case count == 0:
 	case first.Op == ops.StartRun:
 		o = spans.Options{Name: "start " + typ, Kind: spans.Producer, Attributes: []slog.Attr{slog.String(spans.Workflow, typ), slog.String(spans.Run, id)}}
@@ -109,8 +110,8 @@ func (m *member) handleInSpan(ctx context.Context, d *delivery) managers.Settlem
 	return s
 }
 
-// traceEffects gives the encoded effects of a delivery the handler's span as their trace. Without a span, starts
-// still get the event's trace, as events do.
+// traceEffects adds the trace context of the handler's span to a delivery's encoded effects. Without a span, started
+// runs inherit the delivered event's trace, as appended events do.
 func (m *member) traceEffects(d *delivery, effects []byte, mayStart bool) []byte {
 	if len(effects) == 0 || d.span == nil && !mayStart {
 		return effects

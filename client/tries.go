@@ -8,24 +8,24 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// tries keeps the best reason why a call is not served. A server that answers knows more than a
-// failed connection: "no leader is known" tells a user what to do, "connection refused" does not.
-// So its answer stays until another one comes, or until that server is lost too.
+// tries keeps the most useful error from the failed attempts of a call. An error from a server says more than a
+// connection error: "no leader is known" tells a user what to do, but "connection refused" does not. So an error
+// from a server is kept until a server returns another error, or until that server becomes unreachable.
 type tries struct {
 	best  *event.Error
-	by    *server // answered with best; nil: best is why a server was not reached
+	by    *server // the server that returned best; nil if best is a connection error
 	nodes lastFailures
-	last  *event.Error // best, but in an outage with the answers of all nodes
+	last  *event.Error // same as best, but lists the errors of all nodes during an outage
 }
 
-// failure is a try that failed. answered: err is the server's own.
+// failure describes a failed attempt. answered is true if err came from the server itself.
 type failure struct {
 	server   *server
 	err      *event.Error
 	answered bool
 }
 
-// failed notes a try. One that failed because ctx has ended says nothing.
+// failed records a failed attempt. It ignores an attempt that failed only because ctx has ended.
 func (t *tries) failed(ctx context.Context, f failure) {
 	switch {
 	case ctx.Err() != nil && (!f.answered || f.err.Code == event.CodeDeadlineExceeded):
@@ -44,7 +44,7 @@ func (t *tries) failed(ctx context.Context, f failure) {
 	t.last = t.withOutage(t.best)
 }
 
-// withOutage returns e, or a copy with the answers of all nodes.
+// withOutage returns e. During an outage, it returns a copy whose message lists the errors of all nodes.
 func (t *tries) withOutage(e *event.Error) *event.Error {
 	outage := t.nodes.outage()
 	if outage == "" || !retryable(e.Code) {
@@ -68,8 +68,8 @@ func (t *tries) explain(e *event.Error) *event.Error {
 // gaveUp is the error of a call that ended before it was served.
 type gaveUp struct {
 	error
-	last *event.Error // nil: no try had failed by then
-	said bool         // by a server
+	last *event.Error // nil means no try had failed by then
+	said bool         // last came from a server
 }
 
 func (g *gaveUp) Unwrap() error { return g.error }
@@ -98,20 +98,20 @@ func ended(ctx context.Context, last *event.Error) *gaveUp {
 	return &gaveUp{error: withCause(event.Errorf(code, "%s", message), context.Cause(ctx)), last: last}
 }
 
-// ended is the error of a call with these tries that ends with its context.
+// ended returns the error for a call whose context has ended, including the reason why its attempts failed.
 func (t *tries) ended(ctx context.Context) error {
 	g := ended(ctx, t.last)
 	g.said = t.by != nil
 	return g
 }
 
-// notEnded returns err as that of a wait for a run.
+// notEnded rewords err for a wait whose context ended before the run did.
 func notEnded(ctx context.Context, run RunID, err error) error {
 	return outlasted(ctx, err, "gave up waiting for the end of run "+run.ID)
 }
 
-// outlasted returns err with another message if a call lasted longer than its context because of a
-// run, most likely: no try had failed by then, or a server had just said that the time was too short.
+// outlasted replaces the message of err if the context most likely ended because a run was slow. That is assumed
+// if no attempt had failed, or if the last error was deadline_exceeded.
 func outlasted(ctx context.Context, err error, message string) error {
 	g := (*gaveUp)(nil)
 	if !errors.As(err, &g) || g.last != nil && g.last.Code != event.CodeDeadlineExceeded || ctx.Err() == nil {
@@ -120,9 +120,8 @@ func outlasted(ctx context.Context, err error, message string) error {
 	return &gaveUp{error: withCause(event.Errorf(event.CodeOf(err), "%s", message), context.Cause(ctx))}
 }
 
-// unavailable returns err as the unavailable that a server said last, if that is why the
-// tries of the call failed until its context ended. It is for a call to which that is an
-// answer, and not only a reason to ask again.
+// unavailable returns the last error from a server instead of err, if the call was retried until its context ended
+// and that error was unavailable. Use it if unavailable is a meaningful result, as for a query without a worker.
 func unavailable(ctx context.Context, err error) error {
 	g := (*gaveUp)(nil)
 	if !errors.As(err, &g) || !g.said || g.last.Code != event.CodeUnavailable {

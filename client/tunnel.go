@@ -13,7 +13,7 @@ import (
 // goroutine may receive while others send. Close, Detach and the end of the context release all calls
 // that wait.
 //
-// If the tunnel ends badly, its methods return one of these errors:
+// If the tunnel fails, its methods return one of these errors:
 //
 //   - *Problem: the handler ended it with a problem, or it was given up (event.ProblemGivenUp).
 //   - broken: a live tunnel's handler failed, a receiver took no data for 60 s, or an operator closed it.
@@ -44,7 +44,7 @@ func (t *Tunnel[In, Out]) Next() (Out, error) { return frames.Next[Out](t.a.end)
 func (t *Tunnel[In, Out]) Confirm(number uint64) { t.a.end.Confirm(number) }
 
 // Send sends a message of up to 1 MiB. It waits only while earlier messages fill the window. It returns
-// io.ErrClosedPipe after CloseSend, and if the tunnel has ended well.
+// io.ErrClosedPipe after CloseSend, and if the tunnel has ended successfully.
 func (t *Tunnel[In, Out]) Send(message In) error { return frames.Send(t.a.end, 0, message) }
 
 // SendNumbered is Send for a message that may have been sent before, also by an earlier caller. The first
@@ -59,9 +59,9 @@ func (t *Tunnel[In, Out]) SendNumbered(number uint64, message In) error {
 // CloseSend ends the caller's direction. The handler may go on sending.
 func (t *Tunnel[In, Out]) CloseSend() error { return t.a.end.CloseSend() }
 
-// Flush waits until all messages so far are committed, or taken by a live tunnel's handler, or until the
-// tunnel has ended well. It returns the number of the last, which may be an earlier caller's. CloseSend
-// has a number too.
+// Flush waits until all sent messages are committed, or received by a live tunnel's handler, or until the tunnel has
+// ended successfully. It returns the number of the last message, which an earlier caller may have sent. CloseSend
+// counts as a message.
 func (t *Tunnel[In, Out]) Flush() (uint64, error) { return t.a.end.Flush() }
 
 // Reader returns the data of the handler's messages as a stream of bytes.
@@ -81,8 +81,8 @@ func (t *Tunnel[In, Out]) File() (schema.File, error) { return t.a.end.File() }
 // and its effects are committed.
 func (t *Tunnel[In, Out]) Wait() error { return t.a.end.Wait() }
 
-// Close breaks the tunnel off: the handler's context ends. If both directions have ended, Close lets the
-// handler finish instead. After Detach or the tunnel's end it only frees the caller's memory.
+// Close aborts the tunnel: the handler's context ends. If both directions have ended, Close lets the handler finish
+// instead. After Detach or the tunnel's end it only frees the caller's memory.
 func (t *Tunnel[In, Out]) Close() error { return t.a.end.Close() }
 
 // Detach leaves the tunnel open for AttachTunnel. A kept tunnel's handler goes on, and a live tunnel

@@ -39,7 +39,7 @@ func newTicket() []byte {
 	return ticket
 }
 
-// joinTunnel returns the end of an attachment that is committed. The end stops when ctx ends.
+// joinTunnel returns the local end of a tunnel, after the attach was committed. The end stops when ctx ends.
 func (c *Client) joinTunnel(ctx context.Context, t *edriv1.Tunnel, cfg frames.Config) *frames.End {
 	written := t.In
 	if cfg.Handler {
@@ -83,7 +83,7 @@ func (c *Client) commitTunnel(ctx context.Context, write []byte, effects frames.
 	return err
 }
 
-// runTunnels serves the line, one stream after another, until it has no ends.
+// runTunnels keeps the shared stream open while the client has tunnels, and reconnects after each failure.
 func (c *Client) runTunnels() {
 	c.learnMembers()
 	pause := c.newBackoff(maxWriteWait)
@@ -115,7 +115,8 @@ func (c *Client) runTunnels() {
 	}
 }
 
-// stopTunnels reports whether the line's goroutine is to end: no ends are left, or err stops them all.
+// stopTunnels stops all tunnels if err is not nil. It reports whether no tunnels remain, so that runTunnels must
+// return.
 func (c *Client) stopTunnels(err error) bool {
 	l := &c.tunnels
 	l.mu.Lock()
@@ -166,7 +167,8 @@ func (c *Client) serveTunnels(ctx context.Context) (progress bool, f failure) {
 // attacher returns the function by which a manager takes over the tunnel that a delivery opens.
 func (m *member) attacher(d *delivery) func(ctx, life context.Context) (*frames.End, error) {
 	return func(ctx, life context.Context) (*frames.End, error) {
-		// The lease is lost as soon as the attach is applied. That must not end the call.
+		// Applying the attach ends the delivery's lease, which cancels ctx. So keep only the deadline of ctx for this
+		// call.
 		deadline, _ := ctx.Deadline()
 		ctx, cancel := context.WithDeadline(m.base, deadline)
 		defer cancel()

@@ -33,7 +33,7 @@ type TunnelOptions struct {
 	// Key is a secret of 16 to 256 bytes that names the tunnel. If a tunnel has this key already, the
 	// caller attaches to it, and the earlier caller gets stale_token. Default: a random key.
 	Key string
-	// Kept asks for a kept tunnel. A registered type decides that itself.
+	// Kept asks for a tunnel whose messages are stored as events. For a registered type, the type's definition decides.
 	Kept bool
 	// Timeout is how long the tunnel waits for its first handler; default 30 s.
 	Timeout time.Duration
@@ -70,8 +70,8 @@ func OpenTunnelEvent(ctx context.Context, c *Client, e event.Event, o TunnelOpti
 	return typedTunnel[schema.Message, schema.Message](c.openTunnel(ctx, &e, "", o))
 }
 
-// AttachTunnel takes the place of a tunnel's caller, who gets stale_token. That is possible until an hour
-// after the tunnel's end. The error is not_found if no tunnel of the type has the key. An empty type is any.
+// AttachTunnel takes the place of a tunnel's caller, who gets stale_token. That is possible until an hour after the
+// tunnel's end. The error is not_found if no tunnel of the type has the key. An empty type matches any tunnel.
 func AttachTunnel[In, Out any](ctx context.Context, c *Client, typ schema.Tunnel[In, Out], key string, options ...TunnelOptions) (*Tunnel[In, Out], error) {
 	o := firstOptions(options)
 	o.Key = key
@@ -103,7 +103,8 @@ type attachment struct {
 	existed bool
 }
 
-// openTunnel attaches to the tunnel of a type if there is no event.
+// openTunnel opens a tunnel with the event e. If e is nil, it attaches to the existing tunnel with o.Key and the type
+// typ.
 func (c *Client) openTunnel(ctx context.Context, e *event.Event, typ string, o TunnelOptions) (a attachment, err error) {
 	request := &edriv1.OpenTunnelRequest{
 		Key: cmp.Or(o.Key, rand.Text()), Ticket: newTicket(), Stream: o.Stream, Kept: o.Kept, Timeout: int64(o.Timeout),
@@ -148,9 +149,9 @@ func tunnelProblem(problem string) error {
 	return AsProblem(&event.Recorded{Event: event.Event{DataContentType: problemType, Data: []byte(problem)}})
 }
 
-// WriteTunnel sends one message to a tunnel's handler, without replacing the caller that is attached.
-// m.Number is its place in the input: a repeat changes nothing, and a gap is invalid. With end, the frame
-// of this number is the half-close instead. Do not mix WriteTunnel and Tunnel.Send in one tunnel.
+// WriteTunnel sends one message to a tunnel's handler, without replacing the caller that is attached. m.Number is its
+// place in the input: a repeat changes nothing, and a gap is invalid. If end is true, it closes the caller's direction
+// at this number instead of sending data. Do not mix WriteTunnel and Tunnel.Send in one tunnel.
 //
 // It returns when the message is committed, or when a live tunnel's handler has taken it. The error is
 // already_answered if the tunnel has ended.

@@ -24,28 +24,28 @@ type TunnelInfo struct {
 	Kept         bool
 	// State is waiting (for a handler), attached or ended.
 	State string
-	// Subscription, Member and Attempt are the last handler's. Reason is why the last failed attempt failed.
-	// The texts are empty without a right to the subscription.
+	// Subscription, Member and Attempt describe the last handler. Reason says why the last failed attempt failed. The
+	// strings are empty if the caller has no right to the subscription.
 	Subscription, Member, Reason string
 	Attempt                      int
 	// Ended is zero while the tunnel is open.
 	Opened, Ended time.Time
-	// In and Out are what the caller and the handler of a kept tunnel have written. Read is the last
-	// input that the handler has handled.
+	// In and Out count the data that the caller and the handler of a kept tunnel have written. Read is the last input
+	// that the handler has handled.
 	In, Out TunnelDirection
 	Read    uint64
 	// Err is the *Problem or *event.Error with which the tunnel has ended, or nil.
 	Err error
 }
 
-// TunnelDirection is what one end of a kept tunnel has written. The half-close counts as a frame.
+// TunnelDirection counts the data that one end of a kept tunnel has written. The half-close counts as a frame.
 type TunnelDirection struct {
 	Frames, Bytes uint64
 	Closed        bool
 }
 
-// Tunnels yields the open tunnels whose opening events the client may read, the oldest first. With ended,
-// it also yields the tunnels that have ended in the last hour. The sequence ends with an error.
+// Tunnels yields the open tunnels whose opening events the client may read, the oldest first. With ended, it also
+// yields the tunnels that have ended in the last hour. The sequence ends after the first error.
 func (c *Client) Tunnels(ctx context.Context, ended bool) iter.Seq2[TunnelInfo, error] {
 	return c.TunnelsAfter(ctx, 0, ended)
 }

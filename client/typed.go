@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/schema"
 )
 
-// defaultSource is that of typed events if Config names none.
+// defaultSource is the source of typed events if Config.Source is empty.
 const defaultSource = "/edri/client"
 
 // RequestOptions say how Call and Send make a typed request. The zero RequestOptions has all
@@ -89,7 +89,7 @@ func readAnswer[Q, A any](r schema.Request[Q, A], response event.Recorded, err e
 	}
 	answer, err := r.Response(response.Event)
 	if err != nil {
-		// Any other code would say that the request had no effect.
+		// Use the code internal, because any other code would imply that the request had no effect.
 		return none, event.Errorf(event.CodeInternal, "request %q was done, but the answer at position %d cannot be read: %v", string(r), response.Position, err)
 	}
 	return answer, nil

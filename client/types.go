@@ -55,8 +55,8 @@ type ApplyTypesOptions struct {
 	Break string
 }
 
-// ApplyTypes replaces a set of event types with those of a YAML or JSON file. It returns the
-// differences, or none if the set already matches the file. It is safe to repeat.
+// ApplyTypes replaces a set of event types with the types in a YAML or JSON file. It returns the differences, or none
+// if the set already matches the file. It is safe to repeat.
 func (c *Client) ApplyTypes(ctx context.Context, file []byte, options ApplyTypesOptions) (differences []TypeDifference, err error) {
 	request := &edriv1.ApplyTypesRequest{File: file, Name: options.Name, DryRun: options.DryRun, BreakReason: options.Break}
 	response, err := invoke(ctx, c.repeat, typesApply, request)
@@ -88,7 +88,7 @@ func (c *Client) EventTypes(ctx context.Context) (list []EventType, sets []TypeS
 	return list, sets, nil
 }
 
-// EventType returns a type as it was when the event at a position was appended; 0: as it is now.
+// EventType returns a type as it was when the event at a position was appended. Position 0 returns the current type.
 func (c *Client) EventType(ctx context.Context, name string, at event.Position) (t EventType, err error) {
 	request := &edriv1.GetTypeRequest{Name: name, Position: uint64(at), Consistency: Linearizable.wire()}
 	response, err := invoke(ctx, c.ask, typesGet, request)

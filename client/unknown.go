@@ -12,8 +12,8 @@ import (
 // A node may be newer than its client, and have more settings. A call that replaces the settings of a
 // subscription, bucket or schedule reads them first, and sends the unknown ones back.
 
-// askBeforeReplacing reads the settings that a call is about to replace. It is no error if there are
-// none to be seen: the call itself reports a wrong name or a missing right.
+// askBeforeReplacing reads the settings that a call is about to replace. It succeeds even if the settings are missing
+// or may not be read, because the later call reports a wrong name or a missing right.
 func (c *Client) askBeforeReplacing(ctx context.Context, get func(context.Context, *server) error) error {
 	err := c.ask(ctx, get)
 	switch event.CodeOf(err) {
@@ -23,14 +23,15 @@ func (c *Client) askBeforeReplacing(ctx context.Context, get func(context.Contex
 	return err
 }
 
-// keepUnknown copies the fields that this client does not know from the settings that were to those that
-// replace them, also in the messages that both have. was may be a nil pointer.
+// keepUnknown copies the protobuf fields that this client does not know from the old settings (was) to the new settings
+// (next). It recurses into nested messages that both have. was may be a nil pointer.
 func keepUnknown(next, was proto.Message) {
 	to, from := next.ProtoReflect(), was.ProtoReflect()
 	choices := from.Descriptor().Oneofs()
 	for i := range choices.Len() {
 		if c := choices.Get(i); !c.IsSynthetic() && from.WhichOneof(c) == nil {
-			return // the unknown field is a choice, such as a new kind of action, and next makes another
+			// The unknown field belongs to a oneof, such as a new kind of action, and next replaces that choice.
+			return
 		}
 	}
 	to.SetUnknown(from.GetUnknown())

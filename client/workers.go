@@ -10,15 +10,17 @@ import (
 
 // ConnectedWorker is a worker of workflows, as the leader sees it.
 type ConnectedWorker struct {
-	Name      string    // several workers may have the same
+	Name      string    // not necessarily unique
 	Joined    time.Time // when it connected to the present leader
 	Workflows []workflows.Workflow
-	Runs      uint64 // that it has in its memory
-	Slots     int    // how many steps it runs at a time; 0: it has not said so yet
-	SDK       string // its language and version, such as "python 0.6.0"; empty if the worker, its host or the leader is older
+	Runs      uint64 // number of runs in the worker's memory
+	Slots     int    // maximum number of concurrent steps; 0 if not reported yet
+	// SDK is the worker's language and version, such as "python 0.6.0". It is empty if the worker, its host or the
+	// leader is too old to report it.
+	SDK string
 }
 
-// Workers returns the workers of the workflows that the client may read, by name and then by Joined.
+// Workers returns the workers of the workflows that the client may read, sorted by name and then by Joined.
 func (c *Client) Workers(ctx context.Context) ([]ConnectedWorker, error) {
 	m, err := invoke(ctx, c.ask, workflowsListVersions, &edriv1.ListVersionsRequest{WorkersOnly: true, ListWorkers: true})
 	var list []ConnectedWorker

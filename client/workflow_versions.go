@@ -14,8 +14,8 @@ const (
 	workflowsMoveRuns     unary[edriv1.MoveRunsRequest, edriv1.MoveRunsResponse]         = edriv1connect.WorkflowsMoveRunsProcedure
 )
 
-// WorkflowVersions lists versions of a workflow: those that workers or runs use, the highest
-// defined version, and the version for new runs.
+// WorkflowVersions lists versions of a workflow: the versions that workers or runs use, the highest defined version,
+// and the version for new runs.
 type WorkflowVersions struct {
 	Workflow string
 	// NewRuns is the version for new runs whose start names no version. If Set is true,
@@ -33,7 +33,7 @@ type VersionUse struct {
 	Version uint32
 	Workers int
 	Running uint64 // runs under way
-	Waiting uint64 // how many of these wait for a worker
+	Waiting uint64 // how many of the running runs wait for a worker
 	// Unbegun counts the runs that have no worker and have recorded nothing. MoveRuns can move
 	// them.
 	Unbegun uint64

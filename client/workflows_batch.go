@@ -13,24 +13,24 @@ const (
 
 // BatchOptions say how a batch is done.
 type BatchOptions struct {
-	// Concurrency is how many runs are changed at a time, up to 256; 0: 16.
+	// Concurrency is how many runs are changed at a time, up to 256. The default is 16.
 	Concurrency int
-	// Page is the number of runs in one BatchPage, at most 1,000; 0: 100.
+	// Page is the number of runs in one BatchPage, at most 1,000. The default is 100.
 	Page int
 	// Cursor is where an earlier batch with the same filter ended.
 	Cursor string
 }
 
-// BatchPage has the results of some of the runs.
+// BatchPage has the results of one page of runs.
 type BatchPage struct {
 	Results []BatchResult // in the order of the list
-	// Cursor continues with the next runs; empty: all are done.
+	// Cursor continues with the next runs; empty means that all are done.
 	Cursor string
 }
 
 // BatchResult is the result for one run.
 type BatchResult struct {
-	Run Run // as it was found
+	Run Run // the run as it was listed, before the change
 	Err error
 }
 
@@ -66,7 +66,7 @@ func (c *Client) Batch(ctx context.Context, filter string, o BatchOptions, do fu
 	}
 }
 
-// doAll does something to each run, some at a time.
+// doAll calls do for each run, with at most workers concurrent calls.
 func doAll(ctx context.Context, runs []Run, workers int, do func(context.Context, RunID) error) []BatchResult {
 	results := make([]BatchResult, len(runs))
 	next := make(chan int)

@@ -15,7 +15,7 @@ const workflowsComplete unary[edriv1.CompleteStep, edriv1.StepCompleted] = edriv
 // Completion is a result or an error that a person supplies for a step, instead of the step's
 // function.
 type Completion struct {
-	Step string // its name
+	Step string // name of the step
 	// Seq is the step's sequence number. It may be 0 if only one step with that name is open.
 	Seq uint64
 	// Result is JSON of the type that the step returns. If it is nil, the code gets Err as the

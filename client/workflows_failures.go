@@ -20,9 +20,9 @@ const repairsListFailures unary[edriv1.ListFailuresRequest, edriv1.ListFailuresR
 // DismissRun. Unless the run has left unfinished work, it is also resolved by a start with ReuseIfFailed, or when
 // a parent that has not abandoned it gets the error.
 type Failures struct {
-	Groups []FailureGroup           // the 100 largest, the largest first
-	Counts []workflows.FailureCount // of all groups
-	// OtherErrors has up to three more texts of each group whose errors differ, by its ID.
+	Groups []FailureGroup           // the 100 largest groups, largest first
+	Counts []workflows.FailureCount // totals over all groups, including unlisted groups
+	// OtherErrors maps a group's ID to up to three more error messages, if the errors of its runs differ.
 	OtherErrors map[string][]string
 	// Complete is false while a new leader still counts. The counts are too low then.
 	Complete bool
@@ -40,16 +40,16 @@ type FailureGroup struct {
 	Workflow string
 	State    workflows.FailureState
 	Runs     uint64
-	// Unfinished describes the work that the example has left undone; empty: none.
+	// Unfinished describes the work that the Example run has left undone, if any.
 	Unfinished string
 	// Example is the newest run. Its ID is empty if that run has just changed.
 	Example     RunID
-	Error, Step string    // of the example
-	Time        time.Time // when the example failed; zero: its step is being retried
+	Error, Step string    // error and failed step of the Example run
+	Time        time.Time // when the example failed; zero means that its step is being retried
 }
 
-// Failures counts the unresolved failures of a workflow, or with "" of all that the client may read.
-// An older node cannot tell: the error then wraps errors.ErrUnsupported.
+// Failures counts the unresolved failures of a workflow. An empty name selects all workflows that the client may read.
+// If the node is too old for this call, the error wraps errors.ErrUnsupported.
 func (c *Client) Failures(ctx context.Context, workflow string) (Failures, error) {
 	var m *edriv1.ListFailuresResponse
 	err := c.ask(ctx, func(ctx context.Context, n *server) (err error) {
@@ -98,8 +98,9 @@ func (c *Client) DismissRun(ctx context.Context, run RunID, note string) error {
 	return err
 }
 
-// StartBulkRepair has the cluster repair runs with the client's rights, and returns at once. It returns the
-// repair's number, by which Failures tells its progress. If the same repair is under way, it returns that one's.
+// StartBulkRepair makes the cluster repair runs in the background, with the client's rights. It returns the repair's
+// number, under which Failures reports its progress. If the same repair is already running, it returns the number of
+// that repair.
 func (c *Client) StartBulkRepair(ctx context.Context, b workflows.BulkRepair, note string) (uint64, error) {
 	r, err := c.commitOne(ctx, keyOp(ops.StartBulkRepair, &edriv1.StartBulkRepair{Workflow: b.Workflow, Group: b.Group, Dismiss: b.Dismiss, Note: note, Accept: b.Accept.Names()}))
 	return r.bulkRepair, err

@@ -21,7 +21,7 @@ const (
 
 // ListOptions say how runs are listed.
 type ListOptions struct {
-	// Page is how many runs one call asks for, at most 1,000; 0: 100.
+	// Page is how many runs one call asks for, at most 1,000. The default is 100.
 	Page int
 	// Cursor is where an earlier list with the same filter ended; see RunPage.
 	Cursor      string
@@ -32,9 +32,9 @@ type ListOptions struct {
 
 // RunPage is a part of a list of runs.
 type RunPage struct {
-	Runs []Run // without Open
-	// Cursor continues with the next runs; empty: there are no more. A page may have few runs, or
-	// none, and still have a Cursor.
+	Runs []Run // Run.Open is not set
+	// Cursor continues with the next runs; empty means that there are no more. A page may have few runs, or none, and
+	// still have a Cursor.
 	Cursor string
 }
 
@@ -135,7 +135,7 @@ func (c *Client) ResetRun(ctx context.Context, run RunID, to Reset) (RunID, erro
 
 func (c *Client) resetMessage(ctx context.Context, run RunID, to Reset) (*edriv1.ResetRun, error) {
 	if to.Revision == 0 || run.Number == 0 {
-		// By its number, so that a repeat does not reset the run that the first try started.
+		// Look up the run's number, so that a retry does not reset the new run that the first attempt started.
 		r, err := c.Run(ctx, run, Linearizable)
 		if err != nil {
 			return nil, err
@@ -152,8 +152,8 @@ func (c *Client) resetMessage(ctx context.Context, run RunID, to Reset) (*edriv1
 	}, nil
 }
 
-// replaceRun has a run started in the place of another, whose number is known, so that a repeat
-// does not replace the new run.
+// replaceRun makes a call that replaces a run with a new run. run.Number must be set, so that a retry cannot replace
+// the new run.
 func (c *Client) replaceRun(ctx context.Context, run RunID, call func(context.Context, *server) (uint64, error)) (RunID, error) {
 	var next uint64
 	unsure := false
@@ -192,8 +192,7 @@ func (c *Client) resetPoint(ctx context.Context, r Run, to Reset) (event.Revisio
 	return 0, event.Errorf(event.CodeNotFound, "the history of run %s/%d has no %s", r.ID, r.Number, what)
 }
 
-// asked are the kinds of events about steps, requests, timers, awaited events and
-// children.
+// asked lists the kinds of history events about steps, requests, timers, awaited events and children.
 var asked = map[string]bool{
 	workflows.KindStepStarted: true, workflows.KindStepCompleted: true, workflows.KindStepFailed: true, workflows.KindStepResolved: true,
 	workflows.KindRequestSent: true, workflows.KindTimerSet: true, workflows.KindEventAwaited: true, workflows.KindChildStarted: true,

@@ -25,8 +25,8 @@ func (c *Client) AppendOutput(ctx context.Context, stream string, e event.Event)
 	return err
 }
 
-// Output follows the items that a run's steps pass to workflows.Output. It begins after the part with the
-// Position after, or at the beginning if after is empty. It ends when the run and the runs that continue it have
+// Output follows the items that a run's steps pass to workflows.Output. It begins after the part whose Position equals
+// the argument after, or at the beginning if after is empty. It ends when the run and the runs that continue it have
 // ended, without an error even if the run has failed.
 //
 // The error is compacted if the position or a part of a step's output no longer exists. The sequence ends after
@@ -87,7 +87,7 @@ func (o *outputRead) read(ctx context.Context, waits bool) error {
 		if err := o.reader.Follow(); err != nil {
 			return err
 		}
-		before := o.reader.Run() // if it has ended, the following read finds all of its output
+		before := o.reader.Run() // if the run has ended, the following read finds all of its output
 		for e, err := range o.client.Read(ctx, o.rest) {
 			if err == nil {
 				err = o.take(&e)

@@ -45,15 +45,15 @@ type RepairPreview struct {
 	Repeats []string `json:"repeats"`
 	// Undecided is the work that RunRetry must name. Without that the retry is refused.
 	Undecided []UndecidedWork `json:"undecided,omitempty"`
-	// Warnings says what a retry cannot make up for.
+	// Warnings lists the problems that a retry cannot fix.
 	Warnings []string `json:"warnings,omitempty"`
-	// Risks has all that could go wrong, whether accepted or not.
+	// Risks lists all risks of the repair, whether accepted or not.
 	Risks []workflows.Risk `json:"risks,omitempty"`
 	// ChecksRisks is false if the node is too old to know risks.
 	ChecksRisks bool `json:"-"`
 }
 
-// Unaccepted returns the risks that accept lacks, and their kinds. It leaves out those that Undecided repeats.
+// Unaccepted returns the risks that are not in accept, and their kinds. It omits risks that Undecided also lists.
 func (p RepairPreview) Unaccepted(accept workflows.Risks) ([]workflows.Risk, workflows.Risks) {
 	return accept.Left(slices.DeleteFunc(slices.Clone(p.Risks), func(risk workflows.Risk) bool {
 		return slices.ContainsFunc(p.Undecided, func(u UndecidedWork) bool { return u.Why == risk.Why })
@@ -64,7 +64,8 @@ func (p RepairPreview) Unaccepted(accept workflows.Risks) ([]workflows.Risk, wor
 type UndecidedWork struct {
 	Name string `json:"name"` // RUN#SEQ
 	Why  string `json:"why"`
-	// RepeatOnly says that it takes no result. Name is then that of a cleanup step, or the ID of a child.
+	// RepeatOnly is true if the work cannot be given a result in RunRetry.Results. Name is then the name of a cleanup
+	// step, or the ID of a child.
 	RepeatOnly bool `json:"repeat_only,omitempty"`
 }
 
@@ -95,7 +96,7 @@ func (c *Client) RetryFailedRunWith(ctx context.Context, run RunID, with RunRetr
 		}
 	}
 	p, err := c.PreviewRetry(ctx, run, with)
-	if err != nil && len(with.Results) > 0 { // an older node would ignore them, and repeat the work
+	if err != nil && len(with.Results) > 0 { // an older node would ignore Results, and repeat the work
 		return RunID{}, err
 	}
 	if err := checkPreview(p, err, with.Strict); err != nil {
@@ -129,7 +130,7 @@ func (c *Client) warnOfRisks(p RepairPreview, accept workflows.Risks) {
 	}
 }
 
-// risksOf takes a kind that only a newer node knows for RiskUnknown.
+// risksOf parses the names of risks. A name that only a newer node knows becomes RiskUnknown.
 func risksOf(names ...string) (set workflows.Risks) {
 	for _, name := range names {
 		kind, _ := workflows.ParseRisks(name)
@@ -138,8 +139,8 @@ func risksOf(names ...string) (set workflows.Risks) {
 	return set
 }
 
-// PreviewRetry tells what RetryFailedRunWith would repeat, or returns its error. It changes nothing.
-// An older node cannot tell: the error then wraps errors.ErrUnsupported.
+// PreviewRetry tells what RetryFailedRunWith would repeat, or returns its error. It changes nothing. If the node is too
+// old for this call, the error wraps errors.ErrUnsupported.
 func (c *Client) PreviewRetry(ctx context.Context, run RunID, with RunRetry) (RepairPreview, error) {
 	return c.previewRepair(ctx, &edriv1.PreviewRepairRequest{Repair: &edriv1.PreviewRepairRequest_Retry{Retry: with.message(run)}})
 }
@@ -172,7 +173,8 @@ func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepai
 	preview := RepairPreview{Repeats: m.GetRepeats(), Warnings: m.GetWarnings(), ChecksRisks: m.GetChecksRisks()}
 	for _, risk := range m.GetRisks() {
 		preview.Risks = append(preview.Risks, workflows.Risk{Kind: risksOf(risk.Kind), Run: risk.Run, Why: risk.Why})
-		preview.Warnings = slices.DeleteFunc(preview.Warnings, func(line string) bool { return line == risk.Why }) // it is there for older clients
+		// The node repeats risks as warnings for older clients. Remove the duplicate.
+		preview.Warnings = slices.DeleteFunc(preview.Warnings, func(line string) bool { return line == risk.Why })
 	}
 	for _, u := range m.GetUndecided() {
 		preview.Undecided = append(preview.Undecided, UndecidedWork{u.Name, u.Why, u.RepeatOnly})
@@ -180,8 +182,8 @@ func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepai
 	return preview, err
 }
 
-// checkDecided refuses to let a paused run go on if that would repeat a step which the person must name.
-// It leaves all other refusals to the operation.
+// checkDecided fails if resuming a paused run would repeat a step that may have taken effect and is not named in
+// repeat. Other reasons for refusal are left to the operation itself.
 func (c *Client) checkDecided(ctx context.Context, run RunID, repeat []string) error {
 	p, err := c.PreviewRetry(ctx, run, RunRetry{Repeat: repeat})
 	if errors.Is(err, errors.ErrUnsupported) {

@@ -24,8 +24,8 @@ type Run struct {
 	Paused  bool
 	Note    string // why it is paused
 	Started time.Time
-	Ended   time.Time // zero: not ended yet
-	// Advance counts the commits that its code has made, Events the events in them.
+	Ended   time.Time // zero means not ended yet
+	// Advance counts the commits that the run's code has made. Events counts the events in these commits.
 	Advance, Events uint64
 	History         []workflows.Range
 	Attributes      map[string]any // a number is a float64, or a json.Number if that would change its digits
@@ -38,35 +38,36 @@ type Run struct {
 	// Otherwise it is zero.
 	ScheduledFor time.Time
 	First, Next  uint64 // numbers of the first and the next run in its chain
-	Unread       uint64 // entries that it has not consumed
+	Unread       uint64 // inbox entries that the run has not consumed
 	Open         []OpenItem
 	// Original is the run that began the work, before any continue-as-new, retry or reset.
 	// It is 0 if there was no retry or reset.
 	Original uint64
 	// Undone has the revisions since Original that a reset or retry has discarded, or that belong to another use of the id.
 	Undone []workflows.Range
-	Busy   bool   // steps are under way, or its code is to be called
+	Busy   bool   // steps are running, or the run's code is due to execute
 	Worker string // the worker that holds the run
-	// HashedIDs says that the effect ids of its steps are hashes. Otherwise they are counted.
+	// HashedIDs is true if the effect ids of the run's steps are hashes. Otherwise they are made from counters.
 	HashedIDs bool
-	// Queued says that it waits for a permit of its workflow's queue. Permits are those that it and its steps have
-	// or wait for; lists leave them out.
+	// Queued is true if the run waits for a permit of its workflow's queue. Permits has the permits that the run and
+	// its steps hold or wait for. It is not set in lists of runs.
 	Queued  bool
 	Permits []workflows.Permit
-	// Signals are the names of the signals that its code waits for, as far as they are known.
+	// Signals are the names of the signals that the run's code waits for, as far as they are known.
 	Signals []string
-	// UnreadSignals counts the signals in its history that its code has not read, by name. Lists and ended
-	// runs leave them out.
+	// UnreadSignals counts, by name, the signals in the run's history that its code has not read. It is not set in
+	// lists of runs, or for ended runs.
 	UnreadSignals map[string]uint64
-	// Unfinished is the work that it has left undone, or would if it ended now.
+	// Unfinished is the work that the run has left undone, or would leave undone if it ended now.
 	Unfinished []workflows.Unfinished
-	// Workers is how many workers have its code; nil: the leader was not asked, or does not say.
+	// Workers is the number of workers that have the run's code. It is nil if the leader was not asked, or did not
+	// report it.
 	Workers *int
-	// Failing is the first step that is being retried or blocks the run; nil: none.
+	// Failing is the first step that is being retried or blocks the run, or nil if there is none.
 	Failing *FailingStep
-	// PausedBy and CanceledBy are the principals who have asked for that; empty: nobody with a name.
+	// PausedBy and CanceledBy are the principals that paused or canceled the run. They are empty for anonymous callers.
 	PausedBy, CanceledBy string
-	// Fault is the beginning of the panic, exception or divergence that has paused it.
+	// Fault is the beginning of the panic, exception or divergence that has paused the run.
 	Fault string
 }
 
@@ -82,7 +83,7 @@ type FailingStep struct {
 type OpenItem struct {
 	Kind string // timer, request, event, child, delay, timeout
 	Seq  uint64
-	Due  time.Time // of a timer
+	Due  time.Time // when a timer fires
 	What string    // a request's position, a child's ID/number, an event's type
 }
 

@@ -8,11 +8,11 @@ import (
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 )
 
-// actTypePrefix and Act.Done are the type of an act's audit event.
+// actTypePrefix, followed by Act.Done, is the type of an act's audit event.
 const actTypePrefix = "edri.control."
 
-// Act is a change of a thing that has no history of its own. It has no note or key, since nobody can
-// erase the audit stream.
+// Act describes, for the audit stream, a change to an object that has no history of its own. It contains no user's note
+// or key, because the audit stream cannot be erased.
 type Act struct {
 	Done string // such as "paused"
 	Kind string // such as "subscription"
@@ -27,7 +27,7 @@ func PausedOrResumed(paused bool) string {
 	return "resumed"
 }
 
-// Audits makes the operation leave an audit event if it succeeds and its caller has a name.
+// Audits makes the operation append an audit event if it succeeds and its caller is not anonymous.
 func (o *Operation[T]) Audits(describe func(T) Act) *Operation[T] {
 	apply := o.apply
 	o.apply = func(tx *Tx, message T) ([]byte, error) {
@@ -42,8 +42,8 @@ func (o *Operation[T]) Audits(describe func(T) Act) *Operation[T] {
 	return o
 }
 
-// AuditAct appends an act's audit event from feature.FullAudit on, if the caller has a name. Call it only if the
-// operation changes something: programs repeat their definitions at each start.
+// AuditAct appends the audit event of an act. It does nothing below feature.FullAudit, or if the caller is anonymous.
+// Call it only if the operation changes something, because programs repeat their definitions at each start.
 //
 // destinations are the addresses to which the object sends events. The event has only their hosts, because the
 // other parts of a URL may be secret.
@@ -70,7 +70,8 @@ func hostOf(address string) string {
 	return address[strings.LastIndex(address, "@")+1:]
 }
 
-// Actor is Principal for the rows that keep it since feature.NamedActs. Below that level it is empty.
+// Actor returns the commit's principal, for rows that record who made a change. Below feature.NamedActs, these rows
+// store no principal, and Actor returns "".
 func (t *Tx) Actor() string {
 	if t.Feature() < feature.NamedActs {
 		return ""
@@ -78,8 +79,8 @@ func (t *Tx) Actor() string {
 	return t.Principal()
 }
 
-// AppendAs is Append for an event that somebody has asked for in an earlier commit. The event has
-// that actor, and not the sender of this commit. Below feature.NamedActs it has the sender.
+// AppendAs appends an event that actor requested in an earlier commit. The event records that actor instead of the
+// sender of the current commit. Below feature.NamedActs it records the sender.
 func (t *Tx) AppendAs(actor, stream string, encoded []byte) (event.Position, event.Revision, error) {
 	sender := t.core.principal
 	defer func() { t.core.principal = sender }()

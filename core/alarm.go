@@ -11,7 +11,7 @@ type PrivateAlarm struct {
 	Public string
 }
 
-// Raise raises the alarm at a node. A node that has no callers, as in tests, gets only Text.
+// Raise raises the alarm at a node. If the node has no PrivateAlarm method, as in tests, it gets only Text.
 func (a PrivateAlarm) Raise(node interface{ Alarm(subject, what string) }, subject string) {
 	if n, ok := node.(interface{ PrivateAlarm(string, PrivateAlarm) }); ok {
 		n.PrivateAlarm(subject, a)

@@ -10,22 +10,21 @@ import (
 )
 
 const (
-	// Up to this many events of one commit are compared one by one.
+	// If a commit has at most this many events, duplicates within it are found by a linear search.
 	stagedByScan = 16
-	// Fingerprint rows that fell out of the window are deleted whenever another
-	// this many events were appended, and at most so many rows in one entry.
+	// Fingerprint rows that have left the deduplication window are deleted after every trimEvents appended events. One
+	// entry deletes at most trimRows rows.
 	trimEvents = 1024
 	trimRows   = 4096
 )
 
-// staged are the fingerprints of the events that the commit in execution has
-// appended so far.
+// staged holds the fingerprints of the events that the current commit has appended so far.
 type staged struct {
 	list []event.Fingerprint
-	// earlier has for each the position of an event with the same identity, 0 for none: that one
-	// was purged.
+	// earlier[i] is the position of a purged event with the same identity as list[i], or 0 if there is none.
 	earlier []event.Position
-	index   map[eventID]int // of list, kept once it is long
+	// index maps an event's id to its index in list. It is built once list is longer than stagedByScan.
+	index map[eventID]int
 }
 
 func (s *staged) find(id eventID) int {
@@ -59,7 +58,7 @@ func (s *staged) add(f *event.Fingerprint, earlier event.Position) {
 	s.index[idOf(f)] = len(s.list) - 1
 }
 
-// truncate takes back all but the first n.
+// truncate removes all fingerprints except the first n.
 func (s *staged) truncate(n int) {
 	for i := n; i < len(s.list) && len(s.index) > 0; i++ {
 		delete(s.index, idOf(&s.list[i]))
@@ -72,13 +71,12 @@ func (s *staged) reset() {
 	clear(s.index)
 }
 
-// lastPosition is that of the last event, with those of the commit in execution.
+// lastPosition returns the position of the last event, including the events of the current commit.
 func (c *State) lastPosition() event.Position {
 	return c.meta.Mark.Last + event.Position(len(c.staged.list))
 }
 
-// applyAppend appends an event, unless the window says that it is there already
-// or its stream is not as expected.
+// applyAppend appends an event, unless it is a duplicate or its stream is not at the expected revision.
 func (c *State) applyAppend(body []byte, f *event.Fingerprint) (opResult, error) {
 	a, err := decodeAppend(body)
 	if err != nil {
@@ -90,7 +88,7 @@ func (c *State) applyAppend(body []byte, f *event.Fingerprint) (opResult, error)
 	return c.append(nil, &a, f)
 }
 
-// append appends an event. layer is as in react.
+// append appends an event. layer holds the changes of the calling operation, and is nil for a plain append.
 func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opResult, error) {
 	from := c.origin
 	c.origin = ""
@@ -154,7 +152,7 @@ func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opRe
 	return opResult{kind: resultAppended, position: position, revision: stream.revision}, nil
 }
 
-// expectRevision returns a conflict unless a stream is as expected.
+// expectRevision returns a conflict error unless the stream is at the expected revision.
 func (c *State) expectRevision(stream *head, expected event.Expected) error {
 	if expected.Allows(stream.revision) || expected == 0 && c.beginsAnew(stream) {
 		return nil
@@ -162,14 +160,14 @@ func (c *State) expectRevision(stream *head, expected event.Expected) error {
 	return event.RevisionConflict(stream.name, expected, stream.revision)
 }
 
-// beginsAnew reports whether all events of a stream were purged, so that an append may ask for a
-// new stream. Its revisions go on.
+// beginsAnew reports whether all events of a stream were purged. An append may then expect that the stream does not
+// exist. The stream's revisions still continue from the last revision.
 func (c *State) beginsAnew(stream *head) bool {
 	return c.meta.Feature >= feature.ReusePurgedStreams && max(stream.purged, c.purges.Through(stream.name)) >= stream.position
 }
 
-// findEvent returns where the event with this identity stands, 0 if it does not,
-// and its fingerprint there.
+// findEvent looks up an event in the current commit and in the deduplication window. It returns the event's position
+// and its stored fingerprint. The position is 0 if the event is not found.
 func (c *State) findEvent(id eventID) (event.Position, event.Fingerprint, error) {
 	if i := c.staged.find(id); i >= 0 {
 		return c.meta.Mark.Last + 1 + event.Position(i), c.staged.list[i], nil
@@ -195,7 +193,7 @@ func (c *State) merge() {
 	}
 }
 
-// savepoint is a moment within a commit, to take back the changes after it.
+// savepoint marks a point within a commit, so that later changes can be rolled back.
 type savepoint struct {
 	staged, heads int
 	notes         int
@@ -208,8 +206,7 @@ func (c *State) savepoint() savepoint {
 	return savepoint{staged: len(c.staged.list), heads: len(c.heads.undo), notes: len(c.notes), first: c.first, incarnation: c.meta.Incarnation, editions: c.meta.Editions}
 }
 
-// rollback takes back the events that were appended, the notes that were made and
-// the incarnations and editions that began since s.
+// rollback undoes the changes since s: appended events, notes, and increases of the incarnation and the editions.
 func (c *State) rollback(s savepoint) {
 	kept := len(c.batch) - len(c.staged.list) + s.staged
 	clear(c.batch[kept:])
@@ -222,7 +219,7 @@ func (c *State) rollback(s savepoint) {
 	c.askAgain()
 }
 
-// discard takes the changes of the commit back.
+// discard undoes all changes of the commit.
 func (c *State) discard(began savepoint) {
 	c.rollback(began)
 	c.staged.reset()
@@ -232,9 +229,8 @@ func (c *State) discard(began savepoint) {
 	}
 }
 
-// keepFingerprints writes the fingerprints of the entry's events as one row, and
-// now and then deletes rows that no window needs. Both happen at the same entry
-// on every node.
+// keepFingerprints writes the fingerprints of the entry's events as one row, and periodically deletes rows that have
+// left the deduplication window. Both happen at the same entry on every node.
 func (c *State) keepFingerprints() error {
 	if len(c.fingerprints) == 0 {
 		return nil
@@ -249,7 +245,7 @@ func (c *State) keepFingerprints() error {
 
 // trimFingerprints deletes rows that lie wholly below the window.
 func (c *State) trimFingerprints() error {
-	// The last row that begins at or below the floor stays.
+	// Keep the last row that begins at or below the window's floor, because it may reach into the window.
 	var rows [][]byte
 	it := c.tx.Scan(c.tables.fingerprints, be8(c.meta.Trimmed), be8(c.window.floor+1), false)
 	for len(rows) <= trimRows && it.Next() {

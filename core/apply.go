@@ -10,14 +10,13 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-// Apply executes the commits of one committed entry, in order, and returns an
-// outcome for each. An entry at or below the applied index was executed before
-// and has no outcomes. The entry is kept, for its events' bytes, until they are
-// flushed; the caller must not change it.
+// Apply executes the commits of one committed entry, in order, and returns an outcome for each. An entry at or below
+// the applied index was executed before and has no outcomes. The caller must not modify entry, because the events refer
+// to its bytes until they are flushed.
 //
-// An error is the node's end: it wraps ErrUndecodable, ErrPanic, store.ErrCorrupt,
-// or is one of storage. The core then refuses everything. Entries that were not
-// published are lost, to be applied again from the log.
+// The node must stop after an error. The error wraps ErrUndecodable, ErrPanic or store.ErrCorrupt, or is a storage
+// error. The State then refuses all further entries. Unpublished entries are lost, and must be applied again from the
+// log.
 func (c *State) Apply(index, term uint64, entry []byte) ([]Outcome, error) {
 	if c.err != nil || index <= c.meta.Index {
 		return nil, c.err
@@ -50,8 +49,8 @@ func (c *State) advance(index, term uint64) {
 	c.changed = true
 }
 
-// ErrPanic says that applying an entry broke an invariant. It is an error, since
-// Raft would answer the caller of a goroutine that panics that all is well.
+// ErrPanic says that applying an entry broke an invariant. The panic is turned into an error, because Raft would report
+// success to the caller if the applying goroutine panicked.
 var ErrPanic = errors.New("apply panicked")
 
 func (c *State) guardedEntry(b []byte) (outcomes []Outcome, err error) {
@@ -100,7 +99,7 @@ func (c *State) applyEntry(b []byte) ([]Outcome, error) {
 	return outcomes, c.keepFingerprints()
 }
 
-// decodeSome decodes as many commits as dst has.
+// decodeSome decodes the next len(dst) commits of the entry into dst.
 func decodeSome(dst []commit, e *Entry) error {
 	for i := range dst {
 		b, _ := e.next()
@@ -111,7 +110,7 @@ func decodeSome(dst []commit, e *Entry) error {
 	return nil
 }
 
-// applyCommit executes a commit unless its epoch or its session say otherwise.
+// applyCommit checks a commit's epoch, session and editions, and executes the commit if they are valid.
 func (c *State) applyCommit(m *commit) (Outcome, error) {
 	if err := c.checkEpoch(m); err != nil {
 		return c.refuse(m, err), nil
@@ -174,8 +173,8 @@ func decodeSealed(m *commit, b []byte) error {
 	return nil
 }
 
-// checkEpoch refuses commits of another lineage, except the command with which a
-// leader begins, since that command brings the epoch.
+// checkEpoch refuses commits of another epoch. A new leader's first command is exempt, because that command gives a new
+// cluster its epoch.
 func (c *State) checkEpoch(m *commit) *event.Error {
 	if len(m.ops) == 1 && m.ops[0].number == ops.Lead {
 		return nil
@@ -189,8 +188,8 @@ func (c *State) checkEpoch(m *commit) *event.Error {
 	return nil
 }
 
-// checkUnsearched refuses a commit whose events may stand between where its caller has
-// looked for them and where the window begins.
+// checkUnsearched refuses a commit whose duplicates could go unnoticed. The caller has searched for duplicates below
+// position m.unsearched, so the deduplication window must cover all positions from there on.
 func (c *State) checkUnsearched(m *commit) *event.Error {
 	if m.unsearched == 0 || c.window.floor <= m.unsearched {
 		return nil
@@ -200,8 +199,8 @@ func (c *State) checkUnsearched(m *commit) *event.Error {
 	return err
 }
 
-// outOfTurn answers a commit that does not begin where its session ended. It is
-// not executed and consumes nothing.
+// outOfTurn answers a commit whose first sequence is not the session's next sequence. A retry gets the stored result.
+// The commit is not executed and consumes no sequence.
 func (c *State) outOfTurn(m *commit, s *session) Outcome {
 	switch {
 	case m.first > s.last:
@@ -241,7 +240,7 @@ func (c *State) resultSince(start int) []byte {
 	return c.results[start:len(c.results):len(c.results)]
 }
 
-// execute runs the operations of a commit in its turn and returns its result.
+// execute runs the operations of a commit that has passed the checks of applyCommit, and returns its result.
 func (c *State) execute(m *commit, s *session) ([]byte, error) {
 	c.opResults = c.opResults[:0]
 	c.principal, c.cause, c.first = string(m.principal), 0, 0
@@ -300,7 +299,7 @@ func (c *State) execute(m *commit, s *session) ([]byte, error) {
 	return c.resultSince(start), nil
 }
 
-// applyOp executes an operation of a commit that is no append.
+// applyOp executes any operation other than an append.
 func (c *State) applyOp(m *commit, o op, s *session) (opResult, error) {
 	switch {
 	case ops.OfCluster(o.number):
@@ -319,9 +318,9 @@ func (c *State) applyOp(m *commit, o op, s *session) (opResult, error) {
 	return opResult{}, fmt.Errorf("%w: unknown operation %d", ErrUndecodable, o.number)
 }
 
-// applyMachine executes an operation of a state machine in a layer of its own
-// over the commit's, so that a failure leaves nothing behind. alone: if it fails, its whole
-// commit does. Such a one works in the commit's layer, which then is dropped.
+// applyMachine executes an operation of a state machine. The operation writes to its own scratch layer above the
+// commit's layer, so that a failure leaves no changes. If alone is true, it is the commit's only operation. It then
+// writes directly to the commit's layer, which is discarded if it fails.
 func (c *State) applyMachine(o op, granted *Granted, alone bool) (opResult, error) {
 	e, ok := c.mux.find(o.number)
 	if !ok {

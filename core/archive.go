@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// The state's rows about the archive stand in the table meta:
+// The rows about the archive are stored in the table meta:
 //
 //	archive/owner          the epoch that may write | the epochs that it took over: 16 bytes each
 //	archive/segment/FIRST  an ArchivedSegment; FIRST has 8 bytes, big-endian
@@ -43,10 +43,10 @@ type Archive struct {
 type ArchivedSegment struct {
 	First, Last event.Position
 	Digest      [32]byte
-	Bytes       int64  // of its records
+	Bytes       int64  // total size of the segment's records
 	Object      string // its name in the archive
-	Size        int64  // of the file
-	// Erased is at most the number of bytes that were erased from the file; see log.Journal.ErasedBytes.
+	Size        int64  // size of the file in bytes
+	// Erased is a lower bound on the number of bytes that were erased from the file; see log.Journal.ErasedBytes.
 	Erased int64
 }
 
@@ -85,7 +85,7 @@ func (v *View) ArchivedSegments() ([]ArchivedSegment, error) {
 	return segments, it.Err()
 }
 
-// ArchiveNote returns a note of ArchiveNoteCommit, or nil.
+// ArchiveNote returns a note that ArchiveNoteCommit stored, or nil.
 func (v *View) ArchiveNote(name string) ([]byte, error) {
 	note, err := v.state.Get(v.core.tables.meta, []byte(archiveNoteKeys+name))
 	return bytes.Clone(note), err
@@ -164,7 +164,8 @@ func (c *State) deleteArchiveRows(prefix string) error {
 	return nil
 }
 
-// appendRow appends: version | first, last, bytes, size, erased as uvarints | digest, object with their lengths.
+// appendRow appends the encoded row to dst. The row has a version byte, then First, Last, Bytes, Size and Erased as
+// uvarints, then Digest and Object with length prefixes.
 func (s *ArchivedSegment) appendRow(dst []byte) []byte {
 	dst = append(dst, archivedSegmentVersion)
 	for _, n := range [...]uint64{uint64(s.First), uint64(s.Last), uint64(s.Bytes), uint64(s.Size), uint64(s.Erased)} {

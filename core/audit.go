@@ -10,21 +10,20 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Each change of the cluster that a person can ask for leaves an event in the stream
-// event.AuditStream, in the same commit. Its actor is who asked: the principal in the seal, which
-// consensus takes from the context of the call.
+// Each change of the cluster that a person can ask for leaves an event in the stream event.AuditStream, in the same
+// commit. The event's actor is the principal that requested the change. Package consensus takes that principal from the
+// context of the call.
 
-// auditTypes begin the types of all events in the audit stream, and of none elsewhere.
+// auditTypes are the type prefixes of all events in the audit stream. No other stream has such events.
 var auditTypes = [...]string{
 	"edri.role.", "edri.token.", "edri.key.",
 	"edri.members.", "edri.replacement.", "edri.retention.", "edri.stream.", "edri.cluster.", erasureType, actTypePrefix,
 }
 
-// typesOfTypes begin the types of all events in the stream of changes of event types.
+// typesOfTypes are the type prefixes of all events in event.TypesStream, which records changes to event types.
 var typesOfTypes = [...]string{"edri.types."}
 
-// EndsAudit reports whether the rule could end events of the audit stream, or of the changes of event
-// types.
+// EndsAudit reports whether the rule could delete events of event.AuditStream or event.TypesStream.
 func (r *Rule) EndsAudit() bool {
 	return r.ends(event.AuditStream, auditTypes[:]) || r.ends(event.TypesStream, typesOfTypes[:])
 }
@@ -35,8 +34,8 @@ func (r *Rule) ends(stream string, types []string) bool {
 	})
 }
 
-// AskedBy returns a commit of the cluster's own with the principal who has asked for it, in a
-// cluster of a feature level that knows principals. An empty one is anonymous, or the cluster itself.
+// AskedBy adds the requesting principal to an internal commit, if the feature level supports principals. An empty
+// principal means an anonymous caller, or the cluster itself.
 func AskedBy(principal string, commit []byte, level uint32) []byte {
 	if level < feature.PrincipalsInSeals {
 		return commit
@@ -59,8 +58,8 @@ func (t *Tx) Tell(stream, typ string, data []byte) error {
 	return err
 }
 
-// ownEvent encodes the next event of the commit. Its id is its position and the entry's stamp: no
-// client can know the stamp before, and take the id for an event of its own.
+// ownEvent encodes an event of edri itself, which must be the next event that the commit appends. The id consists of
+// the event's position and the entry's stamp. Clients cannot predict the stamp, so they cannot use the id first.
 func (c *State) ownEvent(stream, typ string, data []byte) []byte {
 	return event.AppendEvent(nil, &event.Event{
 		ID:     (c.lastPosition() + 1).String() + "-" + strconv.FormatInt(c.meta.Stamp, 36),

@@ -11,7 +11,7 @@ import (
 // Types of the events that the cluster's own operations leave in the audit stream. An erasure is
 // such an event itself.
 const (
-	typeMembersChanging     = "edri.members.changing" // has begun
+	typeMembersChanging     = "edri.members.changing" // a membership change has begun
 	typeMembersChanged      = "edri.members.changed"
 	typeReplacementExpected = "edri.replacement.expected"
 	typeReplacementDropped  = "edri.replacement.dropped"
@@ -22,8 +22,8 @@ const (
 	typeArchiveResumed      = "edri.cluster.archive.resumed"
 )
 
-// auditOwn appends an event if somebody with a name has asked for the change. In a cluster that is open
-// to everybody nobody has one, and programs find no more events than they did before there were names.
+// auditOwn appends an audit event, unless the change was requested anonymously. So a cluster without authentication
+// writes no such events, and programs that read its journal see no extra events.
 func (c *State) auditOwn(typ string, data *jsonwrite.Object) error {
 	if c.principal == "" {
 		return nil
@@ -31,8 +31,8 @@ func (c *State) auditOwn(typ string, data *jsonwrite.Object) error {
 	return (&Tx{core: c}).Audit(typ, data.Done())
 }
 
-// auditChange tells of a change of the members that has begun, or has ended, which the cluster does for
-// the one who asked; reason says why it was given up.
+// auditChange records the start or the end of a membership change. In both cases the actor is the principal that
+// requested the change. If the change was abandoned, reason says why.
 func (c *State) auditChange(typ string, change Change, reason []byte) error {
 	c.principal = change.By
 	var data jsonwrite.Object
@@ -49,7 +49,7 @@ func (c *State) auditExpectation(name, old []byte) error {
 	return c.auditOwn(typ, data.Text("name", name).Text("leaves", old))
 }
 
-// auditRule tells of a rule of retention. The age 0 unsets it.
+// auditRule records that a retention rule was set. An age of 0 means that the rule was unset.
 func (c *State) auditRule(r Rule) error {
 	var data jsonwrite.Object
 	return c.auditOwn(typeRetentionSet, data.String("streamPrefix", r.StreamPrefix).String("typePrefix", r.TypePrefix).
@@ -80,7 +80,7 @@ func (c *State) auditPurge(stream string, before event.Revision) error {
 	return c.auditOwn(typeStreamPurged, data.String("stream", stream).Number("before", uint64(before)))
 }
 
-// seconds writes nanoseconds as whole seconds: "60s". Every node must write the same.
+// seconds formats nanoseconds as whole seconds, such as "60s". Every node must produce the same string.
 func seconds(nanoseconds uint64) string {
 	return strconv.FormatUint(nanoseconds/uint64(time.Second), 10) + "s"
 }

@@ -9,28 +9,27 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// ChangeKind is the kind of a change of the members.
+// ChangeKind is the kind of a membership change.
 type ChangeKind uint8
 
-// The kinds, whose numbers are stored.
+// The kinds of membership change. Their numbers are stored, and must not change.
 const (
 	ChangeJoin    ChangeKind = 1 // New becomes a voter
-	ChangeRemove  ChangeKind = 2 // Old leaves for good
+	ChangeRemove  ChangeKind = 2 // Old is removed permanently
 	ChangeReplace ChangeKind = 3 // New becomes a voter in the place of Old
 )
 
-// Change is a change of the members that is under way. It is in the state, so
-// that whoever leads carries it on; there is one at a time. Raft's configuration
-// alone shows its progress.
+// Change is a membership change in progress. Only one change runs at a time. It is stored in the replicated state, so
+// that a new leader can continue it. Its progress is recorded only in Raft's configuration.
 type Change struct {
-	Number  uint64 // distinguishes it from all others; grows
+	Number  uint64 // unique; a later change has a higher number
 	Kind    ChangeKind
-	New     string // server ids
+	New     string // New and Old are server ids
 	Old     string
 	Address string // raft address of New
-	Force   bool   // even where the quorum is lost by it
+	Force   bool   // make the change even if the cluster loses its quorum
 	Began   int64  // stamp, nanoseconds since 1970
-	By      string // principal who has asked for it; empty: nobody with a name
+	By      string // principal that requested the change; empty if anonymous
 }
 
 // String describes the change for people.
@@ -44,12 +43,12 @@ func (c Change) String() string {
 	return c.New + " replaces " + c.Old
 }
 
-// Same reports whether two changes want the same.
+// Same reports whether two changes have the same kind and the same servers.
 func (c Change) Same(d Change) bool {
 	return c.Kind == d.Kind && c.New == d.New && c.Old == d.Old
 }
 
-// append appends the change as protobuf fields in the order of Change's.
+// append appends the change in protobuf encoding. The field numbers follow the order of the struct's fields.
 func (c Change) append(dst []byte) []byte {
 	force := uint64(0)
 	if c.Force {
@@ -91,19 +90,20 @@ func decodeChange(b []byte) (Change, error) {
 // node of that name replaces.
 var (
 	pendingChangeKey = []byte("pending") // the change that is under way
-	lastChangeKey    = []byte("last")    // the one that ended last: 1 number, 2 why it was given up
+	// lastChangeKey is the key of the last ended change. Field 1 is its number, and field 2 says why it was abandoned.
+	lastChangeKey = []byte("last")
 )
 
 const expectPrefix = "expect/"
 
-// BeginChangeCommit returns the commit that begins a change. It fails with
-// unavailable while another is under way; the same again succeeds.
+// BeginChangeCommit returns the commit that begins a membership change. The commit fails with unavailable while a
+// different change is in progress. Repeating the current change succeeds.
 func BeginChangeCommit(c Change, waiter uint64) []byte {
 	return InternalCommit(ops.BeginChange, wire.AppendBytes(nil, 1, c.append(nil)), waiter)
 }
 
-// EndChangeCommit returns the commit that ends a change, given up for a reason
-// or, with none, done; a server that it has taken out for good is marked so.
+// EndChangeCommit returns the commit that ends a membership change. reason says why the change was abandoned, and is
+// empty if it succeeded. If removed is not empty, that server is marked as permanently removed.
 func EndChangeCommit(number uint64, removed, reason string, waiter uint64) []byte {
 	body := wire.AppendBytes(nil, 1, removed)
 	body = wire.AppendUint(body, 2, number)
@@ -111,8 +111,8 @@ func EndChangeCommit(number uint64, removed, reason string, waiter uint64) []byt
 	return InternalCommit(ops.EndChange, body, waiter)
 }
 
-// ExpectCommit returns the commit that lets the next node of a name replace a
-// server; with no server it takes that back.
+// ExpectCommit returns the commit that lets the next node with the given name replace the server old. An empty old
+// cancels the expected replacement.
 func ExpectCommit(name, old string, waiter uint64) []byte {
 	body := wire.AppendBytes(nil, 1, name)
 	body = wire.AppendBytes(body, 2, old)
@@ -153,7 +153,7 @@ func (c *State) beginChange(b []byte) error {
 func (c *State) endChange(in internalOp) error {
 	pending, err := c.pendingChange()
 	if err != nil || pending == nil || pending.Number != in.value {
-		return err // ended before
+		return err // nil if the change has already ended
 	}
 	c.delete(c.tables.changes, pendingChangeKey)
 	last := wire.AppendUint(nil, 1, in.value)
@@ -219,8 +219,7 @@ func decodeChangeRow(row []byte) (*Change, error) {
 	return &change, nil
 }
 
-// PendingChange returns the change of the members that is under way, nil if none
-// is.
+// PendingChange returns the membership change in progress, or nil.
 func (v *View) PendingChange() (*Change, error) {
 	row, err := v.state.Get(v.core.tables.changes, pendingChangeKey)
 	if err != nil {
@@ -229,8 +228,8 @@ func (v *View) PendingChange() (*Change, error) {
 	return decodeChangeRow(row)
 }
 
-// LastChange returns the number of the change that ended last, 0 for none, and
-// why it was given up, if it was.
+// LastChange returns the number of the last membership change that ended, or 0. If that change was abandoned, reason
+// says why.
 func (v *View) LastChange() (number uint64, reason string, err error) {
 	row, err := v.state.Get(v.core.tables.changes, lastChangeKey)
 	if err != nil {
@@ -250,8 +249,7 @@ func (v *View) LastChange() (number uint64, reason string, err error) {
 	return number, reason, f.Err()
 }
 
-// Expected returns the server that the next node of a name replaces, empty if
-// none is named.
+// Expected returns the id of the server that the next node with the given name will replace, or "".
 func (v *View) Expected(name string) (string, error) {
 	row, err := v.state.Get(v.core.tables.changes, []byte(expectPrefix+name))
 	if err != nil {
@@ -260,8 +258,7 @@ func (v *View) Expected(name string) (string, error) {
 	return string(row), nil
 }
 
-// Expectations returns the servers that are to be replaced, by the name of the
-// node that is to come.
+// Expectations maps the name of each expected node to the id of the server that it will replace.
 func (v *View) Expectations() (map[string]string, error) {
 	it := v.state.Scan(v.core.tables.changes, []byte(expectPrefix), prefixEnd(expectPrefix), false)
 	defer it.Close()

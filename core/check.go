@@ -9,14 +9,14 @@ import (
 
 // CommitInfo is the result of CheckCommit.
 type CommitInfo struct {
-	Epoch         event.Epoch // zero: the commit is valid in any epoch
-	Session       uint64      // 0: none
+	Epoch         event.Epoch // zero means the commit is valid in any epoch
+	Session       uint64      // 0 if the commit has no session
 	FirstSequence uint64
 	Sequence      uint64
 	Each          bool
 	Ops           int
 	Appends       int
-	Held          bool // has operations to be admitted, see admit.go
+	Held          bool // the leader must admit some of the operations, see admit.go
 
 	fingerprints []byte // 24 bytes for each append, in order
 }
@@ -25,9 +25,9 @@ type CommitInfo struct {
 // cluster, without decoding events into memory. Apply can execute every commit that
 // it accepts. It knows no state machines: their operations are refused, see Mux.
 //
-// Errors are *event.Error with code invalid or too_large. Where operations are
-// at fault, a commit of one fails with its error, a longer one with check_failed
-// and all violations; it was not executed and consumed no sequence.
+// Errors are *event.Error with code invalid or too_large. If a commit's only operation is invalid, the error is that
+// operation's error. With several operations, the error is check_failed and lists all violations. A refused commit is
+// not executed and consumes no sequence.
 func CheckCommit(b []byte, limits event.Limits) (CommitInfo, error) {
 	return (*Mux)(nil).CheckCommit(b, limits)
 }
@@ -64,8 +64,8 @@ func (m *Mux) CheckCommit(b []byte, limits event.Limits) (CommitInfo, error) {
 	return info, nil
 }
 
-// CheckSealed reports why apply could not decode a commit that another node has checked and
-// sealed. Of the CommitInfo it fills Session, Sequence and Held.
+// CheckSealed checks that apply can decode a commit that another node has checked and sealed. It sets only the fields
+// Session, Sequence and Held of the result.
 func (m *Mux) CheckSealed(sealed []byte) (CommitInfo, error) {
 	var few [4]op
 	c := commit{ops: few[:0]}
@@ -81,7 +81,7 @@ func (m *Mux) CheckSealed(sealed []byte) (CommitInfo, error) {
 	return CommitInfo{Session: c.session, Sequence: c.sequence, Held: m.holds(c.ops)}, nil
 }
 
-// weight counts operations, with those within them.
+// weight counts operations, including nested operations.
 func (m *Mux) weight(list []op) int {
 	weight := 0
 	for _, o := range list {
@@ -191,7 +191,7 @@ func (m *Mux) checkOp(c *commit, o op, limits event.Limits) *event.Error {
 		if err != nil {
 			return invalidWire("delete_producer", err)
 		}
-		// One that was made while the limit was higher can be deleted.
+		// Ignore the configured limit on names, so that a producer created under a higher limit can be deleted.
 		return event.AsError(event.CheckName("producer", name))
 	case o.number == ops.CloseSession:
 		if c.session == 0 {
@@ -227,7 +227,7 @@ func invalidWire(what string, err error) *event.Error {
 	return event.Errorf(event.CodeInvalid, "decode %s: %v", what, err)
 }
 
-// failure makes one error of a commit's violations: nil without any.
+// failure combines a commit's violations into one error. It returns nil if there are none.
 func failure(violations []event.Violation, ops int) *event.Error {
 	switch {
 	case len(violations) == 0:

@@ -31,15 +31,15 @@ const fingerprintBytes = 24
 
 // commit is a decoded edri.v1.Commit whose fields alias the bytes.
 type commit struct {
-	epoch        []byte // empty: any
+	epoch        []byte // empty if the commit is valid in any epoch
 	session      uint64
-	first        uint64 // 0 only without a session
+	first        uint64 // first sequence of the commit; 0 only without a session
 	sequence     uint64
 	acked        uint64
 	each         bool
-	unsearched   uint64 // 0: no condition
+	unsearched   uint64 // see checkUnsearched; 0 turns that check off
 	ops          []op
-	appends      int // of ops
+	appends      int // number of appends in ops
 	fingerprints []byte
 	waiter       uint64
 	principal    []byte
@@ -47,8 +47,8 @@ type commit struct {
 	unseen       bool   // see Seal
 	refused      []byte // see appendRefusals
 	granted      Granted
-	sealed       bool // one of the fields from fingerprints on is there, be it empty
-	own          bool // the cluster's own: it has fingerprints, which are empty
+	sealed       bool // a field of the seal (fieldFingerprints or higher) is present, even if empty
+	own          bool // an internal commit, marked by a fingerprints field that is present but empty
 }
 
 // op is one operation: its number and its message.
@@ -62,9 +62,8 @@ func (o op) solo() bool {
 	return o.number > ops.Append && !ops.OfMachine(o.number)
 }
 
-// decode reads b into c, using the memory that c.ops has. At most maxOps
-// operations are stored, all are counted: a hostile commit cannot make the
-// decoder allocate more than its limit. It returns their number.
+// decode reads b into c, reusing the memory of c.ops, and returns the number of operations. It counts all operations
+// but stores at most maxOps, so that a hostile commit cannot cause a large allocation.
 func (c *commit) decode(b []byte, maxOps int) (int, error) {
 	*c = commit{ops: c.ops[:0]}
 	f := wire.Walk(b)
@@ -183,9 +182,9 @@ func decodeOp(b []byte) (op, error) {
 
 // appendOp is a decoded edri.v1.Append.
 type appendOp struct {
-	stream   []byte // empty: the event's subject, else its source
+	stream   []byte // if empty, the stream is the event's subject, or else its source
 	expected event.Expected
-	event    []byte // nil: absent
+	event    []byte // nil if the field is absent
 }
 
 func decodeAppend(b []byte) (appendOp, error) {
@@ -245,7 +244,7 @@ func decodeEmpty(b []byte) error {
 	return f.Err()
 }
 
-// SealCommit is Seal.Append for a commit of anonymous, from before any right was taken away.
+// SealCommit calls Seal.Append with an anonymous principal and with all editions set to 0.
 func SealCommit(dst, b []byte, info CommitInfo, waiter uint64) []byte {
 	return (&Seal{Waiter: waiter}).Append(dst, b, info)
 }

@@ -9,8 +9,8 @@ import (
 // contentsAhead is how many fingerprints Contents reads at a time.
 const contentsAhead = 256
 
-// Contents finds the content halves of stored events' fingerprints. The window has those of recent events,
-// so their data need not be hashed again. The zero Contents is ready for use by one goroutine.
+// Contents looks up the content hashes of stored events. The deduplication window has the hashes of recent events, so
+// their data need not be hashed again. The zero Contents is ready for use by one goroutine.
 type Contents struct{ ahead fingerprintRow }
 
 // Of returns h.Fingerprint().Content for the event at a position.

@@ -33,8 +33,8 @@ func lineageOf(row []byte, epoch event.Epoch, err error) (origin.Lineage, error)
 		return nil, fmt.Errorf("%w: %w", errRow, err)
 	}
 	if l.Current() != epoch {
-		// If the row has other epochs, a version without links has restored the state. It has not noted
-		// where the epoch began, so the cluster counts as a new one.
+		// If the row lists only other epochs, the state was restored by a version of edri without links. That version
+		// did not record where the new epoch began, so the cluster counts as a new cluster.
 		return origin.Lineage{{Epoch: epoch}}, nil
 	}
 	return l, nil
@@ -49,23 +49,23 @@ func (c *State) branch(epoch event.Epoch) error {
 	return err
 }
 
-// Arrives gives an origin to the next event that this operation appends; see log.Record.
+// Arrives sets the origin of the next event that this operation appends; see log.Record.
 func (t *Tx) Arrives(origin string) { t.core.origin = origin }
 
-// copies says that the appends of the commit in execution come from another cluster.
+// copies is set if the events that the current commit appends are copied from another cluster.
 type copies struct {
-	origins  []string // of the appends that are yet to come
+	origins  []string // one origin for each remaining append
 	machine  string
 	conflict func(tx *Tx, origin string, encoded []byte, why *event.Error) error
 }
 
-// Copies gives origins to the appends that follow in the commit, in their order. If such an append has
-// an id_conflict, conflict is called in its place. An append with the empty origin is a duplicate.
+// Copies sets the origins of the commit's following appends, in order. If such an append fails with id_conflict,
+// conflict is called instead. An append with an empty origin is treated as a duplicate.
 func (t *Tx) Copies(origins []string, conflict func(tx *Tx, origin string, encoded []byte, why *event.Error) error) {
 	t.core.copies = copies{origins, t.machine, conflict}
 }
 
-// appendCopy is append for the next of the copies.
+// appendCopy appends a copied event, with the next origin from c.copies.
 func (c *State) appendCopy(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opResult, error) {
 	from := c.copies.origins[0]
 	c.origin, c.copies.origins = from, c.copies.origins[1:]

@@ -10,10 +10,10 @@ import (
 	"github.com/edri-io/edri/internal/origin"
 )
 
-// Older workers and nodes count the ids of their events, so two sites give one source and id to different
-// events. The window therefore knows a copy of such an event by its first cluster too.
+// Older workers and nodes make event ids from a counter, so two sites can give the same source and id to different
+// events. The deduplication window therefore also identifies a copy of such an event by its cluster of origin.
 
-// defaultSources begin the sources of the events of handlers, steps and fires.
+// defaultSources are the prefixes of the default sources of events from handlers, steps and schedules.
 var defaultSources = [...]string{"/subscriptions/", "/workflows/", "/edri/schedules"}
 
 // maxCounterDigits is the length of the largest 64-bit number. A hash is longer.
@@ -33,8 +33,8 @@ func isCounted(h *event.Header) bool {
 	return false
 }
 
-// fingerprintOfCopy returns the fingerprint under which the window knows a copy with an origin. The copy's
-// refusal, if it has one, moves along.
+// fingerprintOfCopy returns the fingerprint that the deduplication window uses for an event copied from another
+// cluster. If the event has a Refusal, the refusal's id is changed to match.
 func (c *State) fingerprintOfCopy(a *appendOp, sealed *event.Fingerprint, from string) (event.Fingerprint, error) {
 	f := *sealed
 	if c.meta.Feature < feature.CountedCopies {
@@ -63,8 +63,8 @@ func (c *State) fingerprintOfCopy(a *appendOp, sealed *event.Fingerprint, from s
 	return f, nil
 }
 
-// storedBeforeIDs reports whether the window has an equal event from a time when it knew no clusters. A new
-// link or a second way may bring that event again.
+// storedBeforeIDs reports whether the window has an equal event from before feature.DeliveryIDs, when fingerprints did
+// not include the cluster of origin. A new link or a second route may deliver that event again.
 func (c *State) storedBeforeIDs(f event.Fingerprint) (bool, error) {
 	first, found, err := c.findEvent(idOf(&f))
 	if err != nil || found != f {

@@ -47,38 +47,33 @@
 //     errors are their results.
 //  6. The session's sequence is consumed and the result kept, also of a failure.
 //
-// Operations that change sessions or the cluster itself (open_session,
-// open_producer, close_session, delete_producer and all from 100) stand alone in their commit.
+// Operations that change sessions or the cluster itself (open_session, open_producer, close_session, delete_producer
+// and the internal operations of internal.go) must be alone in their commit.
 //
-// The text of an error that apply makes is part of a kept result and therefore
-// of the replicated state: change it only with the feature level, and make it of
-// nothing but replicated values (no path, address, or order of a map). golden_test.go
-// holds apply to the results, rows and state hashes of released versions.
+// The text of an error that apply makes is part of a kept result and therefore of the replicated state: change it only
+// with the feature level, and make it of nothing but replicated values (no path, address, or order of a map).
+// golden_test.go checks apply against the results, rows and state hashes of released versions.
 //
 // # State machines
 //
-// Packages above this one execute operations 16-99 and 128-255. Each has a table with one row for each
-// of its operations: number, name, decode, check, apply and rights (Op, op.go). The table
-// stands in a StateMachine, which has rows of the state of its own and works in the
-// transaction of the whole commit (mux.go, tx.go). Its other functions tell it of the changes
-// that took effect (Observe, notes.go) and, on the leader, show it operations before they are
-// proposed (Admit, admit.go). It proposes operations of its own with consensus.Node.Propose or
-// Enqueue.
+// Packages above this one execute operations 16-99 and 128-255. Each has a table with one row for each of its
+// operations: number, name, decode, check, apply and rights (Op, op.go). The table is part of a StateMachine, which
+// stores its own rows in the state and works in the transaction of the whole commit (mux.go, tx.go). Its other
+// functions tell it of the changes that took effect (Observe, notes.go) and, on the leader, show it operations before
+// they are proposed (Admit, admit.go). It proposes operations of its own with consensus.Node.Propose or Enqueue.
 //
-// A new operation is a number in internal/format/ops, a message in edri.v1.Op if clients may send it,
-// and a row in a table. Tests hold the tables to the schema (tables_test.go).
+// To add an operation, add a number in internal/format/ops and a row in a machine's table. If clients may send it, also
+// add a message in edri.v1.Op. tables_test.go checks that the tables match the schema.
 //
 // # Idempotence
 //
-// A session keeps its last results, at most 256 and 64 KiB of them (the newest
-// always, whatever its size), less those that the client acknowledged. An erasure drops
-// those that may quote deleted data (leftovers.go).
+// A session keeps its last results until the client acknowledges them, up to 256 results and 64 KiB. The newest result
+// is kept even if it is larger. An erasure drops the results that may contain deleted data (leftovers.go).
 //
-// The window holds the fingerprints of the last W events. A commit is judged by
-// the window as it stood when the commit began, and by its own events. A change
-// of W holds from the next commit. Lowering it forgets at once. Raising it does not
-// bring forgotten events back: the window then grows with new ones. Its
-// fingerprints lie outside of the heap (window.go), so Close must not run beside Apply.
+// The deduplication window holds the fingerprints of the last W events. A commit's events are compared with each other,
+// and with the window as it was when the commit began. A change of W takes effect with the next commit. Lowering W
+// drops old fingerprints at once. Raising W does not bring them back: the window grows as new events arrive. The
+// window's memory is outside the Go heap (window.go), so Close must not run concurrently with Apply.
 //
 // # The state
 //

@@ -9,11 +9,10 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// An event that is appended again is a duplicate: a success that stores nothing. That is
-// right only if the event is in the stream to which it is appended, and apply cannot look
-// into the journal. So the window knows the streams: from feature level 2 on, the last
-// bytes of an event's identity there are made of its stream's name. The first ones alone
-// identify the event. The seals of commits are as before: apply has the name at hand.
+// An event that is appended again is a duplicate: the append succeeds and stores nothing. That is correct only if the
+// first event is in the same stream, and apply cannot read the journal to check. So from feature level 2 on, the window
+// replaces the last 4 bytes of an event's identity with a hash of the stream's name. The first 12 bytes identify the
+// event. The fingerprints in a commit's seal lack this hash, because apply can compute it.
 //
 //	0          12       16        24
 //	| identity | stream | content |
@@ -35,11 +34,10 @@ func inStream(f event.Fingerprint, stream string) event.Fingerprint {
 	return f
 }
 
-// isDuplicate judges an append to a stream. f is the event's fingerprint as it was sealed.
-// The event at the position first, whose fingerprint in the window is found, has the same
-// source and id. It is a conflict if that event is in another stream or has other content.
-// It is neither that nor a duplicate if the stream was purged of that event: then the
-// append stores it again.
+// isDuplicate reports whether an append repeats the stored event at position first, which has the same source and id. f
+// is the new event's sealed fingerprint, and found is the stored event's fingerprint. It returns a conflict error if
+// the stored event is in another stream or has different content. It returns false and no error if the stored event was
+// purged, so that the append stores it again.
 func (c *State) isDuplicate(encoded []byte, stream *head, f, found *event.Fingerprint, first event.Position) (bool, error) {
 	if c.meta.Feature >= feature.StreamsInWindow {
 		if !c.mayHold(stream, f, found, first) {
@@ -55,8 +53,8 @@ func (c *State) isDuplicate(encoded []byte, stream *head, f, found *event.Finger
 	return true, nil
 }
 
-// mayHold reports whether the event at the position first is in a stream. Where level 1
-// appended it, only the end of the stream can prove that it is not.
+// mayHold reports whether the event at position first may be in the stream. A fingerprint from feature level 1 does not
+// name its stream. Such an event is ruled out only if the stream ends before that position.
 func (c *State) mayHold(stream *head, f, found *event.Fingerprint, first event.Position) bool {
 	if found.Identity == inStream(*f, stream.name).Identity {
 		return true

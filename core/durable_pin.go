@@ -6,8 +6,8 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// DurablePin holds the state as it is on disk, without the changes still in memory. The file
-// grows meanwhile: it must be short-lived, and closed.
+// DurablePin holds the state as it is on disk, without the changes still in memory. The state file grows while the pin
+// is open, so close the pin soon.
 type DurablePin struct {
 	Meta  Meta
 	State *store.Pin
@@ -45,8 +45,8 @@ func (p *DurablePin) read(c *State) error {
 	return err
 }
 
-// Configuration returns Raft's configuration in Raft's bytes and the index of its entry; nil
-// and 0 before the first.
+// Configuration returns the index of Raft's last configuration entry, and the configuration in Raft's encoding. It
+// returns 0 and nil if there is no configuration yet.
 func (p *DurablePin) Configuration() (index uint64, configuration []byte) {
 	return p.configIndex, p.configuration
 }

@@ -25,8 +25,8 @@ var ErrUndecodable = errors.New("entry cannot be decoded")
 // EntryHeader is stamped into an entry by the proposer, since apply may read no
 // clock of its own.
 type EntryHeader struct {
-	Feature uint32      // level of the commands within
-	Epoch   event.Epoch // the lineage that the proposer belongs to
+	Feature uint32      // feature level of the entry's commands
+	Epoch   event.Epoch // the proposer's epoch
 	Now     int64       // the proposer's time in nanoseconds since 1970
 	Stamp   int64       // max(the previous entry's stamp, Now)
 }
@@ -130,8 +130,8 @@ func (e *Entry) next() (c []byte, ok bool) {
 	return c, ok
 }
 
-// CutCommit takes off b what AppendCommit has appended. ok is false if b does not begin with
-// a whole commit.
+// CutCommit splits b after its first commit, which AppendCommit wrote. ok is false if b does not begin with a whole
+// commit.
 func CutCommit(b []byte) (commit, rest []byte, ok bool) {
 	size, n := binary.Uvarint(b)
 	if n <= 0 || size > uint64(len(b)-n) {

@@ -9,17 +9,17 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// An erasure takes the events that no read returns any more from the disks of all nodes: purged
-// ones, and those that retention has ended. It is an event of the audit stream, which begins a segment of
-// the journal, so that all events before it stand in segments that have ended. Each node then
-// writes these anew, when it has time (log.Journal.Erase). The state says which events go, so a node
-// that was away, or got files from another one, does it later. leftovers.go is about deleted data in the state.
+// An erasure removes deleted events from the disks of all nodes, whether a purge or retention deleted them. The erasure
+// is recorded as an event in the audit stream. That event starts a new journal segment, so all earlier events are in
+// finished segments. Each node rewrites these segments in the background (log.Journal.Erase). The state records which
+// events to remove, so a node that was offline, or that received files from another node, erases them later. See
+// leftovers.go for deleted data in the state.
 
 const (
 	erasureType   = event.OwnTypePrefix + "erasure"
 	erasureSource = "/edri/journal"
 
-	// ErasesSince is the feature level that knows erasures.
+	// ErasesSince is the first feature level that supports erasures.
 	ErasesSince = feature.Erasures
 )
 
@@ -29,8 +29,7 @@ func EraseCommit(id string, waiter uint64) []byte {
 	return InternalCommit(ops.Erase, wire.AppendBytes(nil, 1, encoded), waiter)
 }
 
-// PadCommit returns a commit that does nothing but take bytes of Raft's log, so that files with older
-// entries end.
+// PadCommit returns a commit that only takes up space in Raft's log, so that the log moves on to a new file.
 func PadCommit(bytes int, waiter uint64) []byte {
 	return InternalCommit(ops.Erase, wire.AppendBytes(nil, 2, make([]byte, bytes)), waiter)
 }
@@ -48,7 +47,8 @@ func (c *State) erase(encoded []byte) error {
 	if err != nil {
 		return err
 	}
-	// The event is alone in its commit. It is too large for any segment that has others.
+	// Force a new segment: with a size limit of 1 byte, the event fits in no segment that already has events. The
+	// commit has no other event.
 	segmentBytes := c.segmentBytes
 	c.segmentBytes = 1
 	c.merge()
@@ -64,10 +64,10 @@ func (c *State) erase(encoded []byte) error {
 	return nil
 }
 
-// Erasure says where the last erasure stands.
+// Erasure locates the last erasure in the journal and in Raft's log.
 type Erasure struct {
-	Position event.Position // of its event; 0: there was none
-	Index    uint64         // of the last entry of Raft's log that may hold an event from before
+	Position event.Position // position of the erasure's event; 0 if there was no erasure
+	Index    uint64         // index of the last Raft entry that may contain an event from before the erasure
 }
 
 // Erasure returns the last erasure.

@@ -9,10 +9,11 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// beforeIDsKey is the key of LastBeforeIDs in the table meta. There is no row for 0.
+// beforeIDsKey is the key of LastBeforeIDs in the table meta. The row is absent if the value is 0.
 var beforeIDsKey = []byte("before ids")
 
-// noteLastBeforeIDs is called before the cluster takes a feature level.
+// noteLastBeforeIDs stores the last position if the cluster is about to reach feature.DeliveryIDs. Call it before
+// raising the feature level.
 func (c *State) noteLastBeforeIDs(level uint32) {
 	if c.meta.Feature < feature.DeliveryIDs && level >= feature.DeliveryIDs && c.meta.Mark.Last > 0 {
 		c.put(c.tables.meta, beforeIDsKey, be8(uint64(c.meta.Mark.Last)))
@@ -25,7 +26,7 @@ func (v *View) LastBeforeIDs() (event.Position, error) {
 	return parseLastBeforeIDs(v.state.Get(v.core.tables.meta, beforeIDsKey))
 }
 
-// LastBeforeIDs is as in View.
+// LastBeforeIDs is like View.LastBeforeIDs.
 func (t *Tx) LastBeforeIDs() (event.Position, error) {
 	return parseLastBeforeIDs(t.tx.Get(t.core.tables.meta, beforeIDsKey))
 }
@@ -43,10 +44,10 @@ func parseLastBeforeIDs(row []byte, err error) (event.Position, error) {
 // EventID returns a new id for one of edri's own events.
 func (t *Tx) EventID() string { return t.InEpoch(strconv.FormatUint(t.Incarnation(), 10)) }
 
-// InEpoch makes an id that is unique in this epoch differ from the ids of other epochs and clusters.
+// InEpoch adds a suffix to an id that is unique in this epoch, to make it unique across epochs and clusters.
 func (t *Tx) InEpoch(id string) string {
 	if t.Feature() < feature.EventIDs {
 		return id
 	}
-	return id + "-" + hex.EncodeToString(t.core.meta.Epoch[8:]) // an epoch begins with a time
+	return id + "-" + hex.EncodeToString(t.core.meta.Epoch[8:]) // skip the timestamp at the start of the epoch
 }

@@ -6,11 +6,11 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// fingerprintRow is a row of the table fingerprints that was read before: events that are appended
-// again often come in the order in which they came first.
+// fingerprintRow caches a row of the table fingerprints. The cache helps because duplicates often arrive in the same
+// order as the original events.
 type fingerprintRow struct {
-	first uint64 // position
-	value []byte // a copy
+	first uint64 // position of the row's first event
+	value []byte // a copy of the row's fingerprints
 }
 
 // fingerprintAt reads the fingerprint of an event in the window.
@@ -35,7 +35,8 @@ func (c *State) fingerprintAt(position uint64) (event.Fingerprint, error) {
 	return event.Fingerprint{}, fmt.Errorf("%w: no fingerprint of the event at %d", errRow, position)
 }
 
-// fingerprintIn returns the fingerprint at a position from those of the events from first on.
+// fingerprintIn returns the fingerprint of the event at position. list holds the fingerprints of consecutive events,
+// starting at position first.
 func fingerprintIn(list []byte, first, position uint64) (event.Fingerprint, bool) {
 	if position < first || position-first >= uint64(len(list)/fingerprintBytes) {
 		return event.Fingerprint{}, false

@@ -13,9 +13,8 @@ type Flush struct {
 	meta   *Meta
 }
 
-// Freeze takes all that was published so far as the next flush, nil if all of it
-// is on disk. There is one flush at a time: Run must have returned without an
-// error before the next Freeze. The goroutine of Apply calls it.
+// Freeze returns a Flush with all published changes, or nil if they are already on disk. Only one flush may exist at a
+// time: Run must have succeeded before the next Freeze. Call it on the goroutine that calls Apply.
 func (c *State) Freeze() *Flush {
 	meta := c.published.Load()
 	frozen := c.db.Freeze()
@@ -25,9 +24,8 @@ func (c *State) Freeze() *Flush {
 	return &Flush{core: c, frozen: frozen, meta: meta}
 }
 
-// Run makes the flush durable: the journal first, so that the state never speaks
-// of events that a crash took. Any goroutine may call it, once. After an error
-// the node must stop.
+// Run writes the flush to disk. It writes the journal first, so that the state never refers to events that were lost in
+// a crash. Any goroutine may call it, once. After an error the node must stop.
 func (f *Flush) Run() error {
 	if err := f.core.journal.Flush(f.meta.Mark.Last); err != nil {
 		return fmt.Errorf("flush journal up to %d: %w", f.meta.Mark.Last, err)
@@ -44,9 +42,8 @@ func (f *Flush) Run() error {
 // left: see log.Journal.SealSome. While there is nothing to flush, call it from time to time.
 func (c *State) SealSome() (more bool, err error) { return c.journal.SealSome() }
 
-// RemoveRetained deletes some of the journal's files that retention has put an end
-// to, once the state on disk says so. The goroutine that flushes calls it after
-// each flush. After an error the node must stop.
+// RemoveRetained deletes some of the journal's files whose events are past retention according to the state on disk.
+// The goroutine that flushes calls it after each flush. After an error the node must stop.
 func (c *State) RemoveRetained() error {
 	return c.journal.Remove(c.durable.Load().Mark)
 }

@@ -7,19 +7,18 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Some operations find the thing that they change only in apply: a run by its id, a delayed event by
-// its source and id. Apply may find another thing than the node where the commit entered saw. So that
-// node seals the deferred rights that the caller has (Right.Deferred), and apply asks whether the
-// right to the thing that it found is among them.
+// Some operations look up their target only during apply, such as a run by its id, or a delayed event by its source and
+// id. By then the target may differ from the target that the receiving node saw. So that node adds the caller's
+// deferred rights (Right.Deferred) to the seal, and apply checks that they cover the actual target.
 //
 //	node that checks                 log                        apply
 //	run 7 is of "mine": sealed  ──▶  run 7 of "payroll" begins
 //	                                 signal to run 7       ──▶  "payroll" is not sealed: refused
 //
-// Apply compares names and knows nothing of roles, so a later version may match them otherwise.
+// Apply only compares names and knows nothing of roles, so a later version is free to change how roles match.
 
-// Granted are the deferred rights that a caller has. Empty: the caller may do everything, or nobody
-// has sealed any rights. Rows may keep it.
+// Granted is the encoded set of a caller's deferred rights. It is empty if the caller may do everything, or if no
+// rights were sealed. It may be stored in rows.
 //
 //	1 version | 12 bytes of a SHA-256 for each right
 type Granted []byte
@@ -32,8 +31,8 @@ const (
 // Reset returns a Granted without any right. It reuses the memory of g.
 func (g Granted) Reset() Granted { return append(g[:0], grantedVersion) }
 
-// With adds a right if allows knows it, and reports whether it did. g must come from Reset.
-// A caller with the right to all names gets that right, so that any thing that apply finds is covered.
+// With adds a right if allows returns true for it, and reports whether it did. g must come from Reset. If the caller
+// has the right for all names ("*"), With adds that wider right, which covers any target that apply finds.
 func (g Granted) With(r Right, allows func(Right) bool) (Granted, bool) {
 	for _, name := range [...]string{"*", r.Name} {
 		r.Name = name

@@ -2,18 +2,18 @@ package core
 
 import "github.com/edri-io/edri/event"
 
-// A guard is an operation that decides whether the others of its commit are executed. It stands first.
-// If it fails, the commit fails with its error alone.
+// A guard is the first operation of a commit, and decides whether the other operations are executed. If the guard
+// fails, the commit fails with only the guard's error.
 
-// Guards makes the operation a guard. passed is called in apply when the others took effect, with the
-// position of the first event that they appended, or found as a duplicate; without one, of the journal's
-// last. Its errors stop the node.
+// Guards makes the operation a guard. Apply calls passed after the commit's other operations have succeeded. first is
+// the position of the first event that they appended or found as a duplicate. If there is no such event, it is the
+// journal's last position. An error from passed stops the node.
 func (o *Operation[T]) Guards(passed func(tx *Tx, message T, first event.Position) error) *Operation[T] {
 	o.guards, o.passed = true, passed
 	return o
 }
 
-// Leads makes the operation a guard that may stand alone, and that is not told of the others.
+// Leads makes the operation a guard that may be the only operation of its commit, and that has no passed callback.
 func (o *Operation[T]) Leads() *Operation[T] {
 	o.guards, o.leads = true, true
 	return o
@@ -39,7 +39,7 @@ func (m *Mux) guardOf(list []op) (entry, bool) {
 	return e, ok && e.columns().guards
 }
 
-// checkGuard refuses a guard that guards nothing.
+// checkGuard refuses operation i if it is a guard in a place where it cannot guard other operations.
 func (m *Mux) checkGuard(c *commit, i int) *event.Error {
 	e, ok := m.find(c.ops[i].number)
 	if !ok || !e.columns().guards || i == 0 && (len(c.ops) > 1 || e.columns().leads) && !c.each {
@@ -48,14 +48,14 @@ func (m *Mux) checkGuard(c *commit, i int) *event.Error {
 	return event.Errorf(event.CodeInvalid, "%s must stand first, before other operations, in a commit without each", e.columns().name)
 }
 
-// noteFirst notes where an event of the commit stands.
+// noteFirst records p as the position of the commit's first event, unless a position is already recorded.
 func (c *State) noteFirst(p event.Position) {
 	if c.first == 0 {
 		c.first = p
 	}
 }
 
-// passGuard tells the guard of a commit, if it has one, that the others took effect.
+// passGuard tells the guard of a commit, if it has one, that the other operations succeeded.
 func (c *State) passGuard(list []op) error {
 	guard, ok := c.mux.guardOf(list)
 	if !ok {

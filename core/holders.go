@@ -10,32 +10,31 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// A pin stops the retention of the whole history at its position. A rule ends only some events, so a
-// pin stops it only at an event that the rule would end and the pin's owner needs.
+// A pin stops the retention of the whole history at the pin's position. A retention rule deletes only some events. So a
+// pin stops a rule only at an event that the rule would delete and that the pin's owner needs.
 
 // MaxNeedsLooked is how many events one call of StateMachine.Needs looks at.
 const MaxNeedsLooked = 50_000
 
-// Owner is who has pinned an event.
+// Owner identifies the object, such as a subscription, that has pinned an event.
 type Owner struct {
 	Kind string // such as "subscription" or "run"
 	Name string
-	// Read is the right to know the name.
+	// Read is the right that a caller needs to see Name.
 	Read Right
 }
 
-// Holder is an owner that keeps events which are old enough to go.
+// Holder is an owner whose pin keeps events that retention would otherwise delete.
 type Holder struct {
-	// StreamPrefix and TypePrefix name the rule that waits. Both are empty for the whole history.
+	// StreamPrefix and TypePrefix identify the blocked retention rule. Both are empty for the whole history.
 	StreamPrefix, TypePrefix string
 	// Position is that of the first event that is kept.
 	Position event.Position
 	Owner
 }
 
-// Holders returns what keeps the history's retention and each rule from ending all that is too old
-// at a time in nanoseconds since 1970. *event.Error compacted says that a file went while it was
-// looked at.
+// Holders returns the owners whose pins block the retention of the whole history, or a retention rule. now is in
+// nanoseconds since 1970. The error has the code compacted if a segment was deleted during the search.
 func (v *View) Holders(now int64) (holders []Holder, err error) {
 	steps, err := v.ruleSteps(now, func(*Rule) bool { return true })
 	if err != nil {
@@ -64,14 +63,14 @@ func (v *View) Holders(now int64) (holders []Holder, err error) {
 	return holders, nil
 }
 
-// ruleStep is how far a rule can go.
+// ruleStep says how far a retention rule can advance.
 type ruleStep struct {
 	Rule
-	stop event.Position // the first position that it does not pass
-	pin  []byte         // key of the pin that stops it; nil: the events' age does
+	stop event.Position // the rule may delete events only before this position
+	pin  []byte         // key of the pin that stops the rule; nil if the next event is too young
 }
 
-// historyStep is the step of the whole history's retention, as if it were a rule without prefixes.
+// historyStep returns how far the retention of the whole history can advance, as a rule without prefixes.
 func (v *View) historyStep(now int64) (s ruleStep, err error) {
 	if s.stop, err = v.Wanted(now); err != nil {
 		return s, err
@@ -84,8 +83,8 @@ func (v *View) historyStep(now int64) (s ruleStep, err error) {
 	return s, it.Err()
 }
 
-// ruleSteps returns the steps of the rules for which look is true and that have not passed all events
-// of their age.
+// ruleSteps returns how far each rule can advance. It skips a rule if look returns false, or if no further events have
+// reached the rule's age.
 func (v *View) ruleSteps(now int64, look func(*Rule) bool) (steps []ruleStep, err error) {
 	rules, err := v.Rules()
 	if err != nil {
@@ -106,7 +105,7 @@ func (v *View) ruleSteps(now int64, look func(*Rule) bool) (steps []ruleStep, er
 	return steps, v.stopAtPins(now, steps)
 }
 
-// stopAtPins shortens the steps that would end an event which the owner of a pin needs.
+// stopAtPins shortens each step so that it deletes no event that the owner of a pin needs.
 func (v *View) stopAtPins(now int64, steps []ruleStep) error {
 	it := v.state.Scan(v.core.tables.pins, nil, nil, false)
 	defer it.Close()
@@ -157,14 +156,14 @@ func (v *View) needed(machine *StateMachine, pin Pin, from event.Position, s *ru
 	return machine.Needs(v, pin, q)
 }
 
-// hold is up to when a pin holds rules back.
+// hold has the age and size limits up to which a pin blocks retention rules.
 type hold struct {
 	age   time.Duration
 	bytes uint64
 }
 
-// heldFrom returns the first position that is young enough for a pin to keep it from rules. passed
-// remembers the answers.
+// heldFrom returns the first position that is within the pin's age and size limits. The pin does not protect earlier
+// events from rules. passed caches the results.
 func (v *View) heldFrom(now int64, machine *StateMachine, pin Pin, passed map[hold]event.Position) (from event.Position, err error) {
 	if machine == nil || machine.Holds == nil {
 		return 0, nil
@@ -188,8 +187,8 @@ func (s *StateMachine) stopsRules(level uint32) bool {
 	return s == nil || s.Holds == nil && (s.Needs == nil || level < feature.NarrowHolds)
 }
 
-// lowestKept returns the position of the first pin in (after, through] at which apply stops a rule, or
-// one above all there are.
+// lowestKept returns the position of the first pin in (after, through] at which apply stops a rule, or math.MaxUint64
+// if there is no such pin.
 func (c *State) lowestKept(after, through event.Position) (event.Position, error) {
 	if c.meta.Feature < feature.NarrowHolds {
 		after = 0

@@ -35,16 +35,16 @@ import (
 // Retain, purge and pass_rules have their losses in field 4, see losses_tell.go.
 type internalOp struct {
 	text  []byte // field 1
-	bytes []byte // field 2 where length-delimited
-	value uint64 // field 2 where varint
-	more  []byte // field 3
-	other uint64 // field 3
+	bytes []byte // field 2, if it is length-delimited
+	value uint64 // field 2, if it is a varint
+	more  []byte // field 3, if it is length-delimited
+	other uint64 // field 3, if it is a varint
 
 	losses []byte // field 4
 }
 
-// LeadCommit returns the command with which a leader begins its term. The epoch
-// counts where the cluster has none yet.
+// LeadCommit returns the command with which a leader begins its term. The epoch is used only if the cluster has none
+// yet.
 func LeadCommit(serverID string, epoch event.Epoch, waiter uint64) []byte {
 	body := wire.AppendBytes(nil, 1, serverID)
 	body = wire.AppendBytes(body, 2, epoch[:])
@@ -65,8 +65,8 @@ type IdleSession struct {
 	Used int64 // stamp of its last use, in nanoseconds since 1970
 }
 
-// ExpireSessionsCommit returns the commit that ends sessions. Apply ends those
-// that were not used since; producers never.
+// ExpireSessionsCommit returns the commit that ends idle sessions. Apply skips named producers, and sessions that were
+// used after the leader found them idle.
 func ExpireSessionsCommit(idle []IdleSession, waiter uint64) []byte {
 	var list []byte
 	for _, s := range idle {
@@ -79,7 +79,7 @@ func ExpireSessionsCommit(idle []IdleSession, waiter uint64) []byte {
 // InternalCommit returns the commit of one operation that only nodes propose.
 func InternalCommit(number uint32, body []byte, waiter uint64) []byte {
 	b := wire.AppendMessage(nil, fieldOps, wire.AppendMessage(nil, number, body))
-	b = wire.AppendMessage(b, fieldFingerprints, "") // by which apply knows it, see commit.own
+	b = wire.AppendMessage(b, fieldFingerprints, "") // the empty field marks an internal commit, see commit.own
 	return wire.AppendUint(b, fieldWaiter, waiter)
 }
 
@@ -107,8 +107,8 @@ func decodeInternal(b []byte) (internalOp, error) {
 	return o, f.Err()
 }
 
-// internalOps are the cluster's own operations, from the first of them on. An error that is
-// no *event.Error stops the node.
+// internalOps lists the cluster's own operations, indexed by their number minus ops.Lead. Any error other than an
+// *event.Error stops the node.
 var internalOps = [...]struct {
 	name  string
 	apply func(*State, internalOp) error
@@ -133,7 +133,7 @@ var internalOps = [...]struct {
 	ops.OwnArchive - ops.Lead:  {"own_archive", (*State).ownArchive},
 }
 
-// isInternal reports whether this node knows an operation as the cluster's own.
+// isInternal reports whether number is an internal operation that this binary knows.
 func isInternal(number uint32) bool {
 	return number >= ops.Lead && number-ops.Lead < uint32(len(internalOps))
 }

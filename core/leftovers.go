@@ -22,8 +22,8 @@ func (c *State) eraseResults() {
 	}
 }
 
-// quotes reports whether an edri.v1.CommitResult has more than numbers: an error, whose message names
-// keys, runs and ids, or a machine's data.
+// quotes reports whether an edri.v1.CommitResult may contain users' data. That is true if it has a state machine's
+// stored data, or an error, because error messages name keys, runs and ids.
 func (m *Mux) quotes(result []byte) bool {
 	for f := wire.Walk(result); f.Next(); {
 		if f.Number == fieldResultError || f.Number == fieldResults && m.opQuotes(f.Bytes) {
@@ -42,16 +42,15 @@ func (m *Mux) opQuotes(result []byte) bool {
 
 // Leftover stands for rows that still have deleted data.
 type Leftover struct {
-	// Op and Body are an operation that removes the data. It does no harm if several nodes propose it.
-	// Op is 0 if the rows go by themselves.
+	// Op and Body are an operation that removes the data. It does no harm if several nodes propose it. Op is 0 if the
+	// rows will be deleted without an extra operation.
 	Op   uint32
 	Body []byte
 	// Purges are the positions of the events that an operation of StateMachine.Dependents purges.
 	Purges []event.Position
 }
 
-// Leftovers returns what the rows of all machines still have of data that was deleted before an
-// erasure.
+// Leftovers asks all state machines for rows that still contain data that was deleted before an erasure.
 func (v *View) Leftovers(erasure event.Position) (all []Leftover, err error) {
 	if v.core.mux == nil {
 		return nil, nil

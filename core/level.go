@@ -22,7 +22,7 @@ func (m *Mux) level(o op) uint32 {
 	return feature.First
 }
 
-// TooOld is the error of a binary that the cluster has left behind.
+// TooOld returns the error for a binary that does not support the cluster's feature level.
 func TooOld(cluster, binary uint32) error {
 	return fmt.Errorf("%w: the cluster has feature level %d, this binary knows up to %d: run a newer one", ErrUndecodable, cluster, binary)
 }
@@ -50,7 +50,7 @@ func (m *Mux) NeededLevel(sealed []byte) uint32 {
 	var few [4]op
 	c := commit{ops: few[:0]}
 	if decodeSealed(&c, sealed) != nil {
-		return feature.First // refused elsewhere
+		return feature.First // other checks reject a malformed commit
 	}
 	needed := uint32(feature.First)
 	if c.unsearched != 0 {

@@ -9,16 +9,16 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// incarnationGap is how many incarnations a new lineage skips. The old one may have gone
-// on after the backup and given out numbers that this state does not know. A session or
-// run with one of them must not be taken for one of the new lineage.
+// incarnationGap is how many incarnation numbers a restored cluster skips. The original cluster may have issued more
+// numbers after the backup. A session or run with such a number must not be mistaken for a session or run of the
+// restored cluster.
 const incarnationGap = 1 << 32
 
-// Lineage is how a state that was restored begins as a cluster of its own.
+// Lineage has the settings with which a restored state starts as a new cluster.
 type Lineage struct {
 	Epoch         event.Epoch
-	Self          Member // its one member
-	Configuration []byte // Raft's, with that member alone
+	Self          Member // the only member of the new cluster
+	Configuration []byte // Raft's configuration, which contains only Self
 	// Former are the server ids of the cluster that the state comes from, as Raft knew them.
 	Former []string
 	Paused bool // see SettingPaused
@@ -26,14 +26,13 @@ type Lineage struct {
 	Site event.Epoch
 }
 
-// BeginLineage makes the state that of a new cluster, as of the last applied entry. It
-// returns how many sessions it ended, and how many producers it kept.
+// BeginLineage turns the state into the state of a new cluster, as of the last applied entry. It returns how many
+// sessions it ended, and how many producers it kept.
 //
-// The history, streams, the deduplication window, settings, the rows of state machines,
-// and named producers with their sequences and results survive, so that an import goes
-// on at its line. Sessions end: their owners learn it from the epoch and make new ones;
-// their results could not be told from those of the old lineage. The members of the old
-// cluster are marked as removed: one of them that meets the new cluster stops.
+// The history, streams, deduplication window, settings and rows of state machines are kept. Named producers keep their
+// sequences and results, so that an import can resume. Other sessions end, because their new results could not be
+// distinguished from results of the old cluster. Clients notice the new epoch and open new sessions. The members of the
+// old cluster are marked as removed, so an old node stops if it contacts the new cluster.
 func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
 	for _, s := range c.sessions.byID {
 		if s.producer == "" {
@@ -62,7 +61,7 @@ func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
 	}
 	c.meta.Epoch, c.meta.Leader = l.Epoch, ""
 	c.meta.Incarnation += incarnationGap
-	// At an older level, the first new work would get the ids of work that the restore has lost.
+	// Raise the feature level now. At an older level, new work would reuse the ids of work that the restore has lost.
 	if err := c.raiseFeature(uint64(c.featureLevel)); err != nil {
 		return 0, 0, err
 	}
@@ -90,7 +89,7 @@ func (c *State) tellRestored() error {
 	return nil
 }
 
-// removeMembers marks the former servers, and all others that have a row, as out for good.
+// removeMembers marks the former servers, and all others that have a row, as permanently removed.
 func (c *State) removeMembers(former []string) error {
 	keys, err := c.keys(c.tables.members)
 	if err != nil {
@@ -113,7 +112,7 @@ func (c *State) deleteAll(table store.Table) error {
 	return err
 }
 
-// keys returns the keys of a table that is small.
+// keys returns all keys of a table. Use it only for small tables.
 func (c *State) keys(table store.Table) (keys [][]byte, err error) {
 	it := c.tx.Scan(table, nil, nil, false)
 	defer it.Close()

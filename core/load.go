@@ -43,8 +43,8 @@ func (c *State) loadMeta() error {
 	return nil
 }
 
-// loadSegmentBytes prefers the cluster's own size of segments to the
-// configuration's, with which a node would cut its journal elsewhere.
+// loadSegmentBytes loads the replicated segment size. It overrides the node's configuration, so that all nodes end
+// their segments at the same positions.
 func (c *State) loadSegmentBytes() error {
 	size, err := c.loadSetting(SettingSegmentBytes, uint64(c.segmentBytes))
 	c.segmentBytes = int64(size)

@@ -11,11 +11,11 @@ import (
 // Below feature.LongNames, Tx.Append refuses long names. The functions here find them earlier,
 // so that the commit is refused where it enters.
 
-// maxNesting is more than how deep an event lies within an operation.
+// maxNesting is an upper bound on how deeply an event is nested in an operation's message.
 const maxNesting = 8
 
-// hasLongNames reports whether an operation, which was checked, appends with longer names
-// than level 1 has, or holds such an event.
+// hasLongNames reports whether a checked operation has a stream name, or an event with a name, that is longer than
+// feature level 1 allows.
 func hasLongNames(o op) bool {
 	if o.number == ops.Append {
 		if a, err := decodeAppend(o.body); err == nil && len(a.stream) > event.MaxNameBytes {
@@ -25,7 +25,7 @@ func hasLongNames(o op) bool {
 	return holdsLongNames(o.body, maxNesting)
 }
 
-// holdsLongNames looks for events in a message, whatever it is.
+// holdsLongNames searches any protobuf message recursively for an event with a long name.
 func holdsLongNames(message []byte, nesting int) bool {
 	if _, err := event.ScanHeader(message); err == nil {
 		_, err := event.CheckEncodedWithin(message, math.MaxInt, event.MaxNameBytes)

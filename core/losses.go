@@ -10,19 +10,19 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// View.Losses is the one place that knows who still needs an event. Each state machine with readers
-// answers for them in StateMachine.Losses. Purges, rules, the retention of the whole history and dry runs
-// all ask here. losses_tell.go takes the answer to the readers.
+// View.Losses is the only function that finds the readers that still need events. Each state machine reports its own
+// readers in StateMachine.Losses. Purges, rules, the retention of the whole history and dry runs all use it. The code
+// in losses_tell.go notifies the readers.
 
 const (
 	// maxLossesLooked is how many events are looked at to count the losses of one deletion. Beyond it, the
 	// search of each reader ends at its first loss.
 	maxLossesLooked = 200_000
-	// maxListed is up to how many events of a purged stream are listed once for all readers.
+	// If a purge deletes at most maxListed events, their positions are read once and reused for all readers.
 	maxListed = 1000
 )
 
-// Cause is a way of deleting events. Events that tell of a loss have these words.
+// Cause says why events are deleted. Its values appear in the events that report a loss.
 type Cause string
 
 // The ways of deleting.
@@ -32,18 +32,19 @@ const (
 	ByRetention Cause = "retention"
 )
 
-// Deletion names events that are about to go.
+// Deletion selects events that are about to be deleted.
 type Deletion struct {
 	By Cause
-	// Empty names do not restrict.
+	// An empty name or prefix matches all events.
 	Stream, StreamPrefix, TypePrefix string
 	// From and To are both included.
 	From, To event.Position
-	// Only has the ascending positions of single events that go with a purge (purge_events.go); nil: the whole range.
+	// Only lists, in ascending order, the positions of single events that are deleted along with a purge
+	// (purge_events.go). If it is nil, the deletion covers the whole range.
 	Only []event.Position
 }
 
-// SingleEvents returns the deletion of events that go with a purge.
+// SingleEvents returns the Deletion for single events that are deleted along with a purge.
 func SingleEvents(positions []event.Position) Deletion {
 	d := Deletion{By: ByPurge, Only: slices.Sorted(slices.Values(positions))}
 	if len(d.Only) > 0 {
@@ -52,24 +53,26 @@ func SingleEvents(positions []event.Position) Deletion {
 	return d
 }
 
-// Query selects the events, or with Only their range.
+// Query returns a query for the deletion's events. It ignores Only, and selects the whole range.
 func (d Deletion) Query() log.Query {
 	return log.Query{Stream: d.Stream, StreamPrefix: d.StreamPrefix, TypePrefix: d.TypePrefix, From: d.From, To: d.To}
 }
 
-// Loss is what one reader still needs of a deletion's events.
+// Loss describes the events of a deletion that one reader still needs.
 type Loss struct {
 	Owner
-	// Events counts them; More: there may be others. A loss without events is only for apply.
+	// Events is the number of lost events. More is true if counting stopped early. A loss with no events is only passed
+	// to apply, and is not listed in Plan.Losses.
 	Events uint64
 	More   bool
-	// From and To bound their positions, both included.
+	// From and To bound the positions of the lost events, both included.
 	From, To event.Position
-	// HoldAge and HoldBytes are up to when the reader keeps events from rules and retention. An age of 0
+	// HoldAge and HoldBytes are the limits up to which the reader protects events from rules and retention. An age of 0
 	// sets no limit.
 	HoldAge   time.Duration
 	HoldBytes uint64
-	// Key names the reader to StateMachine.Lose. It is nil if the reader gets an error by itself.
+	// Key identifies the reader for StateMachine.Lose. It is nil if the reader needs no notice, because its read will
+	// fail.
 	Key []byte
 
 	machine string
@@ -80,12 +83,12 @@ type Search struct {
 	Deletion
 	View *View
 
-	listed []event.Position // all events of the deletion; nil: not known
+	listed []event.Position // positions of all events of the deletion; nil if they were not listed
 	looked int
 }
 
-// Losses returns the readers that still need events of a deletion. *event.Error compacted says that a
-// file went while it was looked at.
+// Losses returns the readers that still need events of a deletion. The error has the code compacted if a segment was
+// deleted during the search.
 func (v *View) Losses(d Deletion) (all []Loss, err error) {
 	s := &Search{Deletion: d, View: v}
 	if err := s.narrow(); err != nil || s.From > s.To || v.core.mux == nil {
@@ -107,8 +110,8 @@ func (v *View) Losses(d Deletion) (all []Loss, err error) {
 	return all, nil
 }
 
-// narrow leaves out the positions that have no event to delete. A tenant's purge comes here once for each
-// of many short streams.
+// narrow shrinks the search to the positions that have events to delete. This matters for the purge of a tenant, which
+// runs one search for each of many short streams.
 func (s *Search) narrow() error {
 	s.From = max(s.From, s.View.journal.Begin(s.Query()))
 	if s.Stream == "" || s.From > s.To {
@@ -131,7 +134,7 @@ func (s *Search) narrow() error {
 	return r.Err()
 }
 
-// Deletes reports whether the event at a position is there, and is about to go.
+// Deletes reports whether the event at a position still exists and is part of the deletion.
 func (s *Search) Deletes(p event.Position) (bool, error) {
 	if s.listed != nil || p < s.From || p > s.To {
 		_, found := slices.BinarySearch(s.listed, p)
@@ -148,7 +151,7 @@ func (s *Search) Deletes(p event.Position) (bool, error) {
 	return err == nil && s.Query().Matches(record), err
 }
 
-// CountAt adds the event at a position to a loss, if it is about to go. Positions must ascend.
+// CountAt adds the event at a position to a loss, if the event is part of the deletion. Positions must ascend.
 func (s *Search) CountAt(l *Loss, p event.Position) error {
 	if s.enough(l) {
 		return nil
@@ -160,7 +163,7 @@ func (s *Search) CountAt(l *Loss, p event.Position) error {
 	return err
 }
 
-// Count adds to a loss the events that are about to go, that q selects, and that the reader needs.
+// Count adds to l each event of the deletion that matches q and for which needs returns true.
 func (s *Search) Count(l *Loss, q log.Query, needs func(*log.Record) (bool, error)) error {
 	q, overlap := q.Within(s.Query())
 	q.From = max(q.From, s.View.journal.Begin(q))
@@ -183,7 +186,7 @@ func (s *Search) Count(l *Loss, q log.Query, needs func(*log.Record) (bool, erro
 	return nil
 }
 
-// records yields the records of the deletion that q selects. The sequence ends with an error.
+// records yields the records of the deletion that q selects. It stops after the first error.
 func (s *Search) records(q log.Query) iter.Seq2[log.Record, error] {
 	if s.Only != nil {
 		return s.singleRecords(q)
@@ -217,7 +220,8 @@ func (s *Search) singleRecords(q log.Query) iter.Seq2[log.Record, error] {
 	}
 }
 
-// enough ends the count of a loss if the search has become long. It never hides a loss, and never invents one.
+// enough reports whether to stop counting a loss, because the search has read too many events. It stops only after one
+// lost event was found, so only the count is inexact, never the existence of the loss.
 func (s *Search) enough(l *Loss) bool {
 	if l.Events > 0 && s.looked >= maxLossesLooked {
 		l.More, l.To = true, s.To
@@ -252,15 +256,15 @@ func (v *View) Count(d Deletion) (events uint64, more bool, err error) {
 	return all.Events, all.More, err
 }
 
-// Unreached is a place with users' data that neither a purge nor an erasure reaches.
+// Unreached is a place with users' data that neither a purge nor an erasure deletes.
 type Unreached struct {
 	Owner
-	// Count is the number of things there; 0: not known.
+	// Count is the number of items in that place, or 0 if it is unknown.
 	Count uint64
 }
 
-// Unreached returns the places that may keep data of a purge's streams. With nil, it returns those that
-// may keep any deleted data.
+// Unreached returns the places that may keep data of a purge's streams. If purge is nil, it returns the places that may
+// keep any deleted data.
 func (v *View) Unreached(purge *Deletion) (all []Unreached, err error) {
 	if v.core.mux == nil {
 		return nil, nil

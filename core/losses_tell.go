@@ -15,12 +15,13 @@ import (
 //
 //	texts: prefix of streams, prefix of types, machine, key | uvarints: events, more, from, to | …
 //
-// The prefixes name the rule. Apply tells the readers in the commit that deletes the events, so no crash
-// separates the two. A reader that begins between the search and the commit counts as one that began after it.
+// The prefixes identify the retention rule. Apply notifies the readers in the same commit that deletes the events, so a
+// crash cannot lose the notice. A reader that starts between the search and the commit is treated as if it started
+// after the commit.
 
 // Plan is a deletion that is ready to be proposed.
 type Plan struct {
-	// Losses are those with events.
+	// Losses lists the readers that lose at least one event.
 	Losses []Loss
 
 	op   uint32
@@ -30,17 +31,17 @@ type Plan struct {
 // Commit returns the commit that deletes the events and tells their readers.
 func (p Plan) Commit(waiter uint64) []byte { return InternalCommit(p.op, p.body, waiter) }
 
-// PlanPurge is PurgeCommit with the losses. It fails like Losses.
+// PlanPurge is like PurgeCommit, but also finds the losses. It returns the same errors as Losses.
 func (v *View) PlanPurge(stream string, before event.Revision, through event.Position) (Plan, error) {
 	return v.plan(ops.Purge, purgeBody(stream, before, through), Deletion{By: ByPurge, Stream: stream, To: through})
 }
 
-// PlanRetain is RetainCommit with the losses. It fails like Losses.
+// PlanRetain is like RetainCommit, but also finds the losses. It returns the same errors as Losses.
 func (v *View) PlanRetain(first event.Position) (Plan, error) {
 	return v.plan(ops.Retain, retainBody(first), Deletion{By: ByRetention, To: max(first, 1) - 1})
 }
 
-// PlanRules is PassRulesCommit with the losses. It fails like Losses.
+// PlanRules is like PassRulesCommit, but also finds the losses. It returns the same errors as Losses.
 func (v *View) PlanRules(due []Rule) (Plan, error) {
 	deletions := make([]Deletion, len(due))
 	for i := range due {
@@ -92,7 +93,8 @@ func appendLoss(list []byte, d Deletion, l Loss) []byte {
 	return list
 }
 
-// TellLosses gives the machines the losses of field 4, as far as the commit has really deleted their events.
+// TellLosses calls StateMachine.Lose for each loss in list, which is field 4 of the operation. It limits each loss to
+// the range that d actually deleted.
 func (t *Tx) TellLosses(d Deletion, list []byte) error {
 	c := t.core
 	r := wire.ReadRow(list)

@@ -12,7 +12,7 @@ type Member struct {
 	ServerID    string
 	APIURL      string
 	RaftAddress string // where peers dial its raft port
-	Removed     bool   // taken out for good; its id never comes back
+	Removed     bool   // removed permanently; the server id can never join again
 }
 
 // appendRow appends the row's value, in protobuf's encoding: 1 API URL, 2 raft
@@ -48,7 +48,7 @@ func decodeMember(id string, row []byte) (Member, error) {
 	return m, nil
 }
 
-// Members returns the rows of all servers, by server id.
+// Members returns the rows of all servers, sorted by server id.
 func (v *View) Members() ([]Member, error) {
 	it := v.state.Scan(v.core.tables.members, nil, nil, false)
 	defer it.Close()
@@ -66,7 +66,7 @@ func (v *View) Members() ([]Member, error) {
 	return list, nil
 }
 
-// Member returns the row of a server, with its id alone if there is none.
+// Member returns the row of a server. If there is no row, only ServerID is set.
 func (v *View) Member(id string) (Member, error) {
 	row, err := v.state.Get(v.core.tables.members, []byte(id))
 	if err != nil {
@@ -75,7 +75,7 @@ func (v *View) Member(id string) (Member, error) {
 	return decodeMember(id, row)
 }
 
-// member returns a row as the entry in execution sees it.
+// member returns the row of a server, including changes that are not published yet.
 func (c *State) member(id []byte) (Member, error) {
 	row, err := c.tx.Get(c.tables.members, id)
 	if err != nil {

@@ -15,21 +15,20 @@ var (
 	configurationKey = []byte("configuration")
 )
 
-// Meta says up to where the state's other rows are current, and holds the
-// counters that belong to no table.
+// Meta records the last entry that was applied to the state, and holds the counters that belong to no table.
 type Meta struct {
 	Index, Term uint64      // last Raft entry that was applied
-	Epoch       event.Epoch // zero until the first leader of all
-	Stamp       int64       // of the last entry, in nanoseconds since 1970
-	Incarnation uint64      // last number that was given out
+	Epoch       event.Epoch // zero until the cluster has had its first leader
+	Stamp       int64       // stamp of the last entry, in nanoseconds since 1970
+	Incarnation uint64      // last unique number that was issued, see Tx.Incarnation
 	Floor       uint64      // lowest position in the deduplication window
 	Trimmed     uint64      // fingerprint rows begin at this position
 	Leader      string      // server id of the last leader that began its term
 	Feature     uint32      // the cluster's feature level
-	Hash        uint64      // of all that was decided up to Index, see statehash.go
-	Checkpoint  Checkpoint  // the newest
+	Hash        uint64      // state hash after the entry at Index, see statehash.go
+	Checkpoint  Checkpoint  // newest checkpoint of the state hash
 	Mark        log.Mark    // how far the journal goes
-	Editions    Editions    // of the rights; it has a row of its own
+	Editions    Editions    // editions of the rights and event types; stored in a separate row
 }
 
 // append appends the row.

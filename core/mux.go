@@ -23,52 +23,52 @@ type StateMachine struct {
 
 	// Observe is given the notes that the machine made in a batch of entries, see notes.go.
 	Observe func(index uint64, notes []any)
-	// ObservesFirst has Observe called before views show the changes, see notes.go.
+	// If ObservesFirst is true, Observe is called before views show the changes, see notes.go.
 	ObservesFirst bool
-	// Foresee is shown each note before views show its change, see notes.go.
+	// Foresee is called with each note before the note's change is visible in views, see notes.go.
 	Foresee func(note any)
-	// Opened is given the rows of a state that comes into force, see notes.go.
+	// Opened is called when the node opens a state or switches to another state, see notes.go.
 	Opened func(v *View) error
 	// Replaced is called when views show a state that came as a snapshot, see notes.go.
 	Replaced func(v *View) error
-	// Restored changes the rows of a state that a restore makes, before any node runs on it.
+	// Restored may change the machine's rows in a restored state, before any node runs on it.
 	Restored func(tx *Tx) error
 	// Reacts and Appended let the machine react to events, see react.go.
 	Reacts   func(tx *Tx) (bool, error)
 	Appended func(tx *Tx, e Appended) error
-	// CheckPurge keeps events that the machine still needs, see purge.go.
+	// CheckPurge refuses a purge of events that the machine still needs, see purge.go.
 	CheckPurge func(v *View, stream string, before event.Revision) error
-	// Holds says up to which age and bytes after it a pin of the machine holds rules of
-	// retention back; an age of 0: as long as it is there. Only a machine that can go on without
-	// the event has it, and never had none: apply does not keep its pins (rules.go).
+	// Holds returns the limits up to which a pin blocks retention rules: the age of an event, and the bytes of the
+	// journal after it. An age of 0 means no limit. Set Holds only if the machine can continue without the event. Never
+	// add it to a released machine, because it changes apply: rules do not stop at such a machine's pins (rules.go).
 	Holds func(v *View, pin Pin) (age time.Duration, bytes uint64, err error)
-	// Needs returns the first event that the owner of a pin needs of those that q selects, 0 if there is
-	// none. q has the prefixes of a rule of retention, From and To. After MaxNeedsLooked events it may
-	// return the position that it has reached. Without Needs, a pin stops every rule (holders.go).
+	// Needs returns the position of the first event that matches q and that the pin's owner needs, or 0 if there is
+	// none. q has the prefixes of a rule of retention, From and To. After MaxNeedsLooked events it may return the
+	// position that it has reached. Without Needs, a pin stops every rule (holders.go).
 	Needs func(v *View, pin Pin, q log.Query) (event.Position, error)
-	// Owner says whose a pin is.
+	// Owner returns the owner of a pin.
 	Owner func(v *View, pin Pin) (Owner, error)
-	// Losses returns the machine's readers that need events of a deletion, and Unreached its places that keep
-	// deleted data. See losses.go.
+	// Losses returns the machine's readers that need events of a deletion. Unreached returns the places where the
+	// machine keeps deleted data. See losses.go.
 	Losses    func(s *Search) ([]Loss, error)
 	Unreached func(v *View, purge *Deletion) ([]Unreached, error)
-	// Lose tells a reader of its loss, which has no Owner here. Apply calls it in the commit that deletes, and
-	// its errors stop the node.
+	// Lose notifies a reader of its loss. l.Owner is not set. Apply calls it in the commit that deletes the events. An
+	// error stops the node.
 	Lose func(tx *Tx, d Deletion, l Loss) error
 	// Leftovers finds rows with data that was deleted before an erasure, and Quotes reports whether an
 	// edri.v1.OpResult has stored data of the machine. See leftovers.go. Apply calls Quotes.
 	Leftovers func(v *View, erasure event.Position) ([]Leftover, error)
 	Quotes    func(result []byte) bool
-	// Dependents returns operations that purge the events which go with a stream's events up to a position.
+	// Dependents returns operations that purge related events when a stream is purged up to a position.
 	Dependents func(v *View, stream string, through event.Position) ([]Leftover, error)
-	// Rules returns the present rules for events, see refusal.go. One machine may have some.
+	// Rules returns the current validation rules for events, see refusal.go. At most one machine may set it.
 	Rules func() EventRules
 	// Admits and Admit are the leader's check of operations, see admit.go.
 	Admits func(op uint32) bool
 	Admit  func(op uint32, body []byte) *event.Error
 }
 
-// Machine has a StateMachine, which is the same at each call.
+// Machine provides a StateMachine. Every call must return the same machine.
 type Machine interface{ StateMachine() StateMachine }
 
 // StateMachine makes each StateMachine a Machine.
@@ -78,8 +78,8 @@ func (s StateMachine) StateMachine() StateMachine { return s }
 type Mux struct {
 	machines []StateMachine
 	byName   map[string]int
-	ops      [ops.SecondLast + 1]entry // by number; those of no machine are zero
-	rules    func() EventRules         // nil: no machine has some
+	ops      [ops.SecondLast + 1]entry // indexed by operation number; zero for unused numbers
+	rules    func() EventRules         // nil if no machine sets Rules
 }
 
 // entry is an operation and its machine.
@@ -88,8 +88,8 @@ type entry struct {
 	machine *StateMachine
 }
 
-// NewMux returns a mux of machines whose names and operations must not overlap. They keep their
-// order in all versions, and new ones come last: the state hash counts their tables.
+// NewMux returns a mux of machines whose names and operations must not overlap. Pass the machines in the same order in
+// all versions, and add new machines last, because the state hash includes the numbers of their tables.
 func NewMux(machines ...Machine) (*Mux, error) {
 	m := &Mux{machines: make([]StateMachine, len(machines)), byName: map[string]int{}}
 	m.ops[ops.CheckStream] = checkStreamEntry()
@@ -127,7 +127,7 @@ func (m *Mux) With(more ...Machine) (*Mux, error) {
 	return NewMux(append(all, more...)...)
 }
 
-// find returns an operation of a state machine, false if there is none of the number.
+// find looks up a state machine's operation by its number.
 func (m *Mux) find(number uint32) (entry, bool) {
 	if m == nil || number > ops.SecondLast {
 		return entry{}, false
@@ -136,7 +136,7 @@ func (m *Mux) find(number uint32) (entry, bool) {
 	return e, e.Row != nil
 }
 
-// Check validates an operation for a machine whose operations hold those of this one.
+// Check validates an operation of this machine that is nested in an operation of another machine.
 func (s *StateMachine) Check(op uint32, body []byte) error {
 	row, err := s.row(op)
 	if err != nil {
@@ -145,8 +145,8 @@ func (s *StateMachine) Check(op uint32, body []byte) error {
 	return row.checkBody(body)
 }
 
-// Apply executes an operation within one of another machine. tx is that of this one, see
-// Tx.In.
+// Apply executes an operation of this machine that is nested in an operation of another machine. tx must use this
+// machine's table, see Tx.In.
 func (s *StateMachine) Apply(tx *Tx, op uint32, body []byte) ([]byte, error) {
 	row, err := s.row(op)
 	if err != nil {
@@ -155,7 +155,7 @@ func (s *StateMachine) Apply(tx *Tx, op uint32, body []byte) ([]byte, error) {
 	return row.applyBody(tx, body)
 }
 
-// Level is the cluster's feature level from which on an operation may be proposed.
+// Level returns the lowest feature level at which an operation may be proposed.
 func (s *StateMachine) Level(op uint32, body []byte) uint32 {
 	row, err := s.row(op)
 	if err != nil {

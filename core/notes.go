@@ -5,39 +5,37 @@ import (
 	"slices"
 )
 
-// A StateMachine with the function Observe is told of the changes that took effect: it is given
-// the notes that the machine made in a batch of entries, in their order, without those of
-// failed operations and commits. It is called by the goroutine that applies, after views show
-// the changes, but before the node's Applied closes and callers have their answers: it
-// must not block. It must not keep the slice. index is that of the last entry.
+// StateMachine.Observe tells a machine about the changes that took effect. It receives, in order, the notes that the
+// machine made in a batch of entries. Notes of failed operations and commits are left out. index is the index of the
+// batch's last entry. The apply goroutine calls Observe after views show the changes, but before the node's Applied
+// channel closes and before callers get their results. Observe must not block, and must not keep the slice.
 //
-// A machine with ObservesFirst is told before views show the changes. So no reader gets an event by
-// rights that an earlier entry of the same batch took away. Any other observer may have Foresee, which
-// sees each note at that moment: its readers then know that a view may be ahead of the notes.
+// A machine with ObservesFirst is told before views show the changes. This ensures that a reader cannot get an event
+// with a right that an earlier entry of the same batch revoked. Any other observer may set Foresee, which receives each
+// note at that earlier moment. Its readers then know that a view may be ahead of the observed notes.
 //
-// Every node observes all entries that it applies, also those applied again after a start. A
-// state that came as a snapshot brings no notes: who acts on notes reads the rows first, from a
-// view that is taken after it began to listen, and passes over notes up to the view's index.
+// Every node observes all entries that it applies, including entries that it applies again after a restart. Installing
+// a snapshot produces no notes. So code that acts on notes must first start to listen, then read the rows from a new
+// view, and then skip the notes up to that view's index.
 //
-// A StateMachine that needs its rows in memory from the start has Opened. It is called when the node
-// opens its state, and when another state takes the place of that: before anybody else reads
-// the state, and never beside Observe, whose next notes are of the entries after the view. An
-// error stops the node.
+// A StateMachine that needs its rows in memory from the start sets Opened. It is called when the node opens its state,
+// and when another state replaces it, before any other code reads the state. It never runs concurrently with Observe,
+// whose next notes come from the entries after the view. An error stops the node.
 //
-// Whoever Opened wakes may still get a view of the old state. So a machine that wakes readers has
-// Replaced, which is called as soon as views show a snapshot's state, and not at the start.
+// A reader that Opened wakes may still get a view of the old state. So a machine that wakes readers sets Replaced,
+// which is called as soon as views show a snapshot's state. Replaced is not called at startup.
 
-// note is a note of a machine, which is given as its index in the mux.
+// note is a value that was passed to Tx.Note. machine is an index into Mux.machines.
 type note struct {
 	machine int
 	what    any
 }
 
-// maxNotes bounds the memory for notes that is used again.
+// maxNotes is the largest capacity at which the slice of notes is kept for reuse.
 const maxNotes = 4096
 
-// Note tells the machine whose table this is, if it has Observe, that something
-// took effect, once that is so.
+// Note queues a value for the Observe function of the transaction's machine, if it has one. The value is delivered only
+// if the operation takes effect.
 func (t *Tx) Note(what any) {
 	if i := t.core.mux.byName[t.machine]; t.core.mux.machines[i].Observe != nil {
 		t.core.notes = append(t.core.notes, note{machine: i, what: what})
@@ -63,7 +61,8 @@ func (c *State) foresee() {
 	}
 }
 
-// notify gives observers their notes and drops these. first: only those with ObservesFirst.
+// notify passes the notes to their observers, and then removes them. If first is true, it handles only machines with
+// ObservesFirst.
 func (c *State) notify(first bool, index uint64) {
 	if len(c.notes) == 0 {
 		return
@@ -87,8 +86,7 @@ func (c *State) notify(first bool, index uint64) {
 	c.notes = slices.DeleteFunc(c.notes, due)
 }
 
-// Announce gives the rows of the state to the machines that follow them. It is called once the
-// state comes into force, before the next Apply.
+// Announce calls each machine's Opened function. Call it when the node starts to use this state, before the next Apply.
 func (c *State) Announce() error {
 	return c.announce(func(m *StateMachine) func(*View) error { return m.Opened })
 }

@@ -11,12 +11,12 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
-// A stream's row stays when its events go, so that its revisions never begin again. The stream
-// of a run needs that no more: retention waits for the runs that are known, so whatever is left
-// of a run whose events are gone is this row. The leader finds such rows.
+// A stream's row is kept after its events are deleted, so that its revisions never restart. The stream of a run does
+// not need this. Retention keeps the events of every known run, so if the events are gone, the row is all that remains
+// of the run. The leader finds and deletes such rows.
 
-// OldRunStreams looks at up to limit streams of runs after the name after, and returns those of
-// which retention has ended every event. next is the last one that it looked at, empty at the end.
+// OldRunStreams returns the streams of runs whose events retention has all deleted. It examines at most limit streams,
+// whose names sort after the argument after. next is the last name examined, or "" if no streams remain.
 func (v *View) OldRunStreams(after string, limit int) (old []string, next string, err error) {
 	if v.Feature < feature.DropStreams {
 		return nil, "", nil
@@ -49,11 +49,11 @@ func (v *View) hasOutput(id string) (bool, error) {
 	return err == nil && s.Position >= v.journal.Begin(log.Query{Stream: s.Name}), err
 }
 
-// eventsOf selects the events of a stream as a category, of which purges end nothing: a stream
-// that was purged keeps its row.
+// eventsOf returns a query that uses the stream's name as a prefix. Purges do not move the start of such a query, so a
+// purged stream keeps its row.
 func eventsOf(stream string) log.Query { return log.Query{StreamPrefix: stream} }
 
-// DropStreamsCommit returns the commit that deletes the rows of such streams.
+// DropStreamsCommit returns the commit that deletes the rows of streams that OldRunStreams found.
 func DropStreamsCommit(names []string, waiter uint64) []byte {
 	var list []byte
 	for _, name := range names {
@@ -70,7 +70,7 @@ func (c *State) dropStreams(list []byte) error {
 		if err != nil {
 			return err
 		}
-		// An id may have been used again since the leader looked.
+		// Check again, because a new run may have reused the id since the leader's search.
 		gone := max(c.meta.Mark.First, c.purges.Gone(eventsOf(stream.name))+1)
 		if stream.revision == 0 || stream.position >= gone || !strings.HasPrefix(stream.name, event.RunStreamPrefix) {
 			continue

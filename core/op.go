@@ -8,8 +8,7 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// Op returns the row of an operation in the table of a StateMachine: its number and name,
-// which are those of edri.v1.Op, and how it is decoded, checked and executed.
+// Op defines an operation for StateMachine.Ops. number and name must match the operation's field in edri.v1.Op.
 //
 // decode reads the message. Its result may alias the bytes, which nobody changes.
 //
@@ -17,10 +16,9 @@ import (
 // sees no state. Its errors are *event.Error. If it is nil, only nodes propose the operation
 // (consensus.Node.Propose).
 //
-// apply executes an operation and returns the bytes of its edri.v1.OpResult, without `error`.
-// It is as pure as apply itself: it decides from its arguments alone. An *event.Error fails
-// the operation, whose changes are dropped; any other error stops the node. It must not keep
-// tx.
+// apply executes an operation and returns the bytes of its edri.v1.OpResult, without `error`. It must be deterministic,
+// and depend only on its arguments. An *event.Error fails the operation, whose changes are dropped; any other error
+// stops the node. It must not keep tx.
 func Op[T any](number uint32, name string, decode func([]byte) (T, error), check func(T) error, apply func(*Tx, T) ([]byte, error)) *Operation[T] {
 	return &Operation[T]{row: row{number: number, name: name, level: feature.First}, decode: decode, check: check, apply: apply}
 }
@@ -38,7 +36,7 @@ type Operation[T any] struct {
 	after   func(v *View, message T, earlier uint32, body []byte) []Right
 }
 
-// Row is an operation in a table.
+// Row is the definition of an operation, as listed in StateMachine.Ops.
 type Row interface {
 	columns() *row
 	checkBody(body []byte) error
@@ -50,50 +48,49 @@ type Row interface {
 	rightsAfter(v *View, body []byte, earlier []op) []Right
 }
 
-// row has the columns that do not depend on the message's type.
+// row has the fields of an Operation that do not depend on the message's type.
 type row struct {
 	number   uint32
 	name     string
 	level    uint32
-	weight   func(body []byte) int         // nil: 1
-	prefetch func(p Prefetch, body []byte) // nil: none
+	weight   func(body []byte) int         // see Weighs; nil means a weight of 1
+	prefetch func(p Prefetch, body []byte) // see Prefetches; may be nil
 	spares   bool
 	guards   bool
-	leads    bool // a guard that may stand alone
+	leads    bool // a guard that may be the only operation of its commit
 }
 
 func (r *row) columns() *row { return r }
 
-// Since sets the cluster's feature level from which on the operation may be proposed.
+// Since sets the lowest feature level at which the operation may be proposed.
 func (o *Operation[T]) Since(level uint32) *Operation[T] {
 	o.level = level
 	return o
 }
 
-// SinceFor is Since for an operation some of whose fields are newer than others. It is called
-// after check.
+// SinceFor is like Since, for an operation whose feature level depends on its fields. level is called after check.
 func (o *Operation[T]) SinceFor(level func(T) uint32) *Operation[T] {
 	o.levelOf = level
 	return o
 }
 
-// Weighs says as how many operations one counts where a commit enters the cluster, by its
-// size alone: it is called before check, with bodies that may be malformed.
+// Weighs sets a function that says how much the operation counts toward the limit on operations in a commit. The
+// function must use only sizes, because it is called before check and the body may be malformed.
 func (o *Operation[T]) Weighs(weight func(body []byte) int) *Operation[T] {
 	o.weight = weight
 	return o
 }
 
-// Alone says why an operation may not be in a commit with others, unless each of them is for
-// itself; nil: it may. It is called after check, where a commit enters the cluster, and not
-// in apply, which executes such commits of older entries.
+// Alone sets a function that returns an error if the operation must not share a commit with other operations. Commits
+// with `each` are exempt. The node that receives the commit calls the function after check. Apply does not call it,
+// because older entries may contain such commits.
 func (o *Operation[T]) Alone(why func(T) *event.Error) *Operation[T] {
 	o.alone = why
 	return o
 }
 
-// Spares lets the operation go on while disks are full, since it removes stored data, or
-// stores no more than it replaces.
+// Spares allows the operation while disks are full. Use it for operations that remove stored data, or store no more
+// than they replace.
 func (o *Operation[T]) Spares() *Operation[T] {
 	o.spares = true
 	return o
@@ -116,7 +113,7 @@ func (o *Operation[T]) checkBody(body []byte) error {
 func (o *Operation[T]) applyBody(tx *Tx, body []byte) ([]byte, error) {
 	message, err := o.decode(body)
 	if err != nil {
-		// Not %w: an *event.Error in it would only fail the operation.
+		// Use %v for err. A wrapped *event.Error would only fail the operation, but the node must stop.
 		return nil, fmt.Errorf("%w: %s: %v", ErrUndecodable, o.name, err)
 	}
 	return o.apply(tx, message)
@@ -124,7 +121,7 @@ func (o *Operation[T]) applyBody(tx *Tx, body []byte) ([]byte, error) {
 
 func (o *Operation[T]) levelOfBody(body []byte) uint32 {
 	if o.levelOf != nil {
-		if message, err := o.decode(body); err == nil { // else check refuses it
+		if message, err := o.decode(body); err == nil { // checkBody reports decoding errors
 			return max(o.level, o.levelOf(message))
 		}
 	}
@@ -133,7 +130,7 @@ func (o *Operation[T]) levelOfBody(body []byte) uint32 {
 
 func (o *Operation[T]) aloneWith(body []byte) *event.Error {
 	if o.alone != nil {
-		if message, err := o.decode(body); err == nil { // else check refuses it
+		if message, err := o.decode(body); err == nil { // checkBody reports decoding errors
 			return o.alone(message)
 		}
 	}

@@ -10,18 +10,18 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// EndStreams purges and forgets streams of a state machine, which all begin with a prefix and a number. No
-// such stream has an event that the machine still needs at or below the position unneeded.
+// EndStreams purges streams of a state machine and deletes their rows. Each stream's name is prefix followed by a
+// number. The machine must not need any event of such streams at or below the position unneeded.
 //
-// Purges are kept in memory, and a machine may end any number of streams. So a rule of retention without
-// an age ends everything up to unneeded, and replaces the purges of these events. If half of maxPurges
-// is reached nevertheless, the streams' events stay until that rule comes to them. The rule stands still
-// while a stream has the prefix and no number: that stream is a user's.
+// Purges are kept in memory, and a machine may end any number of streams. To limit memory, a retention rule without an
+// age deletes all these events up to unneeded, and replaces their purges. If the number of purges still reaches half of
+// maxPurges, the events stay until that rule reaches them. The rule does not advance while a stream has the prefix
+// without a number, because that stream belongs to a user.
 //
-// From feature.SpareOldStreams on, the rule ends only the machine's types, which begin with the prefix with
-// dots for its slashes. So it leaves the events that users appended before the prefix was reserved.
+// From feature.SpareOldStreams on, the rule deletes only the machine's event types. Their prefix is the stream prefix
+// with slashes replaced by dots. So the rule keeps the events that users appended before the prefix was reserved.
 //
-// It cannot be taken back: call it only from a timer.
+// EndStreams cannot be rolled back, so call it only from a timer.
 func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...string) error {
 	c := t.core
 	if others, err := t.hasUnnumbered(prefix); err != nil {
@@ -50,7 +50,8 @@ func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...strin
 
 // hasUnnumbered reports whether a stream begins with a prefix, and no digit from 1 to 9 follows.
 func (t *Tx) hasUnnumbered(prefix string) (bool, error) {
-	// The table lacks the streams that are new in this batch, and nodes differ in their batches.
+	// Streams created in this batch are not in the table yet. Check them too, because nodes batch entries differently
+	// and must all get the same result.
 	for _, h := range t.core.heads.dirty {
 		if rest, ok := strings.CutPrefix(h.name, prefix); ok && h.revision > 0 && (rest < "1" || rest[0] > '9') {
 			return true, nil
@@ -67,7 +68,7 @@ func (t *Tx) hasUnnumbered(prefix string) (bool, error) {
 	return false, nil
 }
 
-// endUpTo ends the events of the streams with a prefix up to a position.
+// endUpTo advances the retention rule for a stream prefix, which deletes its events up to a position.
 func (t *Tx) endUpTo(prefix string, through event.Position) error {
 	c := t.core
 	rule := Rule{StreamPrefix: prefix}
@@ -103,7 +104,7 @@ func (t *Tx) endUpTo(prefix string, through event.Position) error {
 				return err
 			}
 			if stream.revision > 0 {
-				continue // the machine has not ended it, so it may have a user's events
+				continue // keep the purge: the stream still exists, and may have a user's events
 			}
 		}
 		c.purges.Unset(string(name))

@@ -1,10 +1,10 @@
 package core
 
-// Paused reports whether the state was restored and nobody has let it go on. It holds also
-// for what is applied and not yet published. Any goroutine may call it.
+// Paused reports whether the state was restored and has not been resumed yet. The result includes changes that are
+// applied but not yet published. Any goroutine may call it.
 func (c *State) Paused() bool { return c.paused.Load() }
 
-// pause is of a state that was restored.
+// pause sets or clears SettingPaused in a restored state.
 func (c *State) pause(paused bool) {
 	if !paused {
 		c.delete(c.tables.settings, []byte(SettingPaused))

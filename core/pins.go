@@ -14,16 +14,14 @@ import (
 //
 //	BE8 position | machine | 0 | name -> 1
 //
-// so that the lowest is found at once. They hold back retention, not a purge, for which
-// there is Mux.CheckPurge.
+// so that the lowest pin is the first row. Pins block retention, but not purges. Mux.CheckPurge blocks purges.
 
 // First is the first position that retention has left. Lower ones cannot be pinned
 // any more.
 func (t *Tx) First() event.Position { return max(t.core.meta.Mark.First, 1) }
 
-// Pin keeps retention from ending anything from position on, until Unpin with
-// the same position and name. The same again is the same pin. A position below
-// First is *event.Error compacted.
+// Pin stops retention from deleting events from position on, until Unpin is called with the same position and name. Pin
+// is idempotent. A position below First fails with the code compacted.
 func (t *Tx) Pin(position event.Position, name []byte) error {
 	if first := t.First(); position < first {
 		e := event.Errorf(event.CodeCompacted, "pin position %d: the journal begins at %d", position, first)
@@ -36,7 +34,7 @@ func (t *Tx) Pin(position event.Position, name []byte) error {
 	return nil
 }
 
-// Unpin ends a pin, if there is such.
+// Unpin removes a pin, if it exists.
 func (t *Tx) Unpin(position event.Position, name []byte) {
 	key := t.pinKey(position, name)
 	t.core.hashRow(t.core.tables.pins, key, nil, true)
@@ -52,14 +50,14 @@ func pinKey(position event.Position, machine string, name []byte) []byte {
 	return append(append(key, 0), name...)
 }
 
-// Pin keeps retention from ending an event.
+// Pin keeps retention from deleting an event.
 type Pin struct {
 	Position event.Position
 	Name     []byte
 }
 
-// Pins yields the pins of a state machine below a position that come after one, the
-// lowest first; the zero Pin comes before all. The sequence ends with an error.
+// Pins yields a state machine's pins in ascending order. It starts after the given pin, and stops before the position
+// below. Pass the zero Pin to start at the beginning. It stops after the first error.
 func (v *View) Pins(machine string, after Pin, below event.Position) iter.Seq2[Pin, error] {
 	lo, mark := append(pinKey(after.Position, machine, after.Name), 0), append([]byte(machine), 0)
 	return func(yield func(Pin, error) bool) {

@@ -14,28 +14,28 @@ type Prefetch struct {
 	table store.Table
 }
 
-// Row names a row of the machine.
+// Row prefetches a row of the machine's table.
 func (p Prefetch) Row(key []byte) { p.core.tx.Prefetch(p.table, key) }
 
-// Stream names a stream that the operation appends to.
+// Stream prefetches the row of a stream that the operation appends to.
 func (p Prefetch) Stream(name []byte) {
 	if p.core.heads.byName[string(name)] == nil {
 		p.core.tx.Prefetch(p.core.tables.streams, name)
 	}
 }
 
-// Get returns a row of the machine that is needed to name another, or nil. Operations that come
-// before this one may not have been executed yet.
+// Get reads a row of the machine's table, or returns nil. Use it to find the key of another row to prefetch. The row
+// may lack the changes of earlier operations, which may not have been executed yet.
 func (p Prefetch) Get(key []byte) []byte {
-	value, _ := p.core.tx.Get(p.table, key) // the operation itself reports damage
+	value, _ := p.core.tx.Get(p.table, key) // the operation reports the error when it reads the row
 	return value
 }
 
-// Prefetches sets the function that names the operation's scattered rows. It is called only on some
-// nodes and at some times, so it must change nothing.
+// Prefetches sets the function that names the rows which the operation will read at random places on disk. It is called
+// only on some nodes and at some times, so it must change nothing.
 func (o *Operation[T]) Prefetches(name func(Prefetch, T)) *Operation[T] {
 	o.prefetch = func(p Prefetch, body []byte) {
-		if message, err := o.decode(body); err == nil { // else apply reports it
+		if message, err := o.decode(body); err == nil { // apply reports decoding errors
 			name(p, message)
 		}
 	}

@@ -9,14 +9,13 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// maxPurges bounds the streams that are purged at a time: they are in memory. A
-// stream leaves when retention has passed its purged events.
+// maxPurges limits the number of purged streams, because purges are kept in memory. A stream stops counting when
+// retention has passed its purged events.
 const maxPurges = 100_000
 
-// CheckPurge returns an *event.Error where a state machine needs an event of a stream before a
-// revision, which is at most one above the stream's last. It is asked where a purge enters the
-// cluster, not in apply, and the machine's answer must last: it must never again need an event
-// that it did not need then.
+// CheckPurge returns an *event.Error if a state machine still needs an event of the stream below the revision before.
+// That revision is at most one above the stream's last revision. The check runs on the node that receives the purge,
+// not in apply. So once a machine has allowed the purge of an event, it must never need that event again.
 func (m *Mux) CheckPurge(v *View, stream string, before event.Revision) error {
 	if m == nil {
 		return nil
@@ -32,8 +31,8 @@ func (m *Mux) CheckPurge(v *View, stream string, before event.Revision) error {
 	return nil
 }
 
-// PurgeCommit returns the commit that purges a stream's events before a revision,
-// of which the last stands at the position through.
+// PurgeCommit returns the commit that purges a stream's events before a revision. through is the position of the last
+// purged event.
 func PurgeCommit(stream string, before event.Revision, through event.Position, waiter uint64) []byte {
 	return InternalCommit(ops.Purge, purgeBody(stream, before, through), waiter)
 }
@@ -44,11 +43,10 @@ func purgeBody(stream string, before event.Revision, through event.Position) []b
 	return wire.AppendUint(body, 3, uint64(through))
 }
 
-// purge hides the events of a stream up to a position from all reads. The
-// position is part of the commit, since apply does not read the journal; it was
-// looked up by the node where the purge entered. The stream's revision, the
-// window and the sessions stay as they are. The stream remembers the position for good:
-// its purged events may be appended again (duplicate.go).
+// purge hides the events of a stream up to a position from all reads. The position is part of the commit, since apply
+// does not read the journal; it was looked up by the node where the purge entered. The stream's revision, the window
+// and the sessions stay as they are. The stream row stores the position permanently, because purged events may be
+// appended again (duplicate.go).
 func (c *State) purge(stream []byte, before event.Revision, through event.Position, losses []byte) error {
 	head, err := c.heads.get(c.tx, c.tables.streams, stream)
 	if err != nil {
@@ -81,8 +79,8 @@ func (c *State) purge(stream []byte, before event.Revision, through event.Positi
 	return c.tell(Deletion{By: ByPurge, Stream: name, From: known + 1, To: through}, losses)
 }
 
-// PurgeWhole purges all events of a machine's own stream, if it has any. It may exceed maxPurges, and tells
-// no reader. It cannot be taken back: call it only from StateMachine.Lose.
+// PurgeWhole purges all events of a machine's own stream, if it has any. It may exceed maxPurges, and tells no reader.
+// It cannot be rolled back, so call it only from StateMachine.Lose.
 func (t *Tx) PurgeWhole(stream string) error {
 	c := t.core
 	head, err := c.heads.get(c.tx, c.tables.streams, []byte(stream))

@@ -12,8 +12,8 @@ func purgedEventKey(p event.Position) []byte { return append([]byte{0xff}, be8(u
 
 func isPurgedEventKey(key []byte) bool { return len(key) == 9 && key[0] == 0xff }
 
-// PurgeEvent hides one event from all reads, and lets an erasure remove it. It cannot be taken back: call
-// it only from a timer, or from an operation that stands alone and cannot fail.
+// PurgeEvent hides one event from all reads, and lets an erasure remove it. It cannot be rolled back, so call it only
+// from a timer, or from an operation that stands alone and cannot fail.
 func (t *Tx) PurgeEvent(p event.Position) {
 	if c := t.core; p >= t.First() && !c.purges.HasEvent(p) {
 		c.purges.SetEvent(p)
@@ -43,7 +43,7 @@ func (v *View) Dependents(stream string, through event.Position) (all []Leftover
 	return all, nil
 }
 
-// PurgeReach returns the position up to which a purge looks for Dependents; 0: it need not look. Unlike
+// PurgeReach returns the position up to which a purge looks for Dependents, or 0 if no search is needed. Unlike
 // PurgeOf, it counts the events that a rule or an earlier purge hides.
 func (v *View) PurgeReach(stream string, before event.Revision) (event.Position, error) {
 	head, err := v.purgeable(stream, before)

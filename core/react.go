@@ -11,12 +11,12 @@ import (
 // A StateMachine with the functions Reacts and Appended reacts to each appended event, in the
 // transaction that appends it.
 //
-// Reacts reports whether the machine waits for any event at all. It is asked at an entry's
-// first event, with the machine's own table: if it does not, the others cost nothing. An error
-// stops the node.
+// Reacts reports whether the machine is waiting for any event. It is called at an entry's first event, with the
+// machine's own table. If it returns false, the machine is skipped for the entry's other events. An error stops the
+// node.
 //
-// Appended is called in apply, with the machine's own table, for each event that was not there
-// before. It must append none. Its errors stop the node. It must not keep its arguments.
+// Appended is called in apply, with the machine's own table, for each event that is not a duplicate. It must not append
+// events. Its errors stop the node. It must not keep its arguments.
 
 // Appended is an event that was just appended.
 type Appended struct {
@@ -27,15 +27,14 @@ type Appended struct {
 	Stamp    int64 // nanoseconds since 1970
 }
 
-// reactor is such a machine during an entry.
+// reactor tracks, during one entry, whether a machine's Appended function must be called.
 type reactor struct {
 	machine *StateMachine
-	asked   bool // since the entry began
+	asked   bool // reacts is valid for the current entry
 	reacts  bool
 }
 
-// React makes the machine's Appended be called from now on, where Reacts was false when
-// it was asked.
+// React enables the machine's Appended function from now on, even if Reacts returned false earlier in this entry.
 func (t *Tx) React() {
 	for i := range t.core.reactors {
 		if r := &t.core.reactors[i]; r.machine.Name == t.machine {
@@ -56,11 +55,10 @@ func reactorsOf(mux *Mux) []reactor {
 	return list
 }
 
-// react lets the machines go on after an append. layer has the changes so far of the
-// operation that appended; nil: the operation is an append and nothing else.
+// react calls the machines' Appended functions for a new event. layer holds the changes that the appending operation
+// has made so far. It is nil for a plain append.
 //
-// That a machine does not react is remembered for one entry at most, and forgotten when
-// changes are taken back: see rollback.
+// A false result of Reacts is cached until the entry ends, or until changes are rolled back (see rollback).
 func (c *State) react(layer *store.Tx, e Appended) error {
 	for i := range c.reactors {
 		r := &c.reactors[i]
@@ -95,14 +93,14 @@ func reactionError(r *reactor, e Appended, err error) error {
 	return fmt.Errorf("%s reacts to position %d: %w", r.machine.Name, e.Position, unrefusable{err})
 }
 
-// unrefusable hides that an error is an *event.Error, which would only fail the operation.
-// errors.Is still finds the other errors in it, by which the node ends.
+// unrefusable wraps an error so that it stops the node. It hides an *event.Error from errors.As, because such an error
+// would only fail the operation. errors.Is still finds the wrapped errors, which say why the node stops.
 type unrefusable struct{ error }
 
 func (u unrefusable) Is(target error) bool { return errors.Is(u.error, target) }
 
-// askAgain is called when changes are taken back: a machine that did not react may do so
-// now, for the changes that ended its waits may be among them.
+// askAgain clears the cached false results of Reacts after a rollback. The rollback may have undone the change that
+// ended a machine's wait.
 func (c *State) askAgain() {
 	for i := range c.reactors {
 		if r := &c.reactors[i]; !r.reacts {

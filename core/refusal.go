@@ -10,21 +10,21 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Event types say which events may enter. The node where a commit enters checks its events, since apply
-// must not depend on the library that does. It seals the refusals into the commit, and the edition of
-// the types (seal.go). Apply uses a refusal only for an event that is new: a repeat of one that was
-// accepted gets its first answer, whatever the types say now.
+// Event types define which events are valid. The node that receives a commit validates its events, because apply must
+// not depend on the validation library. That node adds the refusals and the edition of the types to the commit's seal
+// (seal.go). Apply enforces a refusal only for a new event. A duplicate of an accepted event gets its original result,
+// even if the types have changed.
 
-// EventRules are the rules for events at a time.
+// EventRules is one edition of the validation rules for events.
 type EventRules struct {
-	// Edition is that of the rules.
+	// Edition is the version number of these rules, see seal.go.
 	Edition uint64
-	// Check returns why an encoded event may not enter, as invalid. Another error refuses its whole
-	// commit, which its sender may repeat. Nil: all events may enter.
+	// Check returns an error with the code invalid if an encoded event breaks the rules. Any other error refuses the
+	// whole commit, and the sender may retry it. If Check is nil, all events are valid.
 	Check func(encoded []byte) *event.Error
 }
 
-// EventRules returns the present rules of the machine that has some.
+// EventRules returns the current validation rules. ok is false if no machine provides rules.
 func (m *Mux) EventRules() (rules EventRules, ok bool) {
 	if m == nil || m.rules == nil {
 		return EventRules{}, false
@@ -32,8 +32,8 @@ func (m *Mux) EventRules() (rules EventRules, ok bool) {
 	return m.rules(), true
 }
 
-// Events calls each with every encoded event that a commit carries, and the index of its operation.
-// CheckCommit accepted the commit.
+// Events calls each with every encoded event that a commit carries, and the index of its operation. The commit must
+// have passed CheckCommit.
 func (m *Mux) Events(v *View, b []byte, each func(op int, encoded []byte)) error {
 	var few [4]op
 	c := commit{ops: few[:0]}
@@ -41,7 +41,7 @@ func (m *Mux) Events(v *View, b []byte, each func(op int, encoded []byte)) error
 		return err
 	}
 	for i, o := range c.ops {
-		if o.number == ops.Append { // as most are
+		if o.number == ops.Append { // fast path for the most common operation
 			a, err := decodeAppend(o.body)
 			if err != nil {
 				return err
@@ -49,7 +49,7 @@ func (m *Mux) Events(v *View, b []byte, each func(op int, encoded []byte)) error
 			each(i, a.event)
 			continue
 		}
-		rights, _ := m.rightsOf(v, o) // an unknown thing is refused by apply
+		rights, _ := m.rightsOf(v, o) // apply refuses an operation whose target does not exist
 		for _, r := range rights {
 			if r.Event != nil {
 				each(i, r.Event)
@@ -66,10 +66,10 @@ type Refusal struct {
 	why string
 }
 
-// maxReasonBytes bounds the reason of a refusal: a commit may have a thousand.
+// maxReasonBytes limits the length of a refusal's reason, because a commit may have a thousand refusals.
 const maxReasonBytes = 500
 
-// Refuse returns the refusal of an encoded event, which an operation of its commit carries.
+// Refuse returns the Refusal for an encoded event. op is the index of the event's operation in the commit.
 func Refuse(op int, encoded []byte, why *event.Error) Refusal {
 	r := Refusal{op: op, why: why.Message}
 	if len(r.why) > maxReasonBytes {
@@ -82,7 +82,8 @@ func Refuse(op int, encoded []byte, why *event.Error) Refusal {
 	return r
 }
 
-// appendRefusals appends for each refusal: uvarint operation | identity | reason, both with their lengths.
+// appendRefusals encodes each refusal as the operation's index (uvarint), then the event's identity and the reason,
+// both with length prefixes.
 func appendRefusals(dst []byte, list []Refusal) []byte {
 	for _, r := range list {
 		dst = binary.AppendUvarint(dst, uint64(r.op))
@@ -92,7 +93,7 @@ func appendRefusals(dst []byte, list []Refusal) []byte {
 	return dst
 }
 
-// parseRefusals is the inverse of appendRefusals. They stand in the order of their operations.
+// parseRefusals is the inverse of appendRefusals. The refusals are in the order of their operations.
 func parseRefusals(sealed []byte) (list []Refusal, err error) {
 	r := wire.ReadRow(sealed)
 	for r.More() {
@@ -104,7 +105,7 @@ func parseRefusals(sealed []byte) (list []Refusal, err error) {
 	return list, r.Done(ErrUndecodable, "refusals")
 }
 
-// refusalsOf splits a list behind the refusals of an operation, with which it begins if there are some.
+// refusalsOf splits list into the leading refusals that belong to operation op, and the rest.
 func refusalsOf(op int, list []Refusal) (of, rest []Refusal) {
 	n := 0
 	for n < len(list) && list[n].op == op {
@@ -123,7 +124,7 @@ func (c *State) refused(id eventID) error {
 	return nil
 }
 
-// excuse takes the refusal of an event back that is there already.
+// excuse removes an event's refusal. It is called for duplicates, which need not fit their current type.
 func (c *State) excuse(id eventID) {
 	for i := range c.refusals {
 		if c.refusals[i].id == id {
@@ -136,7 +137,8 @@ func (c *State) excuse(id eventID) {
 // Excuse says that the operation was executed before, so that its events need not fit their types now.
 func (t *Tx) Excuse() { t.core.refusals = nil }
 
-// unused returns the refusal of an event that the operation has not appended, but keeps for later.
+// unused returns err if it is not nil, or else the operation's first remaining refusal. Such a refusal belongs to an
+// event that the operation has stored for later instead of appending it.
 func (c *State) unused(err error) error {
 	if err != nil || len(c.refusals) == 0 {
 		return err

@@ -9,24 +9,24 @@ import (
 
 // Outcome is the result of one commit of an entry.
 type Outcome struct {
-	Waiter   uint64 // as sealed into the commit; 0: nobody waits
+	Waiter   uint64 // Seal.Waiter of the commit; 0 if nobody waits
 	Session  uint64
 	Sequence uint64
 	Result   []byte // bytes of edri.v1.CommitResult; must not be modified
-	// Outdated: it was not executed, since it must be checked again, see seal.go.
+	// Outdated is true if the commit was not executed because it must be checked again, see seal.go.
 	Outdated bool
 }
 
 // opResult is the result of one operation. Exactly one of its parts is encoded.
 type opResult struct {
 	kind      resultKind
-	position  event.Position // appended
-	revision  event.Revision // appended
-	duplicate bool           // appended
-	session   uint64         // session_opened, producer_opened
-	last      uint64         // producer_opened
-	raw       []byte         // of a state machine: bytes of the OpResult
-	err       *event.Error   // with `each`
+	position  event.Position // for resultAppended
+	revision  event.Revision // for resultAppended
+	duplicate bool           // for resultAppended
+	session   uint64         // for resultSessionOpened and resultProducerOpened
+	last      uint64         // for resultProducerOpened: the last executed sequence
+	raw       []byte         // for resultRaw: the OpResult that a state machine encoded
+	err       *event.Error   // for resultError, which occurs only in a commit with `each`
 }
 
 type resultKind uint8
@@ -48,11 +48,11 @@ const (
 	fieldResults        = 4
 	fieldResultError    = 5
 
-	fieldOpError = 15 // of edri.v1.OpResult
+	fieldOpError = 15 // a field of edri.v1.OpResult
 )
 
-// appendResult appends the bytes of an edri.v1.CommitResult, fields in ascending
-// order and without the zero ones: as generated code writes it.
+// appendResult appends an encoded edri.v1.CommitResult. Like generated code, it writes the fields in ascending order
+// and omits zero values.
 func (c *State) appendResult(dst []byte, session, sequence uint64, position event.Position, results []opResult, err *event.Error) []byte {
 	dst = wire.AppendUint(dst, fieldResultSession, session)
 	dst = wire.AppendUint(dst, fieldResultSequence, sequence)

@@ -11,8 +11,7 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// RetainCommit returns the commit that ends the history before a position. Apply
-// stops at the lowest pin.
+// RetainCommit returns the commit that deletes the history before a position. Apply stops at the lowest pin.
 func RetainCommit(first event.Position, waiter uint64) []byte {
 	return InternalCommit(ops.Retain, retainBody(first), waiter)
 }
@@ -49,8 +48,8 @@ func (c *State) retain(first event.Position, losses []byte) error {
 
 // Retention is how much of the history stays. A field of 0 sets no bound.
 type Retention struct {
-	Age    time.Duration // of an event, by the time of its commit
-	Bytes  uint64        // of records in whole segments
+	Age    time.Duration // maximum age of an event, measured from its commit
+	Bytes  uint64        // maximum total size of the records, counted in whole segments
 	Events uint64
 }
 
@@ -70,9 +69,9 @@ func (v *View) Retention() (Retention, error) {
 // retentionSettings names the fields of Retention in their order.
 var retentionSettings = [3]string{SettingRetentionAge, SettingRetentionBytes, SettingRetentionEvents}
 
-// Wanted returns the first position that retention would leave of the history at a
-// time in nanoseconds since 1970 if nothing were pinned: at least the one that is
-// first now. *event.Error compacted says that a file went while it was looked at.
+// Wanted returns the first position that retention would keep if nothing were pinned. The result is never below the
+// current first position. now is in nanoseconds since 1970. The error has the code compacted if a segment was deleted
+// during the search.
 func (v *View) Wanted(now int64) (event.Position, error) {
 	r, err := v.Retention()
 	if err != nil {
@@ -81,7 +80,7 @@ func (v *View) Wanted(now int64) (event.Position, error) {
 	return v.WantedBy(r, now)
 }
 
-// WantedBy is Wanted for other settings than the cluster's.
+// WantedBy is like Wanted, but uses r instead of the cluster's settings.
 func (v *View) WantedBy(r Retention, now int64) (event.Position, error) {
 	if r == (Retention{}) || v.Mark.Last == 0 {
 		return v.Mark.First, nil
@@ -93,8 +92,8 @@ func (v *View) WantedBy(r Retention, now int64) (event.Position, error) {
 	return first, err
 }
 
-// Bound returns the first position of the events that are at most age old and, in whole
-// segments, within so many bytes of the end. An argument of 0 sets no bound.
+// Bound returns the first position that is within both an age limit and a size limit. The size is counted in whole
+// segments from the journal's end. A limit of 0 means no limit.
 func (v *View) Bound(now int64, age time.Duration, bytes uint64) (event.Position, error) {
 	first, journal := v.Mark.First, v.Journal()
 	if bytes > 0 {
@@ -110,7 +109,7 @@ func (v *View) Bound(now int64, age time.Duration, bytes uint64) (event.Position
 	return first, nil
 }
 
-// FirstRetained is Wanted as far as pins allow.
+// FirstRetained is like Wanted, but stops at the lowest pin.
 func (v *View) FirstRetained(now int64) (event.Position, error) {
 	first, err := v.Wanted(now)
 	if err != nil || first == v.Mark.First {
@@ -120,8 +119,8 @@ func (v *View) FirstRetained(now int64) (event.Position, error) {
 	return max(min(first, pin), v.Mark.First), err
 }
 
-// lowestPin returns the position of the first of a scan's pins, or one above all
-// there are. It closes the scan.
+// lowestPin returns the position of the iterator's first pin, or math.MaxUint64 if there is none. It closes the
+// iterator.
 func lowestPin(it *store.Iterator) (event.Position, error) {
 	defer it.Close()
 	if it.Next() {

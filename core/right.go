@@ -16,32 +16,33 @@ import (
 type Right struct {
 	Verb   Verb
 	Object Object
-	Name   string // of the object; a key's is BUCKET/KEY
-	// Of is the thing by which the node found Name, such as "run o-1". Callers who may not read the
-	// object are told this in the place of its name. Empty: the request has the name.
+	Name   string // the object's name; for a key it is BUCKET/KEY
+	// Of describes the item from which the node looked up Name, such as "run o-1". Errors show it instead of Name to
+	// callers who may not read the object. It is empty if the request itself contains Name.
 	Of string
-	// Missing is the error for callers who may not read the object, if they have named it by
-	// something that can be guessed, as a run's id. They must not learn that it exists, unless they may
-	// read the cluster's status. Nil: they are told that they lack a right.
+	// Missing is the error for callers who may not read the object. It is set if the request uses an identifier that
+	// can be guessed, such as a run's id. These callers must not learn that the object exists, unless they may read the
+	// cluster's status. If Missing is nil, they are told that they lack a right.
 	Missing *event.Error
-	// Event is the encoded event for whose append the right is asked; nil: none.
+	// Event is the encoded event that the caller wants to append, or nil.
 	Event []byte
-	// Deferred: a caller without the right is not refused where the commit enters. Apply decides, see Granted.
+	// Deferred means that apply enforces the right, instead of the node that receives the commit. See Granted.
 	Deferred bool
-	// Unseen: the node does not know the thing, so Name is *. If the caller lacks that right, the node
-	// catches up and asks once more.
+	// Unseen means that the node has not found the target, so Name is "*". If the caller lacks that right, the node
+	// catches up with the leader and checks once more.
 	Unseen bool
-	// Delivered is an event's position. If the verb is Consume, the operation settles that event.
-	// Otherwise the right is not needed after such an operation in the same transaction.
+	// Delivered is the position of a delivered event. If Verb is Consume, the operation settles that event. With any
+	// other verb, the right is not required if an earlier operation of the same transaction settles that event.
 	Delivered event.Position
 }
 
-// String returns the grant of a role that would allow it.
+// String formats the right as the grant that a role would need.
 func (r Right) String() string {
 	return fmt.Sprintf("{may: [%s], %s: [%q]}", r.Verb, r.Object, r.Name)
 }
 
-// LackedBy is the error of a principal without the right, who has the rights that allows knows.
+// LackedBy returns the error for a principal that lacks the right. allows reports which rights the principal has, which
+// decides how much the error reveals.
 func (r Right) LackedBy(principal string, allows func(Right) bool) *event.Error {
 	switch hidden := !allows(Right{Verb: Read, Object: r.Object, Name: r.Name}); {
 	case hidden && r.Missing != nil && !allows(Right{Verb: Read, Object: Cluster, Name: PartStatus}):
@@ -57,20 +58,20 @@ type Verb string
 
 // The verbs.
 const (
-	Append  Verb = "append"  // events to a stream, or of a source
-	Read    Verb = "read"    // events of a stream, or a key
-	Write   Verb = "write"   // a key
+	Append  Verb = "append"  // append events to a stream, or with a source
+	Read    Verb = "read"    // read a key, or the events of a stream
+	Write   Verb = "write"   // write a key
 	Define  Verb = "define"  // make, change and delete the object itself
-	Control Verb = "control" // pause it, move it, end it, begin it again
+	Control Verb = "control" // pause, move, stop or restart the object
 	Consume Verb = "consume" // be a member of a subscription
-	Respond Verb = "respond" // to requests, without having received them
-	Produce Verb = "produce" // under a producer's name
-	Start   Verb = "start"   // runs of a workflow
-	Signal  Verb = "signal"  // runs of a workflow
+	Respond Verb = "respond" // respond to requests without having received them
+	Produce Verb = "produce" // commit under a producer's name
+	Start   Verb = "start"   // start runs of a workflow
+	Signal  Verb = "signal"  // send signals to runs of a workflow
 	Connect Verb = "connect" // be the other side of a link
-	Work    Verb = "work"    // on runs of a workflow
-	Push    Verb = "push"    // events to a URL
-	Use     Verb = "use"     // a secret, by naming it in a link or a push; a queue, by naming it in code
+	Work    Verb = "work"    // execute runs of a workflow
+	Push    Verb = "push"    // push events to a URL
+	Use     Verb = "use"     // use a secret in a link or a push, or use a queue in code
 )
 
 // Object is a kind of thing that rights are about.
@@ -87,39 +88,39 @@ const (
 	Queues        Object = "queues"
 	Links         Object = "links"
 	Producers     Object = "producers"
-	EventTypes    Object = "types"   // of events
-	URLs          Object = "urls"    // of receivers
+	EventTypes    Object = "types"
+	URLs          Object = "urls"    // URLs that receive events
 	Secrets       Object = "secrets" // files in the secrets directories of the nodes
-	Cluster       Object = "cluster" // one of its parts below
+	Cluster       Object = "cluster" // the right's name is one of the Part constants below
 )
 
-// The parts of the cluster, as names of rights to it. Reports need Read, changes need Control.
+// The parts of the cluster, used as Right.Name with the object Cluster. Reports need Read, and changes need Control.
 const (
-	PartStatus    = "status"    // members, alarms, figures; to go on after a restore
-	PartMembers   = "members"   // to replace and remove them
-	PartRetention = "retention" // and purges and erasures
-	PartBackup    = "backup"    // which has everything
+	PartStatus    = "status"    // view members, alarms and statistics; resume after a restore
+	PartMembers   = "members"   // replace and remove members
+	PartRetention = "retention" // retention, purges and erasures
+	PartBackup    = "backup"    // backups, which contain all data
 	PartMetrics   = "metrics"
 	PartProfiles  = "profiles" // memory and processor time of a node
 	PartAccess    = "access"   // roles, tokens and revoked keys
 )
 
-// Needs declares the rights that the caller of an operation must have. Those of operations
-// within it are among them. It is called after check.
+// Needs declares the rights that the caller of an operation must have, including the rights for nested operations.
+// rights is called after check.
 func (o *Operation[T]) Needs(rights func(T) []Right) *Operation[T] {
 	return o.NeedsIn(func(_ *View, message T) ([]Right, error) { return rights(message), nil })
 }
 
-// NeedsIn is Needs for an operation that names a thing whose right is another's, as a run's is
-// its workflow's. The view is that of the node where the commit enters.
+// NeedsIn is like Needs, for rights that must be looked up in the state. For example, access to a run requires a right
+// to the run's workflow. The view comes from the node that receives the commit.
 func (o *Operation[T]) NeedsIn(rights func(*View, T) ([]Right, error)) *Operation[T] {
 	o.rights = rights
 	return o
 }
 
-// NeedsAfter declares the rights of an operation whose thing NeedsIn does not find, because an earlier operation
-// of the same commit creates it. rights is called with the number and body of each earlier operation, the last
-// one first, until it returns some. They must include deferred rights, since apply may find another thing.
+// NeedsAfter declares the rights of an operation whose target NeedsIn cannot find, because an earlier operation of the
+// same commit creates it. rights is called with the number and body of each earlier operation, in reverse order, until
+// its result is not nil. The result must include deferred rights, because apply may find a different target.
 func (o *Operation[T]) NeedsAfter(rights func(v *View, message T, earlier uint32, body []byte) []Right) *Operation[T] {
 	o.after = rights
 	return o
@@ -149,12 +150,11 @@ func (o *Operation[T]) rightsOf(v *View, body []byte) ([]Right, error) {
 	return o.rights(v, message)
 }
 
-// Appends returns the rights to append an event to a stream; without a name it is the event's
-// own.
+// Appends returns the rights needed to append an event to a stream. An empty stream means the event's default stream.
 func Appends(stream, encoded []byte) []Right {
 	h, err := event.ScanHeader(encoded)
 	if err != nil {
-		return nil // refused by check
+		return nil // the operation's check rejects a malformed event
 	}
 	if len(stream) == 0 {
 		stream = h.DefaultStream()
@@ -162,8 +162,8 @@ func Appends(stream, encoded []byte) []Right {
 	return []Right{{Verb: Append, Object: Streams, Name: string(stream), Event: encoded}, {Verb: Append, Object: Sources, Name: string(h.Source)}}
 }
 
-// Found returns the rights to a thing that apply finds again: the caller needs the right, and apply
-// can ask for it.
+// Found returns r and a deferred copy of r, for a target that apply looks up again. The receiving node checks r, and
+// apply can check the copy.
 func Found(r Right) []Right {
 	deferred := r
 	deferred.Deferred = true
@@ -176,11 +176,11 @@ func (v *View) DefersRights() bool { return v.Feature >= feature.DeferredRights 
 // allOwnStreams stands for the streams that only administrators read.
 const allOwnStreams = "edri/*"
 
-// ownStreams begin the streams that edri itself writes.
+// ownStreams are the prefixes of the streams that edri itself writes.
 var ownStreams = [...]string{event.KeyStreamPrefix, event.RunStreamPrefix, "edri/"}
 
-// Selects returns the right to have events of a stream, or of all streams that begin with a prefix,
-// given to somebody. own: events of edri itself are among them, which stand in streams of others too.
+// Selects returns the right needed to have events delivered from a stream, or from all streams with a prefix. own says
+// that the selection includes edri's own events, which can also be in users' streams.
 func Selects(stream, prefix string, own bool) Right {
 	switch {
 	case stream != "":
@@ -191,10 +191,12 @@ func Selects(stream, prefix string, own bool) Right {
 	return Right{Verb: Read, Object: Streams, Name: prefix + "*"}
 }
 
-// Rights calls ask for each right that the caller of a commit must have, which CheckCommit accepted. A session of a named producer needs the right to
-// produce under its name, others need none: they serve who opened them, which apply checks. unseen:
-// the session may be a producer's, which this node does not know yet, see Seal. An error says that the
-// rights of an operation are not known; those of the others were asked for.
+// Rights calls ask for each right that the caller of a commit must have. The commit must have passed CheckCommit. The
+// session of a named producer needs the right Produce. Other sessions need no right, because apply checks that the
+// caller opened them.
+//
+// unseen is true if this node does not know the session yet, so it may belong to a producer (see Seal). An error means
+// that the rights of some operation are unknown. ask was still called for the other operations.
 func (m *Mux) Rights(v *View, b []byte, ask func(r Right)) (unseen bool, err error) {
 	var few [4]op
 	c := commit{ops: few[:0]}
@@ -253,7 +255,8 @@ func (m *Mux) rightsOf(v *View, o op) ([]Right, error) {
 
 func (m *Mux) rightsAfter(v *View, o op, earlier []op) []Right {
 	if e, ok := m.find(o.number); ok {
-		return e.rightsAfter(v, o.body, slices.Clone(earlier)) // a copy, so that every commit's list stays on the stack
+		// The copy keeps the caller's slice from escaping to the heap for every commit.
+		return e.rightsAfter(v, o.body, slices.Clone(earlier))
 	}
 	return nil
 }

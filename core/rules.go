@@ -12,10 +12,10 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// A rule of retention ends the events of some streams or types at an age, while others stay.
-// The leader finds how far it has come (rules_due.go). Its events stay gone when the
-// rule is unset: its row stays then, with the age 0, until retention has passed these events.
-// Rules are rows of the table settings, since the numbers of tables are part of the state hash:
+// A retention rule deletes the events of some streams or types when they reach an age. The leader decides how far each
+// rule advances (rules_due.go). The events stay deleted if the rule is unset. For that purpose the rule's row remains,
+// with an age of 0, until retention has passed these events. Rules are stored in the table settings, because a new
+// table would change the table numbers, which are part of the state hash:
 //
 //	"rule" | 0 | prefix of streams | 0 | prefix of types -> BE8 age | BE8 through
 
@@ -23,13 +23,13 @@ const maxRules = 100
 
 var ruleKeys = []byte("rule\x00")
 
-// Rule ends events whose stream and type begin so. An empty prefix is that of all.
+// Rule is a retention rule for the events whose stream and type have the given prefixes. An empty prefix matches all
+// events.
 type Rule struct {
 	StreamPrefix, TypePrefix string
-	// Age is that of an event, by the time of its commit, at which it ends. 0: the rule was
-	// unset, and ends no more events.
+	// Age is how long after its commit an event is deleted. 0 means that the rule was unset and deletes no more events.
 	Age time.Duration
-	// Through is the position up to which it has ended events; 0: none yet.
+	// Through is the position up to which the rule has deleted events, or 0.
 	Through event.Position
 }
 
@@ -40,12 +40,12 @@ func (r *Rule) key() []byte {
 
 func (r *Rule) row() []byte { return append(be8(uint64(r.Age)), be8(uint64(r.Through))...) }
 
-// ended is the rule as the journal has it.
+// ended converts the rule to the journal's type.
 func (r *Rule) ended() log.Rule {
 	return log.Rule{StreamPrefix: r.StreamPrefix, TypePrefix: r.TypePrefix, Through: r.Through}
 }
 
-// deletion is the step of the rule from a position up to Through.
+// deletion selects the rule's events from a position up to r.Through.
 func (r *Rule) deletion(from event.Position) Deletion {
 	return Deletion{By: ByRule, StreamPrefix: r.StreamPrefix, TypePrefix: r.TypePrefix, From: from, To: r.Through}
 }
@@ -83,14 +83,13 @@ func (c *State) rules() ([]Rule, error) {
 	return rulesOf(c.tx.Scan(c.tables.settings, ruleKeys, prefixEnd(string(ruleKeys)), false))
 }
 
-// Rules returns the rules of retention, in the order of their prefixes, and those that were
-// unset, of which ended events are left.
+// Rules returns the retention rules, sorted by their prefixes. It includes unset rules whose deleted events are still
+// in the journal's files.
 func (v *View) Rules() ([]Rule, error) {
 	return rulesOf(v.state.Scan(v.core.tables.settings, ruleKeys, prefixEnd(string(ruleKeys)), false))
 }
 
-// SetRuleCommit returns the commit that sets a rule, or unsets it with the age 0. Through does
-// not count.
+// SetRuleCommit returns the commit that sets a rule, or unsets it with the age 0. r.Through is ignored.
 func SetRuleCommit(r Rule, waiter uint64) []byte {
 	body := wire.AppendBytes(nil, 1, r.StreamPrefix)
 	body = wire.AppendUint(body, 2, uint64(r.Age))
@@ -126,8 +125,8 @@ func (c *State) setRule(in internalOp) error {
 	return c.auditRule(rule)
 }
 
-// PassRulesCommit returns the commit that moves rules up to their Through. One whose age has
-// changed meanwhile stays where it is.
+// PassRulesCommit returns the commit that advances each rule to its Through position. Apply skips a rule whose age has
+// changed in the meantime.
 func PassRulesCommit(rules []Rule, waiter uint64) []byte {
 	return InternalCommit(ops.PassRules, passRulesBody(rules), waiter)
 }
@@ -143,9 +142,9 @@ func passRulesBody(rules []Rule) []byte {
 	return wire.AppendBytes(nil, 1, list)
 }
 
-// passRules ends events by rules, which never go back. It takes the leader's word for how old
-// they are, and for which of them the owners of pins need (holders.go). The pins of a machine that
-// cannot say so hold here too.
+// passRules advances retention rules. A rule never moves backward. Apply trusts the leader's check of the events' ages,
+// and of the events that the owners of pins need (holders.go). If a machine cannot report the events that it needs,
+// apply also stops at that machine's pins.
 func (c *State) passRules(list, losses []byte) error {
 	var steps []Deletion
 	r := wire.ReadRow(list)

@@ -9,9 +9,9 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// DueRules returns the rules that have events to end at a time in nanoseconds since 1970, each
-// with the position up to which, as far as pins allow. It looks at those for which look is true.
-// *event.Error compacted says that a file went while it was looked at.
+// DueRules returns the rules that can advance, with Through set to the furthest position that ages and pins allow. It
+// skips a rule if look returns false. now is in nanoseconds since 1970. The error has the code compacted if a segment
+// was deleted during the search.
 func (v *View) DueRules(now int64, look func(*Rule) bool) (due []Rule, err error) {
 	steps, err := v.ruleSteps(now, look)
 	if err != nil {
@@ -26,8 +26,7 @@ func (v *View) DueRules(now int64, look func(*Rule) bool) (due []Rule, err error
 	return due, nil
 }
 
-// RulesWant returns the first position that no rule of retention would end at a time, if nothing
-// were pinned.
+// RulesWant returns the first position that is too young for every retention rule at the time now. It ignores pins.
 func (v *View) RulesWant(now int64) (event.Position, error) {
 	rules, err := v.Rules()
 	if err != nil {
@@ -45,7 +44,7 @@ func (v *View) RulesWant(now int64) (event.Position, error) {
 	return v.Bound(now, least, 0)
 }
 
-// pinOf reads the key of a pin, which it aliases, and finds its machine.
+// pinOf decodes the key of a pin, and finds the pin's machine. The pin's name aliases key.
 func (m *Mux) pinOf(key []byte) (*StateMachine, Pin, error) {
 	name, rest, ok := bytes.Cut(key[min(len(key), 8):], []byte{0})
 	if !ok {

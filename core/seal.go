@@ -23,26 +23,26 @@ import (
 // This needs no clock and no agreement of the nodes. A node that lags, that crashes between check
 // and answer, or whose entry a later leader commits, can only seal an edition that is too low.
 //
-// Exempt are the cluster's own commits: nobody has checked them, and their proposers could not
-// send them again in their order.
+// The cluster's internal commits are exempt. No rights are checked for them, and their proposers could not resend them
+// in the original order.
 //
-// Nothing of this is in the seal before feature level 3, nor asked for. A commit that was sealed
-// before and is applied afterwards counts as checked under edition 0.
+// Below feature level 3, seals have no editions and apply does not check them. A commit that was sealed below level 3
+// and is applied at level 3 or higher has edition 0.
 
-// Checked is something that has editions.
+// Checked is a kind of rules that commits are checked against. Each kind has its own edition.
 type Checked int
 
 // The kinds of Checked.
 const (
 	Rights Checked = iota
-	Types          // of events, see refusal.go
+	Types          // event types, see refusal.go
 	checkedKinds
 )
 
 // Editions has an edition for each Checked.
 type Editions [checkedKinds]uint64
 
-// before reports whether one of the editions is earlier than the other's.
+// before reports whether any edition in e is lower than the same edition in other.
 func (e *Editions) before(other *Editions) bool {
 	for i := range e {
 		if e[i] < other[i] {
@@ -52,13 +52,13 @@ func (e *Editions) before(other *Editions) bool {
 	return false
 }
 
-// Seal has the facts that the node where a commit enters tells apply about it.
+// Seal is the information that the receiving node adds to a commit for apply.
 type Seal struct {
-	Waiter    uint64 // to wake; 0: none
-	Principal string // who sent it; empty: anonymous
+	Waiter    uint64 // id of the call that waits for the result, or 0
+	Principal string // the commit's sender; empty if anonymous
 	Editions  Editions
-	// Unseen: the node did not know the commit's session, so that it could not check whether the
-	// caller may produce under its name. If it has a name, the commit is checked again.
+	// Unseen means that the node did not know the commit's session, and so could not check the right Produce. If the
+	// session belongs to a named producer, the commit must be checked again.
 	Unseen bool
 	// Refused are events of the commit that do not fit their types.
 	Refused []Refusal
@@ -102,7 +102,7 @@ func (e *Editions) append(dst []byte) []byte {
 	return dst
 }
 
-// parseEditions is the inverse of append, which may be that of a version with fewer editions.
+// parseEditions is the inverse of append. It also accepts the shorter lists that older versions write.
 func parseEditions(b []byte) (e Editions, err error) {
 	r := wire.ReadRow(b)
 	for i := 0; r.More(); i++ {
@@ -114,7 +114,8 @@ func parseEditions(b []byte) (e Editions, err error) {
 	return e, r.Done(wire.ErrMalformed, "editions")
 }
 
-// outdated refuses a commit that must be checked again, nil: it may be executed. s is its session.
+// outdated returns an error if a commit must be checked again, or nil if it may be executed. s is the commit's session,
+// or nil.
 func (c *State) outdated(m *commit, s *session) *event.Error {
 	switch {
 	case m.own || c.meta.Feature < feature.PrincipalsInSeals:
@@ -127,11 +128,12 @@ func (c *State) outdated(m *commit, s *session) *event.Error {
 	return nil
 }
 
-// editionsKey is the key of the row of the editions in the table meta, as Editions.append writes
-// them. There is none before the first change.
+// editionsKey is the key in the table meta under which the editions are stored, encoded by Editions.append. The row is
+// absent until an edition first rises.
 var editionsKey = []byte("editions")
 
-// Forbid begins the next edition of something, since the operation takes a right away.
+// Forbid increments an edition. Call it if the operation forbids something that was allowed, such as by revoking a
+// right.
 func (t *Tx) Forbid(kind Checked) {
 	e := &t.core.meta.Editions
 	e[kind]++
@@ -140,7 +142,7 @@ func (t *Tx) Forbid(kind Checked) {
 	t.tx.Put(t.core.tables.meta, editionsKey, row)
 }
 
-// Edition returns the edition of something, with the changes of this operation.
+// Edition returns the current edition of a kind, including the changes of this operation.
 func (t *Tx) Edition(kind Checked) uint64 { return t.core.meta.Editions[kind] }
 
 func (c *State) loadEditions() error {

@@ -10,12 +10,11 @@ import (
 
 const (
 	sessionRowVersion = 1
-	ownedRowVersion   = 2 // with an owner
+	ownedRowVersion   = 2 // version of a row that includes the session's owner
 	sessionRowFixed   = 17
 )
 
-// errRow says that a row whose checksum holds makes no sense: an older bug or
-// another program wrote it.
+// errRow says that a row has a valid checksum but cannot be decoded. A bug or another program wrote it.
 var errRow = fmt.Errorf("%w: row cannot be decoded", store.ErrCorrupt)
 
 // appendRow appends the row of a session.
@@ -43,7 +42,7 @@ func (s *session) appendRow(dst []byte) []byte {
 	return append(dst, s.kept[s.head:]...)
 }
 
-// decodeSession reads the row of the session with the id; it copies.
+// decodeSession decodes the row of a session. The result does not alias row.
 func decodeSession(id uint64, row []byte) (*session, error) {
 	s, kept, err := decodeSessionHead(id, row)
 	if err != nil {
@@ -65,7 +64,7 @@ func decodeSession(id uint64, row []byte) (*session, error) {
 	return &s, nil
 }
 
-// decodeSessionHead reads a row without its results, which it returns.
+// decodeSessionHead decodes a session's row, except for the kept results, which it returns as bytes.
 func decodeSessionHead(id uint64, row []byte) (session, []byte, error) {
 	if len(row) <= sessionRowFixed || row[0] != sessionRowVersion && row[0] != ownedRowVersion {
 		return session{}, nil, fmt.Errorf("%w: session %d: version or length", errRow, id)

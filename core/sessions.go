@@ -8,21 +8,20 @@ const (
 	// A session keeps its last results, so that a repeat gets the same answer.
 	maxKeptResults = 256
 	maxKeptBytes   = 64 << 10
-	// MaxSessions bounds the sessions that expire, MaxProducers those that stay until a
-	// person deletes them: about 200 bytes of memory each, and up to 64 KiB of results.
+	// MaxSessions limits the sessions that expire. MaxProducers limits the named producers, which stay until a person
+	// deletes them. Each session takes about 200 bytes of memory, plus up to 64 KiB of results.
 	MaxSessions  = 100_000
 	MaxProducers = 100_000
 )
 
-// session is the replicated memory of one client: how far it came, and the
-// results that it may still ask for.
+// session is the replicated state of one client: its last executed sequence, and the results that it may still ask for.
 //
 // kept[head:] holds the results, oldest first, each as uvarint first sequence,
 // uvarint sequence, uvarint length, bytes. The same bytes end the session's row.
 type session struct {
 	id       uint64
 	producer string // name; empty for a session that expires
-	owner    string // principal that opened it; empty: it serves everyone
+	owner    string // principal that opened the session; if empty, everyone may use it
 	last     uint64 // last sequence that was executed
 	used     int64  // stamp of the last entry with a commit of this session
 	kept     []byte
@@ -33,11 +32,11 @@ type session struct {
 	closed bool
 }
 
-// serves reports whether a principal may use the session. Others could use up sequences, whose
-// commits their owner would then take for executed: ids can be guessed. A named producer has no
-// owner: it serves who may produce under its name, which is checked where the commit enters.
+// serves reports whether a principal may use the session. Session ids can be guessed. Without this check, another
+// caller could consume sequences, and the owner would believe that its own commits were executed. A named producer has
+// no owner. Instead, the receiving node checks the caller's right to produce under that name.
 //
-// Sessions of anonymous callers serve everyone, for everyone can come without a credential. So do
+// Everyone may use an anonymous caller's session, because everyone can call without a credential. The same applies to
 // sessions from before feature level 3.
 func (s *session) serves(principal []byte) bool {
 	return s.owner == "" || s.owner == string(principal)
@@ -66,9 +65,8 @@ func nextKept(b []byte) (r keptResult, rest []byte, ok bool) {
 	return r, b[size:], true
 }
 
-// keep remembers the result of the sequences first..sequence, and lets go of the
-// oldest results over the limits. The newest stays whatever its size: a client
-// that waits for one answer at a time can always ask again.
+// keep stores the result of the sequences first..sequence, and drops the oldest results that exceed the limits. It
+// keeps the newest result whatever its size, so that a client that sends one commit at a time can always retry.
 func (s *session) keep(first, sequence uint64, result []byte) {
 	if s.head > 4096 && s.head > len(s.kept)/2 {
 		s.kept = s.kept[:copy(s.kept, s.kept[s.head:])]
@@ -84,8 +82,7 @@ func (s *session) keep(first, sequence uint64, result []byte) {
 	}
 }
 
-// maxIdleKeptBytes is how much memory a session without results keeps for the
-// next ones.
+// maxIdleKeptBytes is the largest empty result buffer that a session keeps for reuse.
 const maxIdleKeptBytes = 4 << 10
 
 func (s *session) dropOldest() {
@@ -100,7 +97,7 @@ func (s *session) dropOldest() {
 	}
 }
 
-// dropIf lets go of the results for which drop is true, and reports whether there were any.
+// dropIf removes the results for which drop is true, and reports whether there were any.
 func (s *session) dropIf(drop func(result []byte) bool) bool {
 	kept, before := s.kept[:0], s.results
 	for b := s.kept[s.head:]; len(b) > 0; {
@@ -116,7 +113,7 @@ func (s *session) dropIf(drop func(result []byte) bool) bool {
 	return s.results < before
 }
 
-// acknowledge lets go of the results up to and including a sequence.
+// acknowledge removes the results up to and including a sequence.
 func (s *session) acknowledge(through uint64) {
 	for s.results > 0 {
 		r, _, _ := nextKept(s.kept[s.head:])
@@ -142,10 +139,10 @@ func (s *session) covering(sequence uint64) (keptResult, bool) {
 	return keptResult{}, false
 }
 
-// sessions are all that are open. Their rows are written once for each Publish.
+// sessions holds all open sessions. Their rows are written once for each Publish.
 type sessions struct {
 	byID  map[uint64]*session
-	count int        // without producers
+	count int        // number of sessions, excluding named producers
 	dirty []*session // changed since the last Publish
 }
 
@@ -158,7 +155,7 @@ func (t *sessions) add(s *session) {
 	}
 }
 
-// remove takes a session out; its row goes with the next Publish.
+// remove closes a session. The next Publish deletes its row.
 func (t *sessions) remove(s *session) {
 	delete(t.byID, s.id)
 	if s.producer == "" {

@@ -12,24 +12,23 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// The replicated settings. Nodes agree on them by commits; the configuration of
-// the first leader of all gives those that a cluster begins with.
+// The replicated settings, which are changed by commits. Their initial values come from the configuration of the
+// cluster's first leader.
 const (
 	// SettingWindow is W, the number of events within which (source, id) is
 	// unique.
 	SettingWindow = "dedup_window"
-	// SettingSegmentBytes is how many bytes of records fill a segment of the
-	// journal. A change holds from the next event on.
+	// SettingSegmentBytes is how many bytes of records fill a segment of the journal. A change takes effect with the
+	// next event.
 	SettingSegmentBytes = "segment_bytes"
-	// SettingRetentionAge is how old an event may become, in nanoseconds; 0: any.
+	// SettingRetentionAge is the maximum age of an event, in nanoseconds. 0 means no limit.
 	SettingRetentionAge = "retention_age"
-	// SettingRetentionBytes is how much the journal's segments may hold in bytes
-	// of records; 0: any.
+	// SettingRetentionBytes is the maximum total size of the journal's records. 0 means no limit.
 	SettingRetentionBytes = "retention_bytes"
-	// SettingRetentionEvents is how many events stay; 0: all.
+	// SettingRetentionEvents is the maximum number of events to keep. 0 means no limit.
 	SettingRetentionEvents = "retention_events"
-	// SettingPaused is 1 from a restore on, until a person lets the cluster go on: nothing
-	// that is due executes by itself, and retention ends nothing.
+	// SettingPaused is 1 after a restore, until an operator resumes the cluster. While it is 1, no due work starts
+	// automatically, and retention deletes nothing.
 	SettingPaused = "paused"
 	// SettingArchiveKeep is how far back a restore from the archive can go, in nanoseconds.
 	SettingArchiveKeep = "archive_keep"
@@ -37,11 +36,11 @@ const (
 	// settingErased and settingErasedLog are the fields of the last Erasure. Only erase sets them.
 	settingErased    = "erased"
 	settingErasedLog = "erased_log"
-	// settingErasedIncarnation is the last incarnation before that erasure. No commit of a setting knows it.
+	// settingErasedIncarnation is the last incarnation before the last erasure. SettingCommit cannot set it.
 	settingErasedIncarnation = "erased_incarnation"
 )
 
-// settings are all that there are, with their bounds.
+// settings lists every setting with its minimum and maximum value.
 var settings = map[string]struct{ least, most uint64 }{
 	SettingWindow:            {1, MaxWindow},
 	SettingSegmentBytes:      {1, 1 << 40},
@@ -87,7 +86,7 @@ func (c *State) set(name string, value uint64) error {
 	return c.auditSetting(name, value)
 }
 
-// loadSetting reads a setting of the state, or returns other where it has none.
+// loadSetting reads a setting from the state. It returns other if the setting is not set.
 func (c *State) loadSetting(name string, other uint64) (uint64, error) {
 	row, err := c.tx.Get(c.tables.settings, []byte(name))
 	if err != nil {

@@ -7,9 +7,8 @@ import (
 	"github.com/edri-io/edri/internal/format/ops"
 )
 
-// Stores reports whether a sealed commit adds to the cluster's stored data. Sessions may be
-// opened: they are small, bounded in number, and a client that is refused an append
-// wants to learn that under one.
+// Stores reports whether a sealed commit adds to the cluster's stored data. Opening a session does not count. Sessions
+// are small and limited in number, and a client needs a session to send an append and learn that it is refused.
 func (m *Mux) Stores(sealed []byte) bool {
 	var few [4]op
 	c := commit{ops: few[:0]}

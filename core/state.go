@@ -26,14 +26,14 @@ const (
 	JournalDir = "journal"
 )
 
-// DefaultSegmentBytes is when a segment of the journal is full.
+// DefaultSegmentBytes is the size at which a segment of the journal is full.
 const DefaultSegmentBytes = 256 << 20
 
 // decodeAhead is how many commits of an entry are decoded before the first of
 // them is executed, see window.prefetch.
 const decodeAhead = 32
 
-// maxBatchRecords bounds the memory for records that is used again.
+// maxBatchRecords is the largest capacity at which the slice of records is kept for reuse.
 const maxBatchRecords = 4096
 
 const (
@@ -57,24 +57,23 @@ var coreTables = []string{
 
 // Config configures a State. The zero value is usable.
 type Config struct {
-	// SegmentBytes is how many bytes of records fill a segment of the journal,
-	// by default DefaultSegmentBytes. Once the state has SettingSegmentBytes, that
-	// counts.
+	// SegmentBytes is how many bytes of records fill a segment of the journal, by default DefaultSegmentBytes.
+	// SettingSegmentBytes overrides it, if it is set.
 	SegmentBytes int64
 	// MaxOpen is how many sealed segments are kept open, see log.Config.
 	MaxOpen int
-	// InitialMmap is the state file's, see store.Config.
+	// InitialMmap is the initial size of the state file's memory map, see store.Config.
 	InitialMmap int64
 	// Machines execute the operations 16-99 and 128-255; nil for none.
 	Machines *Mux
-	// FeatureLevel is the newest level of commands that can be applied, by default
-	// this binary's; others are for tests.
+	// FeatureLevel is the highest feature level that can be applied. The default is this binary's level. Only tests set
+	// it.
 	FeatureLevel uint32
-	// HashInterval is after how many entries the state's hash is kept for
-	// comparison with other nodes', by default 10,000; the same on every node.
+	// HashInterval is the number of entries between checkpoints of the state hash, which nodes compare. The default is
+	// 10,000. It must be the same on every node.
 	HashInterval uint64
-	// InMemory keeps state and journal in memory, without a directory: Freeze returns nil, and all
-	// is gone with the State, which need not be closed. It is for tests.
+	// InMemory keeps the state and the journal in memory, for tests. No directory is used, Freeze returns nil, and the
+	// State need not be closed.
 	InMemory bool
 	// Seam injects faults into file operations; nil for none.
 	Seam fault.Seam
@@ -82,50 +81,49 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// State is the deterministic state that the committed entries make: see the
-// package's documentation. One goroutine at a time may call Apply,
-// ApplyConfiguration, Publish, Freeze and Close; all else is safe for any.
+// State is the deterministic state that the committed entries make: see the package's documentation. One goroutine at a
+// time may call Apply, ApplyConfiguration, Publish, Freeze and Close. All other methods are safe for concurrent use.
 type State struct {
 	db           *store.DB
 	journal      *log.Journal
 	mux          *Mux
 	segmentBytes int64
-	featureLevel uint32 // of the binary
+	featureLevel uint32 // highest feature level that this binary supports
 	hashInterval uint64
 	tables       tables
 
-	// Changed by entries, beside the rows in tx.
+	// Applying an entry changes the rows in tx and the following fields.
 	tx       *store.Tx
-	meta     Meta // Floor is current only in rows
+	meta     Meta // meta.Floor is updated from window.floor only by writeRows
 	window   window
 	sessions sessions
 	heads    heads
 	purges   log.Purges
 	bounded  bool         // retention or a purge took effect since the last Publish
-	batch    []log.Record // since the last Publish
-	changed  bool         // since the last Publish
-	notes    []note       // since the last Notify
-	observed []any        // memory of Notify
-	err      error        // why the state works no more
+	batch    []log.Record // records appended since the last Publish
+	changed  bool         // the state has changed since the last Publish
+	notes    []note       // notes made since the last Notify
+	observed []any        // buffer that notify reuses
+	err      error        // set after a fatal error or Close
 	paused   atomic.Bool  // see SettingPaused
 
-	// Of the entry in execution.
+	// These fields describe the entry that is being applied.
 	now          int64
-	principal    string         // of the commit that is executed
+	principal    string         // sender of the current commit
 	together     []op           // see Tx.Beside
 	cause        event.Position // see Tx.Settles
-	first        event.Position // of the commit's events, see guard.go
-	refusals     []Refusal      // of the operation that is executed
+	first        event.Position // position of the commit's first event, see guard.go
+	refusals     []Refusal      // invalid events of the current operation
 	entryEpoch   event.Epoch
 	entryFirst   event.Position
 	fingerprints []byte
 	looked       fingerprintRow
 	digest       xxhash.Digest
-	results      []byte // memory of the outcomes' results
+	results      []byte // buffer that backs each Outcome.Result
 	commits      [decodeAhead]commit
 	reactors     []reactor
 
-	// Of the commit in execution, memory that is used again.
+	// These fields describe the current commit. Their memory is reused for the next commit.
 	staged    staged
 	overlay   *store.Tx // nil until a state machine's operation needs it
 	operation Tx
@@ -134,10 +132,9 @@ type State struct {
 	copies    copies
 	scratch   []byte
 
-	publishing sync.Mutex // held while the parts of a view change, or are taken
+	publishing sync.Mutex // held during Publish and View, so that a view's parts are consistent
 	published  atomic.Pointer[Meta]
-	// durable is that of the state on disk: nobody will ask again for positions below the First of
-	// its mark.
+	// durable is the Meta of the state on disk. Positions below its Mark.First will never be read again.
 	durable atomic.Pointer[Meta]
 
 	erased atomic.Uint64 // see Erased
@@ -156,8 +153,7 @@ type tables struct {
 // the journal above the state's position; the caller must apply the entries after
 // AppliedIndex again.
 //
-// Errors wrap store.ErrCorrupt where the state or the journal are damaged or do
-// not fit together.
+// Errors wrap store.ErrCorrupt if the state or the journal are damaged or do not fit together.
 func Open(dir string, cfg Config) (*State, error) {
 	if cfg.SegmentBytes == 0 {
 		cfg.SegmentBytes = DefaultSegmentBytes
@@ -205,8 +201,8 @@ func Open(dir string, cfg Config) (*State, error) {
 	return c, nil
 }
 
-// checkOrphans refuses a journal whose state is gone: with a new state, opening
-// would cut all of it off.
+// checkOrphans returns an error if dir has a journal but no state file. Opening it with a new, empty state would
+// truncate the whole journal.
 func checkOrphans(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, StateFile)); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -238,8 +234,8 @@ func tablesOf(db *store.DB, mux *Mux) tables {
 	return t
 }
 
-// of returns the table of a machine, and panics if there is none: rows of another
-// machine's table would be taken for damage.
+// of returns the table of a machine. It panics for an unknown machine, because rows in the wrong table would look like
+// corruption.
 func (t *tables) of(machine string) store.Table {
 	table, ok := t.machines[machine]
 	if !ok {
@@ -270,7 +266,7 @@ func (c *State) Publish() {
 	}
 	c.published.Store(&meta)
 	c.publishing.Unlock()
-	clear(c.batch) // their memory is the journal's now
+	clear(c.batch) // the journal now owns the records' memory
 	if c.batch = c.batch[:0]; cap(c.batch) > maxBatchRecords {
 		c.batch = nil
 	}

@@ -7,8 +7,7 @@ import (
 )
 
 const (
-	// defaultHashInterval is after how many entries the state's hash is kept for
-	// comparison.
+	// defaultHashInterval is the default number of entries between checkpoints of the state hash.
 	defaultHashInterval = 10_000
 	keptCheckpoints     = 16
 )
@@ -20,14 +19,12 @@ type Checkpoint struct {
 	Index, Hash uint64
 }
 
-// The state's hash is a chain: each entry's is made from the last one's and from
-// all that applying the entry decided,
+// The state hash is a chain. The hash after an entry covers the previous hash and all effects of the entry:
 //
 //	hash before ┊ rows written ┊ counters and the journal's mark ┊ results ┊ fingerprints
 //
-// so that a node that decided anything differently, once, has another hash for
-// ever. The rows written at Publish (streams, sessions) follow from these, and are
-// written in batches that differ between nodes; they are not hashed themselves. See
+// So if a node applies one entry differently, its hash differs from then on. The rows that Publish writes (streams and
+// sessions) are not hashed. They follow from the hashed values, and nodes write them in different batches. See
 // docs/adr/0016.
 
 // beginHash begins the hash of one entry.
@@ -44,8 +41,8 @@ func (c *State) hashNumbers(numbers ...uint64) {
 	_, _ = c.digest.Write(c.scratch) // never fails
 }
 
-// hashRow takes a row in that the entry writes or deletes. That a failed commit
-// takes it back is hashed with its result.
+// hashRow adds a written or deleted row to the entry's hash. A rollback does not undo this. The hash covers the failure
+// through the commit's result.
 func (c *State) hashRow(table store.Table, key, value []byte, deleted bool) {
 	kind := uint64(table) << 1
 	if deleted {
@@ -68,7 +65,7 @@ func (c *State) delete(table store.Table, key []byte) {
 	c.tx.Delete(table, key)
 }
 
-// endHash ends the hash of the entry at index, before that is the applied one.
+// endHash finishes the hash of the entry at index. It is called before the applied index advances.
 func (c *State) endHash(index, term uint64) {
 	m := &c.meta
 	c.hashNumbers(index, term, uint64(m.Stamp), m.Incarnation, c.window.floor, m.Trimmed, uint64(m.Feature))
@@ -83,13 +80,14 @@ func (c *State) endHash(index, term uint64) {
 	}
 }
 
-// keepCheckpoint adds the newest to those that can be compared.
+// keepCheckpoint adds the newest checkpoint to the list that Checkpoints returns.
 func (c *State) keepCheckpoint() {
 	kept := AddCheckpoint(*c.checkpoints.Load(), c.meta.Checkpoint)
 	c.checkpoints.Store(&kept)
 }
 
-// AddCheckpoint returns a new list, oldest first, with one more.
+// AddCheckpoint returns kept with newest appended, and drops the oldest checkpoint if the list is full. It does not
+// modify kept.
 func AddCheckpoint(kept []Checkpoint, newest Checkpoint) []Checkpoint {
 	if newest.Index == 0 || len(kept) > 0 && kept[len(kept)-1] == newest {
 		return kept
@@ -104,6 +102,6 @@ func (c *State) Checkpoints() []Checkpoint { return *c.checkpoints.Load() }
 // hashConfiguration makes a configuration part of the chain.
 func (c *State) hashConfiguration(configuration []byte) {
 	c.beginHash()
-	c.results, c.fingerprints = nil, c.fingerprints[:0] // of the entry before
+	c.results, c.fingerprints = nil, c.fingerprints[:0] // drop the values of the previous entry
 	c.hashRow(c.tables.meta, configurationKey, configuration, false)
 }

@@ -14,19 +14,18 @@ const maxCachedHeads = 1 << 14
 // head is the end of a stream.
 type head struct {
 	name     string
-	revision event.Revision // 0: the stream does not exist
-	position event.Position // of its last event
-	purged   event.Position // up to which it was purged at level 2 or above; 0: it was not
+	revision event.Revision // 0 means the stream does not exist
+	position event.Position // position of the stream's last event
+	purged   event.Position // last position that was purged at feature level 2 or above, or 0
 	dirty    bool           // listed in heads.dirty
 }
 
-// heads are the streams that the current batch met and some that earlier ones
-// met: a cache over the table streams, whose changed rows are written once for
-// each Publish. A commit that fails takes its changes back.
+// heads caches the table streams. It has every stream that the current batch used, and some streams from earlier
+// batches. Changed rows are written once for each Publish. The changes of a failed commit are rolled back.
 type heads struct {
 	byName map[string]*head
 	dirty  []*head
-	undo   []headChange // of the commit that is being executed
+	undo   []headChange // undo log of the current commit
 }
 
 type headChange struct {
@@ -62,15 +61,15 @@ func (t *heads) advance(h *head, position event.Position) {
 	t.changed(h)
 }
 
-// purge records that the stream was purged. It cannot be taken back.
+// purge records that the stream was purged. It cannot be rolled back.
 func (t *heads) purge(h *head, through event.Position) {
 	h.purged = max(h.purged, through)
 	t.changed(h)
 }
 
-// drop forgets a stream, whose row the caller deletes. It cannot be taken back.
+// drop forgets a stream, whose row the caller deletes. It cannot be rolled back.
 func (t *heads) drop(h *head) {
-	h.revision = 0 // so that write passes over it
+	h.revision = 0 // makes heads.write skip the stream
 	delete(t.byName, h.name)
 }
 
@@ -84,7 +83,7 @@ func (t *heads) changed(h *head) {
 // commit makes the changes since the last commit or rollback final.
 func (t *heads) commit() { t.undo = t.undo[:0] }
 
-// rollback takes them back, but for the first n.
+// rollback undoes the changes of the current commit, except the first n.
 func (t *heads) rollback(n int) {
 	for i := len(t.undo) - 1; i >= n; i-- {
 		u := t.undo[i]
@@ -93,11 +92,11 @@ func (t *heads) rollback(n int) {
 	t.undo = t.undo[:n]
 }
 
-// write writes the changed rows. It returns scratch, memory to encode them in.
+// write writes the changed rows. It encodes them in scratch, and returns that buffer for reuse.
 func (t *heads) write(tx *store.Tx, table store.Table, scratch []byte) []byte {
 	for _, h := range t.dirty {
 		h.dirty = false
-		if h.revision > 0 { // else all its appends were taken back
+		if h.revision > 0 { // 0 if the stream was dropped, or all its appends were rolled back
 			scratch = append(scratch[:0], h.name...)
 			scratch = appendHead(scratch, h)
 			tx.Put(table, scratch[:len(h.name)], scratch[len(h.name):])
@@ -111,8 +110,8 @@ func (t *heads) write(tx *store.Tx, table store.Table, scratch []byte) []byte {
 	return scratch
 }
 
-// appendHead appends a stream's row: revision and position of its last event, and where the
-// stream was purged the position up to which that was done.
+// appendHead appends a stream's row: the revision and position of its last event. If the stream was purged, the last
+// purged position follows.
 func appendHead(dst []byte, h *head) []byte {
 	dst = binary.BigEndian.AppendUint64(dst, uint64(h.revision))
 	dst = binary.BigEndian.AppendUint64(dst, uint64(h.position))

@@ -14,31 +14,31 @@ type Tx struct {
 	tx      *store.Tx
 	machine string
 	table   store.Table
-	granted *Granted // nil: none were sealed
+	granted *Granted // the caller's deferred rights; nil if none were sealed
 }
 
-// Now is the time of the entry, by which timers are set, in nanoseconds since 1970.
+// Now returns the proposer's time for the entry, in nanoseconds since 1970. Timers are set relative to this time.
 func (t *Tx) Now() int64 { return t.core.now }
 
-// Stamp is the entry's place in time, never less than that of an earlier entry.
+// Stamp returns the entry's commit time. Unlike Now, it never decreases from one entry to the next.
 func (t *Tx) Stamp() int64 { return t.core.meta.Stamp }
 
-// Feature is the cluster's feature level. An operation whose effects have changed since
-// a released version has the old ones below the level that brought the new ones.
+// Feature returns the cluster's feature level. If an operation's behaviour has changed since a release, it must keep
+// the old behaviour below the level that introduced the change.
 func (t *Tx) Feature() uint32 { return t.core.meta.Feature }
 
 // Epoch is the cluster's epoch. A restore begins a new one.
 func (t *Tx) Epoch() event.Epoch { return t.core.meta.Epoch }
 
-// Principal is who has sent the commit; empty: anonymous, or the cluster itself.
+// Principal returns the sender of the commit. It is empty for an anonymous caller, or for the cluster itself.
 func (t *Tx) Principal() string { return t.core.principal }
 
-// Settles says that the commit settles the delivery of an event: its further events were
-// caused by it.
+// Settles records that the commit settles the delivery of the event at p. Events that the commit appends afterwards
+// have p as their cause.
 func (t *Tx) Settles(p event.Position) { t.core.cause = p }
 
-// Beside returns the message of the commit's first operation with a number. It returns nil if there is
-// none, or if each operation of the commit stands for itself.
+// Beside returns the message of the commit's first operation with the given operation number. It returns nil if there
+// is none, or if the commit uses `each`, which makes its operations independent.
 func (t *Tx) Beside(number uint32) []byte {
 	for _, o := range t.core.together {
 		if o.number == number {
@@ -48,7 +48,7 @@ func (t *Tx) Beside(number uint32) []byte {
 	return nil
 }
 
-// Position is that of the last event, with those of this commit so far.
+// Position returns the position of the last event, including the events that this commit has appended so far.
 func (t *Tx) Position() event.Position { return t.core.lastPosition() }
 
 // Begin is the position that the first event of this commit has, or would have. It is the
@@ -75,8 +75,7 @@ func (t *Tx) Delete(key []byte) {
 	t.tx.Delete(t.table, key)
 }
 
-// Scan iterates over the keys in [lo, hi) in ascending or descending order; a
-// nil bound is none.
+// Scan iterates over the keys in [lo, hi) in ascending or descending order. A nil bound means no limit.
 func (t *Tx) Scan(lo, hi []byte, reverse bool) *store.Iterator {
 	return t.tx.Scan(t.table, lo, hi, reverse)
 }
@@ -87,9 +86,9 @@ func (t *Tx) In(machine string) *Tx {
 	return &Tx{core: t.core, tx: t.tx, machine: machine, table: t.core.tables.of(machine), granted: t.granted}
 }
 
-// Attempt calls f, which must use only the transaction that it is given. If f returns an
-// error, Attempt takes back all its changes (rows, events, notes, incarnations) and returns
-// the error. The operation may go on if the error is an *event.Error.
+// Attempt calls f, which must use only the transaction that it is given. If f returns an error, Attempt rolls back all
+// its changes (rows, events, notes, incarnations) and returns the error. The operation may go on if the error is an
+// *event.Error.
 func (t *Tx) Attempt(f func(*Tx) error) error {
 	began := t.core.savepoint()
 	attempt := *t
@@ -103,11 +102,10 @@ func (t *Tx) Attempt(f func(*Tx) error) error {
 	return nil
 }
 
-// Append appends an event, encoded by event.AppendEvent, to a stream (empty: the
-// event's subject, else its source). It works like a client's append: within the window
-// the same event again is a duplicate, at the position returned and with revision 0.
-// Other content and another revision than expected are *event.Error, after which the
-// operation may go on. Data and names are held to the limits that no cluster exceeds.
+// Append appends an event, encoded by event.AppendEvent, to a stream. An empty stream means the event's subject, or
+// else its source. It works like a client's append. For a duplicate, it returns the original position and revision 0. A
+// conflict of ids or revisions is an *event.Error, after which the operation may continue. Data and names are checked
+// against the highest limits that a cluster can have.
 func (t *Tx) Append(stream string, expected event.Expected, encoded []byte) (event.Position, event.Revision, error) {
 	longest := event.MaxStreamBytes
 	if t.Feature() < feature.LongNames {

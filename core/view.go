@@ -28,8 +28,8 @@ func (c *State) Journal() *log.Journal { return c.journal }
 // Store returns the state's file, for snapshots and checks.
 func (c *State) Store() *store.DB { return c.db }
 
-// View is the state and the journal as of one Publish. It holds memory and disk
-// space back: it must be short-lived, and closed.
+// View is the state and the journal as of one Publish. An open view prevents the release of memory and disk space, so
+// close it soon.
 type View struct {
 	Meta
 	core    *State
@@ -53,8 +53,8 @@ func (v *View) Close() {
 // Journal returns the journal of the view, valid until its Close.
 func (v *View) Journal() *log.View { return v.journal }
 
-// Configuration returns Raft's configuration in Raft's bytes and the index of
-// its entry; nil and 0 before the first.
+// Configuration returns the index of Raft's last configuration entry, and the configuration in Raft's encoding. It
+// returns 0 and nil if there is no configuration yet.
 func (v *View) Configuration() (index uint64, configuration []byte, err error) {
 	row, err := v.state.Get(v.core.tables.meta, configurationKey)
 	if err != nil {
@@ -80,8 +80,8 @@ type StreamHead struct {
 	Position event.Position
 }
 
-// Streams returns up to limit streams whose names begin with prefix and come
-// after the name after, in the order of their bytes, and whether there are more.
+// Streams returns up to limit streams whose names begin with prefix, in byte order. Only names greater than after are
+// included. more reports whether further streams match.
 func (v *View) Streams(prefix, after string, limit int) (list []StreamHead, more bool, err error) {
 	it := v.state.Scan(v.core.tables.streams, firstAfter(prefix, after), prefixEnd(prefix), false)
 	defer it.Close()
@@ -125,8 +125,7 @@ func firstAfter(prefix, after string) []byte {
 	return []byte(prefix)
 }
 
-// prefixEnd returns the first key after all that begin with prefix, nil if there
-// is none.
+// prefixEnd returns the first key after all keys that begin with prefix, nil if there is none.
 func prefixEnd(prefix string) []byte {
 	end := []byte(prefix)
 	for len(end) > 0 && end[len(end)-1] == 0xff {
@@ -139,8 +138,8 @@ func prefixEnd(prefix string) []byte {
 	return end
 }
 
-// IdleSessions returns up to limit sessions that were last used before the
-// stamp, for ExpireSessionsCommit. Producers never idle.
+// IdleSessions returns up to limit sessions that were last used before the stamp, for ExpireSessionsCommit. It skips
+// named producers, which never expire.
 func (v *View) IdleSessions(before int64, limit int) ([]IdleSession, error) {
 	it := v.state.Scan(v.core.tables.sessions, nil, nil, false)
 	defer it.Close()
@@ -160,16 +159,16 @@ func (v *View) IdleSessions(before int64, limit int) ([]IdleSession, error) {
 	return list, nil
 }
 
-// Producer is a name under which the cluster remembers how far an import came.
+// Producer describes a named producer, which stores the progress of an import.
 type Producer struct {
 	Name string
-	Last uint64 // the last sequence that was executed; 0: none
-	// Used is the stamp of its last commit, or of its first opening, in nanoseconds since 1970.
+	Last uint64 // the last sequence that was executed, or 0 if there is none
+	// Used is the stamp of the producer's last commit, or else of its creation, in nanoseconds since 1970.
 	Used int64
 }
 
-// Producers returns up to limit producers whose names begin with prefix and come after the
-// name after, in the order of their bytes, and whether there are more.
+// Producers returns up to limit producers whose names begin with prefix, in byte order. Only names greater than after
+// are included. more reports whether further producers match.
 func (v *View) Producers(prefix, after string, limit int) (list []Producer, more bool, err error) {
 	it := v.state.Scan(v.core.tables.producers, firstAfter(prefix, after), prefixEnd(prefix), false)
 	defer it.Close()
@@ -189,7 +188,7 @@ func (v *View) Producers(prefix, after string, limit int) (list []Producer, more
 	return list, false, nil
 }
 
-// producer reads the session that the row of a producer's name tells.
+// producer reads a named producer's details from its session. id is the encoded session id.
 func (v *View) producer(name string, id []byte) (Producer, error) {
 	row, err := v.state.Get(v.core.tables.sessions, id)
 	if err != nil {
@@ -202,8 +201,8 @@ func (v *View) producer(name string, id []byte) (Producer, error) {
 	return Producer{Name: name, Last: s.last, Used: s.used}, err
 }
 
-// producerOf returns the name of the producer whose a session is, empty for another's. found: the
-// view has the session.
+// producerOf returns the name of the producer that owns a session, or "" for an ordinary session. found reports whether
+// the session exists in the view.
 func (v *View) producerOf(session uint64) (name string, found bool, err error) {
 	row, err := v.state.Get(v.core.tables.sessions, be8(session))
 	if row == nil || err != nil {
@@ -218,7 +217,7 @@ func (v *View) Get(machine string, key []byte) ([]byte, error) {
 	return v.state.Get(v.core.tables.of(machine), key)
 }
 
-// Scan iterates over a state machine's keys in [lo, hi); a nil bound is none.
+// Scan iterates over a state machine's keys in [lo, hi). A nil bound means no limit.
 func (v *View) Scan(machine string, lo, hi []byte, reverse bool) *store.Iterator {
 	return v.state.Scan(v.core.tables.of(machine), lo, hi, reverse)
 }

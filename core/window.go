@@ -8,60 +8,54 @@ import (
 )
 
 const (
-	// DefaultWindow is how many events back a (source, id) is unique.
+	// DefaultWindow is the default number of recent events among which (source, id) is unique.
 	DefaultWindow = 1_000_000
-	// MaxWindow bounds the setting: the window takes 18 bytes an event.
+	// MaxWindow is the maximum of SettingWindow. The window takes 18 bytes of memory per event.
 	MaxWindow = 10_000_000
 
-	// Tags lie in chunks of this many, so that the window grows and shrinks without
-	// copying.
+	// Tags are stored in chunks of chunkEvents tags, so that the window can grow and shrink without copying.
 	chunkEvents = 1 << 14
 	minIndex    = 1024
 )
 
 type chunk [chunkEvents]uint32
 
-// window finds an event by its (source, id) among those at the positions
-// [floor, last], which are at most size many.
+// window is the deduplication window. It finds an event by its (source, id) among the positions [floor, last], and
+// holds at most size events.
 //
-// The fingerprints are rows of the state. The window has only a tag of each, 4 bytes of
-// the identity (tagOf), and reads a fingerprint where a tag is the one that it looks for: that
-// is almost always the same event again.
+// The full fingerprints are stored in the state's rows. For each event, the window keeps only a tag: 4 bytes of the
+// identity (tagOf). It reads the full fingerprint only if the tag matches, which almost always means a duplicate.
 //
-// Tags lie by position in a queue of chunks. The index over them is a
-// hash table of open addressing with linear probing. It doubles until it is as
-// large as a full window needs. So an event takes 4 bytes, and 13 to 27 in the
-// index, 13 when the window is full.
+// Tags are stored in order of position, in a queue of chunks. The index is a hash table with open addressing and linear
+// probing. It doubles until it has the size that a full window needs. So an event takes 4 bytes for its tag, and 13 to
+// 27 bytes in the index (13 when the window is full).
 //
-// Tags lie outside of the heap, which the collector would let grow by their
-// size once more; close gives them back. The index lies in the heap for just that: there
-// the collector runs less often while much is appended. With both outside, appends by
-// 1,024 producers took 9% more of the processor.
+// Tags are allocated outside the Go heap, and close frees them. On the heap they would cost twice their size, because
+// the garbage collector lets the heap double. The index is on the heap on purpose: a larger heap makes the collector
+// run less often under load. With both off the heap, appends by 1,024 producers used 9% more CPU.
 //
-// A slot holds the tag beside the position, so that a search
-// that finds nothing, as almost all do, reads the
-// index alone: each other place would be one more miss of the processor's cache,
-// and such misses are most of the cost.
+// A slot holds the tag next to the position. So a search that finds nothing, which is the usual case, reads only the
+// index. Reading other memory would add a CPU cache miss, and cache misses are most of the cost.
 //
-// An identity may be there twice: an event that was purged from its stream can be appended
-// again. The index then has the newest alone.
+// An identity may be in the window twice, because a purged event can be appended again. The index then has only the
+// newest event.
 type window struct {
-	size   uint64 // W
-	floor  uint64 // lowest position within; last+1 when empty
+	size   uint64 // maximum number of events, see SettingWindow
+	floor  uint64 // lowest position in the window; last+1 if it is empty
 	last   uint64
 	chunks []*chunk // chunks[0] holds position base*chunkEvents
 	base   uint64
 	spare  *chunk
 	index  []slot
-	// inHeap: the tags lie in the heap too, so that the collector frees them without close.
+	// If inHeap is true, the tags are allocated on the Go heap, so that they are freed without a call of close.
 	inHeap bool
 	// read returns the fingerprint at a position of the window.
 	read func(position uint64) (event.Fingerprint, error)
 
-	prefetched uint32 // written by prefetch and read by none
+	prefetched uint32 // never read; keeps the compiler from removing the loads in prefetch
 }
 
-// slot is a place of the index. place is 0 in a free slot (placeOf).
+// slot is an entry of the hash table. place is the event's position as encoded by placeOf, or 0 if the slot is free.
 type slot struct{ tag, place uint32 }
 
 // reset empties the window for events from floor on.
@@ -100,8 +94,7 @@ func (w *window) tag(position uint64) *uint32 {
 	return &w.chunks[position/chunkEvents-w.base][position%chunkEvents]
 }
 
-// find returns the position of the event with this identity, 0 if there is none,
-// and its fingerprint.
+// find returns the position and the fingerprint of the event with this identity. The position is 0 if there is none.
 func (w *window) find(id eventID) (uint64, event.Fingerprint, error) {
 	if w.index == nil {
 		return 0, event.Fingerprint{}, nil
@@ -122,10 +115,9 @@ func (w *window) find(id eventID) (uint64, event.Fingerprint, error) {
 	}
 }
 
-// prefetch reads the slots where the commits' searches will begin, and those of
-// the events that will leave the window for theirs. The index is far larger than
-// the processor's caches: in the midst of other work each slot is a wait for
-// memory, here they are waits side by side.
+// prefetch loads index slots into the CPU cache: the slots for the commits' events, and the slots of the old events
+// that they will evict. The index is far larger than the cache. In this tight loop the cache misses overlap, whereas
+// during apply the CPU would wait for each miss separately.
 func (w *window) prefetch(commits []commit) {
 	if w.index == nil {
 		return
@@ -146,8 +138,8 @@ func (w *window) prefetch(commits []commit) {
 	w.prefetched = x
 }
 
-// add appends the event after last. In a full window it takes the place of the oldest.
-// earlier is the position of an event with the same identity, as find returned it; 0: there is none.
+// add adds the event at position w.last+1. If the window is full, it evicts the oldest event. earlier is the position
+// that find returned for the same identity, or 0.
 func (w *window) add(f *event.Fingerprint, earlier uint64) {
 	w.keep(w.size - 1)
 	w.last++
@@ -185,7 +177,7 @@ func (w *window) keep(n uint64) {
 	}
 }
 
-// setSize changes W. Growing keeps the floor: removed events stay out.
+// setSize changes the window's capacity. A larger capacity does not bring evicted events back.
 func (w *window) setSize(size uint64) {
 	w.size = size
 	w.keep(size)
@@ -194,15 +186,14 @@ func (w *window) setSize(size uint64) {
 	}
 }
 
-// tagOf is what says where an identity's search begins. An identity is a part of a
+// tagOf returns the first 4 bytes of an identity, which serve as its hash in the index. An identity is a part of a
 // SHA-256, so its bits need no further mixing.
 func tagOf(identity *[16]byte) uint32 { return binary.LittleEndian.Uint32(identity[:]) }
 
-// home is where the search for a tag begins: the tag is to all tags as home is to the
-// index.
+// home returns the slot at which the search for a tag begins. It scales the 32-bit tag to the size of the index.
 func (w *window) home(tag uint32) uint64 { return uint64(tag) * uint64(len(w.index)) >> 32 }
 
-// next is the slot after i; the first one follows the last.
+// next returns the slot after i, wrapping around at the end of the index.
 func (w *window) next(i uint64) uint64 {
 	i++
 	if i < uint64(len(w.index)) {
@@ -211,7 +202,7 @@ func (w *window) next(i uint64) uint64 {
 	return 0
 }
 
-// distance is how many steps lead from a slot to another.
+// distance returns the number of forward steps from one slot to another, with wrap-around.
 func (w *window) distance(from, to uint64) uint64 {
 	if to < from {
 		to += uint64(len(w.index))
@@ -219,7 +210,7 @@ func (w *window) distance(from, to uint64) uint64 {
 	return to - from
 }
 
-// placeOf is never 0, nor are those of two positions of one window equal.
+// placeOf encodes a position in 32 bits. The result is never 0, and is unique within the window.
 func placeOf(position uint64) uint32 { return uint32(position%(1<<32-1)) + 1 }
 
 func (w *window) position(place uint32) uint64 {
@@ -237,8 +228,8 @@ func (w *window) insert(s slot) {
 	w.index[i] = s
 }
 
-// remove takes a position out of the index, if it is still there, and shifts back those
-// behind it whose search would now end at the gap.
+// remove deletes a position from the index, if it is still there. It then shifts later slots back, so that the free
+// slot does not end the search for them.
 func (w *window) remove(position uint64) {
 	place := placeOf(position)
 	i := w.home(*w.tag(position))
@@ -256,8 +247,8 @@ func (w *window) remove(position uint64) {
 	w.index[i] = slot{}
 }
 
-// slotsFor returns how many slots n events need. At most 60% are taken: a fuller index
-// is smaller, and its searches are longer.
+// slotsFor returns how many slots n events need. The load factor is at most 60%. A fuller index would save memory, but
+// make searches longer.
 func slotsFor(n uint64) uint64 { return n + n*2/3 + 1 }
 
 // indexFor returns the size of an index for n events, with room for more of them up to

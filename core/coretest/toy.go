@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Toy is a state machine of tests, whose operations have any bytes as their messages. It may
-// also have the methods of core.StateMachine's function fields, and Level.
+// Toy is a state machine for tests. The messages of its operations are arbitrary bytes. It may also have the methods of
+// core.StateMachine's function fields, and Level.
 type Toy interface {
 	Name() string
 	Ops() (first, last uint32)
