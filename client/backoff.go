@@ -25,22 +25,22 @@ const noticeAfter = 3 * time.Second
 
 // backoff implements exponential backoff with jitter, and tracks how long the retries have been failing.
 type backoff struct {
-	pauses timing.Backoff
-	giveUp time.Duration // Config.GiveUpAfter; 0 means never give up
-	vain   func() bool   // reports that retries cannot succeed; ignored if giveUp is 0
-	logger *slog.Logger
-	since  time.Time // time of the first failure since the last success
-	told   bool      // a warning was logged since the last success
+	pauses        timing.Backoff
+	giveUp        time.Duration // Config.GiveUpAfter; 0 means never give up
+	cannotSucceed func() bool   // reports that retries cannot succeed; ignored if giveUp is 0
+	logger        *slog.Logger
+	since         time.Time // time of the first failure since the last success
+	warned        bool      // a warning was logged since the last success
 }
 
 func (c *Client) newBackoff(max time.Duration) backoff {
-	return backoff{pauses: timing.Backoff{First: firstWait, Max: max}, giveUp: c.cfg.GiveUpAfter, vain: c.servers.allRefuse, logger: c.cfg.Logger}
+	return backoff{pauses: timing.Backoff{First: firstWait, Max: max}, giveUp: c.cfg.GiveUpAfter, cannotSucceed: c.servers.allRefuse, logger: c.cfg.Logger}
 }
 
 // succeeded resets the backoff after a successful call.
 func (b *backoff) succeeded() {
 	b.pauses.Reset()
-	b.since, b.told = time.Time{}, false
+	b.since, b.warned = time.Time{}, false
 }
 
 // callLength says how long a working node may take to answer a call.
@@ -84,11 +84,11 @@ func (b *backoff) pause(ctx context.Context, err *event.Error) bool {
 	if b.since.IsZero() {
 		b.since = now
 	}
-	if b.giveUp > 0 && (now.Sub(b.since) >= b.giveUp || b.vain()) {
+	if b.giveUp > 0 && (now.Sub(b.since) >= b.giveUp || b.cannotSucceed()) {
 		return false
 	}
-	if !b.told && now.Sub(b.since) >= noticeAfter {
-		b.told = true
+	if !b.warned && now.Sub(b.since) >= noticeAfter {
+		b.warned = true
 		b.logger.Warn("no server serves yet, trying again", "error", err)
 	}
 	// Half of the delay is random, so that clients that failed together do not retry together.

@@ -82,7 +82,7 @@ func (cfg Config) normalised() (Config, error) {
 		if err != nil {
 			return cfg, err
 		}
-		if cfg.Token != nil && !guarded(base) {
+		if cfg.Token != nil && !isConfidential(base) {
 			return cfg, fmt.Errorf("check server %q: a token is not sent in plain text over the network; write https://", s)
 		}
 		servers = append(servers, base)
@@ -117,7 +117,7 @@ func (cfg Config) memberURL(named string) (string, error) {
 	if strings.HasPrefix(base, socketScheme) || cfg.TLS == nil && cfg.Token == nil && slices.ContainsFunc(cfg.Servers, isSocket) {
 		return "", fmt.Errorf("cannot call %s: this client has a socket, and no credentials for the network; give it a certificate or a token", base)
 	}
-	if rest, plain := strings.CutPrefix(base, "http://"); plain && (cfg.TLS != nil || cfg.Token != nil && !guarded(base)) {
+	if rest, plain := strings.CutPrefix(base, "http://"); plain && (cfg.TLS != nil || cfg.Token != nil && !isConfidential(base)) {
 		return "https://" + rest, nil
 	}
 	return base, nil

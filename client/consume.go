@@ -73,7 +73,7 @@ func (c *Client) consume(ctx context.Context, subscription string, k managers.Co
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		m.leaveWith(stop)
+		m.shutDownOnCancel(stop)
 	}()
 	err := m.run()
 	m.end()
@@ -113,7 +113,7 @@ func (m *member) run() error {
 			break
 		}
 		if m.life.Err() != nil {
-			return m.lateEnd()
+			return m.unsettledError()
 		}
 		if progress {
 			pause.succeeded()
@@ -122,7 +122,7 @@ func (m *member) run() error {
 		m.client.cfg.Logger.Debug("delivery stream ended", "subscription", m.subscription, "error", f.err)
 		tried.failed(m.life, f)
 		err := tried.explain(f.err)
-		if m.moved || !retryable(err.Code) && !renews(err.Code) {
+		if m.moved || !retryable(err.Code) && !needsNewSession(err.Code) {
 			return err
 		}
 		if !pause.pause(m.life, err) && m.life.Err() == nil {
@@ -132,18 +132,18 @@ func (m *member) run() error {
 	return nil
 }
 
-// lateEnd returns the error of Consume if the member stops before its last settlements have results. It returns nil if
-// the caller asked Consume to stop, because these deliveries were either settled or will be redelivered.
-func (m *member) lateEnd() error {
+// unsettledError returns the error of Consume if the member stops before its last settlements have results. It returns
+// nil if the caller asked Consume to stop, because these deliveries were either settled or will be redelivered.
+func (m *member) unsettledError() error {
 	if m.asked.Err() == nil || m.client.ctx.Err() != nil {
 		return withCause(event.Errorf(event.CodeUnavailable, "consumer stopped"), context.Cause(m.life))
 	}
 	return nil
 }
 
-// leaveWith shuts the member down when the context of Consume ends. The member takes no new deliveries, waits up to
-// Grace for its handlers, and then waits up to settleTimeout for their settlements.
-func (m *member) leaveWith(stop context.CancelCauseFunc) {
+// shutDownOnCancel shuts the member down when the context of Consume ends. The member takes no new deliveries, waits up
+// to Grace for its handlers, and then waits up to settleTimeout for their settlements.
+func (m *member) shutDownOnCancel(stop context.CancelCauseFunc) {
 	select {
 	case <-m.asked.Done():
 	case <-m.life.Done():

@@ -43,30 +43,30 @@ func (c *Client) OfferFiles(ctx context.Context, stream, key string, files map[s
 	offering, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var calls sync.WaitGroup
-	line := &fileLine{client: c}
+	line := &fileTransfer{client: c}
 	var offer func(first bool)
 	offer = func(first bool) {
 		var buffer []byte
 		var encoded anyFrame
 		request := &edriv1.OfferFilesRequest{Stream: stream, Key: key}
 		for offering.Err() == nil {
-			var wish *edriv1.OfferFilesResponse
+			var wanted *edriv1.OfferFilesResponse
 			var err error
 			if encoded.Bytes, err = (wire.Binary{}).MarshalAppend(encoded.Bytes[:0], request); err == nil {
-				wish, err = callForFile(offering, line, filesOffer, &encoded)
+				wanted, err = callForFile(offering, line, filesOffer, &encoded)
 			}
 			request.Id, request.Data = 0, nil
-			if err == nil && wish.Id == 0 { // no reader is waiting, so free the buffers
+			if err == nil && wanted.Id == 0 { // no reader is waiting, so free the buffers
 				buffer, encoded.Bytes = nil, nil
 			} else if err == nil {
-				if first && wish.Offset > 0 { // a small file needs only one waiting call
+				if first && wanted.Offset > 0 { // a small file needs only one waiting call
 					first = false
 					for range piecesAhead - 1 {
 						calls.Go(func() { offer(false) })
 					}
 				}
-				request.Id = wish.Id
-				buffer, err = readPiece(buffer, files[wish.Sha256], wish)
+				request.Id = wanted.Id
+				buffer, err = readPiece(buffer, files[wanted.Sha256], wanted)
 				request.Data = buffer
 			}
 			if err != nil {
@@ -84,29 +84,29 @@ func (c *Client) OfferFiles(ctx context.Context, stream, key string, files map[s
 
 // readPiece returns the piece of the file that a reader requested, reusing buffer. It is empty if file is nil or too
 // short.
-func readPiece(buffer []byte, file io.ReaderAt, wish *edriv1.OfferFilesResponse) ([]byte, error) {
+func readPiece(buffer []byte, file io.ReaderAt, wanted *edriv1.OfferFilesResponse) ([]byte, error) {
 	if file == nil {
 		return nil, nil
 	}
-	size := int(min(wish.Length, pieceBytes))
+	size := int(min(wanted.Length, pieceBytes))
 	if cap(buffer) < size {
 		buffer = make([]byte, size)
 	}
-	n, err := file.ReadAt(buffer[:size], wish.Offset)
+	n, err := file.ReadAt(buffer[:size], wanted.Offset)
 	if err == io.EOF {
 		err = nil
 	}
 	return buffer[:n], err
 }
 
-// fileLine is the state that is shared by the calls of one OfferFiles or OpenFile.
-type fileLine struct {
+// fileTransfer is the state that is shared by the calls of one OfferFiles or OpenFile.
+type fileTransfer struct {
 	client *Client
 	slow   atomic.Bool // the network may be too slow for large frames and pieces
 }
 
 // callForFile makes a call of the service Files. It returns an empty response if the cluster is unavailable.
-func callForFile[Req, Res any](ctx context.Context, l *fileLine, p unary[Req, Res], request *Req) (response *Res, _ error) {
+func callForFile[Req, Res any](ctx context.Context, l *fileTransfer, p unary[Req, Res], request *Req) (response *Res, _ error) {
 	c := l.client
 	err := c.askLeader(ctx, func(ctx context.Context, n *server) (err error) {
 		ctx, cancel := context.WithTimeout(ctx, pieceTimeout)
@@ -136,7 +136,7 @@ func callForFile[Req, Res any](ctx context.Context, l *fileLine, p unary[Req, Re
 // subscription is the subscription that delivered the request, and key is the request's attribute httpfiles. The reader
 // reads 4 MiB ahead. It fails with unavailable if nobody offers the file for a minute.
 func (c *Client) OpenFile(ctx context.Context, subscription, key, sha256 string, size int64) io.ReadCloser {
-	r := &fileReader{line: fileLine{client: c}, subscription: subscription, key: key, sha256: sha256, size: size}
+	r := &fileReader{line: fileTransfer{client: c}, subscription: subscription, key: key, sha256: sha256, size: size}
 	r.ctx, r.cancel = context.WithCancel(ctx)
 	r.progress = foreign.Progress(ctx)
 	return r
@@ -144,7 +144,7 @@ func (c *Client) OpenFile(ctx context.Context, subscription, key, sha256 string,
 
 // fileReader reads the pieces of a file in order.
 type fileReader struct {
-	line                      fileLine
+	line                      fileTransfer
 	progress                  func() // restarts the handler's timeout; nil outside a handler
 	subscription, key, sha256 string
 	size                      int64

@@ -30,11 +30,11 @@ func (c *lazyContext) Deadline() (time.Time, bool) {
 }
 
 // Done implements context.Context.
-func (c *lazyContext) Done() <-chan struct{} { return c.made().Done() }
+func (c *lazyContext) Done() <-chan struct{} { return c.ensureChild().Done() }
 
 // Value implements context.Context. It needs the child, because package context calls Value to find the cancellation
 // cause and the cancelable context.
-func (c *lazyContext) Value(key any) any { return c.made().Value(key) }
+func (c *lazyContext) Value(key any) any { return c.ensureChild().Value(key) }
 
 // Err implements context.Context.
 func (c *lazyContext) Err() error {
@@ -44,13 +44,13 @@ func (c *lazyContext) Err() error {
 	if untouched && c.parent.Err() == nil && (c.deadline.IsZero() || time.Now().Before(c.deadline)) {
 		return nil
 	}
-	return c.made().Err()
+	return c.ensureChild().Err()
 }
 
 // cancel ends the context. Only a context without a deadline reports the cause.
 func (c *lazyContext) cancel(cause error) {
 	if cause != nil {
-		c.made()
+		c.ensureChild()
 	}
 	c.mu.Lock()
 	stop := c.stop
@@ -61,8 +61,8 @@ func (c *lazyContext) cancel(cause error) {
 	}
 }
 
-// made returns the child context, and creates it on first use.
-func (c *lazyContext) made() context.Context {
+// ensureChild returns the child context, and creates it on first use.
+func (c *lazyContext) ensureChild() context.Context {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {

@@ -16,7 +16,7 @@ import (
 func (c *Client) once(ctx context.Context, call func(context.Context, *server) error) error {
 	var unknown error
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
-		err := c.tellUnsent(ctx, n, call)
+		err := c.markUnsent(ctx, n, call)
 		if mayHaveHappened(err) {
 			unknown = outcomeUnknown("it may have taken effect: "+fromRPC(err).Error(), context.Cause(ctx))
 			return unknown
@@ -49,7 +49,7 @@ func (c *Client) repeat(ctx context.Context, call func(context.Context, *server)
 func (c *Client) repeatAt(ctx context.Context, next func() *server, length callLength, call func(context.Context, *server) error) error {
 	unknown := false
 	err := c.retry(ctx, next, length, func(ctx context.Context, n *server) error {
-		err := c.tellUnsent(ctx, n, call)
+		err := c.markUnsent(ctx, n, call)
 		if err == nil {
 			return nil
 		}
@@ -113,10 +113,10 @@ type unsentError struct{ error }
 
 func (e *unsentError) Unwrap() error { return e.error }
 
-// tellUnsent makes a call, and wraps its error in *unsentError if the call never got a connection. The error alone
+// markUnsent makes a call, and wraps its error in *unsentError if the call never got a connection. The error alone
 // cannot show that, because a context's error is the same whether or not the call was sent. With a custom HTTP client,
 // the call counts as unsent only if httptrace reported an attempt to get a connection.
-func (c *Client) tellUnsent(ctx context.Context, n *server, call func(context.Context, *server) error) error {
+func (c *Client) markUnsent(ctx context.Context, n *server, call func(context.Context, *server) error) error {
 	ctx, unsent := c.watchConnection(ctx)
 	err := call(ctx, n)
 	if err != nil && unsent() {

@@ -99,7 +99,7 @@ func (p *Producer) commit(ctx context.Context, unsearched event.Position, first,
 		return nil, err
 	}
 	if spans.On() && !p.checking {
-		encoded = p.lane.client.carry(ctx, encoded, spans.Current(ctx), spans.Context{})
+		encoded = p.lane.client.injectTrace(ctx, encoded, spans.Current(ctx), spans.Context{})
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

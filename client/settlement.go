@@ -162,7 +162,7 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 			progress = true
 			continue
 		}
-		e := ofSettle(decodeError(s.Error))
+		e := settlementError(decodeError(s.Error))
 		switch {
 		case retryable(e.Code) || e.Code == event.CodeOutcomeUnknown || e.Code == event.CodeNoSpace:
 			// Resend the settlement later. This includes a full disk, which is not a failure of the handler.
@@ -189,9 +189,9 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 	return refused, progress, bad
 }
 
-// ofSettle extracts the settlement's own error from a commit's error. A commit with effects fails with check_failed,
-// and the settlement is its first operation. If only effects failed, ofSettle returns e unchanged.
-func ofSettle(e *event.Error) *event.Error {
+// settlementError extracts the settlement's own error from a commit's error. A commit with effects fails with
+// check_failed, and the settlement is its first operation. If only effects failed, settlementError returns e unchanged.
+func settlementError(e *event.Error) *event.Error {
 	if len(e.Violations) > 0 && e.Violations[0].Op == 0 {
 		return e.Violations[0].Err
 	}

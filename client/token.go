@@ -62,7 +62,7 @@ func (t *tokenTransport) send(r *http.Request, body io.ReadCloser, token string)
 }
 
 func (t *tokenTransport) get(r *http.Request) (string, error) {
-	if !guarded(r.URL.String()) {
+	if !isConfidential(r.URL.String()) {
 		return "", event.Errorf(event.CodeUnauthenticated, "a token is not sent in plain text to %s; use https://", r.URL.Host)
 	}
 	token, err := t.token(r.Context())
@@ -89,8 +89,9 @@ func checkToken(token string) error {
 	return nil
 }
 
-// guarded reports whether requests to a server are safe from eavesdropping: over https, a Unix socket or loopback.
-func guarded(server string) bool {
+// isConfidential reports whether requests to a server are safe from eavesdropping: over https, a Unix socket or
+// loopback.
+func isConfidential(server string) bool {
 	u, err := url.Parse(server)
 	return err == nil && (u.Scheme == "https" || isSocket(server) || isLoopback(u.Hostname()))
 }

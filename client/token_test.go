@@ -233,7 +233,7 @@ func TestATokenFileIsReadAgain(t *testing.T) {
 		}
 		for _, change := range []struct{ text, want string }{{"first\n", "first"}, {"second", "second"}, {"", "second"}} {
 			write(change.text)
-			time.Sleep(tokenLook) // of the test's own time
+			time.Sleep(tokenCacheTime) // of the test's own time
 			if got, err := token(t.Context()); err != nil || got != change.want {
 				t.Errorf("with %q: got %q, %v, want %q", change.text, got, err, change.want)
 			}

@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/internal/base/textfile"
 )
 
-// tokenLook is how long a token is cached before its file is read again.
-const tokenLook = time.Second
+// tokenCacheTime is how long a token is cached before its file is read again.
+const tokenCacheTime = time.Second
 
 // TokenFile returns a [Config.Token] that reads a file, with or without a newline at its end, in
 // UTF-8 or UTF-16. It is read again within a second of a change. If the file then is unreadable or
@@ -29,7 +29,7 @@ func TokenFile(path string) (func(context.Context) (string, error), error) {
 	return func(context.Context) (string, error) {
 		mu.Lock()
 		defer mu.Unlock()
-		if time.Since(read) >= tokenLook {
+		if time.Since(read) >= tokenCacheTime {
 			read = time.Now()
 			if now, err := readToken(path); err == nil {
 				token = now

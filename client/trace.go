@@ -12,18 +12,18 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// Before the client starts a run with a trace, it asks for the cluster's feature level. levelPatience is the timeout
+// Before the client starts a run with a trace, it asks for the cluster's feature level. levelTimeout is the timeout
 // for that request. A level that is too low for traces is cached for lowLevelTime.
 const (
-	levelPatience = 5 * time.Second
-	lowLevelTime  = time.Second
+	levelTimeout = 5 * time.Second
+	lowLevelTime = time.Second
 )
 
 // tracesRuns reports whether the cluster accepts a trace context in the start of a run. An older node would refuse it.
 func (c *Client) tracesRuns(ctx context.Context) bool {
 	s := c.servers
 	if asked := s.levelAsked.Load(); s.level.Load() < feature.Traces && (asked == nil || time.Since(*asked) > lowLevelTime) {
-		brief, cancel := context.WithTimeout(ctx, levelPatience)
+		brief, cancel := context.WithTimeout(ctx, levelTimeout)
 		defer cancel()
 		if status, err := c.Status(brief); err == nil {
 			s.level.Store(status.FeatureLevel)
@@ -35,8 +35,8 @@ func (c *Client) tracesRuns(ctx context.Context) bool {
 	return s.level.Load() >= feature.Traces
 }
 
-// carry adds a trace context to the encoded operations that append events or start runs; see spans.Carry.
-func (c *Client) carry(ctx context.Context, encoded []byte, trace, inherited spans.Context) []byte {
+// injectTrace adds a trace context to the encoded operations that append events or start runs; see spans.Carry.
+func (c *Client) injectTrace(ctx context.Context, encoded []byte, trace, inherited spans.Context) []byte {
 	return spans.Carry(encoded, trace, inherited, func() bool { return c.tracesRuns(ctx) })
 }
 
@@ -67,7 +67,7 @@ func (c *Client) commitInSpan(ctx context.Context, encoded []byte, n int) (Resul
 		o.Parent = first.Trace
 	}
 	_, span := spans.Start(ctx, o)
-	result, err := c.pool.do(ctx, newCall(c.carry(ctx, encoded, span.Context(), spans.Context{}), n))
+	result, err := c.pool.do(ctx, newCall(c.injectTrace(ctx, encoded, span.Context(), spans.Context{}), n))
 	span.End(spans.Failure(err))
 	return result, err
 }
@@ -118,7 +118,7 @@ func (m *member) traceEffects(d *delivery, effects []byte, mayStart bool) []byte
 	}
 	cause := spans.OfEvent(&d.Event)
 	if d.span == nil {
-		return m.client.carry(&d.ctx, effects, cause, spans.Context{})
+		return m.client.injectTrace(&d.ctx, effects, cause, spans.Context{})
 	}
-	return m.client.carry(&d.ctx, effects, d.span.Context(), cause)
+	return m.client.injectTrace(&d.ctx, effects, d.span.Context(), cause)
 }

@@ -107,12 +107,12 @@ func (t *tries) ended(ctx context.Context) error {
 
 // notEnded rewords err for a wait whose context ended before the run did.
 func notEnded(ctx context.Context, run RunID, err error) error {
-	return outlasted(ctx, err, "gave up waiting for the end of run "+run.ID)
+	return explainSlowRun(ctx, err, "gave up waiting for the end of run "+run.ID)
 }
 
-// outlasted replaces the message of err if the context most likely ended because a run was slow. That is assumed
+// explainSlowRun replaces the message of err if the context most likely ended because a run was slow. That is assumed
 // if no attempt had failed, or if the last error was deadline_exceeded.
-func outlasted(ctx context.Context, err error, message string) error {
+func explainSlowRun(ctx context.Context, err error, message string) error {
 	g := (*gaveUp)(nil)
 	if !errors.As(err, &g) || g.last != nil && g.last.Code != event.CodeDeadlineExceeded || ctx.Err() == nil {
 		return err

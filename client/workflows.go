@@ -156,7 +156,7 @@ func (c *Client) UpdateRun(ctx context.Context, run RunID, id, name string, inpu
 		return err
 	})
 	if event.CodeOf(err) == event.CodeOutcomeUnknown {
-		err = outlasted(ctx, err, fmt.Sprintf("run %s has not answered update %s yet, and may still take it", run.ID, name))
+		err = explainSlowRun(ctx, err, fmt.Sprintf("run %s has not answered update %s yet, and may still take it", run.ID, name))
 	}
 	if err != nil {
 		return nil, err

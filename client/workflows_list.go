@@ -192,8 +192,8 @@ func (c *Client) resetPoint(ctx context.Context, r Run, to Reset) (event.Revisio
 	return 0, event.Errorf(event.CodeNotFound, "the history of run %s/%d has no %s", r.ID, r.Number, what)
 }
 
-// asked lists the kinds of history events about steps, requests, timers, awaited events and children.
-var asked = map[string]bool{
+// resetPointKinds lists the kinds of history events about steps, requests, timers, awaited events and children.
+var resetPointKinds = map[string]bool{
 	workflows.KindStepStarted: true, workflows.KindStepCompleted: true, workflows.KindStepFailed: true, workflows.KindStepResolved: true,
 	workflows.KindRequestSent: true, workflows.KindTimerSet: true, workflows.KindEventAwaited: true, workflows.KindChildStarted: true,
 	workflows.KindPermitAsked: true,
@@ -206,5 +206,5 @@ func stepOf(e *event.Recorded) (step struct {
 	Name string
 }, ok bool) {
 	kind, ok := strings.CutPrefix(e.Type, workflows.HistoryPrefix)
-	return step, ok && asked[kind] && json.Unmarshal(e.Data, &step) == nil
+	return step, ok && resetPointKinds[kind] && json.Unmarshal(e.Data, &step) == nil
 }

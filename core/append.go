@@ -114,7 +114,7 @@ func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opRe
 			return opResult{}, err
 		}
 		if duplicate {
-			c.excuse(idOf(f))
+			c.dropRefusal(idOf(f))
 			c.noteFirst(first)
 			return opResult{kind: resultAppended, position: first, duplicate: true}, nil
 		}
@@ -154,15 +154,15 @@ func (c *State) append(layer *store.Tx, a *appendOp, f *event.Fingerprint) (opRe
 
 // expectRevision returns a conflict error unless the stream is at the expected revision.
 func (c *State) expectRevision(stream *head, expected event.Expected) error {
-	if expected.Allows(stream.revision) || expected == 0 && c.beginsAnew(stream) {
+	if expected.Allows(stream.revision) || expected == 0 && c.isFullyPurged(stream) {
 		return nil
 	}
 	return event.RevisionConflict(stream.name, expected, stream.revision)
 }
 
-// beginsAnew reports whether all events of a stream were purged. An append may then expect that the stream does not
+// isFullyPurged reports whether all events of a stream were purged. An append may then expect that the stream does not
 // exist. The stream's revisions still continue from the last revision.
-func (c *State) beginsAnew(stream *head) bool {
+func (c *State) isFullyPurged(stream *head) bool {
 	return c.meta.Feature >= feature.ReusePurgedStreams && max(stream.purged, c.purges.Through(stream.name)) >= stream.position
 }
 
@@ -216,7 +216,7 @@ func (c *State) rollback(s savepoint) {
 	clear(c.notes[s.notes:])
 	c.notes = c.notes[:s.notes]
 	c.first, c.meta.Incarnation, c.meta.Editions = s.first, s.incarnation, s.editions
-	c.askAgain()
+	c.recheckReactors()
 }
 
 // discard undoes all changes of the commit.

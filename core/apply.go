@@ -136,7 +136,7 @@ func (c *State) applyCommit(m *commit) (Outcome, error) {
 	s.acknowledge(m.acked)
 	c.sessions.touch(s)
 	if m.first != s.last+1 {
-		return c.outOfTurn(m, s), nil
+		return c.outOfSequence(m, s), nil
 	}
 	if err := c.outdated(m, s); err != nil {
 		return c.refuseOutdated(m, err), nil
@@ -199,9 +199,9 @@ func (c *State) checkUnsearched(m *commit) *event.Error {
 	return err
 }
 
-// outOfTurn answers a commit whose first sequence is not the session's next sequence. A retry gets the stored result.
-// The commit is not executed and consumes no sequence.
-func (c *State) outOfTurn(m *commit, s *session) Outcome {
+// outOfSequence answers a commit whose first sequence is not the session's next sequence. A retry gets the stored
+// result. The commit is not executed and consumes no sequence.
+func (c *State) outOfSequence(m *commit, s *session) Outcome {
 	switch {
 	case m.first > s.last:
 		return c.refuse(m, event.Errorf(event.CodeUnavailable, "sequence %d of session %d came before %d, which is expected next", m.first, s.id, s.last+1))
@@ -335,14 +335,14 @@ func (c *State) applyMachine(o op, granted *Granted, alone bool) (opResult, erro
 	*tx = Tx{core: c, tx: c.overlay, machine: name, table: c.tables.machines[name], granted: granted}
 	if alone {
 		raw, err := e.applyBody(tx, o.body)
-		if err = c.unused(err); err != nil {
+		if err = c.remainingRefusal(err); err != nil {
 			err = fmt.Errorf("%s: %w", name, err)
 		}
 		return opResult{kind: resultRaw, raw: raw}, err
 	}
 	tx.tx = c.overlay.Scratch()
 	raw, err := e.applyBody(tx, o.body)
-	if err = c.unused(err); err != nil {
+	if err = c.remainingRefusal(err); err != nil {
 		tx.tx.Discard()
 		c.rollback(began)
 		return opResult{}, fmt.Errorf("%s: %w", name, err)

@@ -20,12 +20,12 @@ var auditTypes = [...]string{
 	"edri.members.", "edri.replacement.", "edri.retention.", "edri.stream.", "edri.cluster.", erasureType, actTypePrefix,
 }
 
-// typesOfTypes are the type prefixes of all events in event.TypesStream, which records changes to event types.
-var typesOfTypes = [...]string{"edri.types."}
+// typeChangeTypes are the type prefixes of all events in event.TypesStream, which records changes to event types.
+var typeChangeTypes = [...]string{"edri.types."}
 
 // EndsAudit reports whether the rule could delete events of event.AuditStream or event.TypesStream.
 func (r *Rule) EndsAudit() bool {
-	return r.ends(event.AuditStream, auditTypes[:]) || r.ends(event.TypesStream, typesOfTypes[:])
+	return r.ends(event.AuditStream, auditTypes[:]) || r.ends(event.TypesStream, typeChangeTypes[:])
 }
 
 func (r *Rule) ends(stream string, types []string) bool {

@@ -18,14 +18,14 @@ func (c *State) fingerprintAt(position uint64) (event.Fingerprint, error) {
 	if f, found := fingerprintIn(c.fingerprints, uint64(c.entryFirst), position); found {
 		return f, nil
 	}
-	if f, found := fingerprintIn(c.looked.value, c.looked.first, position); found {
+	if f, found := fingerprintIn(c.cachedRow.value, c.cachedRow.first, position); found {
 		return f, nil
 	}
 	it := c.tx.Scan(c.tables.fingerprints, nil, be8(position+1), true)
 	defer it.Close()
 	if it.Next() && len(it.Key()) == 8 {
-		c.looked = fingerprintRow{be64(it.Key()), append(c.looked.value[:0], it.Value()...)}
-		if f, found := fingerprintIn(c.looked.value, c.looked.first, position); found {
+		c.cachedRow = fingerprintRow{be64(it.Key()), append(c.cachedRow.value[:0], it.Value()...)}
+		if f, found := fingerprintIn(c.cachedRow.value, c.cachedRow.first, position); found {
 			return f, nil
 		}
 	}

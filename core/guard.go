@@ -65,7 +65,7 @@ func (c *State) passGuard(list []op) error {
 	name := guard.machine.Name
 	tx := Tx{core: c, tx: c.overlay, machine: name, table: c.tables.machines[name]}
 	if err := guard.passedBody(&tx, list[0].body, c.first); err != nil {
-		return unrefusable{err}
+		return fatalError{err}
 	}
 	return nil
 }

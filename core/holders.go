@@ -187,9 +187,9 @@ func (s *StateMachine) stopsRules(level uint32) bool {
 	return s == nil || s.Holds == nil && (s.Needs == nil || level < feature.NarrowHolds)
 }
 
-// lowestKept returns the position of the first pin in (after, through] at which apply stops a rule, or math.MaxUint64
-// if there is no such pin.
-func (c *State) lowestKept(after, through event.Position) (event.Position, error) {
+// firstBlockingPin returns the position of the first pin in (after, through] at which apply stops a rule, or
+// math.MaxUint64 if there is no such pin.
+func (c *State) firstBlockingPin(after, through event.Position) (event.Position, error) {
 	if c.meta.Feature < feature.NarrowHolds {
 		after = 0
 	}

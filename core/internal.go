@@ -32,7 +32,7 @@ import (
 //	114 archive_row      1 key, 2 row; an empty row deletes, see archive.go
 //	115 own_archive      1 the epochs that the cluster takes over, 16 bytes each
 //
-// Retain, purge and pass_rules have their losses in field 4, see losses_tell.go.
+// Retain, purge and pass_rules have their losses in field 4, see losses_notify.go.
 type internalOp struct {
 	text  []byte // field 1
 	bytes []byte // field 2, if it is length-delimited

@@ -16,24 +16,24 @@ import (
 // gets outcome_unknown, as for any result that is no longer kept.
 func (c *State) eraseResults() {
 	for _, id := range slices.Sorted(maps.Keys(c.sessions.byID)) {
-		if s := c.sessions.byID[id]; s.dropIf(c.mux.quotes) {
+		if s := c.sessions.byID[id]; s.dropIf(c.mux.hasUserData) {
 			c.sessions.touch(s)
 		}
 	}
 }
 
-// quotes reports whether an edri.v1.CommitResult may contain users' data. That is true if it has a state machine's
+// hasUserData reports whether an edri.v1.CommitResult may contain users' data. That is true if it has a state machine's
 // stored data, or an error, because error messages name keys, runs and ids.
-func (m *Mux) quotes(result []byte) bool {
+func (m *Mux) hasUserData(result []byte) bool {
 	for f := wire.Walk(result); f.Next(); {
-		if f.Number == fieldResultError || f.Number == fieldResults && m.opQuotes(f.Bytes) {
+		if f.Number == fieldResultError || f.Number == fieldResults && m.opHasUserData(f.Bytes) {
 			return true
 		}
 	}
 	return false
 }
 
-func (m *Mux) opQuotes(result []byte) bool {
+func (m *Mux) opHasUserData(result []byte) bool {
 	if f := wire.Walk(result); f.Next() && f.Number == fieldOpError {
 		return true
 	}

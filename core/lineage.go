@@ -65,7 +65,7 @@ func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
 	if err := c.raiseFeature(uint64(c.featureLevel)); err != nil {
 		return 0, 0, err
 	}
-	if err := c.tellRestored(); err != nil {
+	if err := c.runRestoreHooks(); err != nil {
 		return 0, 0, err
 	}
 	c.changed = true
@@ -73,8 +73,8 @@ func (c *State) BeginLineage(l Lineage) (ended, producers int, err error) {
 	return ended, len(c.sessions.byID), nil
 }
 
-// tellRestored lets the state machines change their rows for the new cluster.
-func (c *State) tellRestored() error {
+// runRestoreHooks lets the state machines change their rows for the new cluster.
+func (c *State) runRestoreHooks() error {
 	if c.mux == nil {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 
 // View.Losses is the only function that finds the readers that still need events. Each state machine reports its own
 // readers in StateMachine.Losses. Purges, rules, the retention of the whole history and dry runs all use it. The code
-// in losses_tell.go notifies the readers.
+// in losses_notify.go notifies the readers.
 
 const (
 	// maxLossesLooked is how many events are looked at to count the losses of one deletion. Beyond it, the
@@ -153,7 +153,7 @@ func (s *Search) Deletes(p event.Position) (bool, error) {
 
 // CountAt adds the event at a position to a loss, if the event is part of the deletion. Positions must ascend.
 func (s *Search) CountAt(l *Loss, p event.Position) error {
-	if s.enough(l) {
+	if s.stopCounting(l) {
 		return nil
 	}
 	deleted, err := s.Deletes(p)
@@ -171,7 +171,7 @@ func (s *Search) Count(l *Loss, q log.Query, needs func(*log.Record) (bool, erro
 		return nil
 	}
 	for record, err := range s.records(q) {
-		if err != nil || s.enough(l) {
+		if err != nil || s.stopCounting(l) {
 			return err
 		}
 		s.looked++
@@ -220,9 +220,9 @@ func (s *Search) singleRecords(q log.Query) iter.Seq2[log.Record, error] {
 	}
 }
 
-// enough reports whether to stop counting a loss, because the search has read too many events. It stops only after one
-// lost event was found, so only the count is inexact, never the existence of the loss.
-func (s *Search) enough(l *Loss) bool {
+// stopCounting reports whether to stop counting a loss, because the search has read too many events. It stops only
+// after one lost event was found, so only the count is inexact, never the existence of the loss.
+func (s *Search) stopCounting(l *Loss) bool {
 	if l.Events > 0 && s.looked >= maxLossesLooked {
 		l.More, l.To = true, s.To
 	}

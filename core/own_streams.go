@@ -44,7 +44,7 @@ func (t *Tx) EndStreams(prefix string, unneeded event.Position, streams ...strin
 		c.heads.drop(stream)
 		t.tx.Delete(c.tables.streams, []byte(name))
 	}
-	c.bounded = true
+	c.retentionChanged = true
 	return t.endUpTo(prefix, min(unneeded, c.meta.Mark.Last))
 }
 

@@ -72,11 +72,11 @@ func (c *State) purge(stream []byte, before event.Revision, through event.Positi
 	}
 	c.purges.Set(name, through)
 	c.put(c.tables.purges, stream, be8(uint64(through)))
-	c.bounded = true
+	c.retentionChanged = true
 	if err := c.auditPurge(name, before); err != nil {
 		return err
 	}
-	return c.tell(Deletion{By: ByPurge, Stream: name, From: known + 1, To: through}, losses)
+	return c.tellLosses(Deletion{By: ByPurge, Stream: name, From: known + 1, To: through}, losses)
 }
 
 // PurgeWhole purges all events of a machine's own stream, if it has any. It may exceed maxPurges, and tells no reader.
@@ -90,7 +90,7 @@ func (t *Tx) PurgeWhole(stream string) error {
 	c.heads.purge(head, head.position)
 	c.purges.Set(stream, head.position)
 	t.putIn(c.tables.purges, []byte(stream), be8(uint64(head.position)))
-	c.bounded = true
+	c.retentionChanged = true
 	return nil
 }
 

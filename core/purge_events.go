@@ -18,7 +18,7 @@ func (t *Tx) PurgeEvent(p event.Position) {
 	if c := t.core; p >= t.First() && !c.purges.HasEvent(p) {
 		c.purges.SetEvent(p)
 		t.putIn(c.tables.purges, purgedEventKey(p), be8(uint64(p)))
-		c.bounded = true
+		c.retentionChanged = true
 	}
 }
 

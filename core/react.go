@@ -90,18 +90,18 @@ func (c *State) react(layer *store.Tx, e Appended) error {
 }
 
 func reactionError(r *reactor, e Appended, err error) error {
-	return fmt.Errorf("%s reacts to position %d: %w", r.machine.Name, e.Position, unrefusable{err})
+	return fmt.Errorf("%s reacts to position %d: %w", r.machine.Name, e.Position, fatalError{err})
 }
 
-// unrefusable wraps an error so that it stops the node. It hides an *event.Error from errors.As, because such an error
+// fatalError wraps an error so that it stops the node. It hides an *event.Error from errors.As, because such an error
 // would only fail the operation. errors.Is still finds the wrapped errors, which say why the node stops.
-type unrefusable struct{ error }
+type fatalError struct{ error }
 
-func (u unrefusable) Is(target error) bool { return errors.Is(u.error, target) }
+func (u fatalError) Is(target error) bool { return errors.Is(u.error, target) }
 
-// askAgain clears the cached false results of Reacts after a rollback. The rollback may have undone the change that
-// ended a machine's wait.
-func (c *State) askAgain() {
+// recheckReactors clears the cached false results of Reacts after a rollback. The rollback may have undone the change
+// that ended a machine's wait.
+func (c *State) recheckReactors() {
 	for i := range c.reactors {
 		if r := &c.reactors[i]; !r.reacts {
 			r.asked = false

@@ -124,8 +124,8 @@ func (c *State) refused(id eventID) error {
 	return nil
 }
 
-// excuse removes an event's refusal. It is called for duplicates, which need not fit their current type.
-func (c *State) excuse(id eventID) {
+// dropRefusal removes an event's refusal. It is called for duplicates, which need not fit their current type.
+func (c *State) dropRefusal(id eventID) {
 	for i := range c.refusals {
 		if c.refusals[i].id == id {
 			c.refusals = append(c.refusals[:i:i], c.refusals[i+1:]...)
@@ -137,9 +137,9 @@ func (c *State) excuse(id eventID) {
 // Excuse says that the operation was executed before, so that its events need not fit their types now.
 func (t *Tx) Excuse() { t.core.refusals = nil }
 
-// unused returns err if it is not nil, or else the operation's first remaining refusal. Such a refusal belongs to an
-// event that the operation has stored for later instead of appending it.
-func (c *State) unused(err error) error {
+// remainingRefusal returns err if it is not nil, or else the operation's first remaining refusal. Such a refusal
+// belongs to an event that the operation has stored for later instead of appending it.
+func (c *State) remainingRefusal(err error) error {
 	if err != nil || len(c.refusals) == 0 {
 		return err
 	}

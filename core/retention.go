@@ -33,7 +33,7 @@ func (c *State) retain(first event.Position, losses []byte) error {
 		return nil
 	}
 	deleted := Deletion{By: ByRetention, From: mark.First, To: first - 1}
-	mark.First, c.bounded = first, true
+	mark.First, c.retentionChanged = first, true
 	for _, stream := range c.purges.Forget(first) {
 		c.delete(c.tables.purges, []byte(stream))
 	}
@@ -43,7 +43,7 @@ func (c *State) retain(first event.Position, losses []byte) error {
 	if err := c.forgetRules(first); err != nil {
 		return err
 	}
-	return c.tell(deleted, losses)
+	return c.tellLosses(deleted, losses)
 }
 
 // Retention is how much of the history stays. A field of 0 sets no bound.

@@ -164,7 +164,7 @@ func (c *State) passRules(list, losses []byte) error {
 			return err
 		}
 		rule.Through = min(rule.Through, c.meta.Mark.Last)
-		pin, err := c.lowestKept(min(is.Through, rule.Through), rule.Through)
+		pin, err := c.firstBlockingPin(min(is.Through, rule.Through), rule.Through)
 		if err != nil {
 			return err
 		}
@@ -174,11 +174,11 @@ func (c *State) passRules(list, losses []byte) error {
 		}
 		c.put(c.tables.settings, key, rule.row())
 		c.purges.SetRule(rule.ended())
-		c.bounded = true
+		c.retentionChanged = true
 		steps = append(steps, rule.deletion(is.Through+1))
 	}
 	for _, step := range steps {
-		if err := c.tell(step, losses); err != nil {
+		if err := c.tellLosses(step, losses); err != nil {
 			return err
 		}
 	}

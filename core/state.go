@@ -93,19 +93,19 @@ type State struct {
 	tables       tables
 
 	// Applying an entry changes the rows in tx and the following fields.
-	tx       *store.Tx
-	meta     Meta // meta.Floor is updated from window.floor only by writeRows
-	window   window
-	sessions sessions
-	heads    heads
-	purges   log.Purges
-	bounded  bool         // retention or a purge took effect since the last Publish
-	batch    []log.Record // records appended since the last Publish
-	changed  bool         // the state has changed since the last Publish
-	notes    []note       // notes made since the last Notify
-	observed []any        // buffer that notify reuses
-	err      error        // set after a fatal error or Close
-	paused   atomic.Bool  // see SettingPaused
+	tx               *store.Tx
+	meta             Meta // meta.Floor is updated from window.floor only by writeRows
+	window           window
+	sessions         sessions
+	heads            heads
+	purges           log.Purges
+	retentionChanged bool         // retention or a purge took effect since the last Publish
+	batch            []log.Record // records appended since the last Publish
+	changed          bool         // the state has changed since the last Publish
+	notes            []note       // notes made since the last Notify
+	observed         []any        // buffer that notify reuses
+	err              error        // set after a fatal error or Close
+	paused           atomic.Bool  // see SettingPaused
 
 	// These fields describe the entry that is being applied.
 	now          int64
@@ -117,7 +117,7 @@ type State struct {
 	entryEpoch   event.Epoch
 	entryFirst   event.Position
 	fingerprints []byte
-	looked       fingerprintRow
+	cachedRow    fingerprintRow
 	digest       xxhash.Digest
 	results      []byte // buffer that backs each Outcome.Result
 	commits      [decodeAhead]commit
@@ -260,8 +260,8 @@ func (c *State) Publish() {
 	if len(c.batch) > 0 {
 		c.journal.Append(c.batch, c.meta.Mark)
 	}
-	if c.bounded {
-		c.bounded = false
+	if c.retentionChanged {
+		c.retentionChanged = false
 		c.journal.Retain(c.meta.Mark.First, c.purges.Copy())
 	}
 	c.published.Store(&meta)

@@ -35,7 +35,7 @@ func (l *lane) run() {
 			pause.succeeded()
 		}
 		l.client.cfg.Logger.Debug("commit stream ended", "producer", l.producer, "error", f.err)
-		if again := retryable(err.Code) || renews(err.Code); again && pause.pause(l.ctx, err) {
+		if again := retryable(err.Code) || needsNewSession(err.Code); again && pause.pause(l.ctx, err) {
 			continue
 		}
 		if l.ctx.Err() == nil {
@@ -74,8 +74,8 @@ func (l *lane) leave() {
 	l.client.cfg.Logger.Debug("session closed", "session", head.Session, "error", err)
 }
 
-// renews reports whether the error only ends the session, so that the lane can continue with a new session.
-func renews(code event.Code) bool {
+// needsNewSession reports whether the error only ends the session, so that the lane can continue with a new session.
+func needsNewSession(code event.Code) bool {
 	return code == event.CodeSessionExpired || code == event.CodeEpochChanged ||
 		code == event.CodeOutcomeUnknown
 }

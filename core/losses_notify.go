@@ -111,14 +111,14 @@ func (t *Tx) TellLosses(d Deletion, list []byte) error {
 			return fmt.Errorf("%w: a loss of the unknown machine %q", ErrUndecodable, l.machine)
 		}
 		if err := c.mux.machines[i].Lose(t.In(l.machine), d, l); err != nil {
-			return fmt.Errorf("tell %s of a loss: %w", l.machine, unrefusable{err})
+			return fmt.Errorf("tell %s of a loss: %w", l.machine, fatalError{err})
 		}
 	}
 	return r.Done(ErrUndecodable, "losses")
 }
 
-// tell is TellLosses within one of the cluster's own operations.
-func (c *State) tell(d Deletion, list []byte) error {
+// tellLosses is TellLosses within one of the cluster's own operations.
+func (c *State) tellLosses(d Deletion, list []byte) error {
 	if len(list) == 0 {
 		return nil
 	}
