@@ -10,6 +10,8 @@ import (
 	"github.com/edri-io/edri/internal/origin"
 )
 
+// This file serves links that copy events from older workers and nodes.
+//
 // Older workers and nodes make event ids from a counter, so two sites can give the same source and id to different
 // events. The deduplication window therefore also identifies a copy of such an event by its cluster of origin.
 

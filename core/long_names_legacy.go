@@ -8,6 +8,8 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
+// This file serves clusters whose feature level is below feature.LongNames.
+//
 // Below feature.LongNames, Tx.Append refuses long names. The functions here find them earlier,
 // so that the commit is refused where it enters.
 
