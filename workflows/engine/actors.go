@@ -12,12 +12,12 @@ import (
 // An entry of the inbox becomes an event in a commit of the run's worker. So the entry keeps who has sent it.
 
 // deliverFrom is deliver for an entry that somebody has asked for.
-func (w *work) deliverFrom(actor string, r *run, kind string, data []byte) {
-	w.enter(r, entry{actor: actor, kind: []byte(kind), data: data})
+func deliverFrom(tx *core.Tx, actor string, r *run, kind string, data []byte) {
+	enter(tx, r, entry{actor: actor, kind: []byte(kind), data: data})
 }
 
 // actorOf returns the actor of an entry's event. The worker never stands in for an unknown sender.
-func (w *work) actorOf(e *entry) string {
+func actorOf(tx *core.Tx, e *entry) string {
 	sent := e.actor != "" || e.mail
 	switch string(e.kind) {
 	case workflows.KindCancelRequested, workflows.KindRetryRequested, workflows.KindStepResolved:
@@ -26,30 +26,30 @@ func (w *work) actorOf(e *entry) string {
 	if sent {
 		return e.actor
 	}
-	return w.tx.Principal()
+	return tx.Principal()
 }
 
 // keepActor sets the field of a run's details that says who has paused or canceled the run.
-func (w *work) keepActor(r *run, field func(*details) *string, actor string) error {
-	if w.tx.Feature() < feature.NamedActs {
+func keepActor(tx *core.Tx, r *run, field func(*details) *string, actor string) error {
+	if tx.Feature() < feature.NamedActs {
 		return nil
 	}
-	d, err := w.details(r.number)
+	d, err := readDetails(tx, r.number)
 	if err != nil || *field(&d) == actor {
 		return err
 	}
 	*field(&d) = actor
-	w.tx.Put(numberKey(kindDetails, r.number), d.append(nil))
+	tx.Put(numberKey(kindDetails, r.number), d.append(nil))
 	return nil
 }
 
 // cancelForParent cancels a child. If somebody has canceled its parent, it names that person and not the worker.
-func (w *work) cancelForParent(parent uint64, child *run, reason []byte) error {
-	d, err := w.details(parent)
+func (x *execution) cancelForParent(parent uint64, child *run, reason []byte) error {
+	d, err := readDetails(x.tx, parent)
 	if err != nil {
 		return err
 	}
-	return w.cancelAs(cmp.Or(d.canceledBy, w.tx.Actor()), child, reason)
+	return x.cancelAs(cmp.Or(d.canceledBy, x.tx.Actor()), child, reason)
 }
 
 func pausedBy(d *details) *string   { return &d.pausedBy }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 )
@@ -29,7 +30,7 @@ type largeNumber struct {
 	loose bool
 }
 
-func (w *work) exactNumbers() bool { return w.tx.Feature() >= feature.ExactNumbers }
+func exactNumbers(tx *core.Tx) bool { return tx.Feature() >= feature.ExactNumbers }
 
 // numberValue returns the value of a decimal number's text, which f is nearest to.
 func numberValue(text string, f float64) value {

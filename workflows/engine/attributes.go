@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -173,43 +174,43 @@ func appendTextPrefix(dst []byte, text string) []byte {
 	return dst
 }
 
-// index makes a new run one that is found.
-func (w *work) index(r *run, values map[string]value) {
-	w.indexStatus(r)
-	w.tx.Put(indexKey(fieldType, string(r.typ), r.number), []byte{rowVersion})
+// indexRun makes a new run one that is found.
+func indexRun(tx *core.Tx, r *run, values map[string]value) {
+	indexStatus(tx, r)
+	tx.Put(indexKey(fieldType, string(r.typ), r.number), []byte{rowVersion})
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		w.tx.Put(indexKey(name, values[name], r.number), []byte{rowVersion})
+		tx.Put(indexKey(name, values[name], r.number), []byte{rowVersion})
 	}
 }
 
-func (w *work) indexStatus(r *run) {
-	w.tx.Put(indexKey(fieldStatus, r.status.String(), r.number), []byte{rowVersion})
+func indexStatus(tx *core.Tx, r *run) {
+	tx.Put(indexKey(fieldStatus, r.status.String(), r.number), []byte{rowVersion})
 }
 
-func (w *work) unindexStatus(r *run) {
-	w.tx.Delete(indexKey(fieldStatus, r.status.String(), r.number))
+func unindexStatus(tx *core.Tx, r *run) {
+	tx.Delete(indexKey(fieldStatus, r.status.String(), r.number))
 }
 
-// unindex makes a run one that is not found any more.
-func (w *work) unindex(r *run, values map[string]value) {
-	w.unindexStatus(r)
-	w.tx.Delete(indexKey(fieldType, string(r.typ), r.number))
+// unindexRun makes a run one that is not found any more.
+func unindexRun(tx *core.Tx, r *run, values map[string]value) {
+	unindexStatus(tx, r)
+	tx.Delete(indexKey(fieldType, string(r.typ), r.number))
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		w.tx.Delete(indexKey(name, values[name], r.number))
+		tx.Delete(indexKey(name, values[name], r.number))
 	}
 }
 
 // changeAttributes executes set_attributes.
-func (w *work) changeAttributes(r *run, text []byte) error {
-	d, _, err := w.definition(r.typ)
+func changeAttributes(tx *core.Tx, r *run, text []byte) error {
+	d, _, err := readDefinition(tx, r.typ)
 	if err != nil {
 		return err
 	}
-	changes, err := d.parseAttributes(text, w.exactNumbers())
+	changes, err := d.parseAttributes(text, exactNumbers(tx))
 	if err != nil {
 		return err
 	}
-	kept, err := w.details(r.number)
+	kept, err := readDetails(tx, r.number)
 	if err != nil {
 		return err
 	}
@@ -218,15 +219,15 @@ func (w *work) changeAttributes(r *run, text []byte) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(changes)) {
 		if old, ok := kept.attributes[name]; ok {
-			w.tx.Delete(indexKey(name, old, r.number))
+			tx.Delete(indexKey(name, old, r.number))
 			delete(kept.attributes, name)
 		}
 		if v := changes[name]; v != nil {
 			kept.attributes[name] = v
-			w.tx.Put(indexKey(name, v, r.number), []byte{rowVersion})
+			tx.Put(indexKey(name, v, r.number), []byte{rowVersion})
 		}
 	}
-	w.tx.Put(numberKey(kindDetails, r.number), kept.append(nil))
+	tx.Put(numberKey(kindDetails, r.number), kept.append(nil))
 	return nil
 }
 

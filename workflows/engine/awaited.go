@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
 )
@@ -85,71 +86,71 @@ func waiterPrefix(typ []byte, name, want string) []byte {
 	return appendValue(appendValue(appendValue([]byte{kindWaiter}, string(typ)), name), want)
 }
 
-// awaitEvent lets a run wait for an event.
-func (w *work) awaitEvent(r *run, c awaitEvent) error {
+// openWait lets a run wait for an event.
+func openWait(tx *core.Tx, r *run, c awaitEvent) error {
 	_, name, want, err := parseMatch(c.match)
 	if err != nil {
 		return err
 	}
 	own := pairKey(kindAwait, r.number, c.seq)
-	if row, err := w.tx.Get(own); err != nil {
+	if row, err := tx.Get(own); err != nil {
 		return err
 	} else if row != nil {
 		return event.Errorf(event.CodeInvalid, "await_event: run %s waits by sequence number %d", r.name(), c.seq)
 	}
 	key := append(waiterPrefix(c.typ, name, want), pair(r.number, c.seq)...)
-	a := awaited{behind: w.tx.Position(), filter: c.filter, match: c.match, prefix: c.prefix}
+	a := awaited{behind: tx.Position(), filter: c.filter, match: c.match, prefix: c.prefix}
 	switch after := event.Position(c.after); {
 	case after > a.behind:
 		a.behind = after
 	case after > 0 && after < a.behind:
 		a.back = true
-		w.lookBack(r, c.seq, after, a.behind)
+		lookBack(tx, r, c.seq, after, a.behind)
 	}
-	w.tx.Put(key, a.append(nil))
-	w.tx.Put(own, key)
-	if err := w.count(wantedKey(c.typ, name), 1); err != nil {
+	tx.Put(key, a.append(nil))
+	tx.Put(own, key)
+	if err := addToCount(tx, wantedKey(c.typ, name), 1); err != nil {
 		return err
 	}
-	w.tx.React()
-	if err := w.count([]byte{kindWants}, 1); err != nil {
+	tx.React()
+	if err := addToCount(tx, []byte{kindWants}, 1); err != nil {
 		return err
 	}
 	return r.opens()
 }
 
 // dropAwait ends a wait, unless it has ended.
-func (w *work) dropAwait(r *run, seq uint64) error {
-	key, err := w.tx.Get(pairKey(kindAwait, r.number, seq))
+func dropAwait(tx *core.Tx, r *run, seq uint64) error {
+	key, err := tx.Get(pairKey(kindAwait, r.number, seq))
 	if key == nil || err != nil {
 		return err
 	}
 	r.dirty = true
 	r.open--
 	key = clone(key)
-	if err := w.noteRead(r, seq, key, 0); err != nil {
+	if err := noteRead(tx, r, seq, key, 0); err != nil {
 		return err
 	}
-	return w.removeAwait(r.number, seq, key)
+	return removeAwait(tx, r.number, seq, key)
 }
 
-func (w *work) removeAwait(number, seq uint64, key []byte) error {
+func removeAwait(tx *core.Tx, number, seq uint64, key []byte) error {
 	typ, name, _, ok := splitWaiter(key)
 	if !ok {
 		return fmt.Errorf("%w: wait for an event, key %x", errRow, key)
 	}
-	w.tx.Delete(key)
-	w.tx.Delete(pairKey(kindAwait, number, seq))
+	tx.Delete(key)
+	tx.Delete(pairKey(kindAwait, number, seq))
 	look := pairKey(kindLook, number, seq)
-	if row, err := w.tx.Get(look); err != nil {
+	if row, err := tx.Get(look); err != nil {
 		return err
 	} else if row != nil {
-		w.tx.Delete(look)
+		tx.Delete(look)
 	}
-	if err := w.count(wantedKey([]byte(typ), name), -1); err != nil {
+	if err := addToCount(tx, wantedKey([]byte(typ), name), -1); err != nil {
 		return err
 	}
-	return w.count([]byte{kindWants}, -1)
+	return addToCount(tx, []byte{kindWants}, -1)
 }
 
 // splitWaiter takes the texts of a 'w' key apart.
@@ -185,9 +186,9 @@ func splitText(b []byte) (text string, rest []byte, ok bool) {
 	return "", nil, false
 }
 
-// count changes a row that is a number, and is not there when it is 0.
-func (w *work) count(key []byte, by int64) error {
-	row, err := w.tx.Get(key)
+// addToCount changes a row that is a number, and is not there when it is 0.
+func addToCount(tx *core.Tx, key []byte, by int64) error {
+	row, err := tx.Get(key)
 	if err != nil {
 		return err
 	}
@@ -200,9 +201,9 @@ func (w *work) count(key []byte, by int64) error {
 		}
 	}
 	if n == 0 {
-		w.tx.Delete(key)
+		tx.Delete(key)
 	} else {
-		w.tx.Put(key, binary.BigEndian.AppendUint64(nil, n))
+		tx.Put(key, binary.BigEndian.AppendUint64(nil, n))
 	}
 	return nil
 }

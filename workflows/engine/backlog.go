@@ -72,20 +72,20 @@ func (b *runBacklog) read(hash uint64, at event.Position) bool {
 // backlogKey is also the name of the pin.
 func backlogKey(r *run) []byte { return numberKey(kindBacklog, r.number) }
 
-func (w *work) backlog(r *run) (runBacklog, error) { return parseBacklog(w.tx.Get(backlogKey(r))) }
+func readBacklog(tx *core.Tx, r *run) (runBacklog, error) { return parseBacklog(tx.Get(backlogKey(r))) }
 
-func (w *work) putBacklog(r *run, b runBacklog) {
+func putBacklog(tx *core.Tx, r *run, b runBacklog) {
 	row := pair(uint64(b.held), uint64(b.began))
 	for _, t := range b.types {
 		row = binary.BigEndian.AppendUint64(row, t.hash)
 		row = append(row, pair(uint64(t.at), uint64(t.since))...)
 	}
-	w.tx.Put(backlogKey(r), row)
+	tx.Put(backlogKey(r), row)
 }
 
 // noteRead is called before a wait is removed. at is the position of its event; 0: it got none.
-func (w *work) noteRead(r *run, seq uint64, waiter []byte, at event.Position) error {
-	if w.tx.Feature() < feature.ChainBacklogs {
+func noteRead(tx *core.Tx, r *run, seq uint64, waiter []byte, at event.Position) error {
+	if tx.Feature() < feature.ChainBacklogs {
 		return nil
 	}
 	typ, _, _, ok := splitWaiter(waiter)
@@ -94,75 +94,75 @@ func (w *work) noteRead(r *run, seq uint64, waiter []byte, at event.Position) er
 	}
 	hash := fnv.New64a()
 	hash.Write([]byte(typ))
-	b, err := w.backlog(r)
+	b, err := readBacklog(tx, r)
 	if err == nil && at == 0 {
-		at, err = w.searchedTo(r, seq)
+		at, err = searchedTo(tx, r, seq)
 	}
 	if err == nil && b.read(hash.Sum64(), at) {
-		w.putBacklog(r, b)
+		putBacklog(tx, r, b)
 	}
 	return err
 }
 
 // searchedTo returns the position up to which an open wait is known to have no event.
-func (w *work) searchedTo(r *run, seq uint64) (event.Position, error) {
-	row, err := w.tx.Get(pairKey(kindLook, r.number, seq))
+func searchedTo(tx *core.Tx, r *run, seq uint64) (event.Position, error) {
+	row, err := tx.Get(pairKey(kindLook, r.number, seq))
 	if row == nil || err != nil {
-		return w.tx.Position(), err
+		return tx.Position(), err
 	}
 	after, _, err := parseLook(row)
 	return event.Position(after), err
 }
 
 // passBacklog is called when a run has ended. next continues it, or is nil.
-func (w *work) passBacklog(r, next *run) error {
-	b, err := w.backlog(r)
+func passBacklog(tx *core.Tx, r, next *run) error {
+	b, err := readBacklog(tx, r)
 	if err != nil {
 		return err
 	}
 	if b.held != 0 {
-		w.tx.Unpin(b.held, backlogKey(r))
+		tx.Unpin(b.held, backlogKey(r))
 	}
-	if next == nil || w.tx.Feature() < feature.ChainBacklogs {
+	if next == nil || tx.Feature() < feature.ChainBacklogs {
 		return nil
 	}
 	passed := runBacklog{began: cmp.Or(b.began, r.pin)}
 	for _, t := range b.types {
-		t.since = cmp.Or(t.since, w.tx.Stamp())
-		if w.tx.Stamp()-t.since <= int64(backlogKept) {
+		t.since = cmp.Or(t.since, tx.Stamp())
+		if tx.Stamp()-t.since <= int64(backlogKept) {
 			passed.types = append(passed.types, t)
 			passed.held = min(cmp.Or(passed.held, t.at), t.at)
 		}
 	}
-	return w.holdBacklog(next, passed)
+	return holdBacklog(tx, next, passed)
 }
 
 // copyBacklog is for a reset or a retry, whose run may read all of it again.
-func (w *work) copyBacklog(r, next *run) error {
-	b, err := w.backlog(r)
+func copyBacklog(tx *core.Tx, r, next *run) error {
+	b, err := readBacklog(tx, r)
 	if err != nil {
 		return err
 	}
-	return w.holdBacklog(next, b)
+	return holdBacklog(tx, next, b)
 }
 
-func (w *work) holdBacklog(r *run, b runBacklog) error {
+func holdBacklog(tx *core.Tx, r *run, b runBacklog) error {
 	if b.held != 0 {
-		b.held = max(b.held, w.tx.First())
-		if err := w.tx.Pin(b.held, backlogKey(r)); err != nil {
+		b.held = max(b.held, tx.First())
+		if err := tx.Pin(b.held, backlogKey(r)); err != nil {
 			return err
 		}
 	}
 	if !b.isEmpty() {
-		w.putBacklog(r, b)
+		putBacklog(tx, r, b)
 	}
 	return nil
 }
 
-func (w *work) forgetBacklog(r *run) error {
-	row, err := w.tx.Get(backlogKey(r))
+func forgetBacklog(tx *core.Tx, r *run) error {
+	row, err := tx.Get(backlogKey(r))
 	if row != nil {
-		w.tx.Delete(backlogKey(r))
+		tx.Delete(backlogKey(r))
 	}
 	return err
 }

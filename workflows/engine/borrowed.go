@@ -47,8 +47,8 @@ func (m *Machine) StartIn(tx *core.Tx, body []byte, id string, scheduled int64) 
 	if tx.Feature() < feature.ScheduledTime {
 		scheduled = 0 // runs did not know it
 	}
-	err = m.within(tx.In(machineName), func(w *work) error {
-		r, byThis, err := w.start(o, origin{scheduled: scheduled, granted: tx.Granted()})
+	err = m.within(tx.In(machineName), func(x *execution) error {
+		r, byThis, err := x.start(o, origin{scheduled: scheduled, granted: tx.Granted()})
 		if err == nil && byThis {
 			number, position = r.first, r.pin
 		}
@@ -60,10 +60,10 @@ func (m *Machine) StartIn(tx *core.Tx, body []byte, id string, scheduled int64) 
 // CancelIn asks the last run of a chain to end, and reports whether it has ended. It leaves the run
 // alone unless tx has the right to start runs of its workflow.
 func (m *Machine) CancelIn(tx *core.Tx, number uint64) (ended bool, err error) {
-	err = m.within(tx.In(machineName), func(w *work) error {
-		r, err := w.chain(number)
+	err = m.within(tx.In(machineName), func(x *execution) error {
+		r, err := x.Chain(number)
 		if err == nil && r != nil && r.status == statusRunning && tx.Granted().Allows(core.Start, core.Workflows, string(r.typ)) {
-			err = w.cancelRun(r, []byte("another run of the schedule takes its place"))
+			err = x.cancelRun(r, []byte("another run of the schedule takes its place"))
 		}
 		ended = r == nil || r.status != statusRunning
 		return err

@@ -46,7 +46,7 @@ func bulkKey(workflow string, number uint64) []byte {
 	return textKey(kindBulk, []byte(workflow), number)
 }
 
-func (w *work) putBulk(b *bulk) {
+func putBulk(tx *core.Tx, b *bulk) {
 	if b.State != workflows.BulkRunning {
 		b.note = ""
 	}
@@ -64,7 +64,7 @@ func (w *work) putBulk(b *bulk) {
 			row = binary.AppendUvarint(row, *n)
 		}
 	}
-	w.tx.Put(bulkKey(b.Workflow, b.Number), row)
+	tx.Put(bulkKey(b.Workflow, b.Number), row)
 }
 
 func parseBulk(number uint64, row []byte) (*bulk, error) {
@@ -104,8 +104,8 @@ func allBulks(v *core.View) ([]*bulk, error) {
 	return readBulks(v.Scan(machineName, []byte{kindBulk}, []byte{kindBulk + 1}, false))
 }
 
-func (w *work) bulk(workflow string, number uint64) (*bulk, error) {
-	row, err := w.tx.Get(bulkKey(workflow, number))
+func readBulk(tx *core.Tx, workflow string, number uint64) (*bulk, error) {
+	row, err := tx.Get(bulkKey(workflow, number))
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +160,7 @@ func checkBulk(b bulk) error {
 	if b.Group != "" && (len(b.Group) != 2*len(digest{}) || strings.Trim(b.Group, "0123456789abcdef") != "") {
 		return invalid("group: must be 16 hexadecimal digits, as 'edri workflow failures' prints them")
 	}
-	return first(checkType([]byte(b.Workflow)), checkNote("note", []byte(b.note)))
+	return cmp.Or(checkType([]byte(b.Workflow)), checkNote("note", []byte(b.note)))
 }
 
 func levelOfBulk(b bulk) uint32 { return levelOfRisks(b.Accept) }
@@ -177,16 +177,16 @@ func levelOfRisks(risks workflows.Risks) uint32 {
 func controlsBulk(b bulk) []core.Right { return on(core.Control, []byte(b.Workflow)) }
 
 // startBulk executes start_bulk_repair.
-func (w *work) startBulk(b bulk) ([]byte, error) {
+func startBulk(tx *core.Tx, b bulk) ([]byte, error) {
 	typ := []byte(b.Workflow)
-	_, found, err := w.definition(typ)
+	_, found, err := readDefinition(tx, typ)
 	if err != nil {
 		return nil, err
 	}
 	if !found {
 		return nil, unknownWorkflow(typ)
 	}
-	others, err := readBulks(w.tx.Scan(textKey(kindBulk, typ, 0), textEnd(kindBulk, typ), false))
+	others, err := readBulks(tx.Scan(textKey(kindBulk, typ, 0), textEnd(kindBulk, typ), false))
 	if err != nil {
 		return nil, err
 	}
@@ -200,17 +200,17 @@ func (w *work) startBulk(b bulk) ([]byte, error) {
 		if i < 0 {
 			return nil, event.Errorf(event.CodeQuotaExceeded, "workflow %s has %d bulk repairs under way, which is the limit: wait for one, or stop it", typ, maxBulks)
 		}
-		w.tx.Delete(bulkKey(b.Workflow, others[i].Number))
+		tx.Delete(bulkKey(b.Workflow, others[i].Number))
 	}
-	b.Number, b.State = w.tx.Incarnation(), workflows.BulkRunning
-	b.Started, b.StartedBy = time.Unix(0, w.tx.Stamp()), w.principal()
-	w.putBulk(&b)
-	w.tx.Note(noteBulk{})
+	b.Number, b.State = tx.Incarnation(), workflows.BulkRunning
+	b.Started, b.StartedBy = time.Unix(0, tx.Stamp()), principalOf(tx)
+	putBulk(tx, &b)
+	tx.Note(noteBulk{})
 	done := "retried"
 	if b.Dismiss {
 		done = "dismissed"
 	}
-	return bulkStarted(&b), w.audit(done, "workflow", b.Workflow)
+	return bulkStarted(&b), audit(tx, done, "workflow", b.Workflow)
 }
 
 func bulkStarted(b *bulk) []byte {
@@ -218,12 +218,12 @@ func bulkStarted(b *bulk) []byte {
 }
 
 // stopBulk executes stop_bulk_repair.
-func (w *work) stopBulk(o bulk) ([]byte, error) {
-	b, err := w.bulk(o.Workflow, o.Number)
+func stopBulk(tx *core.Tx, o bulk) ([]byte, error) {
+	b, err := readBulk(tx, o.Workflow, o.Number)
 	if err == nil && b.State == workflows.BulkRunning {
-		b.State, b.StoppedBy = workflows.BulkStopped, w.principal()
-		w.putBulk(b)
-		err = w.audit("stopped", "workflow", b.Workflow)
+		b.State, b.StoppedBy = workflows.BulkStopped, principalOf(tx)
+		putBulk(tx, b)
+		err = audit(tx, "stopped", "workflow", b.Workflow)
 	}
 	return nil, err
 }
@@ -269,8 +269,8 @@ func decodeBulkAdvance(body []byte) (a bulkAdvance, _ error) {
 }
 
 // advanceBulk executes advance_bulk_repair. A repeated report changes nothing.
-func (w *work) advanceBulk(a bulkAdvance) ([]byte, error) {
-	b, err := w.bulk(a.workflow, a.number)
+func advanceBulk(tx *core.Tx, a bulkAdvance) ([]byte, error) {
+	b, err := readBulk(tx, a.workflow, a.number)
 	if err != nil || b.cursor != a.from {
 		return nil, err
 	}
@@ -288,7 +288,7 @@ func (w *work) advanceBulk(a bulkAdvance) ([]byte, error) {
 	case a.left == 0:
 		b.State = workflows.BulkFinished
 	}
-	w.putBulk(b)
+	putBulk(tx, b)
 	return nil, nil
 }
 

@@ -19,7 +19,7 @@ import (
 // the sequence number takes the place of the hash. The run keeps its calls
 // until it is forgotten, or until a retry passes them on.
 
-// caller is a Requests that knows calls.
+// caller is a requestSender that knows calls.
 type caller interface {
 	CallIn(tx *core.Tx, a router.CallAttempt) (event.Position, error)
 	AdoptIn(tx *core.Tx, request event.Position, hash ids.Hash) (adopted bool, _ error)
@@ -28,12 +28,29 @@ type caller interface {
 
 var _ caller = (*router.Machine)(nil)
 
+// requestSender is the part of the router that sends and cancels requests.
+type requestSender interface {
+	SendIn(tx *core.Tx, stream, encoded []byte, timeout time.Duration) (event.Position, error)
+	CancelIn(tx *core.Tx, request event.Position) error
+}
+
+// callTable sends the requests of runs and keeps their calls, in one transaction.
+type callTable struct {
+	tx       *core.Tx
+	requests requestSender
+}
+
+// newCallTable returns a table that sends through requests.
+func newCallTable(tx *core.Tx, requests requestSender) callTable {
+	return callTable{tx: tx, requests: requests}
+}
+
 // caller returns nil while requests are not calls.
-func (w *work) caller() caller {
-	if w.tx.Feature() < feature.Calls {
+func (t *callTable) caller() caller {
+	if t.tx.Feature() < feature.Calls {
 		return nil
 	}
-	c, _ := w.m.requests.(caller)
+	c, _ := t.requests.(caller)
 	return c
 }
 
@@ -51,9 +68,9 @@ func (c *runCall) row() []byte {
 	return wire.AppendText(row, c.digest[:])
 }
 
-// runCall returns the zero value if the key has no row.
-func (w *work) runCall(key []byte) (runCall, error) {
-	row, err := w.tx.Get(key)
+// readCall returns the zero value if the key has no row.
+func readCall(tx *core.Tx, key []byte) (runCall, error) {
+	row, err := tx.Get(key)
 	if row == nil || err != nil {
 		return runCall{}, err
 	}
@@ -71,11 +88,11 @@ func (c *runCall) continues(earlier *runCall) bool {
 }
 
 // sendAttempt appends a request of a run.
-func (w *work) sendAttempt(r *run, o *sendRequest) (event.Position, error) {
+func (t *callTable) sendAttempt(r *run, o *sendRequest) (event.Position, error) {
 	a := router.CallAttempt{Hash: o.call, Stream: clone(o.stream), Event: clone(o.event), Timeout: time.Duration(o.timeout)}
-	calls := w.caller()
+	calls := t.caller()
 	if calls == nil {
-		return w.m.requests.SendIn(w.tx, a.Stream, a.Event, a.Timeout)
+		return t.requests.SendIn(t.tx, a.Stream, a.Event, a.Timeout)
 	}
 	c := runCall{sender: r.number}
 	key := append(numberKey(kindCall, r.number), o.call[:]...)
@@ -86,85 +103,85 @@ func (w *work) sendAttempt(r *run, o *sendRequest) (event.Position, error) {
 		}
 		key = pairKey(kindCall, r.number, o.seq)
 		c.digest = ids.Sum("content of a request", event.Epoch{}, h.Type, o.stream, h.Subject, h.Data)
-		if a.Hash, err = w.countedCall(r, o.seq, c.digest); err != nil {
+		if a.Hash, err = countedCall(t.tx, r, o.seq, c.digest); err != nil {
 			return 0, err
 		}
 	}
 	var err error
-	if a.Call, err = w.earlierCall(key, &c); err != nil {
+	if a.Call, err = t.earlierCall(key, &c); err != nil {
 		return 0, err
 	}
-	position, err := calls.CallIn(w.tx, a)
+	position, err := calls.CallIn(t.tx, a)
 	if err != nil {
 		return 0, err
 	}
 	c.first = cmp.Or(a.Call, position)
-	w.tx.Put(key, c.row())
+	t.tx.Put(key, c.row())
 	return position, nil
 }
 
 // countedCall returns the hash of a call whose worker gives none.
-func (w *work) countedCall(r *run, seq uint64, digest ids.Hash) (ids.Hash, error) {
-	cluster, err := w.tx.Cluster()
+func countedCall(tx *core.Tx, r *run, seq uint64, digest ids.Hash) (ids.Hash, error) {
+	cluster, err := tx.Cluster()
 	return ids.CountedCall(r.passedKey(), cluster, seq, digest), err
 }
 
 // earlierCall returns the call at a key if c continues it. Otherwise it releases that call and returns 0.
-func (w *work) earlierCall(key []byte, c *runCall) (event.Position, error) {
-	earlier, err := w.runCall(key)
+func (t *callTable) earlierCall(key []byte, c *runCall) (event.Position, error) {
+	earlier, err := readCall(t.tx, key)
 	if err != nil || earlier.first == 0 || c.continues(&earlier) {
 		return earlier.first, err
 	}
-	return 0, w.caller().ReleaseIn(w.tx, earlier.first)
+	return 0, t.caller().ReleaseIn(t.tx, earlier.first)
 }
 
 // adoptRequest makes a call of an unanswered request that was sent before the feature level rose.
-func (w *work) adoptRequest(r *run, seq uint64, request event.Position) error {
-	calls := w.caller()
+func (t *callTable) adoptRequest(r *run, seq uint64, request event.Position) error {
+	calls := t.caller()
 	if calls == nil {
 		return nil
 	}
-	hash, err := w.countedCall(r, seq, ids.Hash{})
+	hash, err := countedCall(t.tx, r, seq, ids.Hash{})
 	if err != nil {
 		return err
 	}
-	adopted, err := calls.AdoptIn(w.tx, request, hash)
+	adopted, err := calls.AdoptIn(t.tx, request, hash)
 	if adopted {
 		c := runCall{first: request, sender: r.number}
-		w.tx.Put(pairKey(kindCall, r.number, seq), c.row())
+		t.tx.Put(pairKey(kindCall, r.number, seq), c.row())
 	}
 	return err
 }
 
 // passCalls gives the calls of a run to the run that retries it.
-func (w *work) passCalls(r, next *run) error {
-	return w.takeCalls(r, func(name []byte, c *runCall) error {
-		w.tx.Put(append(numberKey(kindCall, next.number), name...), c.row())
+func (t *callTable) passCalls(r, next *run) error {
+	return t.takeCalls(r, func(name []byte, c *runCall) error {
+		t.tx.Put(append(numberKey(kindCall, next.number), name...), c.row())
 		return nil
 	})
 }
 
 // releaseCalls lets the router forget the calls of a run.
-func (w *work) releaseCalls(r *run) error {
-	return w.takeCalls(r, func(_ []byte, c *runCall) error { return w.caller().ReleaseIn(w.tx, c.first) })
+func (t *callTable) releaseCalls(r *run) error {
+	return t.takeCalls(r, func(_ []byte, c *runCall) error { return t.caller().ReleaseIn(t.tx, c.first) })
 }
 
 // takeCalls deletes the rows of a run's calls, and gives each call to f with the end of its key.
-func (w *work) takeCalls(r *run, f func(name []byte, c *runCall) error) error {
-	if w.caller() == nil {
+func (t *callTable) takeCalls(r *run, f func(name []byte, c *runCall) error) error {
+	if t.caller() == nil {
 		return nil
 	}
 	lo, hi := pairsOf(kindCall, r.number)
-	keys, err := w.keysIn(lo, hi, math.MaxInt)
+	keys, err := keysIn(t.tx, lo, hi, math.MaxInt)
 	if err != nil {
 		return err
 	}
 	for _, key := range keys {
-		c, err := w.runCall(key)
+		c, err := readCall(t.tx, key)
 		if err != nil {
 			return err
 		}
-		w.tx.Delete(key)
+		t.tx.Delete(key)
 		if err := f(key[len(lo):], &c); err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package engine
 import (
 	"encoding/binary"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
@@ -44,8 +45,8 @@ func parseCarry(row []byte) (carry, error) {
 	return c, b.Done(errRow, "carry of a run")
 }
 
-func (w *work) carryOf(r *run) (carry, error) {
-	row, err := w.tx.Get(numberKey(kindCarry, r.number))
+func carryOf(tx *core.Tx, r *run) (carry, error) {
+	row, err := tx.Get(numberKey(kindCarry, r.number))
 	if err != nil {
 		return carry{}, err
 	}
@@ -53,41 +54,41 @@ func (w *work) carryOf(r *run) (carry, error) {
 }
 
 // carry lets signals go ahead of a run's end, behind those that did.
-func (w *work) carry(r *run, signals []signal, from uint64) error {
-	c, err := w.carryOf(r)
+func (x *execution) carry(r *run, signals []signal, from uint64) error {
+	c, err := carryOf(x.tx, r)
 	switch {
 	case err != nil:
 		return err
 	case r.status != statusRunning:
 		return event.Errorf(event.CodeInvalid, "carry: run %s ends in the same advance", r.name())
 	case from == 0:
-		w.void(c)
-		c = carry{heir: w.tx.Incarnation()}
+		x.void(c)
+		c = carry{heir: x.tx.Incarnation()}
 	case from != c.signals:
 		return event.Errorf(event.CodeInvalid, "carry_from: %d signals of run %s went ahead, not %d", c.signals, r.name(), from)
 	}
 	for i := range signals {
-		e := entry{mail: true, carried: true, time: w.now(), kind: []byte(workflows.KindSignal), data: signalData(&signals[i])}
+		e := entry{mail: true, carried: true, time: entryTime(x.tx), kind: []byte(workflows.KindSignal), data: signalData(&signals[i])}
 		c.signals++
 		c.bytes += uint64(len(e.data))
-		w.tx.Put(pairKey(kindEntry, c.heir, c.signals), e.append(nil))
+		x.tx.Put(pairKey(kindEntry, c.heir, c.signals), e.append(nil))
 	}
-	w.tx.Put(numberKey(kindCarry, r.number), c.append(nil))
+	x.tx.Put(numberKey(kindCarry, r.number), c.append(nil))
 	return nil
 }
 
 // carryTo puts a signal of the run before into the inbox of one that begins.
-func (w *work) carryTo(next *run, s *signal) {
+func carryTo(tx *core.Tx, next *run, s *signal) {
 	data := signalData(s)
 	next.unreceived++
 	next.unreceivedBytes += uint64(len(data))
-	w.enter(next, entry{actor: s.actor, mail: true, carried: true, kind: []byte(workflows.KindSignal), data: data})
+	enter(tx, next, entry{actor: s.actor, mail: true, carried: true, kind: []byte(workflows.KindSignal), data: data})
 }
 
 // endCarry returns the signals that went ahead of a run's end, if they go on: the end says how
 // many they are, and 0 makes them void.
-func (w *work) endCarry(r *run, signals uint64) (carry, error) {
-	c, err := w.carryOf(r)
+func (x *execution) endCarry(r *run, signals uint64) (carry, error) {
+	c, err := carryOf(x.tx, r)
 	if err != nil {
 		return carry{}, err
 	}
@@ -95,40 +96,40 @@ func (w *work) endCarry(r *run, signals uint64) (carry, error) {
 		return carry{}, event.Errorf(event.CodeInvalid, "carried: %d signals of run %s went ahead, not %d", c.signals, r.name(), signals)
 	}
 	if c.heir != 0 {
-		w.tx.Delete(numberKey(kindCarry, r.number))
+		x.tx.Delete(numberKey(kindCarry, r.number))
 	}
 	if signals == 0 {
-		w.void(c)
+		x.void(c)
 		c = carry{}
 	}
 	return c, nil
 }
 
 // void has a timer remove the signals that went ahead, if any did.
-func (w *work) void(c carry) {
+func (x *execution) void(c carry) {
 	if c.heir != 0 {
-		w.setTimer(w.now(), timerVoid, c.heir, 0)
+		x.timers.setTimer(entryTime(x.tx), timerVoid, c.heir, 0)
 	}
 }
 
 // removeVoid removes the inbox of a run that never came.
-func (w *work) removeVoid(number uint64) error {
-	keys, more, err := w.voided(number)
+func (x *execution) removeVoid(number uint64) error {
+	keys, more, err := voided(x.tx, number)
 	if err != nil {
 		return err
 	}
 	for _, key := range keys {
-		w.tx.Delete(key)
+		x.tx.Delete(key)
 	}
 	if more {
-		w.setTimer(w.now(), timerVoid, number, 0)
+		x.timers.setTimer(entryTime(x.tx), timerVoid, number, 0)
 	}
 	return nil
 }
 
-func (w *work) voided(number uint64) (keys [][]byte, more bool, err error) {
+func voided(tx *core.Tx, number uint64) (keys [][]byte, more bool, err error) {
 	lo, hi := pairsOf(kindEntry, number)
-	it := w.tx.Scan(lo, hi, false)
+	it := tx.Scan(lo, hi, false)
 	defer it.Close()
 	for size := 0; it.Next(); size += len(it.Value()) {
 		if len(keys) == maxVoided || size > maxVoidedBytes {

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"cmp"
+
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
@@ -11,36 +13,36 @@ const canceledBefore = "the run before it was asked to end"
 
 // carryCancel cancels the run that continues a canceled run. If that run has seen the cancel and continues
 // too, the code ignores cancels, and the third run ends without it.
-func (w *work) carryCancel(r, next *run) error {
+func (x *execution) carryCancel(r, next *run) error {
 	if !r.is(flagCanceling) && !next.is(flagCanceling) {
 		return nil
 	}
-	d, err := w.details(r.number)
+	d, err := readDetails(x.tx, r.number)
 	switch {
 	case err != nil:
 		return err
 	case next.is(flagCanceling): // r has not seen it, and the entry has moved
-		if w.idle(next) {
-			return w.cancelIdle(d.canceledBy, next, []byte(canceledBefore))
+		if isIdle(x.tx, next) {
+			return x.cancelIdle(d.canceledBy, next, []byte(canceledBefore))
 		}
-		return w.keepActor(next, canceledBy, d.canceledBy)
-	case w.tx.Feature() < feature.CancelChains:
+		return keepActor(x.tx, next, canceledBy, d.canceledBy)
+	case x.tx.Feature() < feature.CancelChains:
 		return nil
 	case r.marked(markCancelCarried):
-		return w.cancelIdle(d.canceledBy, next, []byte(canceledBefore))
+		return x.cancelIdle(d.canceledBy, next, []byte(canceledBefore))
 	}
 	next.marks |= markCancelCarried
-	return w.cancelAs(d.canceledBy, next, []byte(canceledBefore))
+	return x.cancelAs(d.canceledBy, next, []byte(canceledBefore))
 }
 
 // carryPause pauses the run that continues a run that a person has paused.
-func (w *work) carryPause(r, next *run) error {
-	if w.tx.Feature() < feature.CancelChains {
+func (x *execution) carryPause(r, next *run) error {
+	if x.tx.Feature() < feature.CancelChains {
 		return nil
 	}
-	d, err := w.details(r.number)
+	d, err := readDetails(x.tx, r.number)
 	if err != nil {
 		return err
 	}
-	return first(w.keepActor(next, pausedBy, d.pausedBy), w.setPausedAs(d.pausedBy, next, workflows.KindPaused, true, d.note, nil))
+	return cmp.Or(keepActor(x.tx, next, pausedBy, d.pausedBy), x.setPausedAs(d.pausedBy, next, workflows.KindPaused, true, d.note, nil))
 }

@@ -3,6 +3,7 @@ package engine
 import (
 	"encoding/binary"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
@@ -23,20 +24,20 @@ const unanswered = "the run ended before it had an answer"
 
 // defers reports whether a worker's rejection of an update says that the code takes no more updates.
 // The words are part of the workers' protocol.
-func (w *work) defers(reject []byte) bool {
-	if len(reject) == 0 || w.tx.Feature() < feature.UpdatesAcrossRuns {
+func defers(tx *core.Tx, reject []byte) bool {
+	if len(reject) == 0 || tx.Feature() < feature.UpdatesAcrossRuns {
 		return false
 	}
 	typ, message := member(reject, "type"), member(reject, "message")
 	return typ.kind == '"' && typ.text() == workflows.ErrorUnhandled && message.kind == '"' && message.text() == unanswered
 }
 
-// deferred returns the keys of a run's deferred updates, in their order.
-func (w *work) deferred(r *run) ([][]byte, error) {
+// deferredUpdates returns the keys of a run's deferred updates, in their order.
+func deferredUpdates(tx *core.Tx, r *run) ([][]byte, error) {
 	if r.mail == 0 || !r.is(flagUpdated) {
 		return nil, nil
 	}
-	return w.keysIn(pairKey(kindEntry, r.number, 0), pairKey(kindEntry, r.number, r.read+1), int(r.mail))
+	return keysIn(tx, pairKey(kindEntry, r.number, 0), pairKey(kindEntry, r.number, r.read+1), int(r.mail))
 }
 
 func answeredKey(chain uint64, id []byte) []byte {
@@ -45,57 +46,57 @@ func answeredKey(chain uint64, id []byte) []byte {
 
 // answeredBefore returns the number of the run that has answered an update, and was continued by r
 // or by a run before r; 0: there is none.
-func (w *work) answeredBefore(r *run, id []byte) (uint64, error) {
-	chain, err := w.updateChain(r)
+func answeredBefore(tx *core.Tx, r *run, id []byte) (uint64, error) {
+	chain, err := updateChain(tx, r)
 	if chain == r.number || err != nil {
 		return 0, err
 	}
-	return w.numberOf(answeredKey(chain, id))
+	return readNumber(tx, answeredKey(chain, id))
 }
 
 // updateChain returns the number under which the rows 'U' of r's chain stand.
-func (w *work) updateChain(r *run) (uint64, error) {
+func updateChain(tx *core.Tx, r *run) (uint64, error) {
 	if !r.marked(markOldChain) {
 		return r.first, nil
 	}
-	return w.numberOf(numberKey(kindOldChain, r.number))
+	return readNumber(tx, numberKey(kindOldChain, r.number))
 }
 
 // passUpdateChain lets the run that continues or repairs r find the same rows 'U'.
-func (w *work) passUpdateChain(r, next *run) error {
-	chain, err := w.updateChain(r)
+func passUpdateChain(tx *core.Tx, r, next *run) error {
+	chain, err := updateChain(tx, r)
 	if chain != r.number && chain != next.first && err == nil {
 		next.marks |= markOldChain
-		w.tx.Put(numberKey(kindOldChain, next.number), binary.BigEndian.AppendUint64(nil, chain))
+		tx.Put(numberKey(kindOldChain, next.number), binary.BigEndian.AppendUint64(nil, chain))
 	}
 	return err
 }
 
 // leaveAnswered lets the later runs of r's chain find updates that r has answered.
-func (w *work) leaveAnswered(r *run, ids [][]byte) error {
-	chain, err := w.updateChain(r)
-	if w.tx.Feature() < feature.UpdatesAcrossRuns || err != nil {
+func leaveAnswered(tx *core.Tx, r *run, ids [][]byte) error {
+	chain, err := updateChain(tx, r)
+	if tx.Feature() < feature.UpdatesAcrossRuns || err != nil {
 		return err
 	}
 	for _, id := range ids {
-		w.tx.Put(answeredKey(chain, id), binary.BigEndian.AppendUint64(nil, r.number))
+		tx.Put(answeredKey(chain, id), binary.BigEndian.AppendUint64(nil, r.number))
 	}
 	return nil
 }
 
 // forgetAnswered removes the row 'U' of an update, if r has left it.
-func (w *work) forgetAnswered(r *run, id []byte) error {
+func forgetAnswered(tx *core.Tx, r *run, id []byte) error {
 	if r.status != statusContinued {
 		return nil
 	}
-	chain, err := w.updateChain(r)
+	chain, err := updateChain(tx, r)
 	if err != nil {
 		return err
 	}
 	key := answeredKey(chain, id)
-	number, err := w.numberOf(key)
+	number, err := readNumber(tx, key)
 	if number == r.number {
-		w.tx.Delete(key)
+		tx.Delete(key)
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,16 +44,6 @@ func check[T any](body []byte, decode func([]byte) (T, error), holds func(T) err
 		return invalid("decode operation: %v", err)
 	}
 	return holds(o)
-}
-
-// first returns the first error.
-func first(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func checkTarget(t target) error { return checkID(t.id) }
@@ -130,7 +121,7 @@ func isFloat(number []byte) bool {
 }
 
 func checkSignal(s *signal) error {
-	return first(event.CheckName("signal", s.name), checkJSON("input", s.input))
+	return cmp.Or(event.CheckName("signal", s.name), checkJSON("input", s.input))
 }
 
 func checkSignals(list []signal) error {
@@ -163,7 +154,7 @@ func checkStart(o startOp) error {
 	case len(o.input)+len(o.memo)+len(o.attributes) > maxPayload:
 		return event.TooLarge("input, memo and attributes in bytes", int64(len(o.input)+len(o.memo)+len(o.attributes)), maxPayload)
 	}
-	err := first(
+	err := cmp.Or(
 		checkID(o.id), checkType(o.typ), checkJSON("input", o.input), checkJSON("memo", o.memo),
 		checkAttributes(o.attributes), checkDuration("delay", o.delay), checkDuration("timeout", o.timeout),
 		event.CheckText("correlation", o.correlation, event.MaxNameBytes), checkPriority(o.priority),
@@ -189,11 +180,11 @@ func checkAttributes(b []byte) error {
 	case len(b) > maxAttributeBytes:
 		return event.TooLarge("attributes in bytes", int64(len(b)), maxAttributeBytes)
 	}
-	return first(checkText("attributes", b), checkMembers("attributes", b))
+	return cmp.Or(checkText("attributes", b), checkMembers("attributes", b))
 }
 
 func checkUpdate(o updateOp) error {
-	return first(checkTarget(o.target), event.CheckName("update_id", o.updateID), event.CheckName("name", o.name), checkJSON("input", o.input))
+	return cmp.Or(checkTarget(o.target), event.CheckName("update_id", o.updateID), event.CheckName("name", o.name), checkJSON("input", o.input))
 }
 
 func checkReset(o resetOp) error {
@@ -218,7 +209,7 @@ func checkReset(o resetOp) error {
 			return invalid("children: one is not the end of a child")
 		}
 	}
-	return first(checkTarget(o.target), checkNote("reason", o.reason), checkJSON("attributes", o.attributes), checkPlan(o.retry))
+	return cmp.Or(checkTarget(o.target), checkNote("reason", o.reason), checkJSON("attributes", o.attributes), checkPlan(o.retry))
 }
 
 func checkDefinition(d definition) error {
@@ -248,7 +239,7 @@ func checkDefinition(d definition) error {
 			return err
 		}
 	}
-	return first(checkType(d.name), checkNote("description", d.description))
+	return cmp.Or(checkType(d.name), checkNote("description", d.description))
 }
 
 // reserved are the words of filters, and their names for the fields of every run.

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/edri-io/edri/event"
@@ -34,7 +35,7 @@ func (m *Machine) checkAdvance(o advanceOp) error {
 	case o.version != 0 && o.rules == 0:
 		return invalid("version: comes with rules")
 	}
-	if err := first(checkUnread(&o), o.unfinished.check()); err != nil {
+	if err := cmp.Or(checkUnread(&o), o.unfinished.check()); err != nil {
 		return err
 	}
 	for i := range o.records {
@@ -43,7 +44,7 @@ func (m *Machine) checkAdvance(o advanceOp) error {
 		}
 	}
 	if o.block != nil {
-		if err := first(checkNote("block", o.block.reason), checkJSON("block", o.block.details)); err != nil {
+		if err := cmp.Or(checkNote("block", o.block.reason), checkJSON("block", o.block.details)); err != nil {
 			return err
 		}
 		if size := 2*len(o.block.reason) + len(o.block.details); size > maxPayload {
@@ -58,7 +59,7 @@ func (m *Machine) checkAdvance(o advanceOp) error {
 			return err
 		}
 	}
-	return first(checkTarget(o.target), checkSignals(o.carry))
+	return cmp.Or(checkTarget(o.target), checkSignals(o.carry))
 }
 
 func (m *Machine) checkRecord(r *record) error {
@@ -95,7 +96,7 @@ func (m *Machine) checkCommand(r *record) error {
 			return invalid("sequence numbers begin at 1")
 		}
 	case doSetTimer:
-		return check(r.command, decodeSetTimer, func(c setTimer) error { return first(checkSeq(c.seq), checkDuration("after", c.after)) })
+		return check(r.command, decodeSetTimer, func(c setTimer) error { return cmp.Or(checkSeq(c.seq), checkDuration("after", c.after)) })
 	case doSendRequest:
 		return check(r.command, decodeSendRequest, m.checkRequest)
 	case doAwaitEvent:
@@ -105,13 +106,13 @@ func (m *Machine) checkCommand(r *record) error {
 			if c.onClose > closeAbandon {
 				return invalid("on_close: there is no %d", c.onClose)
 			}
-			return first(checkSeq(c.seq), checkStart(c.start))
+			return cmp.Or(checkSeq(c.seq), checkStart(c.start))
 		})
 	case doCancelChild:
-		return check(r.command, decodeCancelChild, func(c cancelChild) error { return first(checkSeq(c.seq), checkNote("reason", c.reason)) })
+		return check(r.command, decodeCancelChild, func(c cancelChild) error { return cmp.Or(checkSeq(c.seq), checkNote("reason", c.reason)) })
 	case doFinishUpdate:
 		return check(r.command, decodeFinishUpdate, func(c finishUpdate) error {
-			return first(event.CheckName("id", c.id), checkJSON("result", c.result), checkJSON("error", c.failure))
+			return cmp.Or(event.CheckName("id", c.id), checkJSON("result", c.result), checkJSON("error", c.failure))
 		})
 	case doAskPermit:
 		return check(r.command, decodeAskPermit, checkAskPermit)
@@ -147,7 +148,7 @@ func (m *Machine) checkRequest(c sendRequest) error {
 	if c.timeout < 1e6 || c.timeout > 30*24*3600*1e9 {
 		return invalid("timeout: %d ns is not within 1 ms and 30 days", c.timeout)
 	}
-	return first(checkSeq(c.seq), event.CheckStream("stream", stream), event.CheckUnreserved(stream, h.Type))
+	return cmp.Or(checkSeq(c.seq), event.CheckStream("stream", stream), event.CheckUnreserved(stream, h.Type))
 }
 
 func checkAwait(c awaitEvent) error {
@@ -160,7 +161,7 @@ func checkAwait(c awaitEvent) error {
 		}
 	}
 	if !noMatch(c.match) {
-		if err := first(checkText("match", c.match), checkMembers("match", c.match)); err != nil {
+		if err := cmp.Or(checkText("match", c.match), checkMembers("match", c.match)); err != nil {
 			return err
 		}
 	}
@@ -169,11 +170,11 @@ func checkAwait(c awaitEvent) error {
 		return err
 	}
 	for name, want := range match {
-		if err := first(event.CheckName("match", name), event.CheckText("match", want, event.MaxNameBytes)); err != nil {
+		if err := cmp.Or(event.CheckName("match", name), event.CheckText("match", want, event.MaxNameBytes)); err != nil {
 			return err
 		}
 	}
-	return first(checkSeq(c.seq), event.CheckName("type", c.typ), event.CheckText("stream_prefix", c.prefix, event.MaxStreamBytes))
+	return cmp.Or(checkSeq(c.seq), event.CheckName("type", c.typ), event.CheckText("stream_prefix", c.prefix, event.MaxStreamBytes))
 }
 
 var endings = map[string]status{
@@ -201,7 +202,7 @@ func checkEnd(kind string, c *endRun) error {
 	if size := len(c.outcome.result) + len(c.outcome.failure); size > maxPayload {
 		return event.TooLarge("result and error in bytes", int64(size), maxPayload)
 	}
-	return first(checkJSON("result", c.outcome.result), checkJSON("error", c.outcome.failure))
+	return cmp.Or(checkJSON("result", c.outcome.result), checkJSON("error", c.outcome.failure))
 }
 
 // checkNext checks how a run goes on, as the start that it is. Id and type are the run's.

@@ -3,6 +3,7 @@ package engine
 import (
 	"errors"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
@@ -17,8 +18,8 @@ const maxClosed = 1000
 const parentEnded = "the parent has ended"
 
 // startChild starts a child. That it cannot be started is how it ended.
-func (w *work) startChild(r *run, c startChild, replaces *run) error {
-	if row, err := w.tx.Get(pairKey(kindChild, r.number, c.seq)); err != nil {
+func (x *execution) startChild(r *run, c startChild, replaces *run) error {
+	if row, err := x.tx.Get(pairKey(kindChild, r.number, c.seq)); err != nil {
 		return err
 	} else if row != nil {
 		return event.Errorf(event.CodeInvalid, "start_child: run %s has a child of sequence number %d", r.name(), c.seq)
@@ -29,7 +30,7 @@ func (w *work) startChild(r *run, c startChild, replaces *run) error {
 	if len(c.start.correlation) == 0 {
 		c.start.correlation = r.correlated()
 	}
-	child, _, err := w.start(c.start, origin{parent: r, seq: c.seq, replaces: replaces, granted: w.tx.Granted()})
+	child, _, err := x.start(c.start, origin{parent: r, seq: c.seq, replaces: replaces, granted: x.tx.Granted()})
 	if refused, ok := errors.AsType[*event.Error](err); ok {
 		r.open--
 		typ := workflows.ErrorInvalid
@@ -39,11 +40,11 @@ func (w *work) startChild(r *run, c startChild, replaces *run) error {
 		case event.CodeNotFound:
 			typ = workflows.ErrorNotFound
 		case event.CodeQuotaExceeded:
-			if w.tx.Feature() >= feature.Queues {
+			if x.tx.Feature() >= feature.Queues {
 				typ = workflows.ErrorQuota
 			}
 		}
-		w.childEnded(r, c.seq, statusFailed, outcome{failure: failure(typ, refused.Message)})
+		childEnded(x.tx, r, c.seq, statusFailed, outcome{failure: failure(typ, refused.Message)})
 		return nil
 	}
 	if err != nil {
@@ -52,23 +53,23 @@ func (w *work) startChild(r *run, c startChild, replaces *run) error {
 	if replaces != nil && replaces.status == statusFailed {
 		replaces.next, replaces.dirty = child.number, true // so that nobody retries it
 	}
-	w.tx.Put(pairKey(kindChild, r.number, c.seq), pair(child.number, uint64(c.onClose)))
+	x.tx.Put(pairKey(kindChild, r.number, c.seq), pair(child.number, uint64(c.onClose)))
 	return nil
 }
 
 // madeBeforeReset reports whether a run is a child of the run that parent was reset from, or
 // of one before that: if the code starts the child again, the new one takes its place.
-func (w *work) madeBeforeReset(child, parent *run) (bool, error) {
+func (x *execution) madeBeforeReset(child, parent *run) (bool, error) {
 	if child.parent == 0 || child.parent == parent.number {
 		return false, nil
 	}
 	// They have the beginning of their histories in common. The run before may be forgotten
 	// by now, so the child itself says where that was.
-	d, err := w.details(child.number)
+	d, err := readDetails(x.tx, child.number)
 	if err != nil || d.root != 0 {
 		return d.root == parent.pin, err
 	}
-	before, err := w.run(child.parent) // versions that wrote no root
+	before, err := x.Run(child.parent) // versions that wrote no root
 	if before == nil || err != nil {
 		return false, err
 	}
@@ -76,9 +77,9 @@ func (w *work) madeBeforeReset(child, parent *run) (bool, error) {
 }
 
 // childEnded tells a run how a child ended.
-func (w *work) childEnded(r *run, seq uint64, s status, o outcome) {
+func childEnded(tx *core.Tx, r *run, seq uint64, s status, o outcome) {
 	kind, data := childEnd(seq, s, o)
-	w.deliver(r, kind, data)
+	deliver(tx, r, kind, data)
 }
 
 // childEnd returns the entry that tells a run how a child ended.
@@ -91,11 +92,11 @@ func childEnd(seq uint64, s status, o outcome) (kind string, data []byte) {
 	return kind, end.Number("seq", seq).Text("status", []byte(s.String())).JSON("result", o.result).JSON("error", o.failure).Done()
 }
 
-func (w *work) cancelChild(r *run, c cancelChild) error {
+func (x *execution) cancelChild(r *run, c cancelChild) error {
 	if r.marked(markRetried) {
-		w.tx.Delete(pairKey(kindNextChild, r.number, c.seq))
+		x.tx.Delete(pairKey(kindNextChild, r.number, c.seq))
 	}
-	row, err := w.tx.Get(pairKey(kindChild, r.number, c.seq))
+	row, err := x.tx.Get(pairKey(kindChild, r.number, c.seq))
 	if row == nil || err != nil {
 		return err // it has ended
 	}
@@ -103,20 +104,20 @@ func (w *work) cancelChild(r *run, c cancelChild) error {
 	if err != nil {
 		return err
 	}
-	child, err := w.run(number)
+	child, err := x.Run(number)
 	if err != nil || child == nil || child.status != statusRunning {
 		return err
 	}
-	return w.cancelForParent(r.number, child, clone(c.reason))
+	return x.cancelForParent(r.number, child, clone(c.reason))
 }
 
 // tellParent tells the parent of a run that has ended, or who goes on in its place.
-func (w *work) tellParent(r *run, o outcome, next *run) error {
+func (x *execution) tellParent(r *run, o outcome, next *run) error {
 	if r.parent == 0 {
 		return nil
 	}
 	key := pairKey(kindChild, r.parent, r.seq)
-	row, err := w.tx.Get(key)
+	row, err := x.tx.Get(key)
 	if row == nil || err != nil {
 		return err
 	}
@@ -125,30 +126,30 @@ func (w *work) tellParent(r *run, o outcome, next *run) error {
 		return err // it was reset: the parent's child is another
 	}
 	if next != nil { // also where the parent has ended, and its children are still to be closed
-		w.tx.Put(key, pair(next.number, onClose))
+		x.tx.Put(key, pair(next.number, onClose))
 		return nil
 	}
-	parent, err := w.run(r.parent)
+	parent, err := x.Run(r.parent)
 	if err != nil || parent == nil || parent.status != statusRunning {
 		return err
 	}
-	w.tx.Delete(key)
+	x.tx.Delete(key)
 	parent.open--
-	abandoned := onClose == closeAbandon && w.tx.Feature() >= feature.KeepFailures
-	if r.status.isFailure() && !abandoned && w.tx.Feature() >= feature.ResolveFailures {
+	abandoned := onClose == closeAbandon && x.tx.Feature() >= feature.KeepFailures
+	if r.status.isFailure() && !abandoned && x.tx.Feature() >= feature.ResolveFailures {
 		r.marks |= markResolved
 	}
-	if started, err := w.startNextChild(parent, r); started || err != nil {
+	if started, err := x.startNextChild(parent, r); started || err != nil {
 		return err
 	}
-	w.childEnded(parent, r.seq, r.status, o)
+	childEnded(x.tx, parent, r.seq, r.status, o)
 	return nil
 }
 
 // closeChildren applies the close policy of each child of a run that has ended.
-func (w *work) closeChildren(number uint64) error {
+func (x *execution) closeChildren(number uint64) error {
 	lo, hi := pairsOf(kindChild, number)
-	keys, err := w.keysIn(lo, hi, maxClosed)
+	keys, err := keysIn(x.tx, lo, hi, maxClosed)
 	if err != nil {
 		return err
 	}
@@ -159,7 +160,7 @@ func (w *work) closeChildren(number uint64) error {
 			more = true
 			break
 		}
-		row, err := w.tx.Get(key)
+		row, err := x.tx.Get(key)
 		if err != nil {
 			return err
 		}
@@ -167,8 +168,8 @@ func (w *work) closeChildren(number uint64) error {
 		if err != nil {
 			return err
 		}
-		w.tx.Delete(key)
-		r, err := w.run(child)
+		x.tx.Delete(key)
+		r, err := x.Run(child)
 		if err != nil {
 			return err
 		}
@@ -176,8 +177,8 @@ func (w *work) closeChildren(number uint64) error {
 			continue
 		}
 		spent += 1 + r.open + r.mail + r.unreceived + (r.mailBytes+r.unreceivedBytes)>>12
-		if onClose == closeTerminate && r.is(flagCanceling) && w.tx.Feature() >= feature.RetryContinues {
-			if parent, err := w.run(number); err != nil {
+		if onClose == closeTerminate && r.is(flagCanceling) && x.tx.Feature() >= feature.RetryContinues {
+			if parent, err := x.Run(number); err != nil {
 				return err
 			} else if parent != nil && parent.status == statusTerminated && parent.next != 0 {
 				continue // a reset does not interrupt its cleanup
@@ -185,16 +186,16 @@ func (w *work) closeChildren(number uint64) error {
 		}
 		switch onClose {
 		case closeTerminate:
-			err = w.end(r, stopped(statusTerminated, parentEnded))
+			err = x.end(r, stopped(statusTerminated, parentEnded))
 		case closeCancel:
-			err = w.cancelForParent(number, r, []byte(parentEnded))
+			err = x.cancelForParent(number, r, []byte(parentEnded))
 		}
 		if err != nil {
 			return err
 		}
 	}
 	if more {
-		w.setTimer(w.now(), timerClose, number, 0)
+		x.timers.setTimer(entryTime(x.tx), timerClose, number, 0)
 	}
 	return nil
 }

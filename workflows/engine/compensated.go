@@ -3,6 +3,7 @@ package engine
 import (
 	"encoding/binary"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/unfinished"
 )
@@ -17,32 +18,32 @@ const compensatedWarning = "an earlier run with this cause and input has compens
 func compensatedKey(r *run) []byte { return nameKey(kindCompensated, r.key[:]) }
 
 // noteCompensated remembers the key of a run if the data of its last event says that it has compensated.
-func (w *work) noteCompensated(r *run, s status, data []byte) {
-	if s != statusFailed && s != statusCanceled || r.key.IsZero() || w.tx.Feature() < feature.KeepFailures {
+func noteCompensated(tx *core.Tx, r *run, s status, data []byte) {
+	if s != statusFailed && s != statusCanceled || r.key.IsZero() || tx.Feature() < feature.KeepFailures {
 		return
 	}
 	if string(member(data, "compensated").raw) == "true" {
 		r.marks |= markCompensated
-		w.tx.Put(compensatedKey(r), binary.BigEndian.AppendUint64(nil, r.number))
+		tx.Put(compensatedKey(r), binary.BigEndian.AppendUint64(nil, r.number))
 	}
 }
 
 // checkCompensated gives a new run unfinished work if a run with its key has compensated.
-func (w *work) checkCompensated(r *run) error {
-	earlier, err := w.numberOf(compensatedKey(r))
+func checkCompensated(tx *core.Tx, r *run) error {
+	earlier, err := readNumber(tx, compensatedKey(r))
 	if earlier != 0 {
-		w.putUnfinished(r, unfinishedWork{{Kind: unfinished.CauseCompensated, Count: 1}})
+		putUnfinished(tx, r, unfinishedWork{{Kind: unfinished.CauseCompensated, Count: 1}})
 	}
 	return err
 }
 
-func (w *work) forgetCompensated(r *run) error {
+func forgetCompensated(tx *core.Tx, r *run) error {
 	if !r.marked(markCompensated) {
 		return nil
 	}
-	last, err := w.numberOf(compensatedKey(r))
+	last, err := readNumber(tx, compensatedKey(r))
 	if last == r.number {
-		w.tx.Delete(compensatedKey(r))
+		tx.Delete(compensatedKey(r))
 	}
 	return err
 }

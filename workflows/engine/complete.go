@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"cmp"
+
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -49,7 +51,7 @@ func checkComplete(o completeOp) error {
 	if size := 2*len(o.note) + len(o.result) + len(o.failure); size > maxPayload {
 		return event.TooLarge("result, error and note in bytes", int64(size), maxPayload)
 	}
-	return first(checkTarget(o.target), event.CheckName("step", o.step), checkNote("note", o.note), checkJSON("result", o.result), checkFailure(o.failure))
+	return cmp.Or(checkTarget(o.target), event.CheckName("step", o.step), checkNote("note", o.note), checkJSON("result", o.result), checkFailure(o.failure))
 }
 
 // checkFailure refuses an error that a worker could not read: it would pause the run.
@@ -57,7 +59,7 @@ func checkFailure(b []byte) error {
 	if len(b) == 0 {
 		return nil
 	}
-	if err := first(checkJSON("error", b), checkMembers("error", b)); err != nil {
+	if err := cmp.Or(checkJSON("error", b), checkMembers("error", b)); err != nil {
 		return err
 	}
 	var err error
@@ -84,16 +86,16 @@ const pausedByStep = "step failed"
 
 // complete executes complete_step. A run that failed steps have paused goes on; it is paused again if
 // others of them are left.
-func (w *work) complete(o completeOp) ([]byte, error) {
-	r, err := w.running(o.target)
+func (x *execution) complete(o completeOp) ([]byte, error) {
+	r, err := x.running(o.target)
 	if err != nil {
 		return nil, err
 	}
 	end := uint64(r.history[len(r.history)-1].To)
 	switch {
-	case w.idle(r) && r.queued():
+	case isIdle(x.tx, r) && r.queued():
 		return nil, event.Errorf(event.CodeCheckFailed, "run %s waits for its permit, and has no step yet", r.name())
-	case w.idle(r):
+	case isIdle(x.tx, r):
 		return nil, event.Errorf(event.CodeCheckFailed, "run %s waits for its delay, and has no step yet", r.name())
 	case o.through != 0 && o.through != end:
 		return nil, &event.Error{
@@ -106,16 +108,16 @@ func (w *work) complete(o completeOp) ([]byte, error) {
 		data.Number("seq", o.seq)
 	}
 	data.Text("name", o.step).JSON("result", o.result).JSON("error", o.failure).Text("reason", o.note)
-	if err := w.deliverMail(w.tx.Actor(), r, workflows.KindStepResolved, data.Done()); err != nil {
+	if err := deliverMail(x.tx, x.tx.Actor(), r, workflows.KindStepResolved, data.Done()); err != nil {
 		return nil, err
 	}
 	r.marks |= markRepaired
 	if !r.is(flagBlocked) {
 		return changed(r), nil
 	}
-	d, err := w.details(r.number)
+	d, err := readDetails(x.tx, r.number)
 	if err == nil && string(d.note) == pausedByStep {
-		err = w.setPaused(r, workflows.KindResumed, false, o.note, nil)
+		err = x.setPaused(r, workflows.KindResumed, false, o.note, nil)
 	}
 	return changed(r), err
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"time"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
 )
@@ -111,8 +112,8 @@ func (d *definition) attribute(name string) (attributeType, bool) {
 func (d *definition) keep() int64 { return cmp.Or(d.retentionAge, int64(defaultRetention)) }
 
 // define executes define_workflow.
-func (w *work) define(d definition) ([]byte, error) {
-	have, found, err := w.definition(d.name)
+func (x *execution) define(d definition) ([]byte, error) {
+	have, found, err := readDefinition(x.tx, d.name)
 	if err != nil {
 		return nil, err
 	}
@@ -122,28 +123,28 @@ func (w *work) define(d definition) ([]byte, error) {
 	var kept []byte
 	switch {
 	case len(d.queue.name) > 0:
-		if _, err := w.declared(&d.queue); err != nil {
+		if _, err := x.permits.declared(&d.queue); err != nil {
 			return nil, err
 		}
 	case d.queueField == nil && len(have.queue.name) > 0: // the worker may be older than queues
 		kept = have.queue.name
 		d.keepQueue(&have)
 	}
-	w.tx.Put(nameKey(kindDefinition, d.name), append([]byte{rowVersion}, d.wire...))
-	n, err := w.newRuns(d.name)
+	x.tx.Put(nameKey(kindDefinition, d.name), append([]byte{rowVersion}, d.wire...))
+	n, err := readNewRuns(x.tx, d.name)
 	if err != nil {
 		return nil, err
 	}
 	if n.served != 0 && n.served < d.version {
 		n.served = d.version // its worker is about to come
-		w.putNewRuns(&d, n)
+		putNewRuns(x.tx, &d, n)
 	}
-	w.tx.Note(noteVersions{typ: string(d.name), highest: d.version, newRuns: n})
+	x.tx.Note(noteVersions{typ: string(d.name), highest: d.version, newRuns: n})
 	switch {
 	case !found:
-		err = w.audit("created", "workflow", string(d.name))
+		err = audit(x.tx, "created", "workflow", string(d.name))
 	case string(have.wire) != string(d.wire):
-		err = w.audit("changed", "workflow", string(d.name))
+		err = audit(x.tx, "changed", "workflow", string(d.name))
 	}
 	return defined(d.version, kept), err
 }
@@ -159,9 +160,9 @@ func (d *definition) keepQueue(before *definition) {
 	}
 }
 
-// definition reads the definition of a workflow.
-func (w *work) definition(name []byte) (d definition, found bool, err error) {
-	row, err := w.tx.Get(nameKey(kindDefinition, name))
+// readDefinition reads the definition of a workflow.
+func readDefinition(tx *core.Tx, name []byte) (d definition, found bool, err error) {
+	row, err := tx.Get(nameKey(kindDefinition, name))
 	if row == nil || err != nil {
 		return d, false, err
 	}
@@ -184,8 +185,8 @@ func parseDefinition(row []byte) (definition, error) {
 }
 
 // endedCount returns how many ended runs of a workflow are known.
-func (w *work) endedCount(typ []byte) (uint64, error) {
-	row, err := w.tx.Get(nameKey(kindEndedCount, typ))
+func endedCount(tx *core.Tx, typ []byte) (uint64, error) {
+	row, err := tx.Get(nameKey(kindEndedCount, typ))
 	if row == nil || err != nil {
 		return 0, err
 	}
@@ -194,11 +195,11 @@ func (w *work) endedCount(typ []byte) (uint64, error) {
 	return n, b.Done(errRow, "number of ended runs")
 }
 
-func (w *work) putEndedCount(typ []byte, n uint64) {
+func putEndedCount(tx *core.Tx, typ []byte, n uint64) {
 	key := nameKey(kindEndedCount, typ)
 	if n == 0 {
-		w.tx.Delete(key)
+		tx.Delete(key)
 	} else {
-		w.tx.Put(key, binary.BigEndian.AppendUint64(nil, n))
+		tx.Put(key, binary.BigEndian.AppendUint64(nil, n))
 	}
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
@@ -9,34 +10,34 @@ import (
 // A run that waits for its delay has done nothing yet. So nothing has to be cleaned up where it
 // is canceled: it ends without its code.
 
-// idle reports whether a run waits for its delay or its permit, and ends at once where it is canceled.
-func (w *work) idle(r *run) bool {
+// isIdle reports whether a run waits for its delay or its permit, and ends at once where it is canceled.
+func isIdle(tx *core.Tx, r *run) bool {
 	if r.queued() {
 		return r.unbegun() // else it was reset, and its code has something to clean up
 	}
-	return r.is(flagDelayed) && w.tx.Feature() >= feature.CancelDelayedRuns
+	return r.is(flagDelayed) && tx.Feature() >= feature.CancelDelayedRuns
 }
 
 // cancelIdle cancels a run that waits for its delay.
-func (w *work) cancelIdle(actor string, r *run, reason []byte) error {
+func (x *execution) cancelIdle(actor string, r *run, reason []byte) error {
 	r.set(flagCanceling, true)
 	why := failure(workflows.ErrorCanceled, string(reason))
 	var data jsonwrite.Object
-	if err := w.keepActor(r, canceledBy, actor); err != nil {
+	if err := keepActor(x.tx, r, canceledBy, actor); err != nil {
 		return err
 	}
-	if err := w.recordAs(actor, r, workflows.KindCanceled, w.now(), data.JSON("error", why).Done(), nil); err != nil {
+	if err := x.recordAs(actor, r, workflows.KindCanceled, entryTime(x.tx), data.JSON("error", why).Done(), nil); err != nil {
 		return err
 	}
-	return w.end(r, endRun{status: statusCanceled, outcome: outcome{failure: why}})
+	return x.end(r, endRun{status: statusCanceled, outcome: outcome{failure: why}})
 }
 
 // delayOf returns the time at which a run that waits for its delay begins, 0 for another.
-func (w *work) delayOf(r *run) (due int64, err error) {
-	if !w.idle(r) || r.queued() {
+func delayOf(tx *core.Tx, r *run) (due int64, err error) {
+	if !isIdle(tx, r) || r.queued() {
 		return 0, nil
 	}
-	row, err := w.tx.Get(pairKey(kindTimer, r.number, 0))
+	row, err := tx.Get(pairKey(kindTimer, r.number, 0))
 	if err != nil {
 		return 0, err
 	}
@@ -45,11 +46,11 @@ func (w *work) delayOf(r *run) (due int64, err error) {
 }
 
 // beginAt lets workers have a run from a time on; 0: now.
-func (w *work) beginAt(r *run, due int64) error {
+func (x *execution) beginAt(r *run, due int64) error {
 	if due == 0 {
-		return w.begin(r)
+		return x.begin(r)
 	}
 	r.set(flagDelayed, true)
-	w.setOwnTimer(r, max(due-w.now(), 0), timerDelay)
+	x.timers.setOwnTimer(r, max(due-entryTime(x.tx), 0), timerDelay)
 	return nil
 }

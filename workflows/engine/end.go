@@ -1,8 +1,10 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
@@ -10,23 +12,23 @@ import (
 )
 
 // endOp ends a run as its code wants.
-func (w *work) endOp(r *run, o *record) error {
+func (x *execution) endOp(r *run, o *record) error {
 	c, err := decodeEnd(o.command)
 	if err != nil {
 		return fmt.Errorf("end: %v", err)
 	}
 	came := r.last
-	if w.tx.Feature() >= feature.EndDespiteOwnEntries {
+	if x.tx.Feature() >= feature.EndDespiteOwnEntries {
 		came = r.came // without entries that this advance caused, such as a child's end
 	}
 	if came > r.read && !c.insist {
 		return event.Errorf(event.CodeCheckFailed, "run %s has %d entries that it has not consumed", r.name(), r.last-r.read)
 	}
-	if err := w.record(r, string(o.kind), o.time, clone(o.data)); err != nil {
+	if err := x.record(r, string(o.kind), o.time, clone(o.data)); err != nil {
 		return err
 	}
-	w.noteCompensated(r, c.status, o.data)
-	return w.end(r, c)
+	noteCompensated(x.tx, r, c.status, o.data)
+	return x.end(r, c)
 }
 
 // stopped is the end of a run that does not end by its code.
@@ -39,76 +41,76 @@ func stopped(s status, reason string) endRun {
 }
 
 // end ends a run.
-func (w *work) end(r *run, c endRun) error {
+func (x *execution) end(r *run, c endRun) error {
 	r.dirty = true
 	if c.kind != "" {
-		if err := w.record(r, c.kind, w.now(), noteData([]byte(c.reason), nil)); err != nil {
+		if err := x.record(r, c.kind, entryTime(x.tx), noteData([]byte(c.reason), nil)); err != nil {
 			return err
 		}
 	}
 	if c.status != statusContinued && !c.reset {
-		if err := first(w.nameUnread(r), w.reportDroppedSignals(r, c.status)); err != nil {
+		if err := cmp.Or(x.nameUnread(r), reportDroppedSignals(x.tx, r, c.status)); err != nil {
 			return err
 		}
 	}
-	ahead, err := w.endCarry(r, c.carried)
+	ahead, err := x.endCarry(r, c.carried)
 	if err != nil {
 		return err
 	}
-	moved, err := w.clear(r, c.status == statusContinued)
+	moved, err := x.clear(r, c.status == statusContinued)
 	if err != nil {
 		return err
 	}
-	w.unindexStatus(r)
-	r.status, r.ended, r.signals = c.status, w.tx.Stamp(), nil
+	unindexStatus(x.tx, r)
+	r.status, r.ended, r.signals = c.status, x.tx.Stamp(), nil
 	paused := r.is(flagPaused) && !r.is(flagBlocked)
 	r.flags &^= flagBusy | flagPaused | flagDelayed
-	w.indexStatus(r)
-	w.keepFailure(r, c.expected)
+	indexStatus(x.tx, r)
+	keepFailure(x.tx, r, c.expected)
 	if c.outcome.result != nil || c.outcome.failure != nil {
-		w.tx.Put(numberKey(kindOutcome, r.number), c.outcome.append(nil))
+		x.tx.Put(numberKey(kindOutcome, r.number), c.outcome.append(nil))
 	}
 	var next *run
 	if c.status == statusContinued {
-		if next, err = w.continueAs(r, c, ahead, moved); err != nil {
+		if next, err = x.continueAs(r, c, ahead, moved); err != nil {
 			return err
 		}
 	}
-	if err := w.passBacklog(r, next); err != nil {
+	if err := passBacklog(x.tx, r, next); err != nil {
 		return err
 	}
-	if err := w.tellParent(r, c.outcome, next); err != nil {
+	if err := x.tellParent(r, c.outcome, next); err != nil {
 		return err
 	}
 	if next == nil && !c.reset {
-		w.endChain(r)
-		if err := w.releaseChain(r); err != nil {
+		x.endChain(r)
+		if err := x.permits.releaseChain(r); err != nil {
 			return err
 		}
 	}
-	w.tx.Note(noteEnd{number: r.number, next: r.next})
-	if err := w.passUnread(r, next); err != nil {
+	x.tx.Note(noteEnd{number: r.number, next: r.next})
+	if err := x.passUnread(r, next); err != nil {
 		return err
 	}
-	if err := w.keepEnded(r); err != nil || next == nil {
+	if err := x.keepEnded(r); err != nil || next == nil {
 		return err
 	}
 	if paused {
-		if err := w.carryPause(r, next); err != nil {
+		if err := x.carryPause(r, next); err != nil {
 			return err
 		}
 	}
-	return w.carryCancel(r, next)
+	return x.carryCancel(r, next)
 }
 
 // continueAs starts the run that goes on in the place of another.
-func (w *work) continueAs(r *run, c endRun, ahead carry, moved []entry) (*run, error) {
+func (x *execution) continueAs(r *run, c endRun, ahead carry, moved []entry) (*run, error) {
 	o := *c.next
 	o.id, o.typ, o.correlation = r.id, r.typ, r.correlation
 	if o.version == 0 {
 		o.version = r.version
 	}
-	d, err := w.details(r.number)
+	d, err := readDetails(x.tx, r.number)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +137,7 @@ func (w *work) continueAs(r *run, c endRun, ahead carry, moved []entry) (*run, e
 		return nil, event.Errorf(event.CodeInvalid, "signals: the first event has room for %d of %d, which others went ahead of", n, len(c.signals))
 	}
 	from.signals = c.signals[:n]
-	next, _, err := w.start(o, from)
+	next, _, err := x.start(o, from)
 	if event.CodeOf(err) == event.CodeNotFound {
 		// Not as it stands: to its worker it would mean that the run itself is not there.
 		return nil, event.Errorf(event.CodeInvalid, "run %s cannot continue as new: %v", r.name(), err)
@@ -148,8 +150,8 @@ func (w *work) continueAs(r *run, c endRun, ahead carry, moved []entry) (*run, e
 		return nil, err
 	}
 	r.next = next.number
-	w.extendChain(next)
-	if err := w.passUpdateChain(r, next); err != nil {
+	extendChain(x.tx, next)
+	if err := passUpdateChain(x.tx, r, next); err != nil {
 		return nil, err
 	}
 	for i := range c.signals[:n] {
@@ -157,7 +159,7 @@ func (w *work) continueAs(r *run, c endRun, ahead carry, moved []entry) (*run, e
 		next.unreceivedBytes += uint64(len(signalData(&c.signals[i])))
 	}
 	for i := range c.signals[n:] {
-		w.carryTo(next, &c.signals[n+i])
+		carryTo(x.tx, next, &c.signals[n+i])
 	}
 	for _, e := range moved {
 		if string(e.kind) == workflows.KindCancelRequested {
@@ -171,9 +173,9 @@ func (w *work) continueAs(r *run, c endRun, ahead carry, moved []entry) (*run, e
 			next.mail++
 			next.mailBytes += size
 		}
-		w.enter(next, e)
+		enter(x.tx, next, e)
 		if id, ok := updateID(&e); ok {
-			w.openUpdate(next, id)
+			openUpdate(x.tx, next, id)
 		}
 	}
 	return next, nil
@@ -181,30 +183,31 @@ func (w *work) continueAs(r *run, c endRun, ahead carry, moved []entry) (*run, e
 
 // clear ends all that a run waits for, and answers those who wait for it. When the run
 // continues, its unconsumed signals, updates and cancels move on.
-func (w *work) clear(r *run, continues bool) (moved []entry, err error) {
-	if moved, err = w.clearInbox(r, continues); err != nil {
+func (x *execution) clear(r *run, continues bool) (moved []entry, err error) {
+	if moved, err = x.clearInbox(r, continues); err != nil {
 		return nil, err
 	}
 	if r.is(flagUpdated) {
-		if err := w.clearUpdates(r, moved, continues); err != nil {
+		if err := clearUpdates(x.tx, r, moved, continues); err != nil {
 			return nil, err
 		}
 	}
-	if err := w.cancelOwnTimer(r); err != nil {
+	if err := x.timers.cancelOwnTimer(r); err != nil {
 		return nil, err
 	}
-	if err := first(w.clearFailing(r), w.clearKept(r)); err != nil {
+	if err := cmp.Or(clearFailing(x.tx, r), clearKept(x.tx, r)); err != nil {
 		return nil, err
 	}
 	if r.open == 0 {
 		return moved, nil
 	}
+	dropWait := func(r *run, seq uint64) error { return dropAwait(x.tx, r, seq) }
 	for _, of := range [...]struct {
 		kind byte
 		end  func(r *run, seq uint64) error
-	}{{kindTimer, w.cancelStepTimer}, {kindRequest, w.dropRequest}, {kindAwait, w.dropAwait}, {kindStepClaim, w.dropPermit}} {
+	}{{kindTimer, x.cancelStepTimer}, {kindRequest, x.calls.dropRequest}, {kindAwait, dropWait}, {kindStepClaim, x.permits.dropPermit}} {
 		lo, hi := pairsOf(of.kind, r.number)
-		keys, err := w.keysIn(lo, hi, maxOpen+1)
+		keys, err := keysIn(x.tx, lo, hi, maxOpen+1)
 		if err != nil {
 			return nil, err
 		}
@@ -216,16 +219,16 @@ func (w *work) clear(r *run, continues bool) (moved []entry, err error) {
 	}
 	r.open = 0
 	lo, hi := pairsOf(kindChild, r.number)
-	children, err := w.keysIn(lo, hi, 1)
+	children, err := keysIn(x.tx, lo, hi, 1)
 	if err == nil && len(children) > 0 {
-		w.setTimer(w.now(), timerClose, r.number, 0)
+		x.timers.setTimer(entryTime(x.tx), timerClose, r.number, 0)
 	}
 	return moved, err
 }
 
 // clearInbox takes all entries out of a run's inbox. Entries that do not move on are recorded.
-func (w *work) clearInbox(r *run, continues bool) (moved []entry, err error) {
-	deferred, err := w.deferred(r)
+func (x *execution) clearInbox(r *run, continues bool) (moved []entry, err error) {
+	deferred, err := deferredUpdates(x.tx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -236,22 +239,22 @@ func (w *work) clearInbox(r *run, continues bool) (moved []entry, err error) {
 		} else {
 			key = r.readNext()
 		}
-		e, err := w.entry(key)
+		e, err := readEntry(x.tx, key)
 		if err != nil {
 			return nil, err
 		}
-		w.remove(r, key, &e)
-		if err := w.countUnreadFailure(r, &e); err != nil {
+		removeEntry(x.tx, r, key, &e)
+		if err := countUnreadFailure(x.tx, r, &e); err != nil {
 			return nil, err
 		}
 		if kind := string(e.kind); continues && (e.mail && kind != workflows.KindStepResolved || kind == workflows.KindCancelRequested) {
 			moved = append(moved, e)
 			continue
 		}
-		if e.mail || w.retryNeeds(&e) {
+		if e.mail || retryNeeds(x.tx, &e) {
 			var data jsonwrite.Object
 			data.Text("kind", e.kind).JSON("data", e.data)
-			if err := w.record(r, workflows.KindUnhandled, e.time, data.Done()); err != nil {
+			if err := x.record(r, workflows.KindUnhandled, e.time, data.Done()); err != nil {
 				return nil, err
 			}
 		}
@@ -261,7 +264,7 @@ func (w *work) clearInbox(r *run, continues bool) (moved []entry, err error) {
 
 // clearUpdates answers the updates of a run that are open, but for those that move on,
 // which go on there. If the run continues, its chain remembers the others.
-func (w *work) clearUpdates(r *run, moved []entry, continues bool) error {
+func clearUpdates(tx *core.Tx, r *run, moved []entry, continues bool) error {
 	keep := map[string]bool{}
 	for i := range moved {
 		if id, ok := updateID(&moved[i]); ok {
@@ -269,7 +272,7 @@ func (w *work) clearUpdates(r *run, moved []entry, continues bool) error {
 		}
 	}
 	lo, hi := pairsOf(kindUpdate, r.number)
-	it := w.tx.Scan(lo, hi, false)
+	it := tx.Scan(lo, hi, false)
 	var open, answered [][]byte
 	for it.Next() {
 		u, err := parseUpdate(it.Value())
@@ -290,11 +293,11 @@ func (w *work) clearUpdates(r *run, moved []entry, continues bool) error {
 		return err
 	}
 	for _, id := range open {
-		if err := w.answer(r, id, outcome{failure: failure(workflows.ErrorUnhandled, unanswered)}); err != nil {
+		if err := answerUpdate(tx, r, id, outcome{failure: failure(workflows.ErrorUnhandled, unanswered)}); err != nil {
 			return err
 		}
 	}
-	return w.leaveAnswered(r, answered)
+	return leaveAnswered(tx, r, answered)
 }
 
 // updateID returns the id of an entry that is an update.
@@ -310,19 +313,19 @@ func updateID(e *entry) ([]byte, bool) {
 }
 
 // terminate executes terminate_run.
-func (w *work) terminate(o noteOp) ([]byte, error) {
-	r, err := w.running(o.target)
+func (x *execution) terminate(o noteOp) ([]byte, error) {
+	r, err := x.running(o.target)
 	if err != nil {
 		return nil, err
 	}
-	return changed(r), w.end(r, stopped(statusTerminated, string(o.note)))
+	return changed(r), x.end(r, stopped(statusTerminated, string(o.note)))
 }
 
 // timeOut ends a run whose time is over.
-func (w *work) timeOut(r *run) error {
+func (x *execution) timeOut(r *run) error {
 	if r == nil || r.status != statusRunning {
 		return fmt.Errorf("%w: timeout of a run that has ended", errRow)
 	}
-	w.ownTimerFired(r)
-	return w.end(r, stopped(statusTimedOut, "the run took longer than it may"))
+	x.timers.ownTimerFired(r)
+	return x.end(r, stopped(statusTimedOut, "the run took longer than it may"))
 }

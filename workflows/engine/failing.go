@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"encoding/binary"
 
 	"github.com/edri-io/edri/core"
@@ -20,23 +21,23 @@ type FailingStep struct {
 	Error    string
 }
 
-func (w *work) putFailing(r *run, f FailingStep) {
-	if w.tx.Feature() < feature.RetryNow || f.Seq == 0 {
+func putFailing(tx *core.Tx, r *run, f FailingStep) {
+	if tx.Feature() < feature.RetryNow || f.Seq == 0 {
 		return
 	}
 	r.marks |= markFailing
 	row := binary.AppendUvarint([]byte{rowVersion}, f.Attempts)
-	w.tx.Put(pairKey(kindFailing, r.number, f.Seq), wire.AppendText(wire.AppendText(row, f.Name), f.Error))
+	tx.Put(pairKey(kindFailing, r.number, f.Seq), wire.AppendText(wire.AppendText(row, f.Name), f.Error))
 }
 
 // dropFailing deletes the row of a step that has ended, if it has one.
-func (w *work) dropFailing(r *run, seq uint64) error {
+func dropFailing(tx *core.Tx, r *run, seq uint64) error {
 	if !r.marked(markFailing) {
 		return nil
 	}
-	w.tx.Delete(pairKey(kindFailing, r.number, seq))
+	tx.Delete(pairKey(kindFailing, r.number, seq))
 	lo, hi := pairsOf(kindFailing, r.number)
-	others, err := w.keysIn(lo, hi, 1)
+	others, err := keysIn(tx, lo, hi, 1)
 	if len(others) == 0 {
 		r.marks &^= markFailing
 	}
@@ -44,19 +45,19 @@ func (w *work) dropFailing(r *run, seq uint64) error {
 }
 
 // failingKeys returns the keys of all failing steps of a run. Each has an event in the history.
-func (w *work) failingKeys(r *run) ([][]byte, error) {
+func failingKeys(tx *core.Tx, r *run) ([][]byte, error) {
 	if !r.marked(markFailing) {
 		return nil, nil
 	}
 	lo, hi := pairsOf(kindFailing, r.number)
-	return w.keysIn(lo, hi, maxEvents)
+	return keysIn(tx, lo, hi, maxEvents)
 }
 
 // clearFailing deletes the rows of a run that ends.
-func (w *work) clearFailing(r *run) error {
-	keys, err := w.failingKeys(r)
+func clearFailing(tx *core.Tx, r *run) error {
+	keys, err := failingKeys(tx, r)
 	for _, key := range keys {
-		w.tx.Delete(key)
+		tx.Delete(key)
 	}
 	r.marks &^= markFailing
 	return err
@@ -112,12 +113,12 @@ func checkRetryStep(o retryStepOp) error { return checkTarget(o.target) }
 
 // retryStep executes retry_step: the timers of failing steps fire now. No other timer can be meant,
 // since a sleep has no row of a failing step.
-func (w *work) retryStep(o retryStepOp) ([]byte, error) {
-	r, err := w.running(o.target)
+func (x *execution) retryStep(o retryStepOp) ([]byte, error) {
+	r, err := x.running(o.target)
 	if err != nil {
 		return nil, err
 	}
-	keys, err := w.failingKeys(r)
+	keys, err := failingKeys(x.tx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -127,14 +128,14 @@ func (w *work) retryStep(o retryStepOp) ([]byte, error) {
 		if o.seq != 0 && seq != o.seq {
 			continue
 		}
-		timer, err := w.tx.Get(pairKey(kindTimer, r.number, seq))
+		timer, err := x.tx.Get(pairKey(kindTimer, r.number, seq))
 		if err != nil {
 			return nil, err
 		}
 		if timer == nil {
 			continue // its attempt is under way, or it blocks the run
 		}
-		if err := first(w.cancelTimer(timer), w.timerFired(r, r.number, seq)); err != nil {
+		if err := cmp.Or(x.timers.cancelTimer(timer), timerFired(x.tx, r, r.number, seq)); err != nil {
 			return nil, err
 		}
 		fired = true

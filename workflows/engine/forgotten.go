@@ -14,23 +14,23 @@ import (
 // them. It has no ids or texts, so an erasure need not reach it.
 
 // forgetByRetention forgets a run, and counts it if it is unresolved.
-func (w *work) forgetByRetention(r *run) error {
-	if w.tx.Feature() < feature.KeepFailures {
-		return w.forget(r)
+func (x *execution) forgetByRetention(r *run) error {
+	if x.tx.Feature() < feature.KeepFailures {
+		return x.forget(r)
 	}
-	state, err := endedState(w.tx.Get, r)
+	state, err := endedState(x.tx.Get, r)
 	if err != nil {
 		return err
 	}
 	if state != "" {
 		key := nameKey(kindForgotten, r.typ)
-		runs, _, err := parseForgotten(w.tx.Get(key))
+		runs, _, err := parseForgotten(x.tx.Get(key))
 		if err != nil {
 			return err
 		}
-		w.tx.Put(key, pair(runs+1, uint64(w.tx.Stamp())))
+		x.tx.Put(key, pair(runs+1, uint64(x.tx.Stamp())))
 	}
-	return w.forget(r)
+	return x.forget(r)
 }
 
 // parseForgotten takes the results of a Get.
@@ -71,17 +71,17 @@ func checkDismissForgotten(o dismissForgottenOp) error {
 
 // dismissForgotten executes dismiss_forgotten_failures. It refuses more than the count: another person was
 // faster then, and the remaining failures are new.
-func (w *work) dismissForgotten(o dismissForgottenOp) ([]byte, error) {
+func dismissForgotten(tx *core.Tx, o dismissForgottenOp) ([]byte, error) {
 	key := nameKey(kindForgotten, o.typ)
-	runs, stamp, err := parseForgotten(w.tx.Get(key))
+	runs, stamp, err := parseForgotten(tx.Get(key))
 	switch {
 	case err != nil:
 	case runs < o.runs:
 		err = event.Errorf(event.CodeCheckFailed, "the count of forgotten failures of workflow %s is %d, and not %d: look at it again", o.typ, runs, o.runs)
 	case runs == o.runs:
-		w.tx.Delete(key)
+		tx.Delete(key)
 	default:
-		w.tx.Put(key, pair(runs-o.runs, stamp))
+		tx.Put(key, pair(runs-o.runs, stamp))
 	}
 	return nil, err
 }

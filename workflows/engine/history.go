@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
@@ -20,25 +21,25 @@ const (
 )
 
 // record appends an event to a run's history.
-func (w *work) record(r *run, kind string, at int64, data []byte) error {
-	return w.recordWith(r, kind, at, data, nil)
+func (x *execution) record(r *run, kind string, at int64, data []byte) error {
+	return x.recordWith(r, kind, at, data, nil)
 }
 
 // recordWith is record for an event with more attributes, which are encoded.
-func (w *work) recordWith(r *run, kind string, at int64, data, attributes []byte) error {
-	return w.recordAs(w.tx.Principal(), r, kind, at, data, attributes)
+func (x *execution) recordWith(r *run, kind string, at int64, data, attributes []byte) error {
+	return x.recordAs(x.tx.Principal(), r, kind, at, data, attributes)
 }
 
 // recordAs is recordWith for an event that an actor has asked for, perhaps in an earlier commit.
-func (w *work) recordAs(actor string, r *run, kind string, at int64, data, attributes []byte) error {
+func (x *execution) recordAs(actor string, r *run, kind string, at int64, data, attributes []byte) error {
 	r.dirty = true
 	r.events++
 	stream := workflows.HistoryStream(string(r.id))
-	position, revision, err := w.tx.AppendAs(actor, stream, historyEvent(r, 0, kind, at, data, attributes))
+	position, revision, err := x.tx.AppendAs(actor, stream, historyEvent(r, 0, kind, at, data, attributes))
 	// Anyone may have appended an event of this source and id. A run must go on, and end,
 	// nevertheless.
 	for again := uint64(1); event.CodeOf(err) == event.CodeIDConflict || err == nil && revision == 0; again++ {
-		position, revision, err = w.tx.AppendAs(actor, stream, historyEvent(r, again, kind, at, data, attributes))
+		position, revision, err = x.tx.AppendAs(actor, stream, historyEvent(r, again, kind, at, data, attributes))
 	}
 	if err != nil {
 		return err
@@ -50,7 +51,7 @@ func (w *work) recordAs(actor string, r *run, kind string, at int64, data, attri
 	}
 	if r.pin == 0 {
 		r.pin = position
-		return w.tx.Pin(position, numberKey(kindRun, r.number))
+		return x.tx.Pin(position, numberKey(kindRun, r.number))
 	}
 	return nil
 }
@@ -132,5 +133,5 @@ func appendSource(dst, typ []byte) []byte {
 	return dst
 }
 
-// now is the time of the entry, as that of an event.
-func (w *work) now() int64 { return max(w.tx.Now(), 0) }
+// entryTime is the time of the entry, as that of an event.
+func entryTime(tx *core.Tx) int64 { return max(tx.Now(), 0) }

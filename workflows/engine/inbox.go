@@ -1,6 +1,9 @@
 package engine
 
 import (
+	"cmp"
+
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
@@ -30,19 +33,19 @@ const (
 )
 
 // deliver puts an entry into a run's inbox.
-func (w *work) deliver(r *run, kind string, data []byte) {
-	w.enter(r, entry{kind: []byte(kind), data: data})
+func deliver(tx *core.Tx, r *run, kind string, data []byte) {
+	enter(tx, r, entry{kind: []byte(kind), data: data})
 }
 
-func (w *work) enter(r *run, e entry) {
+func enter(tx *core.Tx, r *run, e entry) {
 	r.dirty = true
 	r.last++
-	e.time = w.now()
-	w.tx.Put(pairKey(kindEntry, r.number, r.last), e.append(nil))
+	e.time = entryTime(tx)
+	tx.Put(pairKey(kindEntry, r.number, r.last), e.append(nil))
 }
 
 // sendSignal delivers a signal from others, unless the run has too many already. start is as in keepStart.
-func (w *work) sendSignal(r *run, s *signal, start []byte) error {
+func sendSignal(tx *core.Tx, r *run, s *signal, start []byte) error {
 	data := signalData(s)
 	signals, bytes := r.mail+r.unreceived, r.mailBytes+r.unreceivedBytes
 	switch {
@@ -51,16 +54,16 @@ func (w *work) sendSignal(r *run, s *signal, start []byte) error {
 	case bytes+uint64(len(data)) > maxUnreceivedBytes:
 		return event.Errorf(event.CodeQuotaExceeded, "run %s has signals and updates of %d bytes that its code has not received; %d more would be above %d", r.name(), bytes, len(data), maxUnreceivedBytes)
 	}
-	if err := w.deliverMail(w.tx.Actor(), r, workflows.KindSignal, data); err != nil {
+	if err := deliverMail(tx, tx.Actor(), r, workflows.KindSignal, data); err != nil {
 		return err
 	}
-	return w.keepStart(r, s.name, start)
+	return keepStart(tx, r, s.name, start)
 }
 
 // deliverMail is deliver for signals and updates, which it refuses from a run with too many.
-func (w *work) deliverMail(actor string, r *run, kind string, data []byte) error {
+func deliverMail(tx *core.Tx, actor string, r *run, kind string, data []byte) error {
 	switch events := r.events + r.last - r.read; {
-	case events >= maxMailEvents && w.tx.Feature() >= feature.HistoryLimitsSignals && kind != workflows.KindStepResolved:
+	case events >= maxMailEvents && tx.Feature() >= feature.HistoryLimitsSignals && kind != workflows.KindStepResolved:
 		return event.Errorf(event.CodeQuotaExceeded, "run %s has a history of %d events, and takes no signals and updates from %d on: let it continue as new", r.name(), events, maxMailEvents)
 	case r.mail >= maxMail:
 		return event.Errorf(event.CodeQuotaExceeded, "run %s has %d signals and updates that it has not taken, the most there may be", r.name(), r.mail)
@@ -69,7 +72,7 @@ func (w *work) deliverMail(actor string, r *run, kind string, data []byte) error
 	}
 	r.mail++
 	r.mailBytes += uint64(len(data))
-	w.enter(r, entry{actor: actor, mail: true, kind: []byte(kind), data: data})
+	enter(tx, r, entry{actor: actor, mail: true, kind: []byte(kind), data: data})
 	return nil
 }
 
@@ -80,18 +83,18 @@ func (r *run) readNext() []byte {
 	return pairKey(kindEntry, r.number, r.read)
 }
 
-// entry returns a copy of an entry.
-func (w *work) entry(key []byte) (entry, error) {
-	row, err := w.tx.Get(key)
+// readEntry returns a copy of an entry.
+func readEntry(tx *core.Tx, key []byte) (entry, error) {
+	row, err := tx.Get(key)
 	if err != nil {
 		return entry{}, err
 	}
 	return parseEntry(clone(row))
 }
 
-// remove deletes an entry that was read.
-func (w *work) remove(r *run, key []byte, e *entry) {
-	w.tx.Delete(key)
+// removeEntry deletes an entry that was read.
+func removeEntry(tx *core.Tx, r *run, key []byte, e *entry) {
+	tx.Delete(key)
 	if e.mail && !e.carried {
 		r.mail--
 		r.mailBytes -= uint64(len(e.data))
@@ -104,28 +107,28 @@ func signalData(s *signal) []byte {
 }
 
 // signal executes signal_run.
-func (w *work) signal(o signalOp) ([]byte, error) {
-	r, err := w.running(o.target)
+func (x *execution) signal(o signalOp) ([]byte, error) {
+	r, err := x.running(o.target)
 	if err != nil {
 		return nil, err
 	}
-	return changed(r), w.sendSignal(r, o.signal, nil)
+	return changed(r), sendSignal(x.tx, r, o.signal, nil)
 }
 
 // update executes update_run. An update whose id the run or its chain knows is a repeat.
-func (w *work) update(o updateOp) ([]byte, error) {
-	r, err := w.find(o.target)
+func (x *execution) update(o updateOp) ([]byte, error) {
+	r, err := x.find(o.target)
 	if err != nil {
 		return nil, err
 	}
 	key := updateKey(r.number, o.updateID)
-	if row, err := w.tx.Get(key); row != nil || err != nil {
+	if row, err := x.tx.Get(key); row != nil || err != nil {
 		return changed(r), err
 	}
-	if number, err := w.answeredBefore(r, o.updateID); number != 0 || err != nil {
+	if number, err := answeredBefore(x.tx, r, o.updateID); number != 0 || err != nil {
 		return changed(&run{number: number}), err
 	}
-	if r, err = w.running(o.target); err != nil {
+	if r, err = x.running(o.target); err != nil {
 		return nil, err
 	}
 	switch {
@@ -136,25 +139,25 @@ func (w *work) update(o updateOp) ([]byte, error) {
 	}
 	var data jsonwrite.Object
 	data.Text("id", o.updateID).Text("name", o.name).JSON("input", o.input)
-	if err := w.deliverMail(w.tx.Actor(), r, workflows.KindUpdate, data.Done()); err != nil {
+	if err := deliverMail(x.tx, x.tx.Actor(), r, workflows.KindUpdate, data.Done()); err != nil {
 		return nil, err
 	}
-	w.openUpdate(r, o.updateID)
+	openUpdate(x.tx, r, o.updateID)
 	return changed(r), nil
 }
 
 // openUpdate keeps that an update is to be answered.
-func (w *work) openUpdate(r *run, id []byte) {
+func openUpdate(tx *core.Tx, r *run, id []byte) {
 	r.dirty = true
 	r.set(flagUpdated, true)
 	r.updates++
-	w.tx.Put(updateKey(r.number, id), (&update{}).append(nil))
+	tx.Put(updateKey(r.number, id), (&update{}).append(nil))
 }
 
-// answer answers an update that is open.
-func (w *work) answer(r *run, id []byte, o outcome) error {
+// answerUpdate answers an update that is open.
+func answerUpdate(tx *core.Tx, r *run, id []byte, o outcome) error {
 	key := updateKey(r.number, id)
-	row, err := w.tx.Get(key)
+	row, err := tx.Get(key)
 	if row == nil || err != nil {
 		return err
 	}
@@ -164,15 +167,15 @@ func (w *work) answer(r *run, id []byte, o outcome) error {
 	}
 	r.dirty = true
 	r.answers += o.size()
-	w.tx.Put(key, (&update{done: true, outcome: o}).append(nil))
-	w.tx.Note(noteUpdate{number: r.number})
+	tx.Put(key, (&update{done: true, outcome: o}).append(nil))
+	tx.Note(noteUpdate{number: r.number})
 	return nil
 }
 
 // countUpdates counts the updates of a run whose row does not say how many there are.
-func (w *work) countUpdates(r *run) error {
+func countUpdates(tx *core.Tx, r *run) error {
 	lo, hi := pairsOf(kindUpdate, r.number)
-	it := w.tx.Scan(lo, hi, false)
+	it := tx.Scan(lo, hi, false)
 	defer it.Close()
 	for it.Next() {
 		u, err := parseUpdate(it.Value())
@@ -186,43 +189,43 @@ func (w *work) countUpdates(r *run) error {
 }
 
 // cancel executes cancel_run.
-func (w *work) cancel(o noteOp) ([]byte, error) {
-	r, err := w.running(o.target)
+func (x *execution) cancel(o noteOp) ([]byte, error) {
+	r, err := x.running(o.target)
 	if err != nil {
 		return nil, err
 	}
-	return changed(r), w.cancelRun(r, o.note)
+	return changed(r), x.cancelRun(r, o.note)
 }
 
 // cancelRun asks a run to end, once.
-func (w *work) cancelRun(r *run, reason []byte) error {
-	return w.cancelAs(w.tx.Actor(), r, reason)
+func (x *execution) cancelRun(r *run, reason []byte) error {
+	return x.cancelAs(x.tx.Actor(), r, reason)
 }
 
-func (w *work) cancelAs(actor string, r *run, reason []byte) error {
+func (x *execution) cancelAs(actor string, r *run, reason []byte) error {
 	switch {
-	case w.idle(r):
-		return w.cancelIdle(actor, r, reason)
+	case isIdle(x.tx, r):
+		return x.cancelIdle(actor, r, reason)
 	case r.is(flagCanceling):
 		return nil
 	}
 	r.set(flagCanceling, true)
-	w.deliverFrom(actor, r, workflows.KindCancelRequested, noteData(reason, nil))
-	return w.keepActor(r, canceledBy, actor)
+	deliverFrom(x.tx, actor, r, workflows.KindCancelRequested, noteData(reason, nil))
+	return keepActor(x.tx, r, canceledBy, actor)
 }
 
 // lose notes that the workers of runs are gone, unless these have gone on since.
-func (w *work) lose(list []lost) ([]byte, error) {
+func (x *execution) lose(list []lost) ([]byte, error) {
 	for _, l := range list {
-		r, err := w.run(l.number)
+		r, err := x.Run(l.number)
 		if err != nil {
 			return nil, err
 		}
 		if r != nil && r.status == statusRunning && r.advance == l.advance && r.is(flagBusy) {
-			if err := first(w.deliverLoss(r), w.losePermits(r)); err != nil {
+			if err := cmp.Or(deliverLoss(x.tx, r), x.permits.losePermits(r)); err != nil {
 				return nil, err
 			}
-			w.restamp(r)
+			restamp(x.tx, r)
 		}
 	}
 	return nil, nil
@@ -230,20 +233,20 @@ func (w *work) lose(list []lost) ([]byte, error) {
 
 // deliverLoss tells a run that its worker is gone. A worker begins no step before it has committed the last loss.
 // So if that is still unread, no attempt was lost.
-func (w *work) deliverLoss(r *run) error {
-	for n := r.last; n > r.read && w.tx.Feature() >= feature.SuspectSteps; n-- {
-		e, err := w.entry(pairKey(kindEntry, r.number, n))
+func deliverLoss(tx *core.Tx, r *run) error {
+	for n := r.last; n > r.read && tx.Feature() >= feature.SuspectSteps; n-- {
+		e, err := readEntry(tx, pairKey(kindEntry, r.number, n))
 		if err != nil || string(e.kind) == workflows.KindWorkerLost {
 			return err
 		}
 	}
-	w.deliver(r, workflows.KindWorkerLost, noteData(nil, nil))
+	deliver(tx, r, workflows.KindWorkerLost, noteData(nil, nil))
 	return nil
 }
 
 // pause executes pause_run.
-func (w *work) pause(o pauseOp) ([]byte, error) {
-	r, err := w.running(o.target)
+func (x *execution) pause(o pauseOp) ([]byte, error) {
+	r, err := x.running(o.target)
 	if err != nil || r.is(flagPaused) == o.paused {
 		return changed(r), err
 	}
@@ -253,42 +256,42 @@ func (w *work) pause(o pauseOp) ([]byte, error) {
 	}
 	blocked := r.is(flagBlocked)
 	if o.paused {
-		if err := w.keepActor(r, pausedBy, w.tx.Actor()); err != nil {
+		if err := keepActor(x.tx, r, pausedBy, x.tx.Actor()); err != nil {
 			return nil, err
 		}
 	}
-	if err := w.setPaused(r, kind, o.paused, o.note, nil); err != nil {
+	if err := x.setPaused(r, kind, o.paused, o.note, nil); err != nil {
 		return nil, err
 	}
 	if blocked && !o.paused {
 		// A step that blocked the run would else wait for ever.
-		w.deliverFrom(w.tx.Actor(), r, workflows.KindRetryRequested, noteData(o.note, nil))
+		deliverFrom(x.tx, x.tx.Actor(), r, workflows.KindRetryRequested, noteData(o.note, nil))
 	}
 	return changed(r), nil
 }
 
-func (w *work) setPaused(r *run, kind string, paused bool, reason, details []byte) error {
-	return w.setPausedAs(w.tx.Actor(), r, kind, paused, reason, details)
+func (x *execution) setPaused(r *run, kind string, paused bool, reason, details []byte) error {
+	return x.setPausedAs(x.tx.Actor(), r, kind, paused, reason, details)
 }
 
-func (w *work) setPausedAs(actor string, r *run, kind string, paused bool, reason, details []byte) error {
+func (x *execution) setPausedAs(actor string, r *run, kind string, paused bool, reason, details []byte) error {
 	r.set(flagPaused, paused)
 	r.set(flagBlocked, false)
-	if err := w.setNote(r, reason); err != nil {
+	if err := setNote(x.tx, r, reason); err != nil {
 		return err
 	}
 	if !paused {
-		if err := first(w.keepActor(r, pausedBy, ""), w.resumeClaims(r)); err != nil {
+		if err := cmp.Or(keepActor(x.tx, r, pausedBy, ""), x.permits.resumeClaims(r)); err != nil {
 			return err
 		}
 	}
-	return w.recordAs(actor, r, kind, w.now(), noteData(reason, details), nil)
+	return x.recordAs(actor, r, kind, entryTime(x.tx), noteData(reason, details), nil)
 }
 
 // retry executes retry_run. It refuses a run that a person paused: nothing has failed there that
 // could be tried anew.
-func (w *work) retry(o retryPausedOp) ([]byte, error) {
-	r, err := w.running(o.target)
+func (x *execution) retry(o retryPausedOp) ([]byte, error) {
+	r, err := x.running(o.target)
 	if err != nil {
 		return nil, err
 	}
@@ -298,26 +301,26 @@ func (w *work) retry(o retryPausedOp) ([]byte, error) {
 	if !r.is(flagBlocked) {
 		return nil, event.Errorf(event.CodeCheckFailed, "run %s was paused by request and not by a failure: resume it", r.name())
 	}
-	if err := w.setPaused(r, workflows.KindResumed, false, o.note, o.details()); err != nil {
+	if err := x.setPaused(r, workflows.KindResumed, false, o.note, o.details()); err != nil {
 		return nil, err
 	}
-	w.deliverFrom(w.tx.Actor(), r, workflows.KindRetryRequested, noteData(o.note, nil))
+	deliverFrom(x.tx, x.tx.Actor(), r, workflows.KindRetryRequested, noteData(o.note, nil))
 	return changed(r), nil
 }
 
 // setNote says why a run is as it is.
-func (w *work) setNote(r *run, note []byte) error {
-	d, err := w.details(r.number)
+func setNote(tx *core.Tx, r *run, note []byte) error {
+	d, err := readDetails(tx, r.number)
 	if err != nil || string(d.note) == string(note) {
 		return err
 	}
 	d.note = note
-	w.tx.Put(numberKey(kindDetails, r.number), d.append(nil))
+	tx.Put(numberKey(kindDetails, r.number), d.append(nil))
 	return nil
 }
 
-func (w *work) details(number uint64) (details, error) {
-	row, err := w.tx.Get(numberKey(kindDetails, number))
+func readDetails(tx *core.Tx, number uint64) (details, error) {
+	row, err := tx.Get(numberKey(kindDetails, number))
 	if err != nil {
 		return details{}, err
 	}

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,7 +47,7 @@ func (e *Engine) FindStep(ctx context.Context, s StepToComplete) (FoundStep, err
 	}
 	r, err := d.runningNow(s.Run, s.Number)
 	if err == nil {
-		err = first(event.CheckName("step", s.Name), checkJSON("result", s.Result))
+		err = cmp.Or(event.CheckName("step", s.Name), checkJSON("result", s.Result))
 	}
 	if err != nil {
 		return FoundStep{}, err

@@ -42,7 +42,7 @@ func dismissRun(id string) *edriv1.Op {
 	return &edriv1.Op{Op: &edriv1.Op_DismissRun{DismissRun: &edriv1.DismissRun{Id: id, Note: "refunded"}}}
 }
 
-func startBulk(m *edriv1.StartBulkRepair) *edriv1.Op {
+func startBulkOp(m *edriv1.StartBulkRepair) *edriv1.Op {
 	return &edriv1.Op{Op: &edriv1.Op_StartBulkRepair{StartBulkRepair: m}}
 }
 
@@ -288,7 +288,7 @@ func TestABulkRepairOutlivesItsLeaderAndTakesEachRunOnce(t *testing.T) {
 	}
 	o.failRun("order", "other cause", "declined")
 	o.begin(&edriv1.StartRun{Id: "fails later", Type: "order"})
-	start := startBulk(&edriv1.StartBulkRepair{Workflow: "order", Group: o.unresolved().Groups[0].ID})
+	start := startBulkOp(&edriv1.StartBulkRepair{Workflow: "order", Group: o.unresolved().Groups[0].ID})
 	equal(t, "a second click", o.must(start).GetBulkRepairStarted().Number, o.must(start).GetBulkRepairStarted().Number)
 	o.pass(time.Second)
 	o.block("fails later")
@@ -329,7 +329,7 @@ func TestABulkRepairWaitsWhileTheClusterCannotServeIt(t *testing.T) {
 	t.Parallel()
 	o := setupIncident(t)
 	o.failRun("order", "o-1", "down")
-	o.must(startBulk(&edriv1.StartBulkRepair{Workflow: "order"}))
+	o.must(startBulkOp(&edriv1.StartBulkRepair{Workflow: "order"}))
 	for _, code := range []event.Code{event.CodeUnavailable, event.CodeDeadlineExceeded, event.CodeSessionExpired, event.CodeNoSpace} {
 		equal(t, string(code), o.repairRounds(2, func(Unresolved) error { return event.Errorf(code, "not now") }), "running 0/1 refused 0")
 	}

@@ -85,21 +85,21 @@ func decodeLooked(b []byte) (looked, error) {
 }
 
 // lookBack has the leader look for events that a wait of a run is for, those behind a position.
-func (w *work) lookBack(r *run, seq uint64, after, through event.Position) {
-	w.tx.Put(pairKey(kindLook, r.number, seq), pair(uint64(after), uint64(through)))
-	w.tx.Note(noteLook{})
+func lookBack(tx *core.Tx, r *run, seq uint64, after, through event.Position) {
+	tx.Put(pairKey(kindLook, r.number, seq), pair(uint64(after), uint64(through)))
+	tx.Note(noteLook{})
 }
 
 // lookFurther is called when an event is appended that such a wait is for.
-func (w *work) lookFurther(number, seq uint64, through event.Position) error {
+func lookFurther(tx *core.Tx, number, seq uint64, through event.Position) error {
 	key := pairKey(kindLook, number, seq)
-	row, err := w.tx.Get(key)
+	row, err := tx.Get(key)
 	if err != nil {
 		return err
 	}
 	after, _, err := parseLook(row)
 	if err == nil {
-		w.tx.Put(key, pair(after, uint64(through)))
+		tx.Put(key, pair(after, uint64(through)))
 	}
 	return err
 }
@@ -108,10 +108,10 @@ func parseLook(row []byte) (after, through uint64, err error) {
 	return parsePair(row, "wait for an event from before")
 }
 
-// looked takes the leader's finding, unless the wait is over.
-func (w *work) looked(o looked) ([]byte, error) {
+// takeFinding takes the leader's finding, unless the wait is over.
+func (m *eventMatcher) takeFinding(o looked) ([]byte, error) {
 	key := pairKey(kindLook, o.number, o.seq)
-	row, err := w.tx.Get(key)
+	row, err := m.tx.Get(key)
 	if row == nil || err != nil {
 		return nil, err
 	}
@@ -119,27 +119,27 @@ func (w *work) looked(o looked) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	waiter, err := w.tx.Get(pairKey(kindAwait, o.number, o.seq))
+	waiter, err := m.tx.Get(pairKey(kindAwait, o.number, o.seq))
 	if err != nil {
 		return nil, err
 	}
 	waiter = clone(waiter)
 	switch {
 	case len(o.data) > 0 || len(o.failed) > 0:
-		r, err := w.run(o.number)
+		r, err := m.runs.Run(o.number)
 		if err != nil {
 			return nil, err
 		}
-		return nil, w.receive(r, o.seq, waiter, o.appended(), o.data, o.failed)
+		return nil, receive(m.tx, r, o.seq, waiter, o.appended(), o.data, o.failed)
 	case o.through < through:
-		w.tx.Put(key, pair(max(after, o.through), through))
+		m.tx.Put(key, pair(max(after, o.through), through))
 		return nil, nil
 	}
-	w.tx.Delete(key)
-	if err := w.catchUp(o.number, o.seq); err != nil {
+	m.tx.Delete(key)
+	if err := catchUp(m.tx, o.number, o.seq); err != nil {
 		return nil, err
 	}
-	if row, err = w.tx.Get(waiter); err != nil {
+	if row, err = m.tx.Get(waiter); err != nil {
 		return nil, err
 	}
 	a, err := parseAwaited(clone(row))
@@ -147,6 +147,6 @@ func (w *work) looked(o looked) ([]byte, error) {
 		return nil, err
 	}
 	a.back, a.behind = false, event.Position(through)
-	w.tx.Put(waiter, a.append(nil))
+	m.tx.Put(waiter, a.append(nil))
 	return nil, nil
 }

@@ -23,9 +23,9 @@ type Requests interface {
 type Machine struct {
 	timers   *timers.Table
 	requests Requests
-	// work is that of the operation in execution, nil between them. Appended is called for its
+	// current is nil between operations. Appended is called for its
 	// own events too, and must find runs as they are, not as their rows still are.
-	work *work
+	current *execution
 	// woken names the queues that wait for Fired. It is empty between operations.
 	woken []string
 	// Limits are those that Check applies to events, by default event.DefaultLimits. They are
@@ -57,23 +57,23 @@ func NewMachine(t *timers.Table, r Requests) *Machine {
 // Name implements timers.Owner.
 func (m *Machine) Name() string { return machineName }
 
-// within calls f with the work in execution, or with one that begins and ends here.
-func (m *Machine) within(tx *core.Tx, f func(*work) error) error {
-	if m.work != nil {
-		return f(m.work)
+// within calls f with the current execution, or with one that begins and ends here.
+func (m *Machine) within(tx *core.Tx, f func(*execution) error) error {
+	if m.current != nil {
+		return f(m.current)
 	}
-	m.work = &work{m: m, tx: tx}
-	defer func() { m.work = nil }()
-	if err := f(m.work); err != nil {
+	m.current = newExecution(m, tx)
+	defer func() { m.current = nil }()
+	if err := f(m.current); err != nil {
 		return err
 	}
-	w := m.work
-	if err := w.grantPermits(); err != nil {
+	x := m.current
+	if err := x.permits.grantPermits(); err != nil {
 		return err
 	}
-	w.put()
-	m.work = nil // who is told may begin another
-	for _, chain := range w.ended {
+	x.put()
+	m.current = nil // who is told may begin another
+	for _, chain := range x.ended {
 		for _, e := range m.enders {
 			if err := e.RunEnded(tx.In(e.Name()), chain); err != nil {
 				// Not %w: an *event.Error in it would only fail the operation.
@@ -84,53 +84,65 @@ func (m *Machine) within(tx *core.Tx, f func(*work) error) error {
 	return nil
 }
 
-// work is one operation, timer or reaction in execution. It has each run once, however
-// many of its parts change it, and writes their rows at its end.
-type work struct {
-	m      *Machine
-	tx     *core.Tx
-	runs   []*run // in the order in which they were read
-	queues []*permitQueue
+// execution is one operation, timer or reaction while apply executes it. It has each run once, however
+// many of its parts change it, and writes their rows at its end. Code that needs only the
+// transaction and a given run is a plain function.
+type execution struct {
+	m    *Machine
+	tx   *core.Tx
+	runs []*run // in the order in which they were read
 	// ended are chains of runs that have, by the numbers of their first.
 	ended []uint64
 	trace trace // of the advance in execution
-	// lateEvent is the position of the last late event that the advance has consumed; see retry_waits.go.
-	lateEvent uint64
+
+	timers  runTimers
+	permits permitTable
+	waits   eventMatcher
+	calls   callTable
 }
 
-// run returns a run, nil if there is none of the number.
-func (w *work) run(number uint64) (*run, error) {
-	for _, r := range w.runs {
+func newExecution(m *Machine, tx *core.Tx) *execution {
+	x := &execution{m: m, tx: tx}
+	x.timers = newRunTimers(tx, m.timers, m)
+	x.permits = newPermitTable(tx, &x.timers, x, &m.woken)
+	x.waits = newEventMatcher(tx, &x.timers, x)
+	x.calls = newCallTable(tx, m.requests)
+	return x
+}
+
+// Run returns a run, nil if there is none of the number.
+func (x *execution) Run(number uint64) (*run, error) {
+	for _, r := range x.runs {
 		if r.number == number {
 			return r, nil
 		}
 	}
-	row, err := w.tx.Get(numberKey(kindRun, number))
+	row, err := x.tx.Get(numberKey(kindRun, number))
 	if row == nil || err != nil {
 		return nil, err
 	}
 	r, err := parseRun(number, bytes.Clone(row))
 	if err == nil && r.uncounted {
-		err = w.countUpdates(r)
+		err = countUpdates(x.tx, r)
 	}
 	if err != nil {
 		return nil, err
 	}
-	w.runs = append(w.runs, r)
+	x.runs = append(x.runs, r)
 	return r, nil
 }
 
 // find returns the run that an operation names: the last one of the id, where it gives no
 // number.
-func (w *work) find(t target) (*run, error) {
+func (x *execution) find(t target) (*run, error) {
 	number := t.number
 	if number == 0 {
 		var err error
-		if number, err = w.latest(t.id); err != nil {
+		if number, err = latestRun(x.tx, t.id); err != nil {
 			return nil, err
 		}
 	}
-	r, err := w.run(number)
+	r, err := x.Run(number)
 	if err != nil {
 		return nil, err
 	}
@@ -141,8 +153,8 @@ func (w *work) find(t target) (*run, error) {
 }
 
 // running is find for an operation that a run which has ended refuses.
-func (w *work) running(t target) (*run, error) {
-	r, err := w.find(t)
+func (x *execution) running(t target) (*run, error) {
+	r, err := x.find(t)
 	if err == nil && r.status != statusRunning {
 		err = event.Errorf(event.CodeRunEnded, "run %s has ended: %s", r.name(), r.status)
 	}
@@ -156,14 +168,14 @@ func noRun(t target) *event.Error {
 	return event.Errorf(event.CodeNotFound, "there is no run %s/%d", t.id, t.number)
 }
 
-// latest returns the number of the last run of an id, 0 if there is none.
-func (w *work) latest(id []byte) (uint64, error) {
-	return w.numberOf(nameKey(kindID, id))
+// latestRun returns the number of the last run of an id, 0 if there is none.
+func latestRun(tx *core.Tx, id []byte) (uint64, error) {
+	return readNumber(tx, nameKey(kindID, id))
 }
 
-// numberOf returns the number that a row consists of, 0 if there is no such row.
-func (w *work) numberOf(key []byte) (uint64, error) {
-	row, err := w.tx.Get(key)
+// readNumber returns the number that a row consists of, 0 if there is no such row.
+func readNumber(tx *core.Tx, key []byte) (uint64, error) {
+	row, err := tx.Get(key)
 	if row == nil || err != nil {
 		return 0, err
 	}
@@ -175,26 +187,26 @@ func (w *work) numberOf(key []byte) (uint64, error) {
 
 // put writes the rows of runs that were changed, and keeps the rows of those that need a
 // worker.
-func (w *work) put() {
+func (x *execution) put() {
 	var space [512]byte // for a usual row
-	for _, r := range w.runs {
+	for _, r := range x.runs {
 		if !r.dirty {
 			continue
 		}
 		r.set(flagReady, r.status == statusRunning && !r.is(flagDelayed) && (r.is(flagBusy) || r.unread()))
 		if r.is(flagReady) != (r.was&flagReady != 0) {
 			if r.is(flagReady) {
-				w.putReady(r)
+				putReady(x.tx, r)
 			} else {
-				w.tx.Delete(numberKey(kindReady, r.number))
+				x.tx.Delete(numberKey(kindReady, r.number))
 			}
 		}
-		w.tx.Put(numberKey(kindRun, r.number), r.append(space[:0]))
+		x.tx.Put(numberKey(kindRun, r.number), r.append(space[:0]))
 		n := noteOf(r)
-		n.stamped = w.tx.Feature() >= feature.ReadyStamps
-		w.tx.Note(n)
+		n.stamped = x.tx.Feature() >= feature.ReadyStamps
+		x.tx.Note(n)
 	}
-	w.runs = nil
+	x.runs = nil
 }
 
 // Fire implements timers.Owner.
@@ -202,7 +214,7 @@ func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
 	if len(payload) == 0 {
 		return fmt.Errorf("%w: timer of a workflow without payload", core.ErrUndecodable)
 	}
-	return m.within(tx, func(w *work) error { return w.fire(payload[0], payload[1:]) })
+	return m.within(tx, func(x *execution) error { return x.fire(payload[0], payload[1:]) })
 }
 
 // The payload of a timer begins with its kind.
@@ -221,86 +233,86 @@ const (
 	timerDropKeys = 'D' // BE8 id, BE8 0: the keys of a queue that was deleted
 )
 
-func (w *work) fire(kind byte, payload []byte) error {
+func (x *execution) fire(kind byte, payload []byte) error {
 	switch kind {
 	case timerMatch, timerStamped:
-		return w.matchOn(kind, payload)
+		return x.waits.matchOn(kind, payload)
 	case timerQueue, timerKey:
-		return w.woken(kind, payload)
+		return x.permits.woken(kind, payload)
 	}
 	number, seq, err := parsePair(payload, "payload of a timer")
 	if err != nil {
 		return err
 	}
-	r, err := w.run(number)
+	r, err := x.Run(number)
 	if err != nil {
 		return err
 	}
 	switch kind {
 	case timerStep:
-		return w.timerFired(r, number, seq)
+		return timerFired(x.tx, r, number, seq)
 	case timerClaim:
-		return w.claimTimerFired(r, number, seq)
+		return x.permits.claimTimerFired(r, number, seq)
 	case timerDelay:
-		return w.begin(r)
+		return x.begin(r)
 	case timerTimeout:
-		return w.timeOut(r)
+		return x.timeOut(r)
 	case timerClose:
-		return w.closeChildren(number)
+		return x.closeChildren(number)
 	case timerForget:
-		return w.expire(r)
+		return x.expire(r)
 	case timerVoid:
-		return w.removeVoid(number)
+		return x.removeVoid(number)
 	case timerDropKeys:
-		return w.dropKeys(number)
+		return x.permits.dropKeys(number)
 	}
 	return fmt.Errorf("%w: timer of a workflow of kind %q", core.ErrUndecodable, kind)
 }
 
 // setTimer sets a timer of the table, and returns its row.
-func (w *work) setTimer(due int64, kind byte, number, seq uint64) []byte {
-	t := w.m.timers.Set(w.tx, w.m, max(due, 0), append([]byte{kind}, pair(number, seq)...))
-	return pair(uint64(t.Due), t.Number)
+func (t *runTimers) setTimer(due int64, kind byte, number, seq uint64) []byte {
+	set := t.setPayload(max(due, 0), append([]byte{kind}, pair(number, seq)...))
+	return pair(uint64(set.Due), set.Number)
 }
 
-func (w *work) cancelTimer(row []byte) error {
+func (t *runTimers) cancelTimer(row []byte) error {
 	due, number, err := parseTimer(row)
 	if err == nil {
-		w.m.timers.Cancel(w.tx, timers.Timer{Due: due, Number: number})
+		t.unset(timers.Timer{Due: due, Number: number})
 	}
 	return err
 }
 
 // setOwnTimer sets the timer of a run itself, of which it has one at a time.
-func (w *work) setOwnTimer(r *run, after int64, kind byte) {
+func (t *runTimers) setOwnTimer(r *run, after int64, kind byte) {
 	r.dirty = true
 	r.set(flagTimed, true)
-	w.tx.Put(pairKey(kindTimer, r.number, 0), w.setTimer(later(w.now(), after), kind, r.number, 0))
+	t.tx.Put(pairKey(kindTimer, r.number, 0), t.setTimer(later(entryTime(t.tx), after), kind, r.number, 0))
 }
 
 // ownTimerFired is called when it has fired: the table has it no more.
-func (w *work) ownTimerFired(r *run) {
+func (t *runTimers) ownTimerFired(r *run) {
 	r.dirty = true
 	r.set(flagTimed, false)
-	w.tx.Delete(pairKey(kindTimer, r.number, 0))
+	t.tx.Delete(pairKey(kindTimer, r.number, 0))
 }
 
 // cancelOwnTimer cancels it, if it is set.
-func (w *work) cancelOwnTimer(r *run) error {
+func (t *runTimers) cancelOwnTimer(r *run) error {
 	if !r.is(flagTimed) {
 		return nil
 	}
-	row, err := w.tx.Get(pairKey(kindTimer, r.number, 0))
+	row, err := t.tx.Get(pairKey(kindTimer, r.number, 0))
 	if err != nil {
 		return err
 	}
-	w.ownTimerFired(r)
-	return w.cancelTimer(row)
+	t.ownTimerFired(r)
+	return t.cancelTimer(row)
 }
 
 // keysIn returns the first keys in [lo, hi), to be changed while no iterator is open.
-func (w *work) keysIn(lo, hi []byte, limit int) ([][]byte, error) {
-	it := w.tx.Scan(lo, hi, false)
+func keysIn(tx *core.Tx, lo, hi []byte, limit int) ([][]byte, error) {
+	it := tx.Scan(lo, hi, false)
 	defer it.Close()
 	var keys [][]byte
 	for len(keys) < limit && it.Next() {
@@ -308,3 +320,28 @@ func (w *work) keysIn(lo, hi []byte, limit int) ([][]byte, error) {
 	}
 	return keys, it.Err()
 }
+
+// runTimers sets and cancels the engine's timers in one transaction.
+type runTimers struct {
+	tx    *core.Tx
+	table *timers.Table
+	owner timers.Owner
+}
+
+// newRunTimers returns the timers that owner has in table.
+func newRunTimers(tx *core.Tx, table *timers.Table, owner timers.Owner) runTimers {
+	return runTimers{tx: tx, table: table, owner: owner}
+}
+
+// setPayload sets a timer whose payload the caller has encoded.
+func (t *runTimers) setPayload(due int64, payload []byte) timers.Timer {
+	return t.table.Set(t.tx, t.owner, due, payload)
+}
+
+// payloadOf returns the payload of a timer, or nil if the timer is no longer set.
+func (t *runTimers) payloadOf(timer timers.Timer) ([]byte, error) {
+	return t.table.Payload(t.tx, timer)
+}
+
+// unset removes a timer from the table.
+func (t *runTimers) unset(timer timers.Timer) { t.table.Cancel(t.tx, timer) }

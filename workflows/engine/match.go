@@ -21,6 +21,26 @@ const maxMatched = 1000
 // maxMatchedBytes likewise limits the bytes that it puts into their inboxes.
 const maxMatchedBytes = 16 << 20
 
+// waitingRuns gives the waits access to the runs of the current operation.
+type waitingRuns interface {
+	// Run returns a run, or nil if there is none with the number.
+	Run(number uint64) (*run, error)
+}
+
+// eventMatcher gives events to the runs that wait for them, during one operation.
+type eventMatcher struct {
+	tx     *core.Tx
+	timers *runTimers
+	runs   waitingRuns
+	// lateEvent is the position of the last late event that the advance has consumed; see retry_waits.go.
+	lateEvent uint64
+}
+
+// newEventMatcher begins an operation.
+func newEventMatcher(tx *core.Tx, timers *runTimers, runs waitingRuns) eventMatcher {
+	return eventMatcher{tx: tx, timers: timers, runs: runs}
+}
+
 // reacts reports whether a run waits for an event.
 func (m *Machine) reacts(tx *core.Tx) (bool, error) {
 	row, err := tx.Get([]byte{kindWants})
@@ -37,12 +57,12 @@ func (m *Machine) appended(tx *core.Tx, e core.Appended) error {
 	if tx.Feature() < feature.AwaitedStamps {
 		e.Revision = 0
 	}
-	return m.within(tx, func(w *work) error { return w.appended(e, h) })
+	return m.within(tx, func(x *execution) error { return x.waits.appended(e, h) })
 }
 
-func (w *work) appended(e core.Appended, h event.Header) error {
+func (m *eventMatcher) appended(e core.Appended, h event.Header) error {
 	prefix := appendValue([]byte{kindWanted}, string(h.Type))
-	names, err := w.keysIn(prefix, prefixEnd(prefix), math.MaxInt)
+	names, err := keysIn(m.tx, prefix, prefixEnd(prefix), math.MaxInt)
 	if err != nil {
 		return err
 	}
@@ -50,14 +70,14 @@ func (w *work) appended(e core.Appended, h event.Header) error {
 		name := string(key[len(prefix):])
 		want, plain, ok := "", "", true
 		if name != "" {
-			want, plain, ok = valueOf(&e, &h, name, w.tx.Feature())
+			want, plain, ok = valueOf(&e, &h, name, m.tx.Feature())
 		}
 		if !ok {
 			continue
 		}
-		err := w.match(&e, &h, waiterPrefix(h.Type, name, want))
+		err := m.match(&e, &h, waiterPrefix(h.Type, name, want))
 		if err == nil && plain != want {
-			err = w.match(&e, &h, waiterPrefix(h.Type, name, plain))
+			err = m.match(&e, &h, waiterPrefix(h.Type, name, plain))
 		}
 		if err != nil {
 			return err
@@ -68,26 +88,26 @@ func (w *work) appended(e core.Appended, h event.Header) error {
 
 // match gives an event to the runs whose waits begin with a prefix, behind those events
 // that have not reached all of them yet.
-func (w *work) match(e *core.Appended, h *event.Header, prefix []byte) error {
-	late, err := w.late(prefix)
+func (m *eventMatcher) match(e *core.Appended, h *event.Header, prefix []byte) error {
+	late, err := readLate(m.tx, prefix)
 	if err != nil {
 		return err
 	}
 	if len(late) > 0 {
-		w.matchLater(e, prefix, nil)
-		w.putLate(prefix, append(late, uint64(e.Position)))
+		m.matchLater(e, prefix, nil)
+		putLate(m.tx, prefix, append(late, uint64(e.Position)))
 		return nil
 	}
-	more, err := w.matchFrom(e, h, prefix, nil)
+	more, err := m.matchFrom(e, h, prefix, nil)
 	if more {
-		w.putLate(prefix, []uint64{uint64(e.Position)})
+		putLate(m.tx, prefix, []uint64{uint64(e.Position)})
 	}
 	return err
 }
 
-// late returns the positions of the events that have not reached all waits of a prefix.
-func (w *work) late(prefix []byte) ([]uint64, error) {
-	row, err := w.tx.Get(lateKey(prefix))
+// readLate returns the positions of the events that have not reached all waits of a prefix.
+func readLate(tx *core.Tx, prefix []byte) ([]uint64, error) {
+	row, err := tx.Get(lateKey(prefix))
 	if row == nil || err != nil {
 		return nil, err
 	}
@@ -101,23 +121,23 @@ func (w *work) late(prefix []byte) ([]uint64, error) {
 	return list, nil
 }
 
-func (w *work) putLate(prefix []byte, list []uint64) {
+func putLate(tx *core.Tx, prefix []byte, list []uint64) {
 	if len(list) == 0 {
-		w.tx.Delete(lateKey(prefix))
+		tx.Delete(lateKey(prefix))
 		return
 	}
 	var row []byte
 	for _, position := range list {
 		row = binary.BigEndian.AppendUint64(row, position)
 	}
-	w.tx.Put(lateKey(prefix), row)
+	tx.Put(lateKey(prefix), row)
 }
 
 // lateKey is the row of late events for the waits of a prefix, which is of 'w'.
 func lateKey(prefix []byte) []byte { return nameKey(kindLate, prefix[1:]) }
 
 // matchLater sets a timer by which an event reaches waits behind a key, that is due at once.
-func (w *work) matchLater(e *core.Appended, prefix, after []byte) {
+func (m *eventMatcher) matchLater(e *core.Appended, prefix, after []byte) {
 	// The event's bytes go along: apply does not read the journal.
 	payload := wire.AppendText([]byte{timerMatch}, prefix)
 	payload = wire.AppendText(payload, after)
@@ -127,17 +147,17 @@ func (w *work) matchLater(e *core.Appended, prefix, after []byte) {
 		payload[0] = timerStamped
 		payload = binary.AppendUvarint(binary.AppendUvarint(payload, uint64(e.Revision)), uint64(e.Stamp))
 	}
-	w.m.timers.Set(w.tx, w.m, w.now(), append(payload, e.Event...))
+	m.timers.setPayload(entryTime(m.tx), append(payload, e.Event...))
 }
 
 // matchFrom gives an event to the runs whose waits begin with a prefix, those after a key
 // alone where one is given, and reports whether there are more, for which it has set a timer.
-func (w *work) matchFrom(e *core.Appended, h *event.Header, prefix, after []byte) (more bool, err error) {
+func (m *eventMatcher) matchFrom(e *core.Appended, h *event.Header, prefix, after []byte) (more bool, err error) {
 	lo := prefix
 	if len(after) > 0 {
 		lo = append(clone(after), 0)
 	}
-	keys, err := w.keysIn(lo, prefixEnd(prefix), maxMatched)
+	keys, err := keysIn(m.tx, lo, prefixEnd(prefix), maxMatched)
 	if err != nil {
 		return false, err
 	}
@@ -148,7 +168,7 @@ func (w *work) matchFrom(e *core.Appended, h *event.Header, prefix, after []byte
 			keys = keys[:i]
 			break
 		}
-		row, err := w.tx.Get(key)
+		row, err := m.tx.Get(key)
 		if err != nil {
 			return false, err
 		}
@@ -156,14 +176,14 @@ func (w *work) matchFrom(e *core.Appended, h *event.Header, prefix, after []byte
 		if err != nil {
 			return false, err
 		}
-		if ok, err := a.wants(e, h, w.tx.Feature()); err != nil {
+		if ok, err := a.wants(e, h, m.tx.Feature()); err != nil {
 			return false, err
 		} else if !ok {
 			continue
 		}
 		number, seq := binary.BigEndian.Uint64(key[len(key)-16:]), second(key)
 		if a.back {
-			if err := w.lookFurther(number, seq, e.Position); err != nil {
+			if err := lookFurther(m.tx, number, seq, e.Position); err != nil {
 				return false, err
 			}
 			continue
@@ -173,14 +193,14 @@ func (w *work) matchFrom(e *core.Appended, h *event.Header, prefix, after []byte
 				return false, err
 			}
 		}
-		r, err := w.run(number)
+		r, err := m.runs.Run(number)
 		if err != nil {
 			return false, err
 		}
 		if r == nil || r.status != statusRunning {
 			return false, fmt.Errorf("%w: run %d, which has ended, waits for an event", errRow, number)
 		}
-		if err := w.receive(r, seq, key, e, data, failed); err != nil {
+		if err := receive(m.tx, r, seq, key, e, data, failed); err != nil {
 			return false, err
 		}
 		spent += len(data) + len(failed)
@@ -188,7 +208,7 @@ func (w *work) matchFrom(e *core.Appended, h *event.Header, prefix, after []byte
 	if spent <= maxMatchedBytes && len(keys) < maxMatched {
 		return false, nil
 	}
-	w.matchLater(e, prefix, keys[len(keys)-1])
+	m.matchLater(e, prefix, keys[len(keys)-1])
 	return true, nil
 }
 
@@ -204,15 +224,15 @@ func receivedEvent(e *core.Appended, h *event.Header) (data, failed []byte, err 
 }
 
 // receive ends a wait of a run by an event.
-func (w *work) receive(r *run, seq uint64, waiter []byte, e *core.Appended, data, failed []byte) error {
+func receive(tx *core.Tx, r *run, seq uint64, waiter []byte, e *core.Appended, data, failed []byte) error {
 	r.open--
-	if err := w.noteRead(r, seq, waiter, e.Position); err != nil {
+	if err := noteRead(tx, r, seq, waiter, e.Position); err != nil {
 		return err
 	}
-	if err := w.removeAwait(r.number, seq, waiter); err != nil {
+	if err := removeAwait(tx, r.number, seq, waiter); err != nil {
 		return err
 	}
-	w.deliver(r, workflows.KindEvent, receivedEntry(seq, e, data, failed))
+	deliver(tx, r, workflows.KindEvent, receivedEntry(seq, e, data, failed))
 	return nil
 }
 
@@ -228,7 +248,7 @@ func receivedEntry(seq uint64, e *core.Appended, data, failed []byte) []byte {
 }
 
 // matchOn goes on where matchFrom left.
-func (w *work) matchOn(kind byte, payload []byte) error {
+func (m *eventMatcher) matchOn(kind byte, payload []byte) error {
 	b := wire.ReadRow(clone(payload))
 	prefix, after := b.Text(), b.Text()
 	e := core.Appended{Stream: string(b.Text()), Position: event.Position(b.Uvarint())}
@@ -243,7 +263,7 @@ func (w *work) matchOn(kind byte, payload []byte) error {
 	if err != nil {
 		return fmt.Errorf("%w: event: %v", core.ErrUndecodable, err)
 	}
-	late, err := w.late(prefix)
+	late, err := readLate(m.tx, prefix)
 	if err != nil {
 		return err
 	}
@@ -251,12 +271,12 @@ func (w *work) matchOn(kind byte, payload []byte) error {
 		return fmt.Errorf("%w: the event at %d is not late", errRow, e.Position)
 	}
 	if late[0] != uint64(e.Position) { // it is not its turn
-		w.matchLater(&e, prefix, after)
+		m.matchLater(&e, prefix, after)
 		return nil
 	}
-	more, err := w.matchFrom(&e, &h, prefix, after)
+	more, err := m.matchFrom(&e, &h, prefix, after)
 	if err == nil && !more {
-		w.putLate(prefix, late[1:])
+		putLate(m.tx, prefix, late[1:])
 	}
 	return err
 }

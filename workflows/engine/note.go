@@ -85,17 +85,17 @@ type noteStep struct {
 }
 
 // noteStep notes the news that a record has of a step, if there is any, and keeps the rows of failing steps.
-func (w *work) noteStep(r *run, o *record) error {
+func (x *execution) noteStep(r *run, o *record) error {
 	n := noteStep{number: r.number}
 	blocks := false
 	switch string(o.kind) {
 	case workflows.KindTimerCanceled: // of a step that waited for its next attempt, maybe
 		n.seq = o.seq
 	case workflows.KindStepCompleted, workflows.KindStepFailed:
-		w.m.timeStep(o)
+		x.m.timeStep(o)
 		attempt := numberOf(o.data, "attempt")
 		if string(o.kind) == workflows.KindStepFailed {
-			w.m.failures.Add(1)
+			x.m.failures.Add(1)
 			blocks = string(member(o.data, "blocks").raw) == "true"
 		} else if attempt <= 1 && !r.marked(markFailing) {
 			return nil
@@ -108,12 +108,12 @@ func (w *work) noteStep(r *run, o *record) error {
 	default:
 		return nil
 	}
-	w.tx.Note(n)
+	x.tx.Note(n)
 	if n.again || blocks {
-		w.putFailing(r, FailingStep{Seq: n.seq, Name: n.name, Attempts: n.attempt, Error: n.error})
+		putFailing(x.tx, r, FailingStep{Seq: n.seq, Name: n.name, Attempts: n.attempt, Error: n.error})
 		return nil
 	}
-	return w.dropFailing(r, n.seq)
+	return dropFailing(x.tx, r, n.seq)
 }
 
 // errorText returns a workflows.Error in JSON as TYPE: MESSAGE.

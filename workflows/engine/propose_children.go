@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -175,7 +176,7 @@ func (p *planner) checkStillWanted(r, child *run) error {
 	if parent == nil {
 		return nil
 	}
-	if err := first(p.checkNotCutOff(r, child, parent), p.checkNotRestarted(r, parent), p.noteFallback(child, parent), p.checkDecisions(parent, false), p.checkIDNotReused(r, parent)); err != nil {
+	if err := cmp.Or(p.checkNotCutOff(r, child, parent), p.checkNotRestarted(r, parent), p.noteFallback(child, parent), p.checkDecisions(parent, false), p.checkIDNotReused(r, parent)); err != nil {
 		return err
 	}
 	return p.checkStillWanted(r, parent)

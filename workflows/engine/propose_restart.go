@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -124,7 +125,7 @@ func (p *planner) readSpawn(maker *run, o *operation, work *begunWork) error {
 	if r != nil {
 		err = p.checkDecisions(r, false)
 	}
-	return first(err, p.readChain(maker, last, work))
+	return cmp.Or(err, p.readChain(maker, last, work))
 }
 
 // readChain adds the work of a run that maker has started, and of the runs that it continues.

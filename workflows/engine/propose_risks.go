@@ -103,7 +103,7 @@ func (p *planner) checkRisks(r *run, op *resetOp, open *openWork, cleanup []stri
 		op.decisions = seen
 	}
 	if op.retry == nil {
-		if err := first(c.checkUndone(), c.checkRepeats()); err != nil {
+		if err := cmp.Or(c.checkUndone(), c.checkRepeats()); err != nil {
 			return err
 		}
 	}

@@ -34,12 +34,12 @@ func (k *queueKey) keepsOnlyPace() bool {
 }
 
 // newKey returns a key that has no row, with the pace of its hash.
-func (w *work) newKey(q *permitQueue, name []byte) (*queueKey, error) {
+func (p *permitTable) newKey(q *permitQueue, name []byte) (*queueKey, error) {
 	k := &queueKey{name: clone(name)}
 	if q.limits[limitRatePerKey] == 0 {
 		return k, nil
 	}
-	row, err := w.tx.Get(q.keyRow(q.hashedKey(name)))
+	row, err := p.tx.Get(q.keyRow(q.hashedKey(name)))
 	if row == nil || err != nil {
 		return k, err
 	}
@@ -95,13 +95,13 @@ func decodeEraseKeys(b []byte) (list []timers.Timer, _ error) {
 }
 
 // eraseKeys executes erase_queue_keys.
-func (w *work) eraseKeys(list []timers.Timer) ([]byte, error) {
+func (p *permitTable) eraseKeys(list []timers.Timer) ([]byte, error) {
 	for _, t := range list {
-		payload, err := w.m.timers.Payload(w.tx, t)
+		payload, err := p.timers.payloadOf(t)
 		if len(payload) > 0 && payload[0] == timerKey {
 			payload = clone(payload)
-			w.m.timers.Cancel(w.tx, t)
-			err = w.eraseKey(t, payload[1:])
+			p.timers.unset(t)
+			err = p.eraseKey(t, payload[1:])
 		}
 		if err != nil {
 			return nil, err
@@ -111,16 +111,16 @@ func (w *work) eraseKeys(list []timers.Timer) ([]byte, error) {
 }
 
 // eraseKey renames the key of a canceled timer. A key that is in use keeps its name, and gets a new timer.
-func (w *work) eraseKey(t timers.Timer, payload []byte) error {
+func (p *permitTable) eraseKey(t timers.Timer, payload []byte) error {
 	queue, name, err := parseQueueTimer(payload)
 	if err != nil {
 		return err
 	}
-	q, err := w.queue(queue)
+	q, err := p.queue(queue)
 	if q == nil || err != nil {
 		return err
 	}
-	k, err := w.key(q, name)
+	k, err := p.key(q, name)
 	if err != nil {
 		return err
 	}
@@ -128,10 +128,10 @@ func (w *work) eraseKey(t timers.Timer, payload []byte) error {
 		k.pace.timer = 0
 	}
 	if k.keepsOnlyPace() {
-		w.tx.Delete(q.keyRow(name))
+		p.tx.Delete(q.keyRow(name))
 		k = &queueKey{name: q.hashedKey(name), pace: pace{last: k.pace.last}}
 	}
-	w.putKey(q, k)
+	p.putKey(q, k)
 	return nil
 }
 

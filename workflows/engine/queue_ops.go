@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -104,7 +105,7 @@ func checkQueue(o queueOp) error {
 	case o.keyLimits.values[keyWeight] > maxWeight:
 		return invalid("weight: %d is above %d", o.keyLimits.values[keyWeight], maxWeight)
 	}
-	return first(event.CheckName("queue", o.name), checkKey(o.key), o.limits.check(), o.keyLimits.check())
+	return cmp.Or(event.CheckName("queue", o.name), checkKey(o.key), o.limits.check(), o.keyLimits.check())
 }
 
 func checkKey(key []byte) error { return event.CheckText("key", key, event.MaxNameBytes) }
@@ -153,34 +154,34 @@ func onQueue(verb core.Verb, name []byte) []core.Right {
 
 // declared returns a queue, and creates it with the limits of o if there is none. An *event.Error says that
 // there are too many.
-func (w *work) declared(o *queueOp) (*permitQueue, error) {
-	if q, err := w.queue(o.name); q != nil || err != nil {
+func (p *permitTable) declared(o *queueOp) (*permitQueue, error) {
+	if q, err := p.queue(o.name); q != nil || err != nil {
 		return q, err
 	}
-	all, err := w.keysIn([]byte{kindQueue}, []byte{kindQueue + 1}, maxQueues)
+	all, err := keysIn(p.tx, []byte{kindQueue}, []byte{kindQueue + 1}, maxQueues)
 	if err != nil {
 		return nil, err
 	}
 	if len(all) == maxQueues {
 		return nil, event.Errorf(event.CodeQuotaExceeded, "there are %d queues, the most there may be: use keys within one queue", maxQueues)
 	}
-	return w.newQueue(o), nil
+	return p.newQueue(o), nil
 }
 
-func (w *work) newQueue(o *queueOp) *permitQueue {
-	q := &permitQueue{name: clone(o.name), id: w.tx.Incarnation(), limits: o.limits.values}
-	w.queues = append(w.queues, q)
-	w.tx.Put(nameKey(kindQueue, q.name), q.append(nil)) // so that it is counted
+func (p *permitTable) newQueue(o *queueOp) *permitQueue {
+	q := &permitQueue{name: clone(o.name), id: p.tx.Incarnation(), limits: o.limits.values}
+	p.queues = append(p.queues, q)
+	p.tx.Put(nameKey(kindQueue, q.name), q.append(nil)) // so that it is counted
 	return q
 }
 
 // existing returns the queue that an operation names.
-func (w *work) existing(name []byte) (*permitQueue, error) {
-	q, err := w.queue(name)
+func (p *permitTable) existing(name []byte) (*permitQueue, error) {
+	q, err := p.queue(name)
 	if q == nil && err == nil {
 		err = noQueue(name)
 	}
-	w.tx.Note(noteQueue{})
+	p.tx.Note(noteQueue{})
 	return q, err
 }
 
@@ -189,12 +190,12 @@ func noQueue(name []byte) error {
 }
 
 // setQueue executes set_queue.
-func (w *work) setQueue(o queueOp) ([]byte, error) {
-	q, err := w.declared(&o)
+func (p *permitTable) setQueue(o queueOp) ([]byte, error) {
+	q, err := p.declared(&o)
 	if err != nil {
 		return nil, err
 	}
-	w.tx.Note(noteQueue{})
+	p.tx.Note(noteQueue{})
 	was := q.limits
 	o.limits.applyTo(q.limits[:])
 	for _, i := range [...]int{limitAtOncePerKey, limitRatePerKey, limitPer} {
@@ -205,50 +206,50 @@ func (w *work) setQueue(o queueOp) ([]byte, error) {
 	if len(o.key) == 0 {
 		return nil, nil
 	}
-	k, err := w.key(q, o.key)
+	k, err := p.key(q, o.key)
 	if err == nil {
 		o.keyLimits.applyTo(k.limits[:])
-		w.putKey(q, k)
+		p.putKey(q, k)
 	}
 	return nil, err
 }
 
 // pauseQueue executes pause_queue.
-func (w *work) pauseQueue(o pauseQueueOp) ([]byte, error) {
-	q, err := w.existing(o.name)
+func (p *permitTable) pauseQueue(o pauseQueueOp) ([]byte, error) {
+	q, err := p.existing(o.name)
 	if err != nil || q.paused == o.paused {
 		return nil, err
 	}
 	q.paused, q.pausedBy = o.paused, ""
 	if o.paused {
-		q.pausedBy = w.tx.Actor()
+		q.pausedBy = p.tx.Actor()
 	}
 	return nil, nil
 }
 
 // deleteQueue executes delete_queue.
-func (w *work) deleteQueue(o pauseQueueOp) ([]byte, error) {
-	q, err := w.existing(o.name)
+func (p *permitTable) deleteQueue(o pauseQueueOp) ([]byte, error) {
+	q, err := p.existing(o.name)
 	if err != nil {
 		return nil, err
 	}
 	if q.held+q.waiting+q.suspended > 0 {
 		return nil, event.Errorf(event.CodeCheckFailed, "queue %s has work: %d with a permit, %d waiting; let it end, or cancel its runs", q.name, q.held, q.waiting+q.suspended)
 	}
-	w.queues = nil
-	w.tx.Delete(nameKey(kindQueue, q.name))
-	return nil, w.dropKeys(q.id)
+	p.queues = nil
+	p.tx.Delete(nameKey(kindQueue, q.name))
+	return nil, p.dropKeys(q.id)
 }
 
 // dropKeys deletes the keys of a queue that was deleted.
-func (w *work) dropKeys(id uint64) error {
+func (p *permitTable) dropKeys(id uint64) error {
 	lo, hi := pairsOf(kindQueueKey, id)
-	rows, err := w.keysIn(lo, hi, maxClosed)
+	rows, err := keysIn(p.tx, lo, hi, maxClosed)
 	for _, row := range rows {
-		w.tx.Delete(row)
+		p.tx.Delete(row)
 	}
 	if len(rows) == maxClosed {
-		w.setTimer(w.now(), timerDropKeys, id, 0)
+		p.timers.setTimer(entryTime(p.tx), timerDropKeys, id, 0)
 	}
 	return err
 }

@@ -15,23 +15,23 @@ import (
 const maxAncestors = 100
 
 // refusal returns why a queue takes no more work of a run or of its child, as an *event.Error. It changes nothing.
-func (w *work) refusal(name []byte, r *run) error {
+func (p *permitTable) refusal(name []byte, r *run) error {
 	for range maxAncestors {
 		if r == nil || r.status != statusRunning {
 			break
 		}
-		c, err := w.chainClaim(r)
+		c, err := p.chainClaim(r)
 		if err != nil {
 			return err
 		}
 		if c != nil && string(c.queue) == string(name) {
 			return invalid("run %s holds a permit of queue %s, and could wait for ever for work of its own there: use another queue", r.name(), name)
 		}
-		if r, err = w.run(r.parent); err != nil {
+		if r, err = p.runs.Run(r.parent); err != nil {
 			return err
 		}
 	}
-	q, err := w.queue(name)
+	q, err := p.queue(name)
 	if err == nil && q != nil && q.waiting+q.suspended >= q.maxWaiting() {
 		err = event.Errorf(event.CodeQuotaExceeded, "queue %s has %d runs and steps that wait, the most there may be: try later, or raise its max-waiting", name, q.waiting+q.suspended)
 	}
@@ -39,49 +39,49 @@ func (w *work) refusal(name []byte, r *run) error {
 }
 
 // chainClaim returns the claim of a run's chain, nil if it has none.
-func (w *work) chainClaim(r *run) (*claim, error) {
+func (p *permitTable) chainClaim(r *run) (*claim, error) {
 	if !r.marked(markQueued) {
 		return nil, nil
 	}
-	return w.claim(r.first, 0)
+	return p.claim(r.first, 0)
 }
 
 // beginQueued lets a run proceed if its chain has a permit or needs none, and has it wait otherwise.
-func (w *work) beginQueued(r *run) error {
+func (p *permitTable) beginQueued(r *run) error {
 	r.set(flagDelayed, true)
 	if r.first != r.number { // a new chain has no claim
-		switch c, err := w.chainClaim(r); {
+		switch c, err := p.chainClaim(r); {
 		case err != nil:
 			return err
 		case c == nil:
 		case c.state == claimHolds:
-			return w.proceed(r)
+			return p.runs.Proceed(r)
 		case c.state == claimSuspended: // the run before it was paused, and is reset
-			return w.waitAgain(c)
+			return p.waitAgain(c)
 		default:
 			return nil
 		}
 	}
-	d, _, err := w.definition(r.typ)
+	d, _, err := readDefinition(p.tx, r.typ)
 	if err != nil {
 		return err
 	}
 	if len(d.queue.name) == 0 { // any more
-		return w.proceed(r)
+		return p.runs.Proceed(r)
 	}
-	kept, err := w.details(r.number)
+	kept, err := readDetails(p.tx, r.number)
 	if err != nil {
 		return err
 	}
-	q, err := w.queue(d.queue.name)
+	q, err := p.queue(d.queue.name)
 	if err != nil {
 		return err
 	}
 	if q == nil { // it was deleted. A run that has started is never refused
-		q = w.newQueue(&d.queue)
+		q = p.newQueue(&d.queue)
 	}
 	key := keyOf(kept.attributes[string(d.keyAttribute)])
-	return w.ask(q, r, &claim{number: r.first, queue: q.name, key: key, priority: cmp.Or(kept.priority, defaultPriority)})
+	return p.ask(q, r, &claim{number: r.first, queue: q.name, key: key, priority: cmp.Or(kept.priority, defaultPriority)})
 }
 
 // keyOf returns an attribute's value as a key. Control characters, which rows and commands cannot have, become spaces.
@@ -106,24 +106,24 @@ func keyOf(v value) (key []byte) {
 }
 
 // releaseChain ends the claim of a chain whose last run has ended.
-func (w *work) releaseChain(r *run) error {
-	c, err := w.chainClaim(r)
+func (p *permitTable) releaseChain(r *run) error {
+	c, err := p.chainClaim(r)
 	if c == nil || err != nil {
 		return err
 	}
-	return w.release(c)
+	return p.release(c)
 }
 
 // resumeClaims lets the claims of a run that was paused wait again.
-func (w *work) resumeClaims(r *run) error {
-	claims, err := w.stepClaims(r)
+func (p *permitTable) resumeClaims(r *run) error {
+	claims, err := p.stepClaims(r)
 	if err != nil {
 		return err
 	}
-	own, err := w.chainClaim(r)
+	own, err := p.chainClaim(r)
 	for _, c := range append(claims, own) {
 		if err == nil && c != nil && c.state == claimSuspended {
-			err = w.waitAgain(c)
+			err = p.waitAgain(c)
 		}
 	}
 	return err

@@ -47,34 +47,34 @@ func decodeAskPermit(b []byte) (askPermit, error) {
 }
 
 func checkAskPermit(c askPermit) error {
-	return first(checkSeq(c.seq), checkQueue(c.queue), checkKey(c.key), checkPriority(c.priority))
+	return cmp.Or(checkSeq(c.seq), checkQueue(c.queue), checkKey(c.key), checkPriority(c.priority))
 }
 
 // askPermit executes the command. A refusal is the step's failure, and not the advance's.
-func (w *work) askPermit(r *run, c askPermit, data []byte) error {
+func (p *permitTable) askPermit(r *run, c askPermit, data []byte) error {
 	r.marks |= markNewKinds
-	if err := w.dropPermit(r, c.seq); err != nil { // of an attempt that was lost
+	if err := p.dropPermit(r, c.seq); err != nil { // of an attempt that was lost
 		return err
 	}
 	var q *permitQueue
-	err := w.refusal(c.queue.name, r)
+	err := p.refusal(c.queue.name, r)
 	if err == nil {
-		q, err = w.declared(&c.queue)
+		q, err = p.declared(&c.queue)
 	}
 	if refused, ok := errors.AsType[*event.Error](err); ok {
-		w.deliver(r, workflows.KindPermitRefused, refusalData(c.seq, refused))
+		deliver(p.tx, r, workflows.KindPermitRefused, refusalData(c.seq, refused))
 		return nil
 	} else if err != nil {
 		return err
 	}
-	d, err := w.details(r.number)
-	if err = first(err, r.opens()); err != nil {
+	d, err := readDetails(p.tx, r.number)
+	if err = cmp.Or(err, r.opens()); err != nil {
 		return err
 	}
 	priority := cmp.Or(uint64(c.priority), d.priority, defaultPriority)
 	asked := &claim{number: r.number, seq: c.seq, queue: q.name, key: clone(c.key), priority: priority}
-	w.limitClaim(asked, data)
-	return w.ask(q, r, asked)
+	p.limitClaim(asked, data)
+	return p.ask(q, r, asked)
 }
 
 // refusalData is the entry that tells the code why the cluster has refused an operation.
@@ -83,59 +83,59 @@ func refusalData(seq uint64, why *event.Error) []byte {
 	return data.Number("seq", seq).JSON("error", failure(event.OwnTypePrefix+string(why.Code), why.Message)).Done()
 }
 
-func (w *work) deliverGrant(r *run, c *claim, expires bool) {
+func (p *permitTable) deliverGrant(r *run, c *claim, expires bool) {
 	var data jsonwrite.Object
 	data.Number("seq", c.seq).Text("queue", c.queue)
 	if expires {
 		data.Number("valid_ms", uint64(grantTime/time.Millisecond))
 	}
-	w.deliver(r, workflows.KindPermitGranted, data.Done())
+	deliver(p.tx, r, workflows.KindPermitGranted, data.Done())
 	c.entry = r.last
 }
 
 // rejectGrant has a step wait again whose grant, the entry that was read last, came too late.
-func (w *work) rejectGrant(r *run, e *entry) error {
-	c, err := w.claim(r.number, numberOf(e.data, "seq"))
+func (p *permitTable) rejectGrant(r *run, e *entry) error {
+	c, err := p.claim(r.number, numberOf(e.data, "seq"))
 	if c == nil || err != nil || c.state != claimHolds || c.entry != r.read {
 		return err
 	}
 	if c.isOverdue() {
-		return w.refuseOverdue(r, c)
+		return p.refuseOverdue(r, c)
 	}
-	return w.waitAgain(c)
+	return p.waitAgain(c)
 }
 
 // dropPermit ends a step's claim, if it has one.
-func (w *work) dropPermit(r *run, seq uint64) error {
+func (p *permitTable) dropPermit(r *run, seq uint64) error {
 	if !r.marked(markNewKinds) || seq == 0 {
 		return nil
 	}
-	c, err := w.claim(r.number, seq)
+	c, err := p.claim(r.number, seq)
 	if c == nil || err != nil {
 		return err
 	}
 	r.open--
-	return w.release(c)
+	return p.release(c)
 }
 
 // losePermits releases the permits of the steps that a lost worker had under way. The next worker uses the
 // grants that are still in the inbox.
-func (w *work) losePermits(r *run) error {
-	claims, err := w.stepClaims(r)
+func (p *permitTable) losePermits(r *run) error {
+	claims, err := p.stepClaims(r)
 	for _, c := range claims {
 		if err == nil && c.state == claimHolds && c.entry <= r.read {
-			err = w.dropPermit(r, c.seq)
+			err = p.dropPermit(r, c.seq)
 		}
 	}
 	return err
 }
 
-func (w *work) stepClaims(r *run) (claims []*claim, _ error) {
+func (p *permitTable) stepClaims(r *run) (claims []*claim, _ error) {
 	if !r.marked(markNewKinds) {
 		return nil, nil
 	}
 	lo, hi := pairsOf(kindStepClaim, r.number)
-	it := w.tx.Scan(lo, hi, false)
+	it := p.tx.Scan(lo, hi, false)
 	defer it.Close()
 	for it.Next() {
 		c, err := parseClaim(r.number, second(it.Key()), it.Value())

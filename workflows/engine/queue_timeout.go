@@ -14,20 +14,20 @@ import (
 // has a timer, which refuses the permit if the step still waits. While an attempt runs, its worker keeps the time.
 
 // limitClaim sets the timer of a new claim. data is that of its record.
-func (w *work) limitClaim(c *claim, data []byte) {
-	if w.tx.Feature() < feature.PermitTimeouts {
+func (p *permitTable) limitClaim(c *claim, data []byte) {
+	if p.tx.Feature() < feature.PermitTimeouts {
 		return
 	}
 	if ms := min(numberOf(data, "timeout_ms"), math.MaxInt64/uint64(time.Millisecond)); ms > 0 {
 		c.limited, c.pauses = true, string(member(data, "pauses").raw) == "true"
-		c.timer = w.setTimer(later(w.now(), int64(ms)*int64(time.Millisecond)), timerClaim, c.number, c.seq)
+		c.timer = p.timers.setTimer(later(entryTime(p.tx), int64(ms)*int64(time.Millisecond)), timerClaim, c.number, c.seq)
 	}
 }
 
 func (c *claim) isOverdue() bool { return c.limited && len(c.timer) == 0 }
 
-func (w *work) claimTimerFired(r *run, number, seq uint64) error {
-	c, err := w.claim(number, seq)
+func (p *permitTable) claimTimerFired(r *run, number, seq uint64) error {
+	c, err := p.claim(number, seq)
 	if err != nil {
 		return err
 	}
@@ -35,19 +35,19 @@ func (w *work) claimTimerFired(r *run, number, seq uint64) error {
 		return fmt.Errorf("%w: timer of a claim of run %d, which has ended", errRow, number)
 	}
 	c.timer = nil
-	w.putClaim(c)
+	p.putClaim(c)
 	if c.state == claimHolds {
 		return nil
 	}
-	return w.refuseOverdue(r, c)
+	return p.refuseOverdue(r, c)
 }
 
-func (w *work) refuseOverdue(r *run, c *claim) error {
+func (p *permitTable) refuseOverdue(r *run, c *claim) error {
 	var data jsonwrite.Object
 	data.Number("seq", c.seq).JSON("error", failure(workflows.ErrorTimeout, "the step's total time is over in queue "+string(c.queue)))
 	if c.pauses {
 		data.JSON("blocks", []byte("true"))
 	}
-	w.deliver(r, workflows.KindPermitRefused, data.Done())
-	return w.dropPermit(r, c.seq)
+	deliver(p.tx, r, workflows.KindPermitRefused, data.Done())
+	return p.dropPermit(r, c.seq)
 }

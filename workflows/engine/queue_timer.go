@@ -9,10 +9,10 @@ import (
 )
 
 // wake has a timer look at a queue or a key by a time. Only an erasure cancels one: one too many does no harm.
-func (w *work) wake(p *pace, due int64, kind byte, q *permitQueue, key []byte) {
-	if p.timer == 0 || uint64(due) < p.timer {
-		p.timer = uint64(due)
-		w.m.timers.Set(w.tx, w.m, due, wire.AppendText(wire.AppendText([]byte{kind}, q.name), key))
+func (p *permitTable) wake(of *pace, due int64, kind byte, q *permitQueue, key []byte) {
+	if of.timer == 0 || uint64(due) < of.timer {
+		of.timer = uint64(due)
+		p.timers.setPayload(due, wire.AppendText(wire.AppendText([]byte{kind}, q.name), key))
 	}
 }
 
@@ -23,31 +23,39 @@ func parseQueueTimer(payload []byte) (queue, key []byte, _ error) {
 }
 
 // woken is called by such a timer.
-func (w *work) woken(kind byte, payload []byte) error {
+func (p *permitTable) woken(kind byte, payload []byte) error {
 	name, key, err := parseQueueTimer(payload)
 	if err != nil {
 		return err
 	}
-	q, err := w.queue(name)
+	q, err := p.queue(name)
 	if q == nil || err != nil {
 		return err
 	}
-	if w.tx.Feature() >= feature.RatesTogether && !w.m.awaitsFired(q) {
-		w.m.woken = append(w.m.woken, string(name))
+	if p.tx.Feature() >= feature.RatesTogether && !p.awaitsFired(q) {
+		*p.due = append(*p.due, string(name))
 	}
 	if kind == timerQueue {
-		q.pace.fired(w.now())
+		q.pace.fired(entryTime(p.tx))
 		return nil
 	}
-	k, err := w.key(q, key)
+	k, err := p.key(q, key)
 	if err == nil {
-		k.pace.fired(w.now())
-		w.putKey(q, k)
+		k.pace.fired(entryTime(p.tx))
+		p.putKey(q, k)
 	}
 	return err
 }
 
-func (m *Machine) awaitsFired(q *permitQueue) bool { return slices.Contains(m.woken, string(q.name)) }
+func (p *permitTable) awaitsFired(q *permitQueue) bool {
+	return slices.Contains(*p.due, string(q.name))
+}
+
+// touch loads a queue, so that grantPermits looks at it.
+func (p *permitTable) touch(name string) error {
+	_, err := p.queue([]byte(name))
+	return err
+}
 
 // Fired grants the permits that the timers of an entry have freed. If each timer granted its own,
 // the order of the timers would choose among the keys, and not priority and turn.
@@ -55,10 +63,7 @@ func (m *Machine) Fired(tx *core.Tx) error {
 	names := m.woken
 	m.woken = nil
 	for _, name := range names {
-		err := m.within(tx, func(w *work) error {
-			_, err := w.queue([]byte(name))
-			return err
-		})
+		err := m.within(tx, func(x *execution) error { return x.permits.touch(name) })
 		if err != nil {
 			return err
 		}

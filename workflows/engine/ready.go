@@ -10,18 +10,18 @@ import (
 // The row 'b' of a run that needs a worker is: version | from feature.ReadyStamps on, BE8 stamp.
 // The stamp says when the run came to need one, or was last noted as lost. No step was under way then.
 
-func (w *work) putReady(r *run) {
+func putReady(tx *core.Tx, r *run) {
 	row := append(make([]byte, 0, 9), rowVersion)
-	if w.tx.Feature() >= feature.ReadyStamps {
-		row = binary.BigEndian.AppendUint64(row, uint64(w.tx.Stamp()))
+	if tx.Feature() >= feature.ReadyStamps {
+		row = binary.BigEndian.AppendUint64(row, uint64(tx.Stamp()))
 	}
-	w.tx.Put(numberKey(kindReady, r.number), row)
+	tx.Put(numberKey(kindReady, r.number), row)
 }
 
 // restamp is called when a run has lost its worker.
-func (w *work) restamp(r *run) {
-	if w.tx.Feature() >= feature.ReadyStamps && r.is(flagReady) {
-		w.putReady(r)
+func restamp(tx *core.Tx, r *run) {
+	if tx.Feature() >= feature.ReadyStamps && r.is(flagReady) {
+		putReady(tx, r)
 	}
 }
 

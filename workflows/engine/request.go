@@ -23,12 +23,12 @@ func (m *Machine) RequestEnded(tx *core.Tx, request event.Position, end router.R
 	}
 	tx.Delete(numberKey(kindPosition, uint64(request)))
 	tx.Delete(pairKey(kindRequest, number, seq))
-	return m.within(tx, func(w *work) error { return w.responded(number, seq, request, end) })
+	return m.within(tx, func(x *execution) error { return x.responded(number, seq, request, end) })
 }
 
 // responded delivers the end of a request, whose rows are gone.
-func (w *work) responded(number, seq uint64, request event.Position, end router.RequestEnd) error {
-	r, err := w.run(number)
+func (x *execution) responded(number, seq uint64, request event.Position, end router.RequestEnd) error {
+	r, err := x.Run(number)
 	if err != nil {
 		return err
 	}
@@ -37,8 +37,8 @@ func (w *work) responded(number, seq uint64, request event.Position, end router.
 	}
 	r.open--
 	if end.Response == 0 {
-		w.deliver(r, workflows.KindRequestExpired, seqData(seq))
-		return w.adoptRequest(r, seq, request)
+		deliver(x.tx, r, workflows.KindRequestExpired, seqData(seq))
+		return x.calls.adoptRequest(r, seq, request)
 	}
 	response, err := eventJSON(end.Event)
 	if err != nil {
@@ -51,7 +51,7 @@ func (w *work) responded(number, seq uint64, request event.Position, end router.
 	}
 	var data jsonwrite.Object
 	data.Number("seq", seq).Number("position", uint64(end.Response)).JSON("response", response)
-	w.deliver(r, workflows.KindResponse, data.Done())
+	deliver(x.tx, r, workflows.KindResponse, data.Done())
 	return nil
 }
 

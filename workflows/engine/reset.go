@@ -1,9 +1,11 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
@@ -14,8 +16,8 @@ import (
 // reset executes reset_run: another run of the id takes over the beginning of a run's
 // history, and goes on from there. The code asks again for the operations that it waited for at
 // that point.
-func (w *work) reset(o resetOp) ([]byte, error) {
-	next, err := w.replace(o, 0)
+func (x *execution) reset(o resetOp) ([]byte, error) {
+	next, err := x.replace(o, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -23,8 +25,8 @@ func (w *work) reset(o resetOp) ([]byte, error) {
 }
 
 // replace executes a reset or a retry, and returns the new run. That begins no earlier than notBefore.
-func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
-	r, err := w.find(o.target)
+func (x *execution) replace(o resetOp, notBefore int64) (*run, error) {
+	r, err := x.find(o.target)
 	if err != nil {
 		return nil, err
 	}
@@ -32,11 +34,11 @@ func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 	if !ok {
 		return nil, event.Errorf(event.CodeInvalid, "revision %d: is not within the history of run %s", o.revision, r.name())
 	}
-	last, err := w.latest(r.id)
+	last, err := latestRun(x.tx, r.id)
 	if err != nil {
 		return nil, err
 	}
-	follows, err := w.mayFollow(r, last, o.decisions)
+	follows, err := x.mayFollow(r, last, o.decisions)
 	if err != nil {
 		return nil, err
 	}
@@ -53,16 +55,16 @@ func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 				Stream: workflows.HistoryStream(string(r.id)), Expected: event.Expected(o.through), Actual: event.Revision(end),
 			}
 		}
-		if o.signals, err = w.unreadSignals(r, o.signals); err != nil {
+		if o.signals, err = appendInboxSignals(x.tx, r, o.signals); err != nil {
 			return nil, err
 		}
 	}
 	next := &run{
-		number: w.tx.Incarnation(), status: statusRunning, version: r.version, started: w.tx.Stamp(),
+		number: x.tx.Incarnation(), status: statusRunning, version: r.version, started: x.tx.Stamp(),
 		id: r.id, typ: r.typ, correlation: r.correlation,
 		parent: r.parent, seq: r.seq, history: history, events: events, pin: r.pin, marks: r.marks &^ (markFailing | markResolved | markCancelCarried | markDismissed | markOldChain),
 	}
-	if w.tx.Feature() >= feature.ReplayRules {
+	if x.tx.Feature() >= feature.ReplayRules {
 		if r.rules() == replayrules.EachInput {
 			next.marks |= markRules1
 		}
@@ -73,7 +75,7 @@ func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 	if o.repairs() {
 		next.marks |= markRepaired
 	}
-	d, _, err := w.definition(r.typ)
+	d, _, err := readDefinition(x.tx, r.typ)
 	if err != nil {
 		return nil, err
 	}
@@ -83,51 +85,51 @@ func (w *work) replace(o resetOp, notBefore int64) (*run, error) {
 	next.first = next.number
 	if r.status == statusRunning {
 		next.first = r.first
-		w.extendChain(next)
+		extendChain(x.tx, next)
 	}
-	if err := w.tx.Pin(next.pin, numberKey(kindRun, next.number)); err != nil {
+	if err := x.tx.Pin(next.pin, numberKey(kindRun, next.number)); err != nil {
 		return nil, err
 	}
-	if err := w.replaceChild(r, next); err != nil {
+	if err := replaceChild(x.tx, r, next); err != nil {
 		return nil, err
 	}
-	due, err := w.delayOf(r)
+	due, err := delayOf(x.tx, r)
 	if err != nil {
 		return nil, err
 	}
 	if r.status == statusRunning {
 		end := stopped(statusTerminated, "the run was reset")
 		end.reset = true
-		if err := w.end(r, end); err != nil {
+		if err := x.end(r, end); err != nil {
 			return nil, err
 		}
 	}
 	r.next, r.dirty = next.number, true
-	if err := first(w.copyBacklog(r, next), w.passUnfinished(r, next, o.retry != nil), w.supersede(last, false)); err != nil {
+	if err := cmp.Or(copyBacklog(x.tx, r, next), passUnfinished(x.tx, r, next, o.retry != nil), x.supersede(last, false)); err != nil {
 		return nil, err
 	}
 	if !o.drop {
-		if err := w.moveUnread(r, next); err != nil {
+		if err := moveUnread(x.tx, r, next); err != nil {
 			return nil, err
 		}
 	}
-	w.tx.Put(textKey(kindOlder, r.id, last), []byte{rowVersion})
+	x.tx.Put(textKey(kindOlder, r.id, last), []byte{rowVersion})
 	if last != r.number {
-		w.tx.Note(noteLatest{last, false})
+		x.tx.Note(noteLatest{last, false})
 	}
-	if err := w.passUpdates(r, next, o.decisions); err != nil {
+	if err := passUpdates(x.tx, r, next, o.decisions); err != nil {
 		return nil, err
 	}
-	if err := w.beginReset(r, next, &o); err != nil {
+	if err := x.beginReset(r, next, &o); err != nil {
 		return nil, err
 	}
-	return next, w.beginAt(next, max(due, notBefore))
+	return next, x.beginAt(next, max(due, notBefore))
 }
 
-// unreadSignals appends the signals that a run has not consumed.
-func (w *work) unreadSignals(r *run, signals []signal) ([]signal, error) {
+// appendInboxSignals appends the signals that a run has not consumed.
+func appendInboxSignals(tx *core.Tx, r *run, signals []signal) ([]signal, error) {
 	_, hi := pairsOf(kindEntry, r.number)
-	it := w.tx.Scan(pairKey(kindEntry, r.number, r.read+1), hi, false)
+	it := tx.Scan(pairKey(kindEntry, r.number, r.read+1), hi, false)
 	defer it.Close()
 	for it.Next() {
 		e, err := parseEntry(it.Value())
@@ -157,10 +159,10 @@ func parseSignal(data []byte) (signal, error) {
 }
 
 // beginReset makes the rows of a run that takes over from another.
-func (w *work) beginReset(r, next *run, o *resetOp) error {
-	w.runs = append(w.runs, next)
-	w.tx.Put(nameKey(kindID, r.id), pair(next.number, 0)[:8])
-	d, err := w.details(r.number)
+func (x *execution) beginReset(r, next *run, o *resetOp) error {
+	x.runs = append(x.runs, next)
+	x.tx.Put(nameKey(kindID, r.id), pair(next.number, 0)[:8])
+	d, err := readDetails(x.tx, r.number)
 	if err != nil {
 		return err
 	}
@@ -168,19 +170,19 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 	if o.retry == nil || o.retry.flags&planCanceling == 0 {
 		d.canceledBy = ""
 	}
-	if err := w.restoreAttributes(next, &d, o.attributes); err != nil {
+	if err := x.restoreAttributes(next, &d, o.attributes); err != nil {
 		return err
 	}
-	if d.scheduled != 0 && next.first == next.number && w.tx.Feature() >= feature.RetryContinues {
-		if err := w.tellResumed(next); err != nil {
+	if d.scheduled != 0 && next.first == next.number && x.tx.Feature() >= feature.RetryContinues {
+		if err := x.tellResumed(next); err != nil {
 			return err
 		}
 	}
-	w.tx.Put(numberKey(kindDetails, next.number), d.append(nil))
-	w.index(next, d.attributes)
+	x.tx.Put(numberKey(kindDetails, next.number), d.append(nil))
+	indexRun(x.tx, next, d.attributes)
 	var data jsonwrite.Object
 	data.Text("from", strconv.AppendUint(nil, r.number, 10)).Number("revision", o.revision).Text("reason", o.reason)
-	if err := w.passKey(r, next, o.retry != nil, &data); err != nil {
+	if err := passKey(x.tx, r, next, o.retry != nil, &data); err != nil {
 		return err
 	}
 	if len(o.failures) > 0 {
@@ -193,31 +195,31 @@ func (w *work) beginReset(r, next *run, o *resetOp) error {
 	if len(ended) > 0 {
 		data.JSON("children", numberList(ended))
 	}
-	if err := w.record(next, workflows.KindReset, w.now(), data.Done()); err != nil {
+	if err := x.record(next, workflows.KindReset, entryTime(x.tx), data.Done()); err != nil {
 		return err
 	}
-	if w.tx.Feature() >= feature.RunLineage {
+	if x.tx.Feature() >= feature.RunLineage {
 		d.lineage = d.lineage.afterRepair(r, next, o)
 		// This is a second write, because the state hash of released levels fixes the place of the first.
-		w.tx.Put(numberKey(kindDetails, next.number), d.append(nil))
+		x.tx.Put(numberKey(kindDetails, next.number), d.append(nil))
 	}
-	if err := w.recordMoved(next); err != nil {
+	if err := x.recordMoved(next); err != nil {
 		return err
 	}
 	for i := range o.signals {
-		w.carryTo(next, &o.signals[i])
+		carryTo(x.tx, next, &o.signals[i])
 	}
 	for _, child := range o.children {
-		w.deliver(next, workflows.KindChildCompleted, clone(child))
+		deliver(x.tx, next, workflows.KindChildCompleted, clone(child))
 	}
-	w.keepSpawns(next, o.spawns)
+	keepSpawns(x.tx, next, o.spawns)
 	if o.retry == nil {
 		return nil
 	}
-	if err := w.passCalls(r, next); err != nil {
+	if err := x.calls.passCalls(r, next); err != nil {
 		return err
 	}
-	return w.continueWork(next, o.retry)
+	return x.continueWork(next, o.retry)
 }
 
 // repairs reports whether only workers that know rules 3 can replay the run that takes over.
@@ -248,12 +250,12 @@ func seqOf(data []byte) (seq uint64, ok bool) {
 
 // replaceChild makes a run that was reset its parent's child, in the place of the one
 // before.
-func (w *work) replaceChild(r, next *run) error {
+func replaceChild(tx *core.Tx, r, next *run) error {
 	if r.parent == 0 {
 		return nil
 	}
 	key := pairKey(kindChild, r.parent, r.seq)
-	row, err := w.tx.Get(key)
+	row, err := tx.Get(key)
 	if row == nil || err != nil {
 		return err
 	}
@@ -264,10 +266,10 @@ func (w *work) replaceChild(r, next *run) error {
 	if r.status != statusRunning {
 		// It ended after its parent, whose children are still to be closed: not this one,
 		// which someone wants to run again.
-		w.tx.Delete(key)
+		tx.Delete(key)
 		return nil
 	}
-	w.tx.Put(key, pair(next.number, onClose))
+	tx.Put(key, pair(next.number, onClose))
 	return nil
 }
 

@@ -71,11 +71,11 @@ func (o *resetOp) hasDecisions() bool {
 }
 
 // mayFollow reports whether a repair of r may make the next run of an id whose last run has a number.
-func (w *work) mayFollow(r *run, last uint64, d *decisions) (bool, error) {
+func (x *execution) mayFollow(r *run, last uint64, d *decisions) (bool, error) {
 	if last == r.number || d == nil || !d.older || r.next != 0 {
 		return last == r.number, nil
 	}
-	later, err := w.run(last)
+	later, err := x.Run(last)
 	return later != nil && later.status != statusRunning, err
 }
 
@@ -104,21 +104,21 @@ func isDismissed(v *core.View, r *run) (bool, error) {
 }
 
 // passUpdates lets the run that repairs r answer a repeated update as r and its chain did.
-func (w *work) passUpdates(r, next *run, d *decisions) error {
+func passUpdates(tx *core.Tx, r, next *run, d *decisions) error {
 	if d == nil {
 		return nil
 	}
-	if err := w.passUpdateChain(r, next); err != nil || !r.is(flagUpdated) {
+	if err := passUpdateChain(tx, r, next); err != nil || !r.is(flagUpdated) {
 		return err
 	}
 	lo, hi := pairsOf(kindUpdate, r.number)
-	keys, err := w.keysIn(lo, hi, math.MaxInt)
+	keys, err := keysIn(tx, lo, hi, math.MaxInt)
 	if err != nil {
 		return err
 	}
 	neverAccepted := failure(workflows.ErrorUnhandled, unanswered)
 	for _, key := range keys {
-		row, err := w.tx.Get(key)
+		row, err := tx.Get(key)
 		if err != nil {
 			return err
 		}
@@ -128,12 +128,12 @@ func (w *work) passUpdates(r, next *run, d *decisions) error {
 		}
 		switch id := key[len(lo):]; {
 		case slices.Contains(d.reopened, string(id)):
-			w.openUpdate(next, id)
+			openUpdate(tx, next, id)
 		case slices.Contains(d.dropped, string(id)), !u.done, bytes.Equal(u.failure, neverAccepted):
 			// Its caller may send it again.
 		default:
-			w.openUpdate(next, id)
-			if err := w.answer(next, id, u.outcome); err != nil {
+			openUpdate(tx, next, id)
+			if err := answerUpdate(tx, next, id, u.outcome); err != nil {
 				return err
 			}
 		}

@@ -14,7 +14,7 @@ import (
 // how it goes on instead of starting again. So workers need to know nothing of it.
 
 // continueWork gives a new run the open work of the run that it retries.
-func (w *work) continueWork(next *run, p *retryPlan) error {
+func (x *execution) continueWork(next *run, p *retryPlan) error {
 	next.marks |= markRetried
 	if p.flags&planNewRules != 0 {
 		next.marks |= markForgets
@@ -23,20 +23,20 @@ func (w *work) continueWork(next *run, p *retryPlan) error {
 	for _, e := range p.entries {
 		actor := ""
 		if string(e.kind) == workflows.KindStepResolved {
-			actor = w.tx.Actor()
+			actor = x.tx.Actor()
 		}
-		w.deliverFrom(actor, next, string(e.kind), clone(e.data))
+		deliverFrom(x.tx, actor, next, string(e.kind), clone(e.data))
 	}
 	for i := range p.work {
 		k := &p.work[i]
-		w.tx.Put(pairKey(kindKept, next.number, k.seq), pair(k.mode, k.value))
+		x.tx.Put(pairKey(kindKept, next.number, k.seq), pair(k.mode, k.value))
 		if k.selector != 0 {
-			w.putLateWait(next, k.seq, lateWait{selector: k.selector, after: k.value})
+			putLateWait(x.tx, next, k.seq, lateWait{selector: k.selector, after: k.value})
 		}
 		if k.child == 0 {
 			continue
 		}
-		if err := w.continueChild(next, k); err != nil {
+		if err := x.continueChild(next, k); err != nil {
 			return err
 		}
 	}
@@ -44,17 +44,17 @@ func (w *work) continueWork(next *run, p *retryPlan) error {
 }
 
 // continueChild lets a child of the earlier run go on.
-func (w *work) continueChild(parent *run, k *keptWork) error {
-	child, err := w.run(k.child)
+func (x *execution) continueChild(parent *run, k *keptWork) error {
+	child, err := x.Run(k.child)
 	if k.retry == nil && err == nil {
-		child, err = w.chain(k.child)
+		child, err = x.Chain(k.child)
 	}
 	if err != nil {
 		return err
 	}
 	planned := child != nil && child.seq == k.seq && child.next == 0 && (child.status == statusRunning) == (k.retry == nil)
 	if planned {
-		if planned, err = w.madeBeforeReset(child, parent); err != nil {
+		if planned, err = x.madeBeforeReset(child, parent); err != nil {
 			return err
 		}
 	}
@@ -64,34 +64,34 @@ func (w *work) continueChild(parent *run, k *keptWork) error {
 	if k.retry != nil {
 		due := int64(0)
 		if k.mode == keptUnbegun {
-			due = later(w.now(), maxDuration) // until the code tells its delay
+			due = later(entryTime(x.tx), maxDuration) // until the code tells its delay
 		}
-		if child, err = w.replace(*k.retry, due); err != nil {
+		if child, err = x.replace(*k.retry, due); err != nil {
 			return err
 		}
 	}
 	if k.mode == keptAfresh {
-		return w.disown(child) // it only finishes its cleanup
+		return disown(x.tx, child) // it only finishes its cleanup
 	}
 	if err := parent.opens(); err != nil {
 		return err
 	}
-	return w.adopt(parent, k.seq, child, k.onClose)
+	return adopt(x.tx, parent, k.seq, child, k.onClose)
 }
 
 // askAgain executes a record by which the code asks for work that a retry has kept. It reports false
 // for any other record.
-func (w *work) askAgain(r *run, o *record) (bool, error) {
+func (x *execution) askAgain(r *run, o *record) (bool, error) {
 	switch o.do {
 	case doSetTimer, doAwaitEvent, doStartChild, doSendRequest, doSend:
 	default:
 		if string(o.kind) == workflows.KindStepCompleted || string(o.kind) == workflows.KindStepFailed {
-			w.lateEvent = 0 // the next wait may be that of the retried step's branch, which is not late
+			x.waits.forgetLateEvent() // the next wait may be that of the retried step's branch, which is not late
 		}
 		return false, nil
 	}
 	key := pairKey(kindKept, r.number, numberOf(o.data, "seq"))
-	row, err := w.tx.Get(key)
+	row, err := x.tx.Get(key)
 	if row == nil || err != nil {
 		return false, err
 	}
@@ -99,31 +99,31 @@ func (w *work) askAgain(r *run, o *record) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	w.tx.Delete(key)
+	x.tx.Delete(key)
 	switch {
 	case mode == keptTimer && o.do == doSetTimer:
-		return true, command(w, r, o, decodeSetTimer, func(w *work, r *run, c setTimer) error {
-			c.after = max(int64(value)-w.now(), 0)
-			return w.setStepTimer(r, c)
+		return true, command(x, r, o, decodeSetTimer, func(x *execution, r *run, c setTimer) error {
+			c.after = max(int64(value)-entryTime(x.tx), 0)
+			return x.setStepTimer(r, c)
 		})
 	case mode == keptWait && o.do == doAwaitEvent:
-		return true, command(w, r, o, decodeAwaitEvent, func(w *work, r *run, c awaitEvent) error {
+		return true, command(x, r, o, decodeAwaitEvent, func(x *execution, r *run, c awaitEvent) error {
 			c.after = max(c.after, value)
-			return w.awaitEvent(r, c)
+			return openWait(x.tx, r, c)
 		})
 	case mode == keptUnbegun && o.do == doStartChild:
-		return true, command(w, r, o, decodeStartChild, func(w *work, r *run, c startChild) error {
-			return w.beginChild(r, c.seq, later(int64(value), c.start.delay))
+		return true, command(x, r, o, decodeStartChild, func(x *execution, r *run, c startChild) error {
+			return x.beginChild(r, c.seq, later(int64(value), c.start.delay))
 		})
 	case mode == keptAfresh && o.do == doStartChild:
-		return true, w.askChild(r, o.command, true)
+		return true, x.askChild(r, o.command, true)
 	}
 	return mode == keptAsIs, nil
 }
 
 // beginChild sets the time at which a delayed child begins.
-func (w *work) beginChild(r *run, seq uint64, due int64) error {
-	row, err := w.tx.Get(pairKey(kindChild, r.number, seq))
+func (x *execution) beginChild(r *run, seq uint64, due int64) error {
+	row, err := x.tx.Get(pairKey(kindChild, r.number, seq))
 	if row == nil || err != nil {
 		return err // it has ended
 	}
@@ -131,51 +131,51 @@ func (w *work) beginChild(r *run, seq uint64, due int64) error {
 	if err != nil {
 		return err
 	}
-	child, err := w.run(number)
+	child, err := x.Run(number)
 	if err != nil || child == nil || !child.is(flagDelayed) || child.queued() {
 		return err
 	}
-	if err := w.cancelOwnTimer(child); err != nil {
+	if err := x.timers.cancelOwnTimer(child); err != nil {
 		return err
 	}
-	return w.beginAt(child, max(due, 1))
+	return x.beginAt(child, max(due, 1))
 }
 
 // clearKept deletes the rows that a retry has made for a run that ends.
-func (w *work) clearKept(r *run) error {
+func clearKept(tx *core.Tx, r *run) error {
 	if !r.marked(markRetried) {
 		return nil
 	}
 	for _, kind := range [...]byte{kindKept, kindNextChild, kindLateWait, kindNextWait, kindCutSpawn} {
 		lo, hi := pairsOf(kind, r.number)
-		keys, err := w.keysIn(lo, hi, math.MaxInt)
+		keys, err := keysIn(tx, lo, hi, math.MaxInt)
 		if err != nil {
 			return err
 		}
 		for _, key := range keys {
-			w.tx.Delete(key)
+			tx.Delete(key)
 		}
 	}
 	return nil
 }
 
 // retryNeeds reports whether an unconsumed entry is the only trace of an outcome, which a retry must not lose.
-func (w *work) retryNeeds(e *entry) bool {
+func retryNeeds(tx *core.Tx, e *entry) bool {
 	switch string(e.kind) {
 	case workflows.KindSendFailed, workflows.KindSendCompleted, workflows.KindStepResolved:
-		return w.tx.Feature() >= feature.RetryContinues && len(e.data) < event.MaxDataBytes-100 // with its kind around it
+		return tx.Feature() >= feature.RetryContinues && len(e.data) < event.MaxDataBytes-100 // with its kind around it
 	}
 	return false
 }
 
 // restoreAttributes undoes the changes after a cut. A value that the workflow no longer allows is removed.
-func (w *work) restoreAttributes(r *run, kept *details, text []byte) error {
-	d, _, err := w.definition(r.typ)
+func (x *execution) restoreAttributes(r *run, kept *details, text []byte) error {
+	d, _, err := readDefinition(x.tx, r.typ)
 	members(text, func(member, given jsonValue) {
 		name := member.text()
 		delete(kept.attributes, name)
 		typ, declared := d.attribute(name)
-		if v, err := typ.value(name, given, w.exactNumbers()); declared && err == nil && v != nil {
+		if v, err := typ.value(name, given, exactNumbers(x.tx)); declared && err == nil && v != nil {
 			if kept.attributes == nil {
 				kept.attributes = map[string]value{}
 			}
@@ -185,11 +185,11 @@ func (w *work) restoreAttributes(r *run, kept *details, text []byte) error {
 	if err != nil || len(d.keyAttribute) == 0 || member(text, string(d.keyAttribute)).kind == 0 {
 		return err
 	}
-	c, err := w.chainClaim(r)
+	c, err := x.permits.chainClaim(r)
 	if c == nil || err != nil || bytes.Equal(c.key, keyOf(kept.attributes[string(d.keyAttribute)])) {
 		return err
 	}
-	return w.release(c) // the run asks again when it begins
+	return x.permits.release(c) // the run asks again when it begins
 }
 
 // resumer is an Ender that wants to know when a scheduled run that had ended goes on, as a new chain.
@@ -197,10 +197,10 @@ type resumer interface {
 	RunResumed(tx *core.Tx, id string, number uint64) error
 }
 
-func (w *work) tellResumed(r *run) error {
-	for _, e := range w.m.enders {
+func (x *execution) tellResumed(r *run) error {
+	for _, e := range x.m.enders {
 		if told, ok := e.(resumer); ok {
-			if err := told.RunResumed(w.tx.In(e.Name()), string(r.id), r.first); err != nil {
+			if err := told.RunResumed(x.tx.In(e.Name()), string(r.id), r.first); err != nil {
 				return err
 			}
 		}

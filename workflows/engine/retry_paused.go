@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"cmp"
+
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/wire"
@@ -33,7 +35,7 @@ func decodeRetryPaused(b []byte) (retryPausedOp, error) {
 
 func checkRetryPaused(o retryPausedOp) error {
 	_, err := workflows.ParseRisks(o.accept...)
-	return first(checkReason(o.noteOp), err)
+	return cmp.Or(checkReason(o.noteOp), err)
 }
 
 func levelOfRetryPaused(o retryPausedOp) uint32 {

@@ -47,12 +47,12 @@ func selectorOf(data []byte) uint64 {
 }
 
 // awaitNext executes await_event. data is that of its record.
-func (w *work) awaitNext(r *run, c awaitEvent, data []byte) error {
+func (m *eventMatcher) awaitNext(r *run, c awaitEvent, data []byte) error {
 	if !r.marked(markRetried) || c.after != 0 {
-		return w.awaitEvent(r, c)
+		return openWait(m.tx, r, c)
 	}
-	l := lateWait{selector: selectorOf(data), after: w.lateEvent}
-	row, err := w.tx.Get(pairKey(kindNextWait, r.number, l.selector))
+	l := lateWait{selector: selectorOf(data), after: m.lateEvent}
+	row, err := m.tx.Get(pairKey(kindNextWait, r.number, l.selector))
 	if err != nil {
 		return err
 	}
@@ -62,29 +62,29 @@ func (w *work) awaitNext(r *run, c awaitEvent, data []byte) error {
 			return err
 		}
 		l.after = after
-		l.pause = max(w.now()-int64(since), 0)
+		l.pause = max(entryTime(m.tx)-int64(since), 0)
 	}
-	w.putLateWait(r, c.seq, l)
+	putLateWait(m.tx, r, c.seq, l)
 	c.after = l.after
-	return w.awaitEvent(r, c)
+	return openWait(m.tx, r, c)
 }
 
-func (w *work) putLateWait(r *run, seq uint64, l lateWait) {
+func putLateWait(tx *core.Tx, r *run, seq uint64, l lateWait) {
 	if l.after != 0 {
-		w.tx.Put(pairKey(kindLateWait, r.number, seq), binary.BigEndian.AppendUint64(pair(l.selector, l.after), uint64(l.pause)))
+		tx.Put(pairKey(kindLateWait, r.number, seq), binary.BigEndian.AppendUint64(pair(l.selector, l.after), uint64(l.pause)))
 	}
 }
 
-func (w *work) putNextWait(r *run, selector, after uint64, since int64) {
-	w.tx.Put(pairKey(kindNextWait, r.number, selector), pair(uint64(since), after))
+func putNextWait(tx *core.Tx, r *run, selector, after uint64, since int64) {
+	tx.Put(pairKey(kindNextWait, r.number, selector), pair(uint64(since), after))
 }
 
 // passLateEvent is called before an entry is consumed, which may be the event of a late wait.
-func (w *work) passLateEvent(r *run, number uint64) error {
+func (m *eventMatcher) passLateEvent(r *run, number uint64) error {
 	if !r.marked(markRetried) {
 		return nil
 	}
-	row, err := w.tx.Get(pairKey(kindEntry, r.number, number))
+	row, err := m.tx.Get(pairKey(kindEntry, r.number, number))
 	if row == nil || err != nil {
 		return err
 	}
@@ -93,33 +93,33 @@ func (w *work) passLateEvent(r *run, number uint64) error {
 		return err
 	}
 	position := numberOf(e.data, "position")
-	l, err := parseLateWait(w.tx.Get(pairKey(kindLateWait, r.number, numberOf(e.data, "seq"))))
+	l, err := parseLateWait(m.tx.Get(pairKey(kindLateWait, r.number, numberOf(e.data, "seq"))))
 	if l.after != 0 {
-		w.lateEvent = position
-		w.putNextWait(r, l.selector, position, w.now())
+		m.lateEvent = position
+		putNextWait(m.tx, r, l.selector, position, entryTime(m.tx))
 	}
 	return err
 }
 
 // dropLateWait leaves the events of a late wait, which the code has given up, to the next wait.
-func (w *work) dropLateWait(r *run, seq uint64) error {
+func dropLateWait(tx *core.Tx, r *run, seq uint64) error {
 	if !r.marked(markRetried) {
 		return nil
 	}
-	l, err := parseLateWait(w.tx.Get(pairKey(kindLateWait, r.number, seq)))
+	l, err := parseLateWait(tx.Get(pairKey(kindLateWait, r.number, seq)))
 	if l.after != 0 {
-		w.tx.Delete(pairKey(kindLateWait, r.number, seq))
-		w.putNextWait(r, l.selector, l.after, w.now()-l.pause)
+		tx.Delete(pairKey(kindLateWait, r.number, seq))
+		putNextWait(tx, r, l.selector, l.after, entryTime(tx)-l.pause)
 	}
 	return err
 }
 
 // catchUp is called when the journal has no event for a wait.
-func (w *work) catchUp(number, seq uint64) error {
-	l, err := parseLateWait(w.tx.Get(pairKey(kindLateWait, number, seq)))
+func catchUp(tx *core.Tx, number, seq uint64) error {
+	l, err := parseLateWait(tx.Get(pairKey(kindLateWait, number, seq)))
 	if l.after != 0 {
-		w.tx.Delete(pairKey(kindLateWait, number, seq))
-		w.tx.Delete(pairKey(kindNextWait, number, l.selector))
+		tx.Delete(pairKey(kindLateWait, number, seq))
+		tx.Delete(pairKey(kindNextWait, number, l.selector))
 	}
 	return err
 }
@@ -136,3 +136,6 @@ func (o *looked) beginning(v *core.View) (int64, error) {
 	}
 	return later(rec.Stamp, l.pause), err
 }
+
+// forgetLateEvent keeps the next wait from beginning at the late event that was consumed last.
+func (m *eventMatcher) forgetLateEvent() { m.lateEvent = 0 }

@@ -28,8 +28,8 @@ func onRun(verb core.Verb, v *core.View, t target) ([]core.Right, error) {
 
 // signalsStarted returns the rights to signal a run that an earlier operation of the commit starts; nil: that
 // operation does not. If apply finds a run of another workflow, byID refuses it.
-func signalsStarted[T interface{ named() target }](v *core.View, o T, earlier uint32, body []byte) []core.Right {
-	t := o.named()
+func signalsStarted[T interface{ Named() target }](v *core.View, o T, earlier uint32, body []byte) []core.Right {
+	t := o.Named()
 	if earlier != ops.StartRun || t.number != 0 || !v.DefersRights() {
 		return nil
 	}
@@ -40,20 +40,20 @@ func signalsStarted[T interface{ named() target }](v *core.View, o T, earlier ui
 	return core.Found(on(core.Signal, start.typ)[0])
 }
 
-// named returns the run that an operation names.
-func (t target) named() target { return t }
+// Named returns the run that an operation names.
+func (t target) Named() target { return t }
 
 // byID wraps an operation whose rights are those of onRun. If it names no number, a run of another
 // workflow may have taken the id since the rights were checked.
-func byID[T interface{ named() target }](verb core.Verb, do func(*work, T) ([]byte, error)) func(*work, T) ([]byte, error) {
-	return func(w *work, o T) ([]byte, error) {
-		if t, granted := o.named(), w.tx.Granted(); t.number == 0 && len(granted) > 0 {
-			r, err := w.find(t)
+func byID[T interface{ Named() target }](verb core.Verb, do func(*execution, T) ([]byte, error)) func(*execution, T) ([]byte, error) {
+	return func(x *execution, o T) ([]byte, error) {
+		if t, granted := o.Named(), x.tx.Granted(); t.number == 0 && len(granted) > 0 {
+			r, err := x.find(t)
 			if err == nil && !granted.Allows(verb, core.Workflows, string(r.typ)) {
 				return nil, event.Errorf(event.CodeCheckFailed, "the id %s has gone to a run of another workflow since the rights were checked", t.id)
 			}
 		}
-		return do(w, o)
+		return do(x, o)
 	}
 }
 

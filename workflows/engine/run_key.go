@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/binary"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
@@ -16,15 +17,15 @@ import (
 // history: in the first event, or in that of the last reset.
 
 // giveKey gives a new run its key.
-func (w *work) giveKey(r *run, o *startOp, from origin) error {
-	if w.tx.Feature() < feature.RunKeys {
+func giveKey(tx *core.Tx, r *run, o *startOp, from origin) error {
+	if tx.Feature() < feature.RunKeys {
 		return nil
 	}
 	cause := causeOf(o, from)
 	if len(cause) == 0 {
-		return w.giveFreshKey(r)
+		return giveFreshKey(tx, r)
 	}
-	cluster, err := w.tx.Cluster()
+	cluster, err := tx.Cluster()
 	if err != nil {
 		return err
 	}
@@ -33,13 +34,13 @@ func (w *work) giveKey(r *run, o *startOp, from origin) error {
 		// The correlation is in the run's events, and so in the ids of their deliveries.
 		r.correlation = []byte(r.key.String())
 	}
-	return w.checkCompensated(r)
+	return checkCompensated(tx, r)
 }
 
 // giveFreshKey uses the run's number, which is a new incarnation.
-func (w *work) giveFreshKey(r *run) error {
-	cluster, err := w.tx.Cluster()
-	r.key = ids.Fresh(cluster, w.tx.Epoch(), r.number)
+func giveFreshKey(tx *core.Tx, r *run) error {
+	cluster, err := tx.Cluster()
+	r.key = ids.Fresh(cluster, tx.Epoch(), r.number)
 	return err
 }
 
@@ -72,9 +73,9 @@ func (r *run) seed() uint64 {
 
 // passKey gives a key to the run that takes over from r, and says so in the data of the reset's event.
 // A retry keeps the key, and a reset makes a fresh one.
-func (w *work) passKey(r, next *run, retry bool, data *jsonwrite.Object) error {
+func passKey(tx *core.Tx, r, next *run, retry bool, data *jsonwrite.Object) error {
 	switch {
-	case w.tx.Feature() < feature.RunKeys:
+	case tx.Feature() < feature.RunKeys:
 	case retry:
 		next.key = r.passedKey()
 		if r.key.IsZero() {
@@ -82,7 +83,7 @@ func (w *work) passKey(r, next *run, retry bool, data *jsonwrite.Object) error {
 		}
 		data.JSON("retry", []byte("true"))
 	default:
-		if err := w.giveFreshKey(next); err != nil {
+		if err := giveFreshKey(tx, next); err != nil {
 			return err
 		}
 		data.String("key", next.key.String())

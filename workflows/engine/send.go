@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/edri-io/edri/core"
@@ -67,7 +68,7 @@ func (m *Machine) rightsToSend(v *core.View, c *sending) ([]core.Right, error) {
 	case ops.StartRun:
 		o, err := decodeStart(c.body)
 		rights, unknown := starts(v, &o, false)
-		return rights, first(err, unknown)
+		return rights, cmp.Or(err, unknown)
 	case ops.SignalRun:
 		o, err := decodeSignalOp(c.body)
 		if other, missing := findRun(v, o.target); missing == nil {
@@ -101,11 +102,11 @@ func signalsToNewRuns(records []record) (rights []core.Right) {
 	return rights
 }
 
-func (w *work) send(r *run, c sending) error {
+func (x *execution) send(r *run, c sending) error {
 	r.marks |= markNewKinds
-	number, err := w.sendOp(r, &c)
+	number, err := x.sendOp(r, &c)
 	if refused, ok := errors.AsType[*event.Error](err); ok {
-		w.deliver(r, workflows.KindSendFailed, refusalData(c.seq, refused))
+		deliver(x.tx, r, workflows.KindSendFailed, refusalData(c.seq, refused))
 		return nil
 	} else if err != nil {
 		return err
@@ -115,12 +116,12 @@ func (w *work) send(r *run, c sending) error {
 	if number != 0 {
 		data.Number("run", number)
 	}
-	w.deliver(r, workflows.KindSendCompleted, data.Done())
+	deliver(x.tx, r, workflows.KindSendCompleted, data.Done())
 	return nil
 }
 
 // sendOp returns the number of the other run. An *event.Error says that nothing was changed.
-func (w *work) sendOp(r *run, c *sending) (uint64, error) {
+func (x *execution) sendOp(r *run, c *sending) (uint64, error) {
 	switch c.op {
 	case ops.StartRun:
 		o, _ := decodeStart(c.body) // check has seen it
@@ -130,26 +131,26 @@ func (w *work) sendOp(r *run, c *sending) (uint64, error) {
 		if len(o.correlation) == 0 {
 			o.correlation = r.correlated()
 		}
-		other, err := w.spawn(r, c.seq, o)
+		other, err := x.spawn(r, c.seq, o)
 		if err != nil {
 			return 0, err
 		}
 		return other.number, nil
 	case ops.SignalRun:
 		o, _ := decodeSignalOp(c.body)
-		other, err := w.find(o.target)
+		other, err := x.find(o.target)
 		// One error for both, so that it tells nothing about the runs of other workflows.
-		if event.CodeOf(err) == event.CodeNotFound || err == nil && !w.tx.Granted().Allows(core.Signal, core.Workflows, string(other.typ)) {
+		if event.CodeOf(err) == event.CodeNotFound || err == nil && !x.tx.Granted().Allows(core.Signal, core.Workflows, string(other.typ)) {
 			err = event.Errorf(event.CodeNotFound, "there is no run %s that this worker may signal", o.id)
 		}
 		if err == nil {
-			_, err = w.signal(o)
+			_, err = x.signal(o)
 		}
 		if err != nil {
 			return 0, err
 		}
 		return other.number, nil
 	}
-	_, err := w.m.delayer.Apply(w.tx.In(w.m.delayer.Name), c.op, c.body)
+	_, err := x.m.delayer.Apply(x.tx.In(x.m.delayer.Name), c.op, c.body)
 	return 0, err
 }

@@ -32,9 +32,9 @@ func decodeSetRules(b []byte) (setRulesOp, error) {
 	return o, f.Err()
 }
 
-func (w *work) setRules(o setRulesOp) ([]byte, error) {
+func (x *execution) setRules(o setRulesOp) ([]byte, error) {
 	for _, number := range o.runs {
-		r, err := w.run(number)
+		r, err := x.Run(number)
 		if err != nil {
 			return nil, err
 		}

@@ -1,8 +1,10 @@
 package engine
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ids"
@@ -19,33 +21,33 @@ func spawnOf(typ, id string) string {
 	return string(sum[:spawnBytes])
 }
 
-func (w *work) keepSpawns(r *run, spawns []byte) {
+func keepSpawns(tx *core.Tx, r *run, spawns []byte) {
 	for spawn := range slices.Chunk(spawns, spawnBytes) {
 		r.marks |= markRetried
-		w.tx.Put(append(numberKey(kindCutSpawn, r.number), spawn...), []byte{rowVersion})
+		tx.Put(append(numberKey(kindCutSpawn, r.number), spawn...), []byte{rowVersion})
 	}
 }
 
 // spawn starts a run that is no child of r.
-func (w *work) spawn(r *run, seq uint64, o startOp) (*run, error) {
-	if o.kept != nil && w.tx.Feature() >= feature.SpawnsPassSignals {
-		if err := w.keepInherited(r, &o); err != nil {
+func (x *execution) spawn(r *run, seq uint64, o startOp) (*run, error) {
+	if o.kept != nil && x.tx.Feature() >= feature.SpawnsPassSignals {
+		if err := keepInherited(x.tx, r, &o); err != nil {
 			return nil, err
 		}
-		if err := w.startAfterFailure(&o); err != nil {
+		if err := x.startAfterFailure(&o); err != nil {
 			return nil, err
 		}
 	}
-	other, _, refusal := w.start(o, origin{granted: w.tx.Granted(), sender: r, seq: seq})
+	other, _, refusal := x.start(o, origin{granted: x.tx.Granted(), sender: r, seq: seq})
 	taken := event.CodeOf(refusal) == event.CodeExists && other != nil && string(other.typ) == string(o.typ)
 	if !r.marked(markRetried) || refusal != nil && !taken {
 		return other, refusal
 	}
 	key := append(numberKey(kindCutSpawn, r.number), spawnOf(string(o.typ), string(o.id))...)
-	row, err := w.tx.Get(key)
+	row, err := x.tx.Get(key)
 	if row == nil || err != nil {
-		return other, first(err, refusal)
+		return other, cmp.Or(err, refusal)
 	}
-	w.tx.Delete(key)
+	x.tx.Delete(key)
 	return other, nil
 }

@@ -47,11 +47,11 @@ func prefetchStart(p core.Prefetch, o startOp) {
 }
 
 // startOp executes start_run.
-func (w *work) startOp(o startOp) ([]byte, error) {
-	if err := w.startAfterFailure(&o); err != nil {
+func (x *execution) startOp(o startOp) ([]byte, error) {
+	if err := x.startAfterFailure(&o); err != nil {
 		return nil, err
 	}
-	r, byThis, err := w.start(o, origin{granted: w.tx.Granted()})
+	r, byThis, err := x.start(o, origin{granted: x.tx.Granted()})
 	if err != nil {
 		return nil, err
 	}
@@ -63,33 +63,33 @@ func (w *work) startOp(o startOp) ([]byte, error) {
 
 // start starts a run, unless one of its id stands against it. An *event.Error says that
 // nothing was changed.
-func (w *work) start(o startOp, from origin) (r *run, byThis bool, err error) {
+func (x *execution) start(o startOp, from origin) (r *run, byThis bool, err error) {
 	from.anyVersion = o.version == 0
-	d, err := w.resolve(&o)
+	d, err := resolveVersion(x.tx, &o)
 	if err != nil {
 		return nil, false, err
 	}
 	values := from.attributes
 	if values == nil {
-		if values, err = d.parseAttributes(o.attributes, w.exactNumbers()); err != nil {
+		if values, err = d.parseAttributes(o.attributes, exactNumbers(x.tx)); err != nil {
 			return nil, false, err
 		}
 	}
 	from.queued = len(d.queue.name) > 0
 	if from.queued && from.before == nil && !from.accepted {
-		from.refused = w.refusal(d.queue.name, from.parent)
+		from.refused = x.permits.refusal(d.queue.name, from.parent)
 	}
-	last, err := w.latest(o.id)
+	last, err := latestRun(x.tx, o.id)
 	if err != nil {
 		return nil, false, err
 	}
 	if last != 0 && from.before == nil {
-		other, err := w.run(last)
+		other, err := x.Run(last)
 		if err != nil {
 			return nil, false, err
 		}
 		if other != nil {
-			use, err := w.meet(&o, from, other)
+			use, err := x.meet(&o, from, other)
 			if use || err != nil {
 				return other, false, err
 			}
@@ -99,25 +99,25 @@ func (w *work) start(o startOp, from origin) (r *run, byThis bool, err error) {
 		return nil, false, from.refused
 	}
 	maps.DeleteFunc(values, func(_ string, v value) bool { return v == nil })
-	r, err = w.newRun(&o, values, from, last)
+	r, err = x.newRun(&o, values, from, last)
 	if err != nil {
 		return nil, false, err
 	}
-	w.index(r, values)
+	indexRun(x.tx, r, values)
 	if o.signal != nil {
-		sender := w.tx.Actor()
+		sender := x.tx.Actor()
 		if from.accepted { // in an earlier commit
 			sender = ""
 		}
-		err = w.deliverMail(sender, r, workflows.KindSignal, signalData(o.signal))
-		w.watchFirstSignal(r, &o)
+		err = deliverMail(x.tx, sender, r, workflows.KindSignal, signalData(o.signal))
+		watchFirstSignal(x.tx, r, &o)
 	}
 	return r, true, err
 }
 
-// resolve gives a start the version that it asks for.
-func (w *work) resolve(o *startOp) (definition, error) {
-	d, found, err := w.definition(o.typ)
+// resolveVersion gives a start the version that it asks for.
+func resolveVersion(tx *core.Tx, o *startOp) (definition, error) {
+	d, found, err := readDefinition(tx, o.typ)
 	switch {
 	case err != nil:
 		return d, err
@@ -126,7 +126,7 @@ func (w *work) resolve(o *startOp) (definition, error) {
 	case o.version > d.version:
 		return d, unknownVersion(o.typ, o.version, d.version)
 	case o.version == 0:
-		n, err := w.newRuns(o.typ)
+		n, err := readNewRuns(tx, o.typ)
 		o.version = n.version(d.version)
 		return d, err
 	}
@@ -143,13 +143,13 @@ func unknownVersion(typ []byte, version, highest uint32) *event.Error {
 
 // meet decides about the last run of a start's id: use it, or an error, or neither: then nothing
 // stands against the start.
-func (w *work) meet(o *startOp, from origin, other *run) (use bool, err error) {
+func (x *execution) meet(o *startOp, from origin, other *run) (use bool, err error) {
 	if from.parent != nil {
-		switch made, err := w.madeBeforeReset(other, from.parent); {
+		switch made, err := x.madeBeforeReset(other, from.parent); {
 		case err != nil:
 			return false, err
 		case made && other.status == statusRunning && from.refused == nil:
-			return false, w.end(other, stopped(statusTerminated, "its parent was reset, and starts it again"))
+			return false, x.end(other, stopped(statusTerminated, "its parent was reset, and starts it again"))
 		case made, other == from.replaces:
 			return false, nil
 		}
@@ -166,33 +166,33 @@ func (w *work) meet(o *startOp, from origin, other *run) (use bool, err error) {
 	switch {
 	case o.conflict == conflictUse && from.parent == nil:
 		if o.signal != nil {
-			err = w.sendSignal(other, o.signal, o.keptFor(other))
+			err = sendSignal(x.tx, other, o.signal, o.keptFor(other))
 		}
 		return true, err
 	case o.conflict == conflictTerminate && other != from.parent:
 		if from.refused != nil {
 			return false, nil
 		}
-		return false, w.end(other, stopped(statusTerminated, "another run of the id was started"))
+		return false, x.end(other, stopped(statusTerminated, "another run of the id was started"))
 	}
 	return false, event.Errorf(event.CodeExists, "run %s is under way", other.name())
 }
 
 // newRun makes the rows of a run, and the first event of its history.
-func (w *work) newRun(o *startOp, values map[string]value, from origin, last uint64) (*run, error) {
+func (x *execution) newRun(o *startOp, values map[string]value, from origin, last uint64) (*run, error) {
 	number := from.ahead.heir
 	if number == 0 {
-		number = w.tx.Incarnation()
+		number = x.tx.Incarnation()
 	}
 	r := &run{
-		number: number, status: statusRunning, version: o.version, started: w.tx.Stamp(),
+		number: number, status: statusRunning, version: o.version, started: x.tx.Stamp(),
 		id: clone(o.id), typ: clone(o.typ), correlation: clone(o.correlation),
 	}
 	r.first = r.number
-	if err := w.giveKey(r, o, from); err != nil {
+	if err := giveKey(x.tx, r, o, from); err != nil {
 		return nil, err
 	}
-	if w.tx.Feature() >= feature.WorkflowVersions {
+	if x.tx.Feature() >= feature.WorkflowVersions {
 		r.marks |= markUnbegun
 		if from.anyVersion {
 			r.marks |= markFree
@@ -201,18 +201,18 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 	if from.queued || from.before != nil && from.before.marked(markQueued) {
 		r.marks |= markQueued
 	}
-	w.runs = append(w.runs, r)
+	x.runs = append(x.runs, r)
 	if last != 0 {
-		if err := w.supersede(last, o.reuse == reuseIfFailed || from.replaces != nil); err != nil {
+		if err := x.supersede(last, o.reuse == reuseIfFailed || from.replaces != nil); err != nil {
 			return nil, err
 		}
-		w.tx.Put(textKey(kindOlder, r.id, last), []byte{rowVersion})
-		w.tx.Note(noteLatest{last, false})
+		x.tx.Put(textKey(kindOlder, r.id, last), []byte{rowVersion})
+		x.tx.Note(noteLatest{last, false})
 	}
-	w.tx.Put(nameKey(kindID, r.id), binary.BigEndian.AppendUint64(nil, r.number))
+	x.tx.Put(nameKey(kindID, r.id), binary.BigEndian.AppendUint64(nil, r.number))
 	d := details{timeout: o.timeout, attributes: values, memo: o.memo, scheduled: from.scheduled, priority: uint64(o.priority)}
 	if maker := cmp.Or(from.parent, from.before, from.sender); maker != nil && d.priority == 0 {
-		its, err := w.details(maker.number)
+		its, err := readDetails(x.tx, maker.number)
 		if err != nil {
 			return nil, err
 		}
@@ -233,7 +233,7 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 		b := from.before
 		r.first, r.parent, r.seq = b.first, b.parent, b.seq
 		r.last, r.unreceived, r.unreceivedBytes = from.ahead.signals, from.ahead.signals, from.ahead.bytes
-		before, err := w.details(b.number)
+		before, err := readDetails(x.tx, b.number)
 		if err != nil {
 			return nil, err
 		}
@@ -251,43 +251,43 @@ func (w *work) newRun(o *startOp, values map[string]value, from origin, last uin
 	if d.scheduled != 0 {
 		data.Text("scheduled_for", time.Unix(0, d.scheduled).UTC().AppendFormat(nil, time.RFC3339Nano))
 	}
-	if err := w.recordWith(r, workflows.KindStarted, w.now(), data.Done(), w.traceOf(o, from)); err != nil {
+	if err := x.recordWith(r, workflows.KindStarted, entryTime(x.tx), data.Done(), x.traceOf(o, from)); err != nil {
 		return nil, err
 	}
 	if d.timeout != 0 || len(d.attributes) > 0 || d.memo != nil || d.parent != nil || d.scheduled != 0 || d.priority != 0 || d.lineage.Original != 0 {
-		w.tx.Put(numberKey(kindDetails, r.number), d.append(nil))
+		x.tx.Put(numberKey(kindDetails, r.number), d.append(nil))
 	}
 	if o.delay > 0 {
 		r.set(flagDelayed, true)
-		w.setOwnTimer(r, o.delay, timerDelay)
+		x.timers.setOwnTimer(r, o.delay, timerDelay)
 		return r, nil
 	}
-	return r, w.begin(r)
+	return r, x.begin(r)
 }
 
 // begin lets workers have a run, once it has the permit that it needs.
-func (w *work) begin(r *run) error {
+func (x *execution) begin(r *run) error {
 	if r == nil {
 		return errRow
 	}
 	if r.is(flagDelayed) {
-		w.ownTimerFired(r)
+		x.timers.ownTimerFired(r)
 	}
 	r.dirty = true
 	if r.marked(markQueued) {
-		return w.beginQueued(r)
+		return x.permits.beginQueued(r)
 	}
-	return w.proceed(r)
+	return x.Proceed(r)
 }
 
-// proceed lets workers have a run.
-func (w *work) proceed(r *run) error {
+// Proceed lets workers have a run.
+func (x *execution) Proceed(r *run) error {
 	r.dirty = true
 	r.set(flagDelayed, false)
 	r.set(flagBusy, true)
-	d, err := w.details(r.number)
+	d, err := readDetails(x.tx, r.number)
 	if err == nil && d.timeout > 0 {
-		w.setOwnTimer(r, d.timeout, timerTimeout)
+		x.timers.setOwnTimer(r, d.timeout, timerTimeout)
 	}
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
 )
@@ -13,15 +14,15 @@ import (
 // Until then the leader holds new signals of the run back. So a steady flow of signals cannot keep
 // the run from its end.
 
-// unseen refuses a strict advance where something has come that the code must see before, and any
+// refuseUnseen refuses a strict advance where something has come that the code must see before, and any
 // that has the result of a step to which a person has given another one.
-func (w *work) unseen(r *run, o *advanceOp) error {
+func refuseUnseen(tx *core.Tx, r *run, o *advanceOp) error {
 	next := o.firstUnconsumed(r)
 	if next > r.last || !o.strict && !r.marked(markRepaired) {
 		return nil
 	}
 	_, hi := pairsOf(kindEntry, r.number)
-	it := w.tx.Scan(pairKey(kindEntry, r.number, next), hi, false)
+	it := tx.Scan(pairKey(kindEntry, r.number, next), hi, false)
 	defer it.Close()
 	for it.Next() {
 		e, err := parseEntry(it.Value())

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"cmp"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
@@ -22,78 +23,90 @@ func (m *Machine) StateMachine() core.StateMachine {
 
 func (m *Machine) table() []core.Row {
 	return []core.Row{
-		core.Op(ops.DefineWorkflow, "define_workflow", decodeDefinition, checkDefinition, execute(m, (*work).define)).SinceFor(levelOfDefinition).Needs(defines),
-		core.Op(ops.SetWorkflowVersion, "set_workflow_version", decodeVersion, checkVersion, execute(m, (*work).setVersion)).Since(feature.WorkflowVersions).
+		core.Op(ops.DefineWorkflow, "define_workflow", decodeDefinition, checkDefinition, execute(m, (*execution).define)).SinceFor(levelOfDefinition).Needs(defines),
+		core.Op(ops.SetWorkflowVersion, "set_workflow_version", decodeVersion, checkVersion, execute(m, inTx(setVersion))).Since(feature.WorkflowVersions).
 			Audits(func(o versionOp) core.Act { return core.Act{Done: "set", Kind: "workflow", Name: string(o.typ)} }).
 			Needs(func(o versionOp) []core.Right { return on(core.Control, o.typ) }),
-		core.Op(ops.StartRun, "start_run", decodeStart, checkStart, execute(m, (*work).startOp)).SinceFor(levelOfStart).Prefetches(prefetchStart).
+		core.Op(ops.StartRun, "start_run", decodeStart, checkStart, execute(m, (*execution).startOp)).SinceFor(levelOfStart).Prefetches(prefetchStart).
 			NeedsIn(func(v *core.View, o startOp) ([]core.Right, error) { return starts(v, &o, false) }),
-		core.Op(ops.SignalRun, "signal_run", decodeSignalOp, checkSignalOp, execute(m, byID(core.Signal, (*work).signal))).
+		core.Op(ops.SignalRun, "signal_run", decodeSignalOp, checkSignalOp, execute(m, byID(core.Signal, (*execution).signal))).
 			NeedsIn(func(v *core.View, o signalOp) ([]core.Right, error) { return onRun(core.Signal, v, o.target) }).
 			NeedsAfter(signalsStarted[signalOp]),
-		core.Op(ops.UpdateRun, "update_run", decodeUpdateOp, checkUpdate, execute(m, byID(core.Signal, (*work).update))).
+		core.Op(ops.UpdateRun, "update_run", decodeUpdateOp, checkUpdate, execute(m, byID(core.Signal, (*execution).update))).
 			NeedsIn(func(v *core.View, o updateOp) ([]core.Right, error) { return onRun(core.Signal, v, o.target) }).
 			NeedsAfter(signalsStarted[updateOp]),
-		core.Op(ops.CancelRun, "cancel_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).cancel))).NeedsIn(controls),
-		core.Op(ops.TerminateRun, "terminate_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).terminate))).Spares().NeedsIn(controls),
-		core.Op(ops.PauseRun, "pause_run", decodePause, checkPause, execute(m, byID(core.Control, (*work).pause))).
+		core.Op(ops.CancelRun, "cancel_run", decodeNote, checkReason, execute(m, byID(core.Control, (*execution).cancel))).NeedsIn(controls),
+		core.Op(ops.TerminateRun, "terminate_run", decodeNote, checkReason, execute(m, byID(core.Control, (*execution).terminate))).Spares().NeedsIn(controls),
+		core.Op(ops.PauseRun, "pause_run", decodePause, checkPause, execute(m, byID(core.Control, (*execution).pause))).
 			NeedsIn(func(v *core.View, o pauseOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
-		core.Op(ops.RetryRun, "retry_run", decodeRetryPaused, checkRetryPaused, execute(m, byID(core.Control, (*work).retry))).SinceFor(levelOfRetryPaused).
+		core.Op(ops.RetryRun, "retry_run", decodeRetryPaused, checkRetryPaused, execute(m, byID(core.Control, (*execution).retry))).SinceFor(levelOfRetryPaused).
 			NeedsIn(func(v *core.View, o retryPausedOp) ([]core.Right, error) { return controls(v, o.noteOp) }),
-		core.Op(ops.RetryStep, "retry_step", decodeRetryStep, checkRetryStep, execute(m, byID(core.Control, (*work).retryStep))).Since(feature.RetryNow).
+		core.Op(ops.RetryStep, "retry_step", decodeRetryStep, checkRetryStep, execute(m, byID(core.Control, (*execution).retryStep))).Since(feature.RetryNow).
 			NeedsIn(func(v *core.View, o retryStepOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
-		core.Op(ops.ResetRun, "reset_run", decodeReset, checkReset, execute(m, byID(core.Control, (*work).reset))).SinceFor(levelOfReset).NeedsIn(rightsToReset),
-		core.Op(ops.CompleteStep, "complete_step", decodeComplete, checkComplete, execute(m, byID(core.Control, (*work).complete))).Since(feature.RepairRuns).
+		core.Op(ops.ResetRun, "reset_run", decodeReset, checkReset, execute(m, byID(core.Control, (*execution).reset))).SinceFor(levelOfReset).NeedsIn(rightsToReset),
+		core.Op(ops.CompleteStep, "complete_step", decodeComplete, checkComplete, execute(m, byID(core.Control, (*execution).complete))).Since(feature.RepairRuns).
 			NeedsIn(func(v *core.View, o completeOp) ([]core.Right, error) { return onRun(core.Control, v, o.target) }),
-		core.Op(ops.DeleteRun, "delete_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).deleteOp))).Spares().
+		core.Op(ops.DeleteRun, "delete_run", decodeNote, checkReason, execute(m, byID(core.Control, (*execution).deleteOp))).Spares().
 			Audits(deletionOfRun).NeedsIn(controls),
 		core.Op(ops.AdvanceRun, "advance_run", decodeAdvance, m.checkAdvanceOp, m.countedAdvance()).
 			SinceFor(levelOfAdvance).NeedsIn(m.rightsToAdvance),
-		core.Op(ops.SetQueue, "set_queue", decodeQueue, checkQueue, execute(m, (*work).setQueue)).Since(feature.Queues).
+		core.Op(ops.SetQueue, "set_queue", decodeQueue, checkQueue, execute(m, inQueues((*permitTable).setQueue))).Since(feature.Queues).
 			Audits(func(o queueOp) core.Act { return actOnQueue("set", o.name) }).
 			Needs(func(o queueOp) []core.Right { return onQueue(core.Define, o.name) }),
-		core.Op(ops.PauseQueue, "pause_queue", decodePauseQueue, checkPauseQueue, execute(m, (*work).pauseQueue)).Since(feature.Queues).
+		core.Op(ops.PauseQueue, "pause_queue", decodePauseQueue, checkPauseQueue, execute(m, inQueues((*permitTable).pauseQueue))).Since(feature.Queues).
 			Audits(func(o pauseQueueOp) core.Act { return actOnQueue(core.PausedOrResumed(o.paused), o.name) }).
 			Needs(func(o pauseQueueOp) []core.Right { return onQueue(core.Control, o.name) }),
-		core.Op(ops.DeleteQueue, "delete_queue", decodePauseQueue, checkDeleteQueue, execute(m, (*work).deleteQueue)).Since(feature.Queues).Spares().
+		core.Op(ops.DeleteQueue, "delete_queue", decodePauseQueue, checkDeleteQueue, execute(m, inQueues((*permitTable).deleteQueue))).Since(feature.Queues).Spares().
 			Audits(func(o pauseQueueOp) core.Act { return actOnQueue("deleted", o.name) }).
 			Needs(func(o pauseQueueOp) []core.Right { return onQueue(core.Define, o.name) }),
-		core.Op(ops.DismissForgottenFailures, "dismiss_forgotten_failures", decodeDismissForgotten, checkDismissForgotten, execute(m, (*work).dismissForgotten)).
+		core.Op(ops.DismissForgottenFailures, "dismiss_forgotten_failures", decodeDismissForgotten, checkDismissForgotten, execute(m, inTx(dismissForgotten))).
 			Since(feature.KeepFailures).Needs(func(o dismissForgottenOp) []core.Right { return on(core.Control, o.typ) }).
 			Audits(func(o dismissForgottenOp) core.Act {
 				return core.Act{Done: "dismissed", Kind: "workflow", Name: string(o.typ)}
 			}),
-		core.Op(ops.DismissRun, "dismiss_run", decodeNote, checkReason, execute(m, byID(core.Control, (*work).dismiss))).Since(feature.ResolveFailures).NeedsIn(controls),
-		core.Op(ops.StartBulkRepair, "start_bulk_repair", decodeStartBulk, checkBulk, execute(m, (*work).startBulk)).Since(feature.ResolveFailures).
+		core.Op(ops.DismissRun, "dismiss_run", decodeNote, checkReason, execute(m, byID(core.Control, (*execution).dismiss))).Since(feature.ResolveFailures).NeedsIn(controls),
+		core.Op(ops.StartBulkRepair, "start_bulk_repair", decodeStartBulk, checkBulk, execute(m, inTx(startBulk))).Since(feature.ResolveFailures).
 			SinceFor(levelOfBulk).Needs(controlsBulk),
-		core.Op(ops.StopBulkRepair, "stop_bulk_repair", decodeStopBulk, checkBulk, execute(m, (*work).stopBulk)).Since(feature.ResolveFailures).Spares().Needs(controlsBulk),
+		core.Op(ops.StopBulkRepair, "stop_bulk_repair", decodeStopBulk, checkBulk, execute(m, inTx(stopBulk))).Since(feature.ResolveFailures).Spares().Needs(controlsBulk),
 
 		// Any node's own, see queue_erase.go.
-		core.Op(ops.EraseQueueKeys, "erase_queue_keys", decodeEraseKeys, nil, execute(m, (*work).eraseKeys)).Since(feature.EraseQueueKeys).Spares(),
+		core.Op(ops.EraseQueueKeys, "erase_queue_keys", decodeEraseKeys, nil, execute(m, inQueues((*permitTable).eraseKeys))).Since(feature.EraseQueueKeys).Spares(),
 
 		// The leader's own.
-		core.Op(ops.LoseRuns, "lose_runs", decodeLose, nil, execute(m, (*work).lose)),
-		core.Op(ops.Looked, "looked", decodeLooked, nil, execute(m, (*work).looked)).Since(feature.AwaitAfter).SinceFor(levelOfLooked),
-		core.Op(ops.ServeVersion, "serve_version", decodeVersion, nil, execute(m, (*work).serveVersion)).Since(feature.WorkflowVersions),
-		core.Op(ops.MoveRuns, "move_runs", decodeMove, nil, execute(m, (*work).moveRuns)).Since(feature.WorkflowVersions),
-		core.Op(ops.AdvanceBulkRepair, "advance_bulk_repair", decodeBulkAdvance, nil, execute(m, (*work).advanceBulk)).Since(feature.ResolveFailures).SinceFor(levelOfBulkAdvance),
-		core.Op(ops.SetRunRules, "set_run_rules", decodeSetRules, nil, execute(m, (*work).setRules)).Since(feature.RunKeys),
+		core.Op(ops.LoseRuns, "lose_runs", decodeLose, nil, execute(m, (*execution).lose)),
+		core.Op(ops.Looked, "looked", decodeLooked, nil, execute(m, (*execution).looked)).Since(feature.AwaitAfter).SinceFor(levelOfLooked),
+		core.Op(ops.ServeVersion, "serve_version", decodeVersion, nil, execute(m, inTx(serveVersion))).Since(feature.WorkflowVersions),
+		core.Op(ops.MoveRuns, "move_runs", decodeMove, nil, execute(m, (*execution).moveRuns)).Since(feature.WorkflowVersions),
+		core.Op(ops.AdvanceBulkRepair, "advance_bulk_repair", decodeBulkAdvance, nil, execute(m, inTx(advanceBulk))).Since(feature.ResolveFailures).SinceFor(levelOfBulkAdvance),
+		core.Op(ops.SetRunRules, "set_run_rules", decodeSetRules, nil, execute(m, (*execution).setRules)).Since(feature.RunKeys),
 	}
 }
 
-// execute returns the function that executes an operation as work.
-func execute[T any](m *Machine, do func(*work, T) ([]byte, error)) func(*core.Tx, T) ([]byte, error) {
+// execute returns the function that executes an operation within an execution.
+func execute[T any](m *Machine, do func(*execution, T) ([]byte, error)) func(*core.Tx, T) ([]byte, error) {
 	return func(tx *core.Tx, o T) (result []byte, err error) {
-		err = m.within(tx, func(w *work) error {
-			result, err = do(w, o)
+		err = m.within(tx, func(x *execution) error {
+			result, err = do(x, o)
 			return err
 		})
 		return result, err
 	}
 }
 
+// inTx adapts an operation that needs only the transaction.
+func inTx[T any](do func(*core.Tx, T) ([]byte, error)) func(*execution, T) ([]byte, error) {
+	return func(x *execution, o T) ([]byte, error) { return do(x.tx, o) }
+}
+
+// inQueues adapts an operation on queues.
+func inQueues[T any](do func(*permitTable, T) ([]byte, error)) func(*execution, T) ([]byte, error) {
+	return func(x *execution, o T) ([]byte, error) { return do(&x.permits, o) }
+}
+
+func (x *execution) looked(o looked) ([]byte, error) { return x.waits.takeFinding(o) }
+
 func (m *Machine) countedAdvance() func(*core.Tx, advanceOp) ([]byte, error) {
-	advance := execute(m, byID(core.Work, (*work).advance))
+	advance := execute(m, byID(core.Work, (*execution).advance))
 	return func(tx *core.Tx, o advanceOp) ([]byte, error) {
 		result, err := advance(tx, o)
 		if err == nil {
@@ -211,12 +224,12 @@ func checkSignalOp(o signalOp) error {
 	if o.signal == nil {
 		return invalid("signal: is missing")
 	}
-	return first(checkTarget(o.target), checkSignal(o.signal))
+	return cmp.Or(checkTarget(o.target), checkSignal(o.signal))
 }
 
-func checkReason(o noteOp) error { return first(checkTarget(o.target), checkNote("reason", o.note)) }
+func checkReason(o noteOp) error { return cmp.Or(checkTarget(o.target), checkNote("reason", o.note)) }
 
-func checkPause(o pauseOp) error { return first(checkTarget(o.target), checkNote("note", o.note)) }
+func checkPause(o pauseOp) error { return cmp.Or(checkTarget(o.target), checkNote("note", o.note)) }
 
 func checkVersion(o versionOp) error {
 	if o.highest != 0 {
@@ -226,6 +239,6 @@ func checkVersion(o versionOp) error {
 }
 
 // audit appends an audit event about a run or a workflow.
-func (w *work) audit(done, kind, name string) error {
-	return w.tx.AuditAct(core.Act{Done: done, Kind: kind, Name: name})
+func audit(tx *core.Tx, done, kind, name string) error {
+	return tx.AuditAct(core.Act{Done: done, Kind: kind, Name: name})
 }

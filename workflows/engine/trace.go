@@ -14,10 +14,10 @@ func (t trace) given() bool { return len(t.parent)+len(t.state) > 0 }
 
 // traceOf returns the encoded attributes for the first event of a new run; nil: it has no valid trace.
 // A run that another run starts has the trace of that run's advance.
-func (w *work) traceOf(o *startOp, from origin) []byte {
+func (x *execution) traceOf(o *startOp, from origin) []byte {
 	t := o.trace
 	if !t.given() && cmp.Or(from.parent, from.before, from.sender) != nil {
-		t = w.trace
+		t = x.trace
 	}
 	if !t.given() {
 		return nil

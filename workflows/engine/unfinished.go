@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/unfinished"
@@ -82,17 +83,17 @@ func (list unfinishedWork) summary() string {
 	return strings.Join(texts, "; ")
 }
 
-func (w *work) unfinishedOf(r *run) (unfinishedWork, error) {
+func unfinishedOf(tx *core.Tx, r *run) (unfinishedWork, error) {
 	if !r.marked(markUnfinished) {
 		return nil, nil
 	}
-	return parseUnfinished(w.tx.Get(numberKey(kindUnfinished, r.number)))
+	return parseUnfinished(tx.Get(numberKey(kindUnfinished, r.number)))
 }
 
 // putUnfinished sets the work of a run. That of an ended run may only shrink, because of its index.
-func (w *work) putUnfinished(r *run, list unfinishedWork) {
+func putUnfinished(tx *core.Tx, r *run, list unfinishedWork) {
 	if len(list) == 0 {
-		w.dropUnfinished(r)
+		dropUnfinished(tx, r)
 		return
 	}
 	row := binary.AppendUvarint([]byte{rowVersion}, uint64(len(list)))
@@ -100,16 +101,16 @@ func (w *work) putUnfinished(r *run, list unfinishedWork) {
 		row = binary.AppendUvarint(wire.AppendText(wire.AppendText(row, u.Kind), u.Name), u.Count)
 	}
 	r.marks |= markUnfinished
-	w.tx.Put(numberKey(kindUnfinished, r.number), row)
+	tx.Put(numberKey(kindUnfinished, r.number), row)
 }
 
-func (w *work) dropUnfinished(r *run) {
+func dropUnfinished(tx *core.Tx, r *run) {
 	if key := r.unfinishedIndex(); key != nil {
-		w.tx.Delete(key)
+		tx.Delete(key)
 	}
 	if r.marked(markUnfinished) {
 		r.marks &^= markUnfinished
-		w.tx.Delete(numberKey(kindUnfinished, r.number))
+		tx.Delete(numberKey(kindUnfinished, r.number))
 	}
 }
 
@@ -124,26 +125,26 @@ func (r *run) unfinishedIndex() []byte {
 func (r *run) leftUnfinished() bool { return r.marked(markUnfinished) && r.status != statusRunning }
 
 // takeUnfinished takes the report of an advance.
-func (w *work) takeUnfinished(r *run, o *advanceOp) error {
+func takeUnfinished(tx *core.Tx, r *run, o *advanceOp) error {
 	if o.block != nil && len(o.records) == 0 {
 		return nil // it follows a refused advance, or half a replay
 	}
-	before, err := w.unfinishedOf(r)
+	before, err := unfinishedOf(tx, r)
 	if list := append(before.only(unfinished.CauseCompensated), o.unfinished...); err == nil && !slices.Equal(list, before) {
-		w.putUnfinished(r, list)
+		putUnfinished(tx, r, list)
 	}
 	return err
 }
 
 // countUnreadFailure counts an entry that an ending run has not consumed, if it is the failure of a child.
-func (w *work) countUnreadFailure(r *run, e *entry) error {
-	if string(e.kind) != workflows.KindChildFailed || w.tx.Feature() < feature.KeepFailures {
+func countUnreadFailure(tx *core.Tx, r *run, e *entry) error {
+	if string(e.kind) != workflows.KindChildFailed || tx.Feature() < feature.KeepFailures {
 		return nil
 	}
 	if s := workflows.Status(textIn(e.data, "status")); s != workflows.Failed && s != workflows.TimedOut {
 		return nil
 	}
-	list, err := w.unfinishedOf(r)
+	list, err := unfinishedOf(tx, r)
 	if err != nil {
 		return err
 	}
@@ -151,14 +152,14 @@ func (w *work) countUnreadFailure(r *run, e *entry) error {
 		list = append(list, workflows.Unfinished{Kind: unfinished.ChildFailureUnread})
 	}
 	list[len(list)-1].Count++
-	w.putUnfinished(r, list)
+	putUnfinished(tx, r, list)
 	return nil
 }
 
 // passUnfinished moves the work to the run that takes over, which may be terminated before its first report.
 // A reset may charge again, and its compensations would undo only the new charge. So r stays listed for its debts.
-func (w *work) passUnfinished(r, next *run, retry bool) error {
-	list, err := w.unfinishedOf(r)
+func passUnfinished(tx *core.Tx, r, next *run, retry bool) error {
+	list, err := unfinishedOf(tx, r)
 	hadEnded := next.first == next.number
 	keepsDebts := hadEnded || next.events == 1 || len(list.only(unfinished.Compensating)) > 0
 	var stays, moves unfinishedWork
@@ -173,7 +174,7 @@ func (w *work) passUnfinished(r, next *run, retry bool) error {
 		}
 	}
 	next.marks &^= markUnfinished | markOutlives | markExpected | markCompensated
-	w.putUnfinished(r, stays)
-	w.putUnfinished(next, moves)
+	putUnfinished(tx, r, stays)
+	putUnfinished(tx, next, moves)
 	return err
 }

@@ -73,8 +73,8 @@ func (u *unreadCounts) of(name []byte) *unreadName {
 	return &u.names[i]
 }
 
-func (w *work) unreadOf(r *run) (unreadCounts, error) {
-	return parseUnread(w.tx.Get(numberKey(kindUnread, r.number)))
+func unreadOf(tx *core.Tx, r *run) (unreadCounts, error) {
+	return parseUnread(tx.Get(numberKey(kindUnread, r.number)))
 }
 
 // unreadSignals counts the signals in a run's history that its code has not read, by name.
@@ -103,28 +103,28 @@ func parseUnread(row []byte, err error) (u unreadCounts, _ error) {
 	return u, b.Done(errRow, "unread signals")
 }
 
-func (w *work) putUnread(r *run, u unreadCounts) {
+func putUnread(tx *core.Tx, r *run, u unreadCounts) {
 	names := slices.DeleteFunc(u.names, func(n unreadName) bool { return n.inHistory+n.kept == 0 })
 	if len(names) == 0 {
-		w.tx.Delete(numberKey(kindUnread, r.number))
+		tx.Delete(numberKey(kindUnread, r.number))
 		return
 	}
 	row := binary.AppendUvarint(binary.AppendUvarint([]byte{rowVersion}, u.list), uint64(len(names)))
 	for _, n := range names {
 		row = binary.AppendUvarint(binary.AppendUvarint(wire.AppendText(row, n.name), n.inHistory), n.kept)
 	}
-	w.tx.Put(numberKey(kindUnread, r.number), row)
+	tx.Put(numberKey(kindUnread, r.number), row)
 }
 
 // countUnread takes the counts of an advance, before its records are executed.
-func (w *work) countUnread(r *run, o *advanceOp) error {
-	if r.unreceived+o.unreceived == 0 && !r.unread() && r.advance > 0 || w.tx.Feature() < feature.UnreadSignals {
+func countUnread(tx *core.Tx, r *run, o *advanceOp) error {
+	if r.unreceived+o.unreceived == 0 && !r.unread() && r.advance > 0 || tx.Feature() < feature.UnreadSignals {
 		return nil
 	}
 	if o.block != nil && len(o.records) == 0 {
 		return nil // its counts come from a refused advance, or from half a replay
 	}
-	u, err := w.unreadOf(r)
+	u, err := unreadOf(tx, r)
 	if err != nil || len(u.names)+len(o.unread) == 0 {
 		return err
 	}
@@ -134,65 +134,65 @@ func (w *work) countUnread(r *run, o *advanceOp) error {
 	for _, n := range o.unread {
 		u.of(n.name).inHistory = n.inHistory
 	}
-	if err := w.dropReadStarts(r, &u, o.firstUnconsumed(r)); err != nil {
+	if err := dropReadStarts(tx, r, &u, o.firstUnconsumed(r)); err != nil {
 		return err
 	}
-	w.putUnread(r, u)
+	putUnread(tx, r, u)
 	return nil
 }
 
 // nameUnread records the signals in the history of an ending run that its code has not read.
 // clearInbox records the signals in the inbox.
-func (w *work) nameUnread(r *run) error {
-	if r.unreceived == 0 || r.advance == 0 || w.tx.Feature() < feature.UnreadSignals {
+func (x *execution) nameUnread(r *run) error {
+	if r.unreceived == 0 || r.advance == 0 || x.tx.Feature() < feature.UnreadSignals {
 		return nil
 	}
-	u, err := w.unreadOf(r)
+	u, err := unreadOf(x.tx, r)
 	if err != nil {
 		return err
 	}
 	unnamed := r.unreceived // a worker below feature level 5 gives no names
 	for _, n := range u.names {
 		unnamed -= min(unnamed, n.inHistory)
-		if err := w.recordSignals(r, workflows.UnhandledUnread, n.name, n.inHistory); err != nil {
+		if err := x.recordSignals(r, workflows.UnhandledUnread, n.name, n.inHistory); err != nil {
 			return err
 		}
 	}
-	return w.recordSignals(r, workflows.UnhandledUnread, nil, unnamed)
+	return x.recordSignals(r, workflows.UnhandledUnread, nil, unnamed)
 }
 
 // recordSignals records a workflows.SignalCount, unless the count is 0.
-func (w *work) recordSignals(r *run, kind string, name []byte, count uint64) error {
+func (x *execution) recordSignals(r *run, kind string, name []byte, count uint64) error {
 	if count == 0 {
 		return nil
 	}
 	var signals, data jsonwrite.Object
 	signals.Text("name", name).Number("count", count)
 	data.Text("kind", []byte(kind)).JSON("data", signals.Done())
-	return w.record(r, workflows.KindUnhandled, w.now(), data.Done())
+	return x.record(r, workflows.KindUnhandled, entryTime(x.tx), data.Done())
 }
 
 // moveUnread gives the row to the run that goes on in the place of r.
-func (w *work) moveUnread(r, next *run) error {
-	u, err := w.unreadOf(r)
+func moveUnread(tx *core.Tx, r, next *run) error {
+	u, err := unreadOf(tx, r)
 	if len(u.names) > 0 {
-		w.putUnread(next, u)
-		w.putUnread(r, unreadCounts{})
+		putUnread(tx, next, u)
+		putUnread(tx, r, unreadCounts{})
 	}
 	return err
 }
 
 // forgetUnread deletes the row and the kept starts.
-func (w *work) forgetUnread(r *run) error {
-	u, err := w.unreadOf(r)
+func forgetUnread(tx *core.Tx, r *run) error {
+	u, err := unreadOf(tx, r)
 	if err != nil || len(u.names) == 0 {
 		return err
 	}
 	for i := range u.names {
-		if err := w.trimStarts(u.list, &u.names[i], 0); err != nil {
+		if err := trimStarts(tx, u.list, &u.names[i], 0); err != nil {
 			return err
 		}
 	}
-	w.putUnread(r, unreadCounts{})
+	putUnread(tx, r, unreadCounts{})
 	return nil
 }

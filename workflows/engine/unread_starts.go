@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
@@ -40,9 +41,9 @@ func (o *startOp) keptFor(r *run) []byte {
 
 // keepInherited writes the correlation and the priority of a spawn into its kept message. The sender may
 // no longer exist when the start is executed again.
-func (w *work) keepInherited(sender *run, o *startOp) error {
+func keepInherited(tx *core.Tx, sender *run, o *startOp) error {
 	const correlationField, priorityField = 11, 13
-	d, err := w.details(sender.number)
+	d, err := readDetails(tx, sender.number)
 	if err != nil {
 		return err
 	}
@@ -63,31 +64,31 @@ func (w *work) keepInherited(sender *run, o *startOp) error {
 }
 
 // keepStart notes a signal that has entered the inbox. start is nil for a plain signal.
-func (w *work) keepStart(r *run, name, start []byte) error {
-	u, err := w.unreadOf(r)
+func keepStart(tx *core.Tx, r *run, name, start []byte) error {
+	u, err := unreadOf(tx, r)
 	if err != nil || start == nil && u.of(name).kept == 0 {
 		return err
 	}
-	w.putKeptStart(r, u, name, start)
+	putKeptStart(tx, r, u, name, start)
 	return nil
 }
 
-func (w *work) putKeptStart(r *run, u unreadCounts, name, start []byte) {
-	order := w.tx.Incarnation()
+func putKeptStart(tx *core.Tx, r *run, u unreadCounts, name, start []byte) {
+	order := tx.Incarnation()
 	u.list = cmp.Or(u.list, order)
 	u.of(name).kept++
-	w.tx.Put(textKey(kindKeptStart, keptPrefix(u.list, name), order), append([]byte{rowVersion}, start...))
-	w.putUnread(r, u)
+	tx.Put(textKey(kindKeptStart, keptPrefix(u.list, name), order), append([]byte{rowVersion}, start...))
+	putUnread(tx, r, u)
 }
 
 // dropReadStarts deletes the starts whose signals the code has read. The inbox begins at entry from.
-func (w *work) dropReadStarts(r *run, u *unreadCounts, from uint64) error {
+func dropReadStarts(tx *core.Tx, r *run, u *unreadCounts, from uint64) error {
 	if u.list == 0 {
 		return nil
 	}
 	inInbox := map[string]uint64{}
 	for number := from; number <= r.last; number++ {
-		e, err := w.entry(pairKey(kindEntry, r.number, number))
+		e, err := readEntry(tx, pairKey(kindEntry, r.number, number))
 		if err != nil {
 			return err
 		}
@@ -97,7 +98,7 @@ func (w *work) dropReadStarts(r *run, u *unreadCounts, from uint64) error {
 	}
 	for i := range u.names {
 		n := &u.names[i]
-		if err := w.trimStarts(u.list, n, n.inHistory+inInbox[string(n.name)]); err != nil {
+		if err := trimStarts(tx, u.list, n, n.inHistory+inInbox[string(n.name)]); err != nil {
 			return err
 		}
 	}
@@ -105,27 +106,27 @@ func (w *work) dropReadStarts(r *run, u *unreadCounts, from uint64) error {
 }
 
 // trimStarts deletes all but the last rows of a name.
-func (w *work) trimStarts(list uint64, n *unreadName, last uint64) error {
+func trimStarts(tx *core.Tx, list uint64, n *unreadName, last uint64) error {
 	if n.kept <= last {
 		return nil
 	}
 	prefix := keptPrefix(list, n.name)
-	keys, err := w.keysIn(textKey(kindKeptStart, prefix, 0), textEnd(kindKeptStart, prefix), int(n.kept-last))
+	keys, err := keysIn(tx, textKey(kindKeptStart, prefix, 0), textEnd(kindKeptStart, prefix), int(n.kept-last))
 	for _, key := range keys {
-		w.tx.Delete(key)
+		tx.Delete(key)
 	}
 	n.kept = last
 	return err
 }
 
 // keptStarts returns the starts whose signals a run has not read, in the order of their arrival.
-func (w *work) keptStarts(r *run) (starts []keptStart, err error) {
-	u, err := w.unreadOf(r)
+func keptStarts(tx *core.Tx, r *run) (starts []keptStart, err error) {
+	u, err := unreadOf(tx, r)
 	if err != nil || u.list == 0 {
 		return nil, err
 	}
 	lo, hi := pairsOf(kindKeptStart, u.list)
-	it := w.tx.Scan(lo, hi, false)
+	it := tx.Scan(lo, hi, false)
 	defer it.Close()
 	for it.Next() {
 		if len(it.Value()) <= 1 {
@@ -142,42 +143,42 @@ func (w *work) keptStarts(r *run) (starts []keptStart, err error) {
 }
 
 // passUnread is called at the end of a run. next continues it, or is nil.
-func (w *work) passUnread(r, next *run) error {
+func (x *execution) passUnread(r, next *run) error {
 	switch r.status {
 	case statusContinued:
-		return w.moveUnread(r, next)
+		return moveUnread(x.tx, r, next)
 	case statusFailed: // a retry reads the signals
 		return nil
 	case statusTerminated: // somebody wants the work to stop
 		return nil
 	}
-	return w.startNext(r)
+	return x.startNext(r)
 }
 
 // startAfterFailure lets the kept starts of a failed run go before a new one. Only the last run of an id
 // can be retried, so nobody else will read their signals.
-func (w *work) startAfterFailure(o *startOp) error {
+func (x *execution) startAfterFailure(o *startOp) error {
 	if o.kept == nil {
 		return nil
 	}
-	last, err := w.latest(o.id)
+	last, err := latestRun(x.tx, o.id)
 	if err != nil || last == 0 {
 		return err
 	}
-	r, err := w.run(last)
+	r, err := x.Run(last)
 	if err != nil || r == nil || r.status != statusFailed || o.keptFor(r) == nil {
 		return err
 	}
-	return w.startNext(r)
+	return x.startNext(r)
 }
 
 // startNext executes the kept starts of a run that has ended.
-func (w *work) startNext(r *run) error {
-	starts, err := w.keptStarts(r)
+func (x *execution) startNext(r *run) error {
+	starts, err := keptStarts(x.tx, r)
 	if err != nil || len(starts) == 0 {
 		return err
 	}
-	next, _, err := w.start(starts[0].start, origin{accepted: true})
+	next, _, err := x.start(starts[0].start, origin{accepted: true})
 	if _, ok := errors.AsType[*event.Error](err); ok {
 		return nil // the history names the signals as unread
 	}
@@ -185,13 +186,13 @@ func (w *work) startNext(r *run) error {
 		return err
 	}
 	for _, s := range starts[1:] {
-		w.carryTo(next, s.start.signal)
-		if err := w.keepStart(next, s.start.signal.name, s.start.kept); err != nil {
+		carryTo(x.tx, next, s.start.signal)
+		if err := keepStart(x.tx, next, s.start.signal.name, s.start.kept); err != nil {
 			return err
 		}
 	}
-	if err := w.recordSignals(r, workflows.UnhandledPassed, nil, uint64(len(starts))); err != nil {
+	if err := x.recordSignals(r, workflows.UnhandledPassed, nil, uint64(len(starts))); err != nil {
 		return err
 	}
-	return w.forgetUnread(r)
+	return forgetUnread(x.tx, r)
 }

@@ -191,15 +191,15 @@ func faultOf(v *core.View, number uint64, note []byte) (string, error) {
 }
 
 // dismiss executes dismiss_run. The history has ended, so the run's note names the person.
-func (w *work) dismiss(o noteOp) ([]byte, error) {
-	r, err := w.find(o.target)
+func (x *execution) dismiss(o noteOp) ([]byte, error) {
+	r, err := x.find(o.target)
 	if err != nil {
 		return nil, err
 	}
 	if !r.status.isFailure() && !r.leftUnfinished() {
 		return nil, event.Errorf(event.CodeCheckFailed, "run %s has not failed: it is %s", r.name(), r.status)
 	}
-	marks := w.tx.Feature() >= feature.RepairRisks
+	marks := x.tx.Feature() >= feature.RepairRisks
 	if r.marked(markDismissed) || r.marked(markResolved) && !marks {
 		return changed(r), nil
 	}
@@ -211,14 +211,14 @@ func (w *work) dismiss(o noteOp) ([]byte, error) {
 		r.marks |= markDismissed
 	}
 	r.dirty = true
-	if err := w.audit("dismissed", "run", r.name()); err != nil {
+	if err := audit(x.tx, "dismissed", "run", r.name()); err != nil {
 		return nil, err
 	}
-	note := dismissedBy + w.principal()
+	note := dismissedBy + principalOf(x.tx)
 	if len(o.note) > 0 {
 		note += ": " + string(o.note)
 	}
-	return changed(r), w.setNote(r, []byte(note))
+	return changed(r), setNote(x.tx, r, []byte(note))
 }
 
-func (w *work) principal() string { return cmp.Or(w.tx.Principal(), "anonymous") }
+func principalOf(tx *core.Tx) string { return cmp.Or(tx.Principal(), "anonymous") }

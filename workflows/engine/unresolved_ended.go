@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
 )
@@ -46,28 +47,28 @@ func errorCounts(get func(key []byte) ([]byte, error), r *run) (bool, error) {
 }
 
 // keepFailure notes what a run that has just ended leaves unresolved.
-func (w *work) keepFailure(r *run, expected bool) {
-	if r.status.isFailure() && w.tx.Feature() >= feature.KeepFailures {
+func keepFailure(tx *core.Tx, r *run, expected bool) {
+	if r.status.isFailure() && tx.Feature() >= feature.KeepFailures {
 		r.marks |= markOutlives
 	}
 	if r.status == statusFailed && expected {
 		r.marks |= markExpected
 	}
 	if key := r.unfinishedIndex(); key != nil {
-		w.tx.Put(key, []byte{rowVersion})
+		tx.Put(key, []byte{rowVersion})
 	}
 }
 
 // supersede is called before the last run of an id gets a later one. resolves says that the new run repeats its work.
-func (w *work) supersede(last uint64, resolves bool) error {
-	if w.tx.Feature() < feature.KeepFailures {
+func (x *execution) supersede(last uint64, resolves bool) error {
+	if x.tx.Feature() < feature.KeepFailures {
 		return nil
 	}
-	r, err := w.run(last)
+	r, err := x.Run(last)
 	if r == nil || err != nil {
 		return err
 	}
-	if counts, err := errorCounts(w.tx.Get, r); !counts || err != nil {
+	if counts, err := errorCounts(x.tx.Get, r); !counts || err != nil {
 		return err
 	}
 	r.dirty = true

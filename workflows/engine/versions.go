@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
@@ -38,17 +39,17 @@ func parseNewRuns(row []byte) (newRuns, error) {
 	return n, b.Done(errRow, "version of new runs")
 }
 
-func (w *work) newRuns(typ []byte) (newRuns, error) {
-	row, err := w.tx.Get(nameKey(kindNewRuns, typ))
+func readNewRuns(tx *core.Tx, typ []byte) (newRuns, error) {
+	row, err := tx.Get(nameKey(kindNewRuns, typ))
 	if err != nil {
 		return newRuns{}, err
 	}
 	return parseNewRuns(row)
 }
 
-func (w *work) putNewRuns(d *definition, n newRuns) {
-	w.tx.Put(nameKey(kindNewRuns, d.name), n.append(nil))
-	w.tx.Note(noteVersions{typ: string(d.name), highest: d.version, newRuns: n})
+func putNewRuns(tx *core.Tx, d *definition, n newRuns) {
+	tx.Put(nameKey(kindNewRuns, d.name), n.append(nil))
+	tx.Note(noteVersions{typ: string(d.name), highest: d.version, newRuns: n})
 }
 
 // versionOp is an edri.v1.SetWorkflowVersion, and the leader's operation with the newest
@@ -83,33 +84,33 @@ func decodeVersion(b []byte) (versionOp, error) {
 }
 
 // setVersion executes set_workflow_version.
-func (w *work) setVersion(o versionOp) ([]byte, error) {
+func setVersion(tx *core.Tx, o versionOp) ([]byte, error) {
 	// Like a start, this refuses a version with which no run can begin.
-	d, err := w.resolve(&startOp{typ: o.typ, version: o.version})
+	d, err := resolveVersion(tx, &startOp{typ: o.typ, version: o.version})
 	if err != nil {
 		return nil, err
 	}
-	n, err := w.newRuns(o.typ)
+	n, err := readNewRuns(tx, o.typ)
 	if err != nil {
 		return nil, err
 	}
 	if n.set != o.version {
 		n.set = o.version
-		w.putNewRuns(&d, n)
+		putNewRuns(tx, &d, n)
 	}
 	return defined(n.version(d.version), nil), nil
 }
 
 // serveVersion takes over which version the leader says that workers serve.
-func (w *work) serveVersion(o versionOp) ([]byte, error) {
-	d, found, err := w.definition(o.typ)
+func serveVersion(tx *core.Tx, o versionOp) ([]byte, error) {
+	d, found, err := readDefinition(tx, o.typ)
 	if err != nil || !found || o.highest != d.version {
 		return nil, err
 	}
-	n, err := w.newRuns(o.typ)
+	n, err := readNewRuns(tx, o.typ)
 	if err == nil && n.served != o.version {
 		n.served = o.version
-		w.putNewRuns(&d, n)
+		putNewRuns(tx, &d, n)
 	}
 	return nil, err
 }
@@ -151,9 +152,9 @@ func decodeMove(b []byte) (moveOp, error) {
 	return o, f.Err()
 }
 
-func (w *work) moveRuns(o moveOp) ([]byte, error) {
+func (x *execution) moveRuns(o moveOp) ([]byte, error) {
 	for _, number := range o.runs {
-		r, err := w.run(number)
+		r, err := x.Run(number)
 		if err != nil {
 			return nil, err
 		}
@@ -163,7 +164,7 @@ func (w *work) moveRuns(o moveOp) ([]byte, error) {
 			r.dirty = r.dirty || r.marked(markFree)
 			r.marks &^= markFree
 		case o.version != 0 || r.marked(markFree):
-			if err := w.move(r, o.version); err != nil {
+			if err := x.move(r, o.version); err != nil {
 				return nil, err
 			}
 		}
@@ -176,13 +177,13 @@ func (w *work) moveRuns(o moveOp) ([]byte, error) {
 func (r *run) unbegun() bool { return r.marked(markUnbegun) || r.advance == 0 && r.events == 1 }
 
 // move lets a run begin with another version of its code; 0 is that of new runs.
-func (w *work) move(r *run, to uint32) error {
-	d, found, err := w.definition(r.typ)
+func (x *execution) move(r *run, to uint32) error {
+	d, found, err := readDefinition(x.tx, r.typ)
 	if err != nil || !found || to > d.version {
 		return err
 	}
 	if to == 0 {
-		n, err := w.newRuns(r.typ)
+		n, err := readNewRuns(x.tx, r.typ)
 		if err != nil {
 			return err
 		}
@@ -195,17 +196,17 @@ func (w *work) move(r *run, to uint32) error {
 	data.Number("version", uint64(to)).Number("before", uint64(r.version))
 	r.version = to
 	r.marks |= markMoved | markUnbegun
-	return w.record(r, workflows.KindMoved, w.now(), data.Done())
+	return x.record(r, workflows.KindMoved, entryTime(x.tx), data.Done())
 }
 
 // recordMoved says in the history of a run that was reset with which version it goes on, where
 // its first event has another.
-func (w *work) recordMoved(r *run) error {
+func (x *execution) recordMoved(r *run) error {
 	if !r.marked(markMoved) {
 		return nil
 	}
 	var data jsonwrite.Object
-	return w.record(r, workflows.KindMoved, w.now(), data.Number("version", uint64(r.version)).Done())
+	return x.record(r, workflows.KindMoved, entryTime(x.tx), data.Number("version", uint64(r.version)).Done())
 }
 
 // noteVersions says how the versions of a workflow stand after something changed them.
