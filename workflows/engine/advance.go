@@ -48,7 +48,7 @@ func (x *execution) advanceRun(o advanceOp) ([]byte, error) {
 	if err := refuseUnseen(x.tx, r, &o); err != nil {
 		return nil, err
 	}
-	if err := r.takeRules(o.rules); err != nil {
+	if err := takeRules(r, o.rules); err != nil {
 		return nil, err
 	}
 	if err := cmp.Or(countUnread(x.tx, r, &o), takeUnfinished(x.tx, r, &o)); err != nil {

@@ -6,21 +6,21 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// Ender is a state machine that is told of the ends of runs, to go on where one of its own
+// runEnder is a state machine that is told of the ends of runs, to go on where one of its own
 // was awaited.
-type Ender interface {
+type runEnder interface {
 	// Name is that of the state machine.
 	Name() string
-	// RunEnded is called in apply, with the Ender's own table, when a run has ended that no
+	// RunEnded is called in apply, with the runEnder's own table, when a run has ended that no
 	// other continues; number is that of the first of its chain. An error stops the node.
 	RunEnded(tx *core.Tx, number uint64) error
 }
 
-// Tell makes an Ender known, before the node is opened.
-func (m *Machine) Tell(e Ender) { m.enders = append(m.enders, e) }
+// Tell makes an runEnder known, before the node is opened.
+func (m *applier) Tell(e runEnder) { m.enders = append(m.enders, e) }
 
 // CheckStart checks an edri.v1.StartRun that may be without an id.
-func (m *Machine) CheckStart(body []byte) error {
+func (m *applier) CheckStart(body []byte) error {
 	return check(body, decodeStart, func(o startOp) error {
 		if len(o.id) == 0 {
 			o.id = []byte("any")
@@ -32,11 +32,8 @@ func (m *Machine) CheckStart(body []byte) error {
 	})
 }
 
-// StartIn starts a run in the transaction of another machine; id is that of a run whose
-// start has none, and scheduled the time for which it is started. number names its chain, 0: a
-// run of the id was under way, and is used. position is that of its first event. An
-// *event.Error says that nothing was started.
-func (m *Machine) StartIn(tx *core.Tx, body []byte, id string, scheduled int64) (number uint64, position event.Position, err error) {
+// StartIn implements engine.Machine.StartIn.
+func (m *applier) StartIn(tx *core.Tx, body []byte, id string, scheduled int64) (number uint64, position event.Position, err error) {
 	o, err := decodeStart(clone(body))
 	if err != nil {
 		return 0, 0, invalid("decode start: %v", err)
@@ -57,9 +54,8 @@ func (m *Machine) StartIn(tx *core.Tx, body []byte, id string, scheduled int64) 
 	return number, position, err
 }
 
-// CancelIn asks the last run of a chain to end, and reports whether it has ended. It leaves the run
-// alone unless tx has the right to start runs of its workflow.
-func (m *Machine) CancelIn(tx *core.Tx, number uint64) (ended bool, err error) {
+// CancelIn implements engine.Machine.CancelIn.
+func (m *applier) CancelIn(tx *core.Tx, number uint64) (ended bool, err error) {
 	err = m.within(tx.In(machineName), func(x *execution) error {
 		r, err := x.Chain(number)
 		if err == nil && r != nil && r.status == statusRunning && tx.Granted().Allows(core.Start, core.Workflows, string(r.typ)) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
@@ -24,7 +25,13 @@ var kinds = map[string]doing{
 	workflows.KindCompleted: doEnd, workflows.KindFailed: doEnd, workflows.KindCanceled: doEnd, workflows.KindContinued: doEnd,
 }
 
-func (m *Machine) checkAdvance(o advanceOp) error {
+// advanceChecker checks advances. Unlike other checks, these depend on a node's settings.
+type advanceChecker struct {
+	limits  *event.Limits
+	delayer *core.StateMachine // checks the events that a run appends later
+}
+
+func (a advanceChecker) checkAdvance(o advanceOp) error {
 	switch {
 	case o.advance == 0:
 		return invalid("advance: is missing")
@@ -35,11 +42,11 @@ func (m *Machine) checkAdvance(o advanceOp) error {
 	case o.version != 0 && o.rules == 0:
 		return invalid("version: comes with rules")
 	}
-	if err := cmp.Or(checkUnread(&o), o.unfinished.check()); err != nil {
+	if err := cmp.Or(checkUnread(&o), checkUnfinished(o.unfinished)); err != nil {
 		return err
 	}
 	for i := range o.records {
-		if err := m.checkRecord(&o.records[i]); err != nil {
+		if err := a.checkRecord(&o.records[i]); err != nil {
 			return within(fmt.Sprintf("record %d", i), err)
 		}
 	}
@@ -62,7 +69,7 @@ func (m *Machine) checkAdvance(o advanceOp) error {
 	return cmp.Or(checkTarget(o.target), checkSignals(o.carry))
 }
 
-func (m *Machine) checkRecord(r *record) error {
+func (a advanceChecker) checkRecord(r *record) error {
 	if len(r.calls) > 0 && !ids.ValidCalls(string(r.calls)) {
 		return invalid("call_ids: is no list of SEQ:HASH:NAME:INPUT within %d bytes", ids.MaxRecordedBytes)
 	}
@@ -86,10 +93,10 @@ func (m *Machine) checkRecord(r *record) error {
 	if err := checkText("data", r.data); err != nil {
 		return err
 	}
-	return m.checkCommand(r)
+	return a.checkCommand(r)
 }
 
-func (m *Machine) checkCommand(r *record) error {
+func (a advanceChecker) checkCommand(r *record) error {
 	switch r.do {
 	case doCancelTimer, doDropRequest, doDropEvent, doDropPermit:
 		if r.seq == 0 {
@@ -98,7 +105,7 @@ func (m *Machine) checkCommand(r *record) error {
 	case doSetTimer:
 		return check(r.command, decodeSetTimer, func(c setTimer) error { return cmp.Or(checkSeq(c.seq), checkDuration("after", c.after)) })
 	case doSendRequest:
-		return check(r.command, decodeSendRequest, m.checkRequest)
+		return check(r.command, decodeSendRequest, a.checkRequest)
 	case doAwaitEvent:
 		return check(r.command, decodeAwaitEvent, checkAwait)
 	case doStartChild:
@@ -117,7 +124,7 @@ func (m *Machine) checkCommand(r *record) error {
 	case doAskPermit:
 		return check(r.command, decodeAskPermit, checkAskPermit)
 	case doSend:
-		return check(r.command, decodeSending, func(c sending) error { return m.checkSending(r.kind, c) })
+		return check(r.command, decodeSending, func(c sending) error { return a.checkSending(r.kind, c) })
 	case doSetAttributes:
 		return checkAttributes(r.command)
 	case doEnd:
@@ -133,8 +140,8 @@ func checkSeq(seq uint64) error {
 	return nil
 }
 
-func (m *Machine) checkRequest(c sendRequest) error {
-	h, err := event.CheckEncoded(c.event, m.Limits.EventData)
+func (a advanceChecker) checkRequest(c sendRequest) error {
+	h, err := event.CheckEncoded(c.event, a.limits.EventData)
 	if err != nil {
 		return err
 	}

@@ -10,18 +10,18 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// FailingStep is a step whose last attempt has failed, and that is retried or blocks its run. Lists
+// failingRow is a step whose last attempt has failed, and that is retried or blocks its run. Lists
 // show it without reading the history. Its row is:
 //
 //	version | uvarint attempts | texts: name, error
-type FailingStep struct {
+type failingRow struct {
 	Seq      uint64
 	Name     string
 	Attempts uint64
 	Error    string
 }
 
-func putFailing(tx *core.Tx, r *run, f FailingStep) {
+func putFailing(tx *core.Tx, r *run, f failingRow) {
 	if tx.Feature() < feature.RetryNow || f.Seq == 0 {
 		return
 	}
@@ -64,23 +64,23 @@ func clearFailing(tx *core.Tx, r *run) error {
 }
 
 // firstFailing returns the failing step with the lowest number, zero if there is none.
-func firstFailing(v *core.View, number uint64) (FailingStep, error) {
-	list, err := FailingSteps(v, number, 1)
+func firstFailing(v *core.View, number uint64) (failingRow, error) {
+	list, err := viewFailing(v, number, 1)
 	if len(list) == 0 {
-		return FailingStep{}, err
+		return failingRow{}, err
 	}
 	return list[0], err
 }
 
-// FailingSteps returns the first failing steps of a run.
-func FailingSteps(v *core.View, number uint64, limit int) (list []FailingStep, _ error) {
+// viewFailing returns the first failing steps of a run.
+func viewFailing(v *core.View, number uint64, limit int) (list []failingRow, _ error) {
 	lo, hi := pairsOf(kindFailing, number)
 	it := v.Scan(machineName, lo, hi, false)
 	defer it.Close()
 	for len(list) < limit && it.Next() {
 		b := wire.ReadRow(it.Value())
 		b.Version(rowVersion)
-		list = append(list, FailingStep{Seq: second(it.Key()), Attempts: b.Uvarint(), Name: string(b.Text()), Error: string(b.Text())})
+		list = append(list, failingRow{Seq: second(it.Key()), Attempts: b.Uvarint(), Name: string(b.Text()), Error: string(b.Text())})
 		if err := b.Done(errRow, "failing step"); err != nil {
 			return nil, err
 		}

@@ -206,16 +206,16 @@ func notRetried(run, step, more string) error {
 	return event.Errorf(event.CodeCheckFailed, "run %s did not end by the failure of a step: reset it to an earlier point", run)
 }
 
-// RetryInfo has the facts about a failed run that its retry must name: a reset that forgets
+// retryFacts has the facts about a failed run that its retry must name: a reset that forgets
 // failures.
-type RetryInfo struct {
-	ResetInfo
+type retryFacts struct {
+	resetFacts
 	Revision event.Revision // the last of its history that holds
 	Failures []event.Revision
 }
 
 // Revisions returns the failures as an operation has them.
-func (i *RetryInfo) Revisions() []uint64 {
+func (i *retryFacts) Revisions() []uint64 {
 	list := make([]uint64, len(i.Failures))
 	for n, revision := range i.Failures {
 		list[n] = uint64(revision)
@@ -223,25 +223,25 @@ func (i *RetryInfo) Revisions() []uint64 {
 	return list
 }
 
-// RetryInfoOf collects the RetryInfo of a run: number 0 is the last of the id. It is check_failed if
+// retryFactsOf collects the retryFacts of a run: number 0 is the last of the id. It is check_failed if
 // the run has not failed, or if its code did more than end after the failure. An empty step means
 // all whose failures ended the run.
-func RetryInfoOf(v *core.View, id string, number uint64, step string) (RetryInfo, error) {
+func retryFactsOf(v *core.View, id string, number uint64, step string) (retryFacts, error) {
 	r, err := findRun(v, target{[]byte(id), number})
 	if err != nil {
-		return RetryInfo{}, err
+		return retryFacts{}, err
 	}
 	if r.status != statusFailed {
-		return RetryInfo{}, event.Errorf(event.CodeCheckFailed, "run %s has not failed: it is %s", r.name(), r.status)
+		return retryFacts{}, event.Errorf(event.CodeCheckFailed, "run %s has not failed: it is %s", r.name(), r.status)
 	}
 	var f failures
 	if err := eachEvent(v, r, f.add); err != nil {
-		return RetryInfo{}, err
+		return retryFacts{}, err
 	}
-	info := RetryInfo{Revision: f.holds}
+	info := retryFacts{Revision: f.holds}
 	if info.Failures, err = f.again(r.name(), step); err != nil {
-		return RetryInfo{}, err
+		return retryFacts{}, err
 	}
-	info.ResetInfo, err = ResetInfoOf(v, id, r.number, f.holds, false)
+	info.resetFacts, err = resetFactsOf(v, id, r.number, f.holds, false)
 	return info, err
 }

@@ -211,7 +211,8 @@ func (r *bulkRunner) risksOf(ctx context.Context, u Unresolved, accepted workflo
 func (r *bulkRunner) failure(b *bulk, number uint64) (u Unresolved, wanted bool, err error) {
 	v := r.node.View()
 	defer v.Close()
-	u, err = unresolvedOf(v, number)
+	f, err := unresolvedOf(v, number)
+	u = publicFailure(f)
 	return u, b.selects(u.State, u.Group()) && u.Time <= b.Started.UnixNano(), err
 }
 

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -12,8 +13,9 @@ import (
 // most 100,000 runs. complete is false if that was not enough.
 func CountMatching(v *core.View, now time.Time, hides func(workflow string) bool, filter string) (counts []RunCount, complete bool, err error) {
 	found := map[RunCount]uint64{}
-	l := &lister{v: v, now: now, hides: hides, limit: 1, most: maxCounted, count: func(r *run) {
+	l := &lister{v: v, now: now, hides: hides, limit: math.MaxInt, most: maxCounted, take: func(r *run) (int, error) {
 		found[RunCount{Type: string(r.typ), Status: statuses[r.status], Paused: r.status == statusRunning && r.is(flagPaused)}]++
+		return 0, nil
 	}}
 	more, err := l.list(filter, "")
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
@@ -112,7 +113,7 @@ func (e *Engine) Leads() bool {
 // End ends all sessions.
 func (l *Leader) End() {
 	l.engine.leading.Store(nil)
-	l.engine.stepTimer.Store(nil)
+	l.engine.applier.meter.stepTimer.Store(nil)
 	l.close()
 	l.node.ClearAlarms(troubleAlarm, nil) // the next leader looks for itself
 	l.node.ClearAlarms(queueAlarm, nil)
@@ -128,7 +129,7 @@ func (e *Engine) lead(node Node) *dispatcher {
 		sessions: map[*Session]bool{}, queries: map[uint64]*query{},
 	}
 	if e.TimeStep != nil {
-		e.stepTimer.Store(&e.TimeStep)
+		e.applier.meter.stepTimer.Store((*func(bool, time.Duration))(&e.TimeStep))
 	}
 	e.leading.Store(d)
 	return d

@@ -131,7 +131,7 @@ func (d *dispatcher) ungroupedTroubles(v *core.View, now int64, add adder) error
 	return nil
 }
 
-func (in incident) alarm(run string, example Unresolved) core.PrivateAlarm {
+func (in incident) alarm(run string, example runFailure) core.PrivateAlarm {
 	var counts []string
 	for _, state := range workflows.FailureStates() {
 		if n := in.runs(state); n > 0 {

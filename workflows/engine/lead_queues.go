@@ -51,7 +51,7 @@ func (t *troubles) stuckAt(q workflows.QueueStatus) int64 {
 func (d *dispatcher) judgeQueues(now int64) error {
 	v := d.node.View()
 	defer v.Close()
-	list, err := Queues(v)
+	list, err := listQueues(v)
 	d.troubles.noteGrants(list, now)
 	var told []string
 	for _, q := range list {

@@ -32,7 +32,7 @@ type Stats struct {
 
 // Stats returns how runs are. It costs a walk over the runs that are under way.
 func (e *Engine) Stats(v *core.View) (Stats, error) {
-	s := Stats{Advances: e.advances.Load(), Failures: e.failures.Load()}
+	s := Stats{Advances: e.applier.meter.advances.Load(), Failures: e.applier.meter.failures.Load()}
 	prefix := indexPrefix(fieldStatus, statusRunning.String())
 	running := v.Scan(machineName, prefix, after(prefix), false)
 	defer running.Close()

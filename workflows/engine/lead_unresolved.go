@@ -213,7 +213,7 @@ func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows
 			return list, err
 		}
 		if u.Group() == g.ID { // else the run has just changed, and the group is shown without an example
-			list.Groups[i].Example = u
+			list.Groups[i].Example = publicFailure(u)
 		}
 	}
 	if list.Forgotten, err = listForgotten(v, shows); err != nil {

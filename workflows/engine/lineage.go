@@ -5,35 +5,24 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
 )
 
-// Lineage tells readers which output of earlier runs belongs to a run. It is zero until the first retry or reset,
+// lineageRow tells readers which output of earlier runs belongs to a run. It is zero until the first retry or reset,
 // and passes on to all successors, so it outlives the earlier runs.
 //
 //	uvarint original | uvarint count | count times: uvarint from, uvarint to
-type Lineage struct {
+type lineageRow struct {
 	// Original is the run that began the work, before any continue-as-new, retry or reset.
 	Original uint64
 	// Undone has the revisions that a reset or retry has discarded, or that belong to another use of the id.
 	Undone []workflows.Range
 }
 
-// LineageOf returns the lineage of a run.
-func LineageOf(v *core.View, number uint64) (Lineage, error) {
-	row, err := v.Get(machineName, numberKey(kindDetails, number))
-	if err != nil {
-		return Lineage{}, err
-	}
-	d, err := parseDetails(row)
-	return d.lineage, err
-}
-
-// afterRepair returns the lineage of next, whose history must end with the event of its retry or reset of r.
-func (l Lineage) afterRepair(r, next *run, o *resetOp) Lineage {
+// lineageAfterRepair returns the lineage of next, whose history must end with the event of its retry or reset of r.
+func lineageAfterRepair(l lineageRow, r, next *run, o *resetOp) lineageRow {
 	l.Original = cmp.Or(l.Original, r.first)
 	kept := event.Revision(o.revision)
 	// A retry cuts the history too. It discards the steps of a cleanup, but delivers other later results again.
@@ -47,7 +36,7 @@ func (l Lineage) afterRepair(r, next *run, o *resetOp) Lineage {
 	return l
 }
 
-func (l Lineage) append(dst []byte) []byte {
+func (l lineageRow) append(dst []byte) []byte {
 	dst = binary.AppendUvarint(binary.AppendUvarint(dst, l.Original), uint64(len(l.Undone)))
 	for _, r := range l.Undone {
 		dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(r.From)), uint64(r.To))
@@ -55,8 +44,8 @@ func (l Lineage) append(dst []byte) []byte {
 	return dst
 }
 
-func readLineage(b *wire.Row) Lineage {
-	l := Lineage{Original: b.Uvarint()}
+func readLineage(b *wire.Row) lineageRow {
+	l := lineageRow{Original: b.Uvarint()}
 	for range b.Uvarint() {
 		r := workflows.Range{From: event.Revision(b.Uvarint()), To: event.Revision(b.Uvarint())}
 		if r.From == 0 { // also at the end of a damaged row

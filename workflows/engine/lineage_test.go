@@ -37,7 +37,7 @@ func TestALineageOutlivesResetsAndContinuations(t *testing.T) {
 func TestTheRowOfALineageKeepsItsLayout(t *testing.T) {
 	t.Parallel()
 	const row = "\x06\x00\x00\x00\x00\x00\x00\x00\x03ann\x00\x07\x01\x04\x09\x00"
-	d := details{pausedBy: "ann", lineage: Lineage{Original: 7, Undone: []workflows.Range{{From: 4, To: 9}}}}
+	d := details{pausedBy: "ann", lineage: lineageRow{Original: 7, Undone: []workflows.Range{{From: 4, To: 9}}}}
 	equal(t, "row", string(d.append(nil)), row)
 	for n := 1; n <= len(row); n++ {
 		_, err := parseDetails([]byte(row[:n]))

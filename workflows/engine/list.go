@@ -33,32 +33,41 @@ func List(v *core.View, now time.Time, filter string, limit int, cursor string) 
 
 // ListVisible is List without the runs of the workflows that hides names; nil: none.
 func ListVisible(v *core.View, now time.Time, hides func(workflow string) bool, filter string, limit int, cursor string) (page []Listed, more string, err error) {
-	l := &lister{v: v, now: now, hides: hides, limit: limit, most: maxLooked}
-	more, err = l.list(filter, cursor)
-	return l.page, more, err
+	return listPage(&lister{v: v, now: now, hides: hides, limit: limit, most: maxLooked}, filter, cursor)
 }
 
 // ListOldest is ListVisible with the first started runs first, whatever the filter.
 func ListOldest(v *core.View, now time.Time, hides func(workflow string) bool, filter string, limit int, cursor string) (page []Listed, more string, err error) {
-	l := &lister{v: v, now: now, hides: hides, limit: limit, most: maxLooked, oldestFirst: true}
-	more, err = l.list(filter, cursor)
-	return l.page, more, err
+	return listPage(&lister{v: v, now: now, hides: hides, limit: limit, most: maxLooked, oldestFirst: true}, filter, cursor)
 }
 
-// lister fills a page.
+// listPage collects the runs that l finds, with their details.
+func listPage(l *lister, filter, cursor string) (page []Listed, more string, err error) {
+	l.take = func(r *run) (int, error) {
+		d, err := DetailsOf(l.v, r.number, false)
+		if err != nil {
+			return 0, err
+		}
+		page = append(page, Listed{shown(r), d})
+		return len(d.Attributes) + len(d.Memo) + len(d.Note) + len(d.Result) + len(d.Failure), nil
+	}
+	more, err = l.list(filter, cursor)
+	return page, more, err
+}
+
+// lister finds the runs of one page. It is used once.
 type lister struct {
-	v     *core.View
-	now   time.Time
-	hides func(workflow string) bool // nil: none
-	where *condition                 // nil: all
-	limit int
-	most  int // rows to look at
-
+	v           *core.View
+	now         time.Time
+	hides       func(workflow string) bool // nil: none
+	limit       int                        // runs to take
+	most        int                        // rows to look at
 	oldestFirst bool
-	count       func(*run) // gets the matching runs instead of the page; may be nil
+	// take gets each matching run, and returns how many bytes the run adds to the page.
+	take func(*run) (int, error)
 
-	page          []Listed
-	looked, bytes int
+	where                *condition // nil: all
+	taken, looked, bytes int
 }
 
 func (l *lister) list(filter, cursor string) (more string, err error) {
@@ -94,7 +103,7 @@ func (l *lister) list(filter, cursor string) (more string, err error) {
 
 // full reports whether the page is at its end.
 func (l *lister) full() bool {
-	return len(l.page) >= l.limit || l.looked >= l.most || l.bytes >= maxListed
+	return l.taken >= l.limit || l.looked >= l.most || l.bytes >= maxListed
 }
 
 // look adds a run to the page if it matches.
@@ -112,17 +121,10 @@ func (l *lister) look(number uint64) error {
 			return err
 		}
 	}
-	if l.count != nil {
-		l.count(r)
-		return nil
-	}
-	d, err := DetailsOf(l.v, number, false)
-	if err != nil {
-		return err
-	}
-	l.page = append(l.page, Listed{shown(r), d})
-	l.bytes += len(d.Attributes) + len(d.Memo) + len(d.Note) + len(d.Result) + len(d.Failure)
-	return nil
+	size, err := l.take(r)
+	l.taken++
+	l.bytes += size
+	return err
 }
 
 // merge goes through the runs of all sources, in the order of the list, beyond the number after

@@ -206,15 +206,15 @@ func (p *plant) listAll(t failer, filter string, limit, most int) (numbers []uin
 	cursor := ""
 	for {
 		l := &lister{v: v, limit: limit, most: most}
-		more, err := l.list(filter, cursor)
+		page, more, err := listPage(l, filter, cursor)
 		if err != nil {
 			t.Fatalf("list %q after %d: %v", filter, len(numbers), err)
 		}
-		if len(l.page) > limit {
-			t.Fatalf("list %q: %d of at most %d", filter, len(l.page), limit)
+		if len(page) > limit {
+			t.Fatalf("list %q: %d of at most %d", filter, len(page), limit)
 		}
-		for i := range l.page {
-			numbers = append(numbers, l.page[i].Number)
+		for i := range page {
+			numbers = append(numbers, page[i].Number)
 		}
 		if pages++; more == "" || pages > 10_000 {
 			return numbers, pages

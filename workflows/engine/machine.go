@@ -3,62 +3,46 @@ package engine
 import (
 	"bytes"
 	"fmt"
-	"sync/atomic"
-	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
-	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/timers"
 )
 
-// Requests sends the requests of runs, and cancels them.
-type Requests interface {
-	SendIn(tx *core.Tx, stream, encoded []byte, timeout time.Duration) (event.Position, error)
-	CancelIn(tx *core.Tx, request event.Position) error
-}
-
-// Machine is the replicated state machine of workflow runs.
-type Machine struct {
+// applier is the replicated state machine of workflow runs.
+type applier struct {
 	timers   *timers.Table
-	requests Requests
+	requests requestSender
 	// current is nil between operations. Appended is called for its
 	// own events too, and must find runs as they are, not as their rows still are.
 	current *execution
 	// woken names the queues that wait for Fired. It is empty between operations.
-	woken []string
-	// Limits are those that Check applies to events, by default event.DefaultLimits. They are
-	// set before the node is opened.
-	Limits  event.Limits
-	enders  []Ender
+	woken   []string
+	limits  *event.Limits
+	enders  []runEnder
 	delayer core.StateMachine
 
-	// For people; nothing depends on them: advances that were executed, and attempts at steps
-	// that these say have failed.
-	advances, failures atomic.Uint64
-	// stepTimer is set only while the node leads, so that one node times each step.
-	stepTimer atomic.Pointer[StepTimer]
+	meter meter
 }
 
-var (
-	_ timers.Owner = (*Machine)(nil)
-	_ router.Ender = (*Machine)(nil)
-)
-
-// NewMachine returns a machine whose timers are those of a table, where it registers
-// itself. Its requests are those of r, which must tell it of their ends.
-func NewMachine(t *timers.Table, r Requests) *Machine {
-	m := &Machine{timers: t, requests: r, Limits: event.DefaultLimits()}
+// newApplier returns a machine that has registered itself with t. Checks read limits when they run.
+func newApplier(t *timers.Table, r requestSender, limits *event.Limits) *applier {
+	m := &applier{timers: t, requests: r, limits: limits}
 	t.Register(m)
 	return m
 }
 
+// checker returns the checks of advances, with this node's settings.
+func (m *applier) checker() advanceChecker {
+	return advanceChecker{limits: m.limits, delayer: &m.delayer}
+}
+
 // Name implements timers.Owner.
-func (m *Machine) Name() string { return machineName }
+func (m *applier) Name() string { return machineName }
 
 // within calls f with the current execution, or with one that begins and ends here.
-func (m *Machine) within(tx *core.Tx, f func(*execution) error) error {
+func (m *applier) within(tx *core.Tx, f func(*execution) error) error {
 	if m.current != nil {
 		return f(m.current)
 	}
@@ -88,7 +72,7 @@ func (m *Machine) within(tx *core.Tx, f func(*execution) error) error {
 // many of its parts change it, and writes their rows at its end. Code that needs only the
 // transaction and a given run is a plain function.
 type execution struct {
-	m    *Machine
+	m    *applier
 	tx   *core.Tx
 	runs []*run // in the order in which they were read
 	// ended are chains of runs that have, by the numbers of their first.
@@ -101,7 +85,7 @@ type execution struct {
 	calls   callTable
 }
 
-func newExecution(m *Machine, tx *core.Tx) *execution {
+func newExecution(m *applier, tx *core.Tx) *execution {
 	x := &execution{m: m, tx: tx}
 	x.timers = newRunTimers(tx, m.timers, m)
 	x.permits = newPermitTable(tx, &x.timers, x, &m.woken)
@@ -210,7 +194,7 @@ func (x *execution) put() {
 }
 
 // Fire implements timers.Owner.
-func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
+func (m *applier) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
 	if len(payload) == 0 {
 		return fmt.Errorf("%w: timer of a workflow without payload", core.ErrUndecodable)
 	}

@@ -42,14 +42,14 @@ func newEventMatcher(tx *core.Tx, timers *runTimers, runs waitingRuns) eventMatc
 }
 
 // reacts reports whether a run waits for an event.
-func (m *Machine) reacts(tx *core.Tx) (bool, error) {
+func reacts(tx *core.Tx) (bool, error) {
 	row, err := tx.Get([]byte{kindWants})
 	return row != nil, err
 }
 
 // appended: the runs that wait for an event have it, in the
 // commit that appended it.
-func (m *Machine) appended(tx *core.Tx, e core.Appended) error {
+func (m *applier) appended(tx *core.Tx, e core.Appended) error {
 	h, err := event.ScanHeader(e.Event)
 	if err != nil {
 		return fmt.Errorf("%w: event: %v", core.ErrUndecodable, err)

@@ -92,10 +92,10 @@ func (x *execution) noteStep(r *run, o *record) error {
 	case workflows.KindTimerCanceled: // of a step that waited for its next attempt, maybe
 		n.seq = o.seq
 	case workflows.KindStepCompleted, workflows.KindStepFailed:
-		x.m.timeStep(o)
+		x.m.meter.timeStep(o)
 		attempt := numberOf(o.data, "attempt")
 		if string(o.kind) == workflows.KindStepFailed {
-			x.m.failures.Add(1)
+			x.m.meter.failures.Add(1)
 			blocks = string(member(o.data, "blocks").raw) == "true"
 		} else if attempt <= 1 && !r.marked(markFailing) {
 			return nil
@@ -110,7 +110,7 @@ func (x *execution) noteStep(r *run, o *record) error {
 	}
 	x.tx.Note(n)
 	if n.again || blocks {
-		putFailing(x.tx, r, FailingStep{Seq: n.seq, Name: n.name, Attempts: n.attempt, Error: n.error})
+		putFailing(x.tx, r, failingRow{Seq: n.seq, Name: n.name, Attempts: n.attempt, Error: n.error})
 		return nil
 	}
 	return dropFailing(x.tx, r, n.seq)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/edri-io/edri/core"
@@ -17,12 +16,12 @@ import (
 
 // Apply cannot read histories. So a node plans a retry or a reset, and proposes the plan as one operation.
 
-// Plan is a retry or a reset that is ready to be proposed.
-type Plan struct {
+// repairPlan is a retry or a reset that is ready to be proposed.
+type repairPlan struct {
 	// Repeats describes the work that is done again, for people.
 	Repeats []string
 	// Undecided is the work that a retry must name first.
-	Undecided []Undecided
+	Undecided []undecidedWork
 	// Warnings says what a retry cannot make up for.
 	Warnings []string
 	// Risks has all that could go wrong, and Unaccepted those of them that the person has not accepted.
@@ -32,47 +31,16 @@ type Plan struct {
 	refusal error // for a risk that is not accepted
 }
 
-// Undecided is a step or a child that may have taken effect.
-type Undecided struct {
+// undecidedWork is a step or a child that may have taken effect.
+type undecidedWork struct {
 	Name string // RUN#SEQ
 	Why  string
 	// RepeatOnly says that it takes no result. Name is then a step's name or a run's id.
 	RepeatOnly bool
 }
 
-// Op returns the encoded edri.v1.ResetRun; nil: the run is paused, and needs none. It is check_failed while
-// work is undecided, or a risk must be accepted first.
-func (p *Plan) Op() ([]byte, error) {
-	done := "or with --result NAME=JSON"
-	switch {
-	case len(p.Undecided) == 0 && (p.op == nil || p.refusal != nil):
-		return nil, p.refusal
-	case len(p.Undecided) == 0:
-		return p.op.encode(), nil
-	case p.op == nil:
-		done = "or complete the step"
-	}
-	const most = 5
-	var list []string
-	for _, u := range p.Undecided[:min(most, len(p.Undecided))] {
-		list = append(list, fmt.Sprintf("%s (%s)", u.Why, u.Name))
-	}
-	if more := len(p.Undecided) - most; more > 0 {
-		list = append(list, fmt.Sprintf("and %d more", more))
-	}
-	if p.Undecided[0].RepeatOnly { // these come first
-		var flags string
-		for _, u := range p.Undecided {
-			flags += " --repeat '" + u.Name + "'"
-		}
-		return nil, event.Errorf(event.CodeCheckFailed, "%s. If all this may run again, retry with%s", strings.Join(list, "; "), flags)
-	}
-	return nil, event.Errorf(event.CodeCheckFailed, "%s. Check what has happened, then retry with --repeat NAME to run it again, %s if it is done",
-		strings.Join(list, "; "), done)
-}
-
-// Retry asks for the retry of a failed run, as edri.v1.RetryRun does.
-type Retry struct {
+// retryRequest asks for the retry of a failed run, as edri.v1.RetryRun does.
+type retryRequest struct {
 	Run        string
 	Number     uint64 // 0: the last of the id
 	Step, Note string
@@ -88,8 +56,11 @@ type Retry struct {
 // trialPatience is how long a plan waits for workers to replay histories.
 const trialPatience = 5 * time.Second
 
-// PlanRetry plans the retry of a failed or paused run, on the leader. It is check_failed if the run cannot be retried.
-func (e *Engine) PlanRetry(ctx context.Context, view func() *core.View, ask Retry) (Plan, error) {
+// queryFunc sends a query to a worker that has the code of a run.
+type queryFunc func(ctx context.Context, id string, number uint64, name string, input []byte) ([]byte, *workflows.Error, error)
+
+// planRetryOf plans the retry of a failed or paused run, on the leader. It is check_failed if the run cannot be retried.
+func planRetryOf(ctx context.Context, view func() *core.View, query queryFunc, ask retryRequest) (repairPlan, error) {
 	ctx, cancel := context.WithTimeout(ctx, trialPatience)
 	defer cancel()
 	verdicts := map[uint64]verdict{}
@@ -101,7 +72,7 @@ func (e *Engine) PlanRetry(ctx context.Context, view func() *core.View, ask Retr
 			return p.done(), err
 		}
 		for _, t := range p.trials { // without a view, which must not wait for the network
-			answer, refusal, err := e.Query(ctx, t.id, t.number, replayrules.TrialQuery, t.input)
+			answer, refusal, err := query(ctx, t.id, t.number, replayrules.TrialQuery, t.input)
 			verdicts[t.number] = verdict{fit: numberOf(answer, "fit"), unheard: err != nil || refusal != nil}
 		}
 	}
@@ -120,10 +91,10 @@ type verdict struct {
 	unheard bool   // no worker has answered
 }
 
-// planner makes a Plan from one view.
+// planner makes a repairPlan from one view.
 type planner struct {
 	v        *core.View
-	ask      Retry
+	ask      retryRequest
 	verdicts map[uint64]verdict // by run
 	trials   []trial            // if there are any, the plan is void
 	counts   map[string]int     // of equal lines of plan.Repeats
@@ -131,7 +102,7 @@ type planner struct {
 	depth    int
 	older    bool // the run's id has had later runs
 	wentOn   *run // an ancestor that has gone on without the run; nil: none
-	plan     Plan
+	plan     repairPlan
 }
 
 // repeats adds a line for people.
@@ -143,7 +114,7 @@ func (p *planner) repeats(format string, args ...any) {
 	p.counts[line]++
 }
 
-func (p *planner) done() Plan {
+func (p *planner) done() repairPlan {
 	const most = 200
 	for i, line := range p.plan.Repeats {
 		if n := p.counts[line]; n > 1 {
@@ -160,32 +131,27 @@ func (p *planner) done() Plan {
 	return p.plan
 }
 
-// PlanReset plans the reset of a run to a revision: number 0 is the last of the id. Its errors are those of ResetInfoOf.
-func PlanReset(v *core.View, id string, number uint64, revision event.Revision, dropSignals bool, reason string) (Plan, error) {
-	return Reset{Run: id, Number: number, Revision: revision, DropSignals: dropSignals, Reason: reason}.Plan(v)
-}
-
-// Reset asks for the reset of a run, as edri.v1.ResetRun does.
-type Reset struct {
+// resetRequest asks for the reset of a run, as edri.v1.ResetRun does.
+type resetRequest struct {
 	Run         string
 	Number      uint64 // 0: the last of the id
 	Revision    event.Revision
 	DropSignals bool
 	Reason      string
-	// Accept and Strict are as in Retry. A reset always accepts workflows.RiskRepeat.
+	// Accept and Strict are as in retryRequest. A reset always accepts workflows.RiskRepeat.
 	Accept workflows.Risks
 	Strict bool
 }
 
-// Plan plans the reset. Its errors are those of ResetInfoOf.
-func (ask Reset) Plan(v *core.View) (Plan, error) {
-	p := planner{v: v, ask: Retry{Note: ask.Reason, Accept: ask.Accept | workflows.RiskRepeat, Strict: ask.Strict}, counts: map[string]int{}}
+// planResetOf plans the reset. Its errors are those of resetFactsOf.
+func planResetOf(v *core.View, ask resetRequest) (repairPlan, error) {
+	p := planner{v: v, ask: retryRequest{Note: ask.Reason, Accept: ask.Accept | workflows.RiskRepeat, Strict: ask.Strict}, counts: map[string]int{}}
 	r, err := findRun(v, target{[]byte(ask.Run), ask.Number})
 	if err != nil {
-		return Plan{}, err
+		return repairPlan{}, err
 	}
 	if err := p.planReset(r, ask.Revision, ask.DropSignals, nil); err != nil {
-		return Plan{}, err
+		return repairPlan{}, err
 	}
 	if r.parent != 0 && r.status == statusCompleted {
 		p.plan.Warnings = append(p.plan.Warnings, fmt.Sprintf("the parent of run %s keeps its first result, even if the new run fails or undoes that work", r.id))
@@ -194,7 +160,7 @@ func (ask Reset) Plan(v *core.View) (Plan, error) {
 	case event.CodeOf(err) == event.CodeCheckFailed:
 		p.risk(workflows.RiskReplaced, r, "%s", event.AsError(err).Message)
 	case err != nil:
-		return Plan{}, err
+		return repairPlan{}, err
 	case p.wentOn != nil:
 		p.risk(workflows.RiskReplaced, r, "%s", p.whyReplaced(r))
 	}
@@ -254,7 +220,7 @@ func (p *planner) ending(r *run, through event.Revision) (*ending, error) {
 
 // cut returns the reset of a run to a revision, and the work that is open there.
 func (p *planner) cut(r *run, revision event.Revision, dropSignals bool, forgotten map[event.Revision]bool) (*resetOp, *openWork, error) {
-	info, err := ResetInfoOf(p.v, string(r.id), r.number, revision, dropSignals)
+	info, err := resetFactsOf(p.v, string(r.id), r.number, revision, dropSignals)
 	if err != nil {
 		return nil, nil, err
 	}

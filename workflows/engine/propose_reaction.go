@@ -23,7 +23,7 @@ func (p *planner) confirm(kind workflows.Risks, r *run, name, why string) {
 // mustName leaves work undecided unless the person has named it.
 func (p *planner) mustName(name, why string) {
 	if !slices.Contains(p.ask.Repeat, name) {
-		p.plan.Undecided = append(p.plan.Undecided, Undecided{Name: name, Why: why, RepeatOnly: true})
+		p.plan.Undecided = append(p.plan.Undecided, undecidedWork{Name: name, Why: why, RepeatOnly: true})
 	}
 }
 

@@ -73,19 +73,15 @@ func (p *planner) planPaused(r *run) error {
 	return err
 }
 
-// CheckResume is check_failed if resuming a run would repeat a step that a person must name. It leaves all
-// other refusals to the operation.
-func CheckResume(v *core.View, id string, number uint64) error {
+// planResume plans the resumption of a run. The plan is empty unless a failure has paused the run.
+func planResume(v *core.View, id string, number uint64) (repairPlan, error) {
 	r, err := ifKnown(findRun(v, target{[]byte(id), number}))
 	if r == nil || err != nil || r.status != statusRunning || !r.is(flagBlocked) {
-		return err
+		return repairPlan{}, err
 	}
 	p := planner{v: v, counts: map[string]int{}}
-	if err := p.planPaused(r); err != nil {
-		return err
-	}
-	_, err = p.plan.Op()
-	return err
+	err = p.planPaused(r)
+	return p.plan, err
 }
 
 // checkRetry refuses a run that has not failed, or whose work another run has taken over.
@@ -124,7 +120,7 @@ func (p *planner) planRestart(r *run) error {
 	if len(p.ask.Repeat)+len(p.ask.Results) > 0 {
 		return event.Errorf(event.CodeCheckFailed, "repeat and results need feature level %d: upgrade all nodes first", feature.RetryContinues)
 	}
-	info, err := RetryInfoOf(p.v, string(r.id), r.number, p.ask.Step)
+	info, err := retryFactsOf(p.v, string(r.id), r.number, p.ask.Step)
 	if err != nil {
 		return err
 	}
@@ -279,7 +275,7 @@ func (p *planner) decide(r *run, o *operation, why string) (result []byte, repea
 			return nil, true
 		}
 	}
-	p.plan.Undecided = append(p.plan.Undecided, Undecided{Name: exact, Why: why})
+	p.plan.Undecided = append(p.plan.Undecided, undecidedWork{Name: exact, Why: why})
 	return nil, false
 }
 

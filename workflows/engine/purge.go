@@ -11,7 +11,7 @@ import (
 // checkPurge keeps histories: one stays whole for as long as its
 // run is known, to be replayed, queried or reset. A run that comes later begins above all
 // that its stream has now, or takes over the history of one that is known.
-func (m *Machine) checkPurge(v *core.View, stream string, before event.Revision) error {
+func checkPurge(v *core.View, stream string, before event.Revision) error {
 	id, history := strings.CutPrefix(stream, event.RunStreamPrefix)
 	if !history {
 		return nil

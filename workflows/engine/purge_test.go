@@ -18,7 +18,7 @@ func (p *plant) purgeable(id string) (before event.Revision) {
 		p.Fatalf("stream of %s: %v", id, err)
 	}
 	for before = 1; before <= head.Revision; before++ {
-		if err := p.engine.checkPurge(v, head.Name, before+1); err != nil {
+		if err := p.engine.StateMachine().CheckPurge(v, head.Name, before+1); err != nil {
 			equal(p, "code", event.CodeOf(err), event.CodeCheckFailed)
 			return before
 		}
@@ -51,7 +51,7 @@ func TestNoPurgeOfTheHistoryOfAKnownRun(t *testing.T) {
 	v := p.core.View()
 	defer v.Close()
 	for _, stream := range []string{"order/1", "o-1/x", "run", "run/", "kv/default"} {
-		if err := p.engine.checkPurge(v, stream, 2); err != nil {
+		if err := p.engine.StateMachine().CheckPurge(v, stream, 2); err != nil {
 			t.Errorf("purge of %s: %v", stream, err)
 		}
 	}

@@ -21,7 +21,7 @@ const (
 )
 
 // hashedKey returns the name of a key after an erasure. It begins with the byte 0, which no key has.
-func (q *permitQueue) hashedKey(name []byte) []byte {
+func hashedKey(q *permitQueue, name []byte) []byte {
 	sum := sha256.Sum256(q.keyRow(name))
 	return append([]byte{0}, sum[:16]...)
 }
@@ -39,7 +39,7 @@ func (p *permitTable) newKey(q *permitQueue, name []byte) (*queueKey, error) {
 	if q.limits[limitRatePerKey] == 0 {
 		return k, nil
 	}
-	row, err := p.tx.Get(q.keyRow(q.hashedKey(name)))
+	row, err := p.tx.Get(q.keyRow(hashedKey(q, name)))
 	if row == nil || err != nil {
 		return k, err
 	}
@@ -129,7 +129,7 @@ func (p *permitTable) eraseKey(t timers.Timer, payload []byte) error {
 	}
 	if k.keepsOnlyPace() {
 		p.tx.Delete(q.keyRow(name))
-		k = &queueKey{name: q.hashedKey(name), pace: pace{last: k.pace.last}}
+		k = &queueKey{name: hashedKey(q, name), pace: pace{last: k.pace.last}}
 	}
 	p.putKey(q, k)
 	return nil
@@ -147,7 +147,7 @@ func unreached(v *core.View, purge *core.Deletion) (list []core.Unreached, _ err
 		if err != nil {
 			return nil, err
 		}
-		count, err := q.countLimitedKeys(v)
+		count, err := countLimitedKeys(q, v)
 		if err != nil {
 			return nil, err
 		}
@@ -158,7 +158,7 @@ func unreached(v *core.View, purge *core.Deletion) (list []core.Unreached, _ err
 	return list, it.Err()
 }
 
-func (q *permitQueue) countLimitedKeys(v *core.View) (count uint64, _ error) {
+func countLimitedKeys(q *permitQueue, v *core.View) (count uint64, _ error) {
 	lo, hi := pairsOf(kindQueueKey, q.id)
 	it := v.Scan(machineName, lo, hi, false)
 	defer it.Close()

@@ -59,7 +59,7 @@ func (p *permitTable) touch(name string) error {
 
 // Fired grants the permits that the timers of an entry have freed. If each timer granted its own,
 // the order of the timers would choose among the keys, and not priority and turn.
-func (m *Machine) Fired(tx *core.Tx) error {
+func (m *applier) Fired(tx *core.Tx) error {
 	names := m.woken
 	m.woken = nil
 	for _, name := range names {

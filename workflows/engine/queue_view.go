@@ -33,8 +33,8 @@ func viewKey(v *core.View, q *permitQueue, name []byte) (*queueKey, error) {
 	return parseKey(name, row)
 }
 
-// Queues returns all queues in the order of their names, without their keys.
-func Queues(v *core.View) (list []workflows.QueueStatus, _ error) {
+// listQueues returns all queues in the order of their names, without their keys.
+func listQueues(v *core.View) (list []workflows.QueueStatus, _ error) {
 	it := v.Scan(machineName, []byte{kindQueue}, []byte{kindQueue + 1}, false)
 	defer it.Close()
 	for it.Next() {
@@ -42,7 +42,7 @@ func Queues(v *core.View) (list []workflows.QueueStatus, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		state, err := q.state(v)
+		state, err := queueStatus(q, v)
 		if err != nil {
 			return nil, err
 		}
@@ -51,7 +51,7 @@ func Queues(v *core.View) (list []workflows.QueueStatus, _ error) {
 	return list, it.Err()
 }
 
-func (q *permitQueue) state(v *core.View) (workflows.QueueStatus, error) {
+func queueStatus(q *permitQueue, v *core.View) (workflows.QueueStatus, error) {
 	s := workflows.QueueStatus{
 		Name: string(q.name), Paused: q.paused, PausedBy: q.pausedBy, Held: q.held, Waiting: q.waiting, Suspended: q.suspended, Granted: q.granted,
 		Limits: workflows.Limits{
@@ -72,16 +72,16 @@ func (q *permitQueue) state(v *core.View) (workflows.QueueStatus, error) {
 	return s, it.Err()
 }
 
-// QueueOf returns a queue with one key, or with its busiest keys if key is empty.
-func QueueOf(v *core.View, name, key string) (workflows.QueueStatus, error) {
+// describeQueue returns a queue with one key, or with its busiest keys if key is empty.
+func describeQueue(v *core.View, name, key string) (workflows.QueueStatus, error) {
 	q, err := viewQueue(v, []byte(name))
 	if err != nil {
 		return workflows.QueueStatus{}, err
 	}
-	s, err := q.state(v)
+	s, err := queueStatus(q, v)
 	names := []string{key}
 	if key == "" && err == nil {
-		names, err = q.someKeys(v)
+		names, err = someKeys(q, v)
 	}
 	for _, name := range names {
 		k, err := viewKey(v, q, []byte(name))
@@ -101,7 +101,7 @@ func QueueOf(v *core.View, name, key string) (workflows.QueueStatus, error) {
 }
 
 // someKeys returns the names of the keys with the highest ranks, and of the first others, in their order.
-func (q *permitQueue) someKeys(v *core.View) (names []string, _ error) {
+func someKeys(q *permitQueue, v *core.View) (names []string, _ error) {
 	for _, kind := range [...]byte{kindBusy, kindQueueKey} {
 		lo, hi := pairsOf(kind, q.id)
 		it := v.Scan(machineName, lo, hi, kind == kindBusy)
@@ -121,15 +121,15 @@ func (q *permitQueue) someKeys(v *core.View) (names []string, _ error) {
 	return slices.Compact(names), nil
 }
 
-// PermitsOf returns the permits that a run and its steps have or wait for.
-func PermitsOf(v *core.View, number uint64, now int64) (list []workflows.Permit, _ error) {
+// permitsOfRun returns the permits that a run and its steps have or wait for.
+func permitsOfRun(v *core.View, number uint64, now int64) (list []workflows.Permit, _ error) {
 	r, err := viewRun(v, number)
 	if err != nil {
 		return nil, err
 	}
 	claims, err := viewClaims(v, r)
 	for _, c := range claims {
-		why, err := c.why(v, now)
+		why, err := whyWaiting(c, v, now)
 		if err != nil {
 			return nil, err
 		}
@@ -163,8 +163,8 @@ func viewClaims(v *core.View, r *run) (list []*claim, _ error) {
 	return list, nil
 }
 
-// why says why a claim has no permit; empty: it has one.
-func (c *claim) why(v *core.View, now int64) (string, error) {
+// whyWaiting says why a claim has no permit; empty: it has one.
+func whyWaiting(c *claim, v *core.View, now int64) (string, error) {
 	if c.state == claimHolds {
 		return "", nil
 	}

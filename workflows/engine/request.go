@@ -10,9 +10,8 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// RequestEnded implements router.Ender: the run that waits for a response has it, in the
-// commit that made it.
-func (m *Machine) RequestEnded(tx *core.Tx, request event.Position, end router.RequestEnd) error {
+// RequestEnded implements engine.Machine.RequestEnded.
+func (m *applier) RequestEnded(tx *core.Tx, request event.Position, end router.RequestEnd) error {
 	row, err := tx.Get(numberKey(kindPosition, uint64(request)))
 	if row == nil || err != nil {
 		return err

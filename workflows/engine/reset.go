@@ -199,7 +199,7 @@ func (x *execution) beginReset(r, next *run, o *resetOp) error {
 		return err
 	}
 	if x.tx.Feature() >= feature.RunLineage {
-		d.lineage = d.lineage.afterRepair(r, next, o)
+		d.lineage = lineageAfterRepair(d.lineage, r, next, o)
 		// This is a second write, because the state hash of released levels fixes the place of the first.
 		x.tx.Put(numberKey(kindDetails, next.number), d.append(nil))
 	}

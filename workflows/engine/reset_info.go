@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// ResetInfo has the facts about a run that its reset must name.
-type ResetInfo struct {
+// resetFacts has the facts about a run that its reset must name.
+type resetFacts struct {
 	Number  uint64
 	Through event.Revision // where its history ends
 	// Signals are those that are in the history after a revision, also as unhandled; none, if
@@ -27,17 +27,17 @@ type ResetInfo struct {
 // revision. Those that the run has not consumed are not in it.
 const maxResetBytes = 4<<20 - 128<<10
 
-// ResetInfoOf collects the ResetInfo for a reset of a run to a revision: number 0 is the last of
+// resetFactsOf collects the resetFacts for a reset of a run to a revision: number 0 is the last of
 // the id. Where the signals are more than a reset can take it is too_large. A revision beyond
 // the history is invalid, and one at which the code has ended: it has nothing to go on with.
-func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision, drop bool) (ResetInfo, error) {
+func resetFactsOf(v *core.View, id string, number uint64, revision event.Revision, drop bool) (resetFacts, error) {
 	r, err := findRun(v, target{[]byte(id), number})
 	if err != nil {
-		return ResetInfo{}, err
+		return resetFacts{}, err
 	}
-	info := ResetInfo{Number: r.number, Through: r.history[len(r.history)-1].To}
+	info := resetFacts{Number: r.number, Through: r.history[len(r.history)-1].To}
 	if revision > info.Through {
-		return ResetInfo{}, event.Errorf(event.CodeInvalid, "revision %d: the history of run %s ends at %d", revision, r.name(), info.Through)
+		return resetFacts{}, event.Errorf(event.CodeInvalid, "revision %d: the history of run %s ends at %d", revision, r.name(), info.Through)
 	}
 	size := 0
 	children := map[uint64]bool{} // that the code had asked for by then
@@ -81,7 +81,7 @@ func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision
 		return nil
 	})
 	if err != nil {
-		return ResetInfo{}, err
+		return resetFacts{}, err
 	}
 	return info, nil
 }

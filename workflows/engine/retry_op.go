@@ -197,11 +197,11 @@ func rightsToContinue(v *core.View, o *resetOp) (rights []core.Right, err error)
 		if err != nil {
 			return rights, err
 		}
-		right := RightTo(core.Control, string(child.typ), string(k.retry.id), k.child)
+		right := rightToRun(core.Control, string(child.typ), string(k.retry.id), k.child)
 		switch {
 		case child.parent == 0 || child.parent != o.number:
 			rights = append(rights, right)
-		case k.retry.givesData():
+		case givesData(k.retry):
 			right.Missing = nil // the parent's history names it
 			rights = append(rights, right)
 		}
@@ -215,7 +215,7 @@ func rightsToContinue(v *core.View, o *resetOp) (rights []core.Right, err error)
 }
 
 // givesData reports whether a retry gives its run results, events, signals or attributes.
-func (o *resetOp) givesData() bool {
+func givesData(o *resetOp) bool {
 	hasData := func(e entry) bool { return string(e.kind) != workflows.KindTimerFired }
 	return len(o.signals)+len(o.children)+len(o.attributes) > 0 || slices.ContainsFunc(o.retry.entries, hasData)
 }

@@ -19,7 +19,7 @@ func onRun(verb core.Verb, v *core.View, t target) ([]core.Right, error) {
 	if err != nil {
 		return nil, err
 	}
-	right := RightTo(verb, string(r.typ), string(t.id), t.number)
+	right := rightToRun(verb, string(r.typ), string(t.id), t.number)
 	if t.number != 0 {
 		return []core.Right{right}, nil
 	}
@@ -59,7 +59,7 @@ func byID[T interface{ Named() target }](verb core.Verb, do func(*execution, T) 
 
 // verbTo returns what a start does to the last run of its id. To use that run, to be refused because
 // of it, or to take its id, a caller must be allowed to start runs of its workflow.
-func (o *startOp) verbTo(running, child bool) core.Verb {
+func verbTo(o *startOp, running, child bool) core.Verb {
 	switch {
 	case running && o.conflict == conflictTerminate:
 		return core.Control
@@ -72,7 +72,7 @@ func (o *startOp) verbTo(running, child bool) core.Verb {
 // starts returns the rights of a start. Those to the last run of its id are deferred, see mayMeet: the
 // node may be behind, and a repeated commit meets the run that it started itself.
 func starts(v *core.View, o *startOp, child bool) ([]core.Right, error) {
-	rights := append(on(core.Start, o.typ), o.meeting(o.typ, "", child)...)
+	rights := append(on(core.Start, o.typ), meeting(o, o.typ, "", child)...)
 	if v == nil || len(o.id) == 0 {
 		return rights, nil
 	}
@@ -84,20 +84,20 @@ func starts(v *core.View, o *startOp, child bool) ([]core.Right, error) {
 	}
 	of := "run " + string(o.id)
 	// A child that cannot start fails by itself. That is no reason to refuse its parent's advance.
-	if verb := o.verbTo(other.status == statusRunning, child); !v.DefersRights() && (!child || verb != core.Start) {
+	if verb := verbTo(o, other.status == statusRunning, child); !v.DefersRights() && (!child || verb != core.Start) {
 		rights = append(rights, core.Right{Verb: verb, Object: core.Workflows, Name: string(other.typ), Of: of})
 	}
 	if string(other.typ) != string(o.typ) {
-		rights = append(rights, o.meeting(other.typ, of, child)...)
+		rights = append(rights, meeting(o, other.typ, of, child)...)
 	}
 	return rights, nil
 }
 
 // meeting returns the rights for which apply may ask if the start meets a run of a workflow.
-func (o *startOp) meeting(typ []byte, of string, child bool) []core.Right {
+func meeting(o *startOp, typ []byte, of string, child bool) []core.Right {
 	r := core.Right{Verb: core.Start, Object: core.Workflows, Name: string(typ), Of: of, Deferred: true}
 	rights := []core.Right{r}
-	if r.Verb = o.verbTo(true, child); r.Verb != core.Start {
+	if r.Verb = verbTo(o, true, child); r.Verb != core.Start {
 		rights = append(rights, r)
 	}
 	return rights
@@ -105,10 +105,10 @@ func (o *startOp) meeting(typ []byte, of string, child bool) []core.Right {
 
 // mayMeet refuses a start whose caller lacks the right to the last run of its id. The error tells nothing
 // about a run of another workflow.
-func (o *startOp) mayMeet(from origin, other *run) error {
-	verb := o.verbTo(other.status == statusRunning, from.parent != nil)
+func mayMeet(o *startOp, granted core.Granted, child bool, other *run) error {
+	verb := verbTo(o, other.status == statusRunning, child)
 	switch {
-	case from.granted.Allows(verb, core.Workflows, string(other.typ)):
+	case granted.Allows(verb, core.Workflows, string(other.typ)):
 		return nil
 	case string(other.typ) != string(o.typ):
 		return event.Errorf(event.CodeExists, "the id %s belongs to a run of another workflow; use another id", o.id)
@@ -116,9 +116,9 @@ func (o *startOp) mayMeet(from origin, other *run) error {
 	return event.Errorf(event.CodeDenied, "run %s is under way, and the start lacks the right {may: [%s], workflows: [%q]}", other.name(), verb, o.typ)
 }
 
-// RightTo returns the right to do something to a run of a workflow, which the caller has named by its
+// rightToRun returns the right to do something to a run of a workflow, which the caller has named by its
 // id, and its number or 0.
-func RightTo(verb core.Verb, workflow, id string, number uint64) core.Right {
+func rightToRun(verb core.Verb, workflow, id string, number uint64) core.Right {
 	return core.Right{Verb: verb, Object: core.Workflows, Name: workflow, Of: "run " + id, Missing: noRun(target{[]byte(id), number})}
 }
 
@@ -126,7 +126,7 @@ func controls(v *core.View, o noteOp) ([]core.Right, error) { return onRun(core.
 
 // rightsToAdvance returns the rights of a worker: to work on the run, and to do what its code asks for.
 // It must be allowed to read all streams of which the code awaits events.
-func (m *Machine) rightsToAdvance(v *core.View, o advanceOp) ([]core.Right, error) {
+func rightsToAdvance(delayer *core.StateMachine, v *core.View, o advanceOp) ([]core.Right, error) {
 	// The events are known, and checked, where the run is not.
 	rights, err := onRun(core.Work, v, o.target)
 	signals := false
@@ -151,7 +151,7 @@ func (m *Machine) rightsToAdvance(v *core.View, o advanceOp) ([]core.Right, erro
 		case doSend:
 			if c, err := decodeSending(r.command); err == nil {
 				signals = signals || c.op == ops.SignalRun
-				more, err := m.rightsToSend(v, &c)
+				more, err := rightsToSend(delayer, v, &c)
 				rights = append(rights, more...)
 				if err != nil {
 					return rights, err

@@ -23,7 +23,7 @@ type details struct {
 	attributes map[string]value
 	// pausedBy and canceledBy are principals; empty: nobody with a name.
 	pausedBy, canceledBy string
-	lineage              Lineage
+	lineage              lineageRow
 }
 
 func (d *details) append(dst []byte) []byte {

@@ -63,8 +63,8 @@ func (r *run) passedKey() ids.Hash {
 	return r.key
 }
 
-// seed returns the seed of a new run's random numbers.
-func (r *run) seed() uint64 {
+// seedOf returns the seed of a new run's random numbers.
+func seedOf(r *run) uint64 {
 	if r.key.IsZero() {
 		return mix(r.number, uint64(r.started))
 	}
@@ -111,7 +111,7 @@ func (r *run) setRules(rules uint32) {
 }
 
 // takeRules takes the rules of a run's first advance.
-func (r *run) takeRules(rules uint32) error {
+func takeRules(r *run, rules uint32) error {
 	if rules == replayrules.HashedIDs && !r.undecided() && !r.marked(markHashed) {
 		return event.Errorf(event.CodeRevisionConflict, "run %s has counted ids: an older worker may have begun it", r.name())
 	}

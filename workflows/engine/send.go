@@ -16,7 +16,7 @@ import (
 // commit of its advance, and an entry tells the code how it went.
 
 // Delay makes the machine known that appends events later, before the node is opened.
-func (m *Machine) Delay(by core.Machine) { m.delayer = by.StateMachine() }
+func (m *applier) Delay(by core.Machine) { m.delayer = by.StateMachine() }
 
 // sending is an edri.v1.RunSend.
 type sending struct {
@@ -47,7 +47,7 @@ var sendings = map[string]uint32{
 	workflows.KindRunStarted: ops.StartRun, workflows.KindSignalSent: ops.SignalRun, workflows.KindEventDelayed: ops.AppendLater,
 }
 
-func (m *Machine) checkSending(kind []byte, c sending) error {
+func (a advanceChecker) checkSending(kind []byte, c sending) error {
 	switch {
 	case c.seq == 0:
 		return checkSeq(c.seq)
@@ -58,12 +58,12 @@ func (m *Machine) checkSending(kind []byte, c sending) error {
 	case c.op == ops.SignalRun:
 		return check(c.body, decodeSignalOp, checkSignalOp)
 	}
-	return m.delayer.Check(c.op, c.body)
+	return a.delayer.Check(c.op, c.body)
 }
 
 // rightsToSend returns the rights of a worker whose run sends something. Apply decides about a signal: a run that
 // is missing, or of a forbidden workflow, fails only that signal.
-func (m *Machine) rightsToSend(v *core.View, c *sending) ([]core.Right, error) {
+func rightsToSend(delayer *core.StateMachine, v *core.View, c *sending) ([]core.Right, error) {
 	switch c.op {
 	case ops.StartRun:
 		o, err := decodeStart(c.body)
@@ -78,7 +78,7 @@ func (m *Machine) rightsToSend(v *core.View, c *sending) ([]core.Right, error) {
 		all.Unseen = true
 		return []core.Right{all}, err
 	}
-	return m.delayer.Rights(v, c.op, c.body)
+	return delayer.Rights(v, c.op, c.body)
 }
 
 func maySignal(typ []byte) core.Right {

@@ -154,7 +154,7 @@ func (x *execution) meet(o *startOp, from origin, other *run) (use bool, err err
 			return false, nil
 		}
 	}
-	if err := o.mayMeet(from, other); err != nil {
+	if err := mayMeet(o, from.granted, from.parent != nil, other); err != nil {
 		return false, err
 	}
 	if other.status != statusRunning {
@@ -221,7 +221,7 @@ func (x *execution) newRun(o *startOp, values map[string]value, from origin, las
 	var data jsonwrite.Object
 	data.Text("type", r.typ).Number("version", uint64(r.version)).JSON("input", o.input)
 	data.JSON("attributes", o.attributes).JSON("memo", o.memo)
-	data.Text("seed", strconv.AppendUint(nil, r.seed(), 10))
+	data.Text("seed", strconv.AppendUint(nil, seedOf(r), 10))
 	if !r.key.IsZero() {
 		data.String("key", r.key.String())
 	}

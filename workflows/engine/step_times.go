@@ -2,17 +2,24 @@ package engine
 
 import (
 	"bytes"
+	"sync/atomic"
 	"time"
 
 	"github.com/edri-io/edri/workflows"
 )
 
-// StepTimer takes the duration of an attempt at a step. Apply calls it, so it must not block.
-type StepTimer func(failed bool, took time.Duration)
+// meter has the figures that apply reports for metrics.
+type meter struct {
+	// For people; nothing depends on them: advances that were executed, and attempts at steps
+	// that these say have failed.
+	advances, failures atomic.Uint64
+	// stepTimer is set only while the node leads, so that one node times each step.
+	stepTimer atomic.Pointer[func(failed bool, took time.Duration)]
+}
 
 // timeStep reports the duration of the attempt that a record ends. The record holds both
 // times, so apply reads no clock. The state does not depend on it.
-func (m *Machine) timeStep(o *record) {
+func (m *meter) timeStep(o *record) {
 	timer := m.stepTimer.Load()
 	if timer == nil {
 		return

@@ -28,12 +28,12 @@ func TestTheLeaderTimesStepsByTheirRecords(t *testing.T) {
 		{workflows.KindStepFailed, timed, "true 1.5s"},
 	} {
 		r, took = &record{kind: []byte(c.kind), data: []byte(c.data), time: int64(10 * time.Second)}, -1
-		o.engine.timeStep(r)
+		o.engine.applier.meter.timeStep(r)
 		equal(t, c.data, fmt.Sprint(failed, took), c.want)
 	}
-	equal(t, "allocations", testing.AllocsPerRun(100, func() { o.engine.timeStep(r) }), 0)
+	equal(t, "allocations", testing.AllocsPerRun(100, func() { o.engine.applier.meter.timeStep(r) }), 0)
 	leader.End()
 	took = -1
-	o.engine.timeStep(r)
+	o.engine.applier.meter.timeStep(r)
 	equal(t, "duration on a follower", took, -1)
 }

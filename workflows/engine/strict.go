@@ -30,7 +30,7 @@ func refuseUnseen(tx *core.Tx, r *run, o *advanceOp) error {
 			return err
 		}
 		switch kind := string(e.kind); {
-		case kind == workflows.KindStepResolved && !o.strict && o.hasResultOf(e.data):
+		case kind == workflows.KindStepResolved && !o.strict && hasResultOf(o, e.data):
 			// Workers send such an advance again, which those of earlier versions do until the
 			// leader has taken the run from them.
 			return event.Errorf(event.CodeOverloaded, "run %s has another result of step %s, which its code has not seen", r.name(), member(e.data, "name").text())
@@ -43,7 +43,7 @@ func refuseUnseen(tx *core.Tx, r *run, o *advanceOp) error {
 }
 
 // hasResultOf reports whether an advance has a worker's result of the step that an entry resolves.
-func (o *advanceOp) hasResultOf(resolved []byte) bool {
+func hasResultOf(o *advanceOp, resolved []byte) bool {
 	seq, name := numberOf(resolved, "seq"), member(resolved, "name").text()
 	for i := range o.records {
 		r := &o.records[i]

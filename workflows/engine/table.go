@@ -13,15 +13,15 @@ import (
 )
 
 // StateMachine returns the machine with its table of operations.
-func (m *Machine) StateMachine() core.StateMachine {
+func (m *applier) StateMachine() core.StateMachine {
 	return core.StateMachine{
 		Name: machineName, Ops: m.table(),
-		Reacts: m.reacts, Appended: m.appended, CheckPurge: m.checkPurge,
+		Reacts: reacts, Appended: m.appended, CheckPurge: checkPurge,
 		Needs: pinNeeds, Owner: pinOwner, Leftovers: leftovers, Losses: losses, Unreached: unreached,
 	}
 }
 
-func (m *Machine) table() []core.Row {
+func (m *applier) table() []core.Row {
 	return []core.Row{
 		core.Op(ops.DefineWorkflow, "define_workflow", decodeDefinition, checkDefinition, execute(m, (*execution).define)).SinceFor(levelOfDefinition).Needs(defines),
 		core.Op(ops.SetWorkflowVersion, "set_workflow_version", decodeVersion, checkVersion, execute(m, inTx(setVersion))).Since(feature.WorkflowVersions).
@@ -49,7 +49,8 @@ func (m *Machine) table() []core.Row {
 		core.Op(ops.DeleteRun, "delete_run", decodeNote, checkReason, execute(m, byID(core.Control, (*execution).deleteOp))).Spares().
 			Audits(deletionOfRun).NeedsIn(controls),
 		core.Op(ops.AdvanceRun, "advance_run", decodeAdvance, m.checkAdvanceOp, m.countedAdvance()).
-			SinceFor(levelOfAdvance).NeedsIn(m.rightsToAdvance),
+			SinceFor(levelOfAdvance).
+			NeedsIn(func(v *core.View, o advanceOp) ([]core.Right, error) { return rightsToAdvance(&m.delayer, v, o) }),
 		core.Op(ops.SetQueue, "set_queue", decodeQueue, checkQueue, execute(m, inQueues((*permitTable).setQueue))).Since(feature.Queues).
 			Audits(func(o queueOp) core.Act { return actOnQueue("set", o.name) }).
 			Needs(func(o queueOp) []core.Right { return onQueue(core.Define, o.name) }),
@@ -83,7 +84,7 @@ func (m *Machine) table() []core.Row {
 }
 
 // execute returns the function that executes an operation within an execution.
-func execute[T any](m *Machine, do func(*execution, T) ([]byte, error)) func(*core.Tx, T) ([]byte, error) {
+func execute[T any](m *applier, do func(*execution, T) ([]byte, error)) func(*core.Tx, T) ([]byte, error) {
 	return func(tx *core.Tx, o T) (result []byte, err error) {
 		err = m.within(tx, func(x *execution) error {
 			result, err = do(x, o)
@@ -105,12 +106,12 @@ func inQueues[T any](do func(*permitTable, T) ([]byte, error)) func(*execution, 
 
 func (x *execution) looked(o looked) ([]byte, error) { return x.waits.takeFinding(o) }
 
-func (m *Machine) countedAdvance() func(*core.Tx, advanceOp) ([]byte, error) {
+func (m *applier) countedAdvance() func(*core.Tx, advanceOp) ([]byte, error) {
 	advance := execute(m, byID(core.Work, (*execution).advance))
 	return func(tx *core.Tx, o advanceOp) ([]byte, error) {
 		result, err := advance(tx, o)
 		if err == nil {
-			m.advances.Add(1)
+			m.meter.advances.Add(1)
 		}
 		return result, err
 	}
@@ -218,7 +219,9 @@ func levelOfReset(o resetOp) uint32 {
 	return feature.First
 }
 
-func (m *Machine) checkAdvanceOp(o advanceOp) error { return refuses(o.id, m.checkAdvance(o)) }
+func (m *applier) checkAdvanceOp(o advanceOp) error {
+	return refuses(o.id, m.checker().checkAdvance(o))
+}
 
 func checkSignalOp(o signalOp) error {
 	if o.signal == nil {

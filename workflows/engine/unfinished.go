@@ -40,7 +40,7 @@ func decodeUnfinished(b []byte) (u workflows.Unfinished, _ error) {
 	return u, f.Err()
 }
 
-func (list unfinishedWork) check() error {
+func checkUnfinished(list unfinishedWork) error {
 	for i, u := range list {
 		if i == unfinished.MaxItems || u.Count == 0 || u.Kind == unfinished.CauseCompensated {
 			return invalid("unfinished: has over %d items, a count of 0, or the kind %s", unfinished.MaxItems, unfinished.CauseCompensated)
@@ -105,7 +105,7 @@ func putUnfinished(tx *core.Tx, r *run, list unfinishedWork) {
 }
 
 func dropUnfinished(tx *core.Tx, r *run) {
-	if key := r.unfinishedIndex(); key != nil {
+	if key := unfinishedIndex(r); key != nil {
 		tx.Delete(key)
 	}
 	if r.marked(markUnfinished) {
@@ -115,7 +115,7 @@ func dropUnfinished(tx *core.Tx, r *run) {
 }
 
 // unfinishedIndex returns the run's key in the index of fieldUnfinished; nil: it has none.
-func (r *run) unfinishedIndex() []byte {
+func unfinishedIndex(r *run) []byte {
 	if !r.leftUnfinished() || r.status.isFailure() {
 		return nil
 	}

@@ -16,7 +16,7 @@ func (c *census) unfinished(r *run) {
 	if r.marked(markUnfinished) {
 		c.need(numberKey(kindUnfinished, r.number))
 	}
-	if key := r.unfinishedIndex(); key != nil {
+	if key := unfinishedIndex(r); key != nil {
 		c.need(key)
 	}
 	if row := c.rows[string(compensatedKey(r))]; row != nil && second(row) == r.number {

@@ -17,8 +17,8 @@ import (
 // maxGistBytes is well below maxErrorNoted, because ids of different lengths move the place where an error is cut.
 const maxGistBytes = 180
 
-// Unresolved is a run's failure that nobody has dealt with. The zero value is none.
-type Unresolved struct {
+// runFailure is a run's failure that nobody has dealt with. The zero value is none.
+type runFailure struct {
 	ID       string
 	Number   uint64
 	Workflow string
@@ -44,7 +44,7 @@ func digestOf(texts ...string) digest {
 func (d digest) String() string { return hex.EncodeToString(d[:]) }
 
 // cause is the same for errors that differ only in ids and numbers.
-func (u *Unresolved) cause() digest {
+func (u *runFailure) cause() digest {
 	text := gist.Of(u.Error)
 	if u.blamed {
 		text = "blamed " + text
@@ -54,10 +54,10 @@ func (u *Unresolved) cause() digest {
 
 // lacksRight reports whether the error quotes the cluster's refusal for a missing right. SDKs and parents wrap
 // that refusal in errors of many types, so only its words identify it.
-func (u *Unresolved) lacksRight() bool { return strings.Contains(u.Error, " lacks the right {may: ") }
+func (u *runFailure) lacksRight() bool { return strings.Contains(u.Error, " lacks the right {may: ") }
 
 // Group returns the id of the failures with the same workflow, state, cause and unfinished work.
-func (u *Unresolved) Group() string {
+func (u *runFailure) Group() string {
 	return digestOf(u.Workflow, string(u.State), u.cause().String()+u.Unfinished).String()
 }
 
@@ -83,16 +83,16 @@ func failureState(v *core.View, r *run) (workflows.FailureState, error) {
 }
 
 // unresolvedOf returns the failure of a run, which may be forgotten.
-func unresolvedOf(v *core.View, number uint64) (Unresolved, error) {
+func unresolvedOf(v *core.View, number uint64) (runFailure, error) {
 	r, err := ifKnown(viewRun(v, number))
 	if r == nil {
-		return Unresolved{}, err
+		return runFailure{}, err
 	}
 	state, err := failureState(v, r)
 	if state == "" {
-		return Unresolved{}, err
+		return runFailure{}, err
 	}
-	u := Unresolved{ID: string(r.id), Number: number, Workflow: string(r.typ), State: state, Time: r.ended}
+	u := runFailure{ID: string(r.id), Number: number, Workflow: string(r.typ), State: state, Time: r.ended}
 	if r.status != statusRunning {
 		left, err := parseUnfinished(v.Get(machineName, numberKey(kindUnfinished, number)))
 		if err != nil {

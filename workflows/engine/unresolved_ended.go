@@ -29,6 +29,11 @@ func errorCounts(get func(key []byte) ([]byte, error), r *run) (bool, error) {
 	if r.marked(markOutlives) {
 		return true, nil
 	}
+	return oldErrorCounts(get, r)
+}
+
+// oldErrorCounts is errorCounts for a run that failed below feature.KeepFailures.
+func oldErrorCounts(get func(key []byte) ([]byte, error), r *run) (bool, error) {
 	// It has ended below feature.KeepFailures.
 	last, err := get(nameKey(kindID, r.id))
 	if len(last) != 8 || second(last) != r.number {
@@ -54,7 +59,7 @@ func keepFailure(tx *core.Tx, r *run, expected bool) {
 	if r.status == statusFailed && expected {
 		r.marks |= markExpected
 	}
-	if key := r.unfinishedIndex(); key != nil {
+	if key := unfinishedIndex(r); key != nil {
 		tx.Put(key, []byte{rowVersion})
 	}
 }

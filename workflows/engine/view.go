@@ -175,15 +175,17 @@ func DetailsOf(v *core.View, number uint64, open bool) (Details, error) {
 	}
 	out := Details{Attributes: valuesJSON(d.attributes), Memo: bytes.Clone(d.memo), Note: string(d.note), Parent: string(d.parent), Scheduled: d.scheduled}
 	out.PausedBy, out.CanceledBy = d.pausedBy, d.canceledBy
-	out.Lineage = d.lineage
+	out.Lineage = Lineage(d.lineage)
 	o, err := outcomeOf(v, number)
 	if err != nil {
 		return Details{}, err
 	}
 	out.Result, out.Failure = o.result, o.failure
-	if out.Failing, err = firstFailing(v, number); err != nil {
+	failing, err := firstFailing(v, number)
+	if err != nil {
 		return Details{}, err
 	}
+	out.Failing = FailingStep(failing)
 	if out.Fault, err = faultOf(v, number, d.note); err != nil {
 		return Details{}, err
 	}
