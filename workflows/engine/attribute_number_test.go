@@ -12,6 +12,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows/engine/internal/attr"
+	"github.com/edri-io/edri/workflows/engine/internal/queues"
 )
 
 func withNumbers(t *testing.T, level uint32) *plant {
@@ -59,7 +61,7 @@ func TestWholeNumbersAreExact(t *testing.T) {
 	}
 	p.mustStep("a", attributesRecord(`{"n":1541815603606036483}`))
 	equal(t, "in", p.idsOrCode("n in (1541815603606036483, 1541815603606036481, 1e18)"), "agh")
-	equal(t, "key in a queue", string(keyOf(numberValue("9007199254740993", 1<<53))), "9007199254740993")
+	equal(t, "key in a queue", string(queues.KeyOf(attr.NumberValue("9007199254740993", 1<<53))), "9007199254740993")
 }
 
 func TestAFilterDoesNotGuessARoundedNumber(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
 // setupLedger returns a run that waits for the first of three events, which a rule is to delete.
@@ -66,7 +67,7 @@ func TestAChainThatReadsNoMoreLetsItsBacklogGo(t *testing.T) {
 	t.Parallel()
 	o := setupLedger(t, feature.ChainBacklogs)
 	o.mustStep("o-1", continuesRecord())
-	*o.now += int64(backlogKept + time.Second)
+	*o.now += int64(waits.BacklogKept + time.Second)
 	equal(t, "while the next run lasts", o.passRule(), 3)
 	o.mustStep("o-1", continuesRecord())
 	equal(t, "after it", o.passRule(), 0)
@@ -81,7 +82,7 @@ func TestWaitsForOtherTypesLeaveTheBacklog(t *testing.T) {
 		o.mustStep("o-1", continuesRecord())
 	}
 	equal(t, "events that are kept", o.passRule(), 3)
-	*o.now += int64(backlogKept + time.Second)
+	*o.now += int64(waits.BacklogKept + time.Second)
 	o.mustStep("o-1", awaitRecord(1, "closed.0", "", ""))
 	o.mustStep("o-1", continuesRecord())
 	equal(t, "a week later", o.passRule(), 0)
@@ -93,7 +94,7 @@ func TestAWaitFailsIfTheBacklogOfItsChainIsDeleted(t *testing.T) {
 		o := setupLedger(t, level)
 		first := o.run("o-1").Number
 		o.mustStep("o-1", continuesRecord())
-		*o.now += int64(backlogKept + time.Second)
+		*o.now += int64(waits.BacklogKept + time.Second)
 		o.mustStep("o-1", continuesRecord())
 		if forgotten {
 			o.must(deleteRun("o-1", first))

@@ -11,6 +11,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // ahead sends signals ahead of a run's end, behind as many as from says.
@@ -83,12 +85,12 @@ func TestWhatWentAheadIsVoid(t *testing.T) {
 			t.Parallel()
 			p, now := setup(t)
 			p.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Timeout: int64(time.Minute)})
-			names := make([]string, maxMail)
+			names := make([]string, limits.MaxMail)
 			for i := range names {
 				names[i] = "a"
 			}
 			p.mustAhead("o-1", 0, names...)
-			p.mustAhead("o-1", maxMail, names...)
+			p.mustAhead("o-1", limits.MaxMail, names...)
 			if end != nil {
 				end(p)
 			} else {
@@ -101,8 +103,8 @@ func TestWhatWentAheadIsVoid(t *testing.T) {
 				p.check1(t)
 			}
 			want := map[string]int{"begun anew": 1}[name]
-			equal(t, "entries that are left", p.count(kindEntry), want)
-			equal(t, "rows of what went ahead", p.count(kindCarry), want)
+			equal(t, "entries that are left", p.count(rows.KindEntry), want)
+			equal(t, "rows of what went ahead", p.count(rows.KindCarry), want)
 		})
 	}
 }
@@ -160,7 +162,7 @@ func TestSignalsThatAreNotReceivedAreBounded(t *testing.T) {
 		p.must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: r.Advance + 1, Nonce: r.Advance, Unreceived: signals, UnreceivedBytes: bytes}))
 	}
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	unreceived(maxUnreceived-1, 7)
+	unreceived(limits.MaxUnreceived-1, 7)
 	p.must(signalRun("o-1", "s", ""))
 	for _, op := range []*edriv1.Op{signalRun("o-1", "s", ""), startRunOp(&edriv1.StartRun{Id: "o-1", Type: "order", Conflict: edriv1.StartRun_USE, Signal: &edriv1.RunSignal{Name: "s"}})} {
 		equal(t, "one more", p.code(op), "quota_exceeded")
@@ -168,7 +170,7 @@ func TestSignalsThatAreNotReceivedAreBounded(t *testing.T) {
 	p.must(updateRun("o-1", "u", "add", ""))
 	p.must(cancelRunOp("o-1", ""))
 	size := uint64(len(`{"name":"s"}`))
-	unreceived(1, maxUnreceivedBytes-size-p.mailBytes("o-1"))
+	unreceived(1, limits.MaxUnreceivedBytes-size-p.mailBytes("o-1"))
 	p.must(signalRun("o-1", "s", ""))
 	equal(t, "bytes beyond", p.code(signalRun("o-1", "s", "")), "quota_exceeded")
 	p.reopen()
@@ -178,21 +180,21 @@ func TestSignalsThatAreNotReceivedAreBounded(t *testing.T) {
 
 	// They count in the next run from its begin, and leave room for those that have not been
 	// taken.
-	names := make([]string, maxMail)
+	names := make([]string, limits.MaxMail)
 	for i := range names {
 		names[i] = "s"
 	}
-	for i := range maxUnreceived/maxMail + 1 {
-		p.mustAhead("o-1", uint64(i*maxMail), names...)
+	for i := range limits.MaxUnreceived/limits.MaxMail + 1 {
+		p.mustAhead("o-1", uint64(i*limits.MaxMail), names...)
 	}
 	mail := int(p.run("o-1").Unread)
-	p.mustStep("o-1", carriedRecord(maxUnreceived+maxMail))
-	equal(t, "unread", p.run("o-1").Unread, uint64(maxUnreceived+maxMail+mail))
+	p.mustStep("o-1", carriedRecord(limits.MaxUnreceived+limits.MaxMail))
+	equal(t, "unread", p.run("o-1").Unread, uint64(limits.MaxUnreceived+limits.MaxMail+mail))
 	equal(t, "one more for the next", p.code(signalRun("o-1", "s", "")), "quota_exceeded")
 	p.must(updateRun("o-1", "another", "add", ""))
 	// The commit of an end that takes all of it along once more.
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
-	equal(t, "unread by the third", p.run("o-1").Unread, uint64(maxUnreceived+maxMail+mail+1))
+	equal(t, "unread by the third", p.run("o-1").Unread, uint64(limits.MaxUnreceived+limits.MaxMail+mail+1))
 	p.must(terminateRun("o-1", ""))
 }
 
@@ -201,11 +203,11 @@ func (p *plant) mailBytes(id string) uint64 {
 	p.Helper()
 	v := p.core.View()
 	defer v.Close()
-	r, err := findRun(v, target{id: []byte(id)})
+	r, err := rows.FindRun(v, rows.Target{ID: []byte(id)})
 	if err != nil {
 		p.Fatalf("run %s: %v", id, err)
 	}
-	return r.mailBytes
+	return r.MailBytes
 }
 
 // A worker is not sent all entries of a run at once, and gets each.
@@ -215,7 +217,7 @@ func TestManyEntriesGoToTheWorkerInParts(t *testing.T) {
 	o := setupOffice(t)
 	a := o.join("a", 1)
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Delay: int64(time.Second)})
-	text := jsonText(maxPayload)
+	text := jsonText(limits.MaxPayload)
 	for range 11 {
 		o.must(signalRun("o-1", "s", text))
 	}

@@ -9,6 +9,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 const (
@@ -122,7 +124,7 @@ func TestChildrenAreClosedAsTheirParentSaid(t *testing.T) {
 			equal(t, "c2", p.inbox("c2"), `1 cancel.requested {"reason":"the parent has ended"}`)
 			equal(t, "c3", p.inbox("c3"), "")
 			p.mustStep("c3", completeRecord("1"))
-			equal(t, "rows 'c'", p.count(kindChild), 0)
+			equal(t, "rows 'c'", p.count(rows.KindChild), 0)
 		})
 	}
 }
@@ -132,7 +134,7 @@ func (p *plant) count(kind byte) int {
 	p.Helper()
 	v := p.core.View()
 	defer v.Close()
-	it := v.Scan(machineName, []byte{kind}, []byte{kind + 1}, false)
+	it := v.Scan(rows.Table, []byte{kind}, []byte{kind + 1}, false)
 	defer it.Close()
 	n := 0
 	for it.Next() {
@@ -146,7 +148,7 @@ func TestManyChildrenAreClosedOverSeveralEntries(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "p", Type: "order"})
-	for from := uint64(1); from <= maxOpen; from += 500 {
+	for from := uint64(1); from <= limits.MaxOpen; from += 500 {
 		var records []*edriv1.RunRecord
 		for seq := from; seq < from+500; seq++ {
 			records = append(records, childRecord(seq, &edriv1.StartRun{Id: fmt.Sprint("c", seq), Type: "order"}, closeTerminated))
@@ -165,7 +167,7 @@ func TestManyChildrenAreClosedOverSeveralEntries(t *testing.T) {
 	for range 5 {
 		p.check1(t)
 		p.raw(fire)
-		left = append(left, p.count(kindChild))
+		left = append(left, p.count(rows.KindChild))
 	}
 	equal(t, "children after each entry", fmt.Sprint(left), "[1998 1498 498 0 0]")
 	equal(t, "the last", p.run("c2000").Status, workflows.Terminated)
@@ -207,19 +209,19 @@ func TestRequests(t *testing.T) {
 func TestDetailsOfBothLayouts(t *testing.T) {
 	t.Parallel()
 	const first = "\x01\x05\x01m\x01n\x03p/1"
-	values := string(appendValues(nil, nil))
+	values := string(rows.AppendValues(nil, nil))
 	for _, c := range []struct {
 		row  string
 		root event.Position
 	}{{first + values, 0}, {"\x02" + first[1:] + "\xac\x02" + values, 300}} {
-		d, err := parseDetails([]byte(c.row))
+		d, err := rows.ParseDetails([]byte(c.row))
 		if err != nil {
 			t.Fatal(err)
 		}
-		equal(t, "details", fmt.Sprintf("%d %s %s %s %d", d.timeout, d.memo, d.note, d.parent, d.root), fmt.Sprint("5 m n p/1 ", c.root))
-		equal(t, "row", string(d.append(nil)), c.row)
+		equal(t, "details", fmt.Sprintf("%d %s %s %s %d", d.Timeout, d.Memo, d.Note, d.Parent, d.Root), fmt.Sprint("5 m n p/1 ", c.root))
+		equal(t, "row", string(d.Append(nil)), c.row)
 	}
-	if _, err := parseDetails([]byte("\x04" + first[1:] + values)); err == nil {
+	if _, err := rows.ParseDetails([]byte("\x04" + first[1:] + values)); err == nil {
 		t.Error("a layout that there is not was read")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
 )
 
 func completeStep(m *edriv1.CompleteStep) *edriv1.Op {
@@ -89,7 +90,7 @@ func TestARunGoesOnIfAPersonCompletesTheStepThatPausedIt(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
 	p.raw(core.FeatureCommit(3, 0))
-	for reason, paused := range map[string]bool{pausedByStep: false, "panic": true} {
+	for reason, paused := range map[string]bool{history.PausedByStep: false, "panic": true} {
 		id := strings.ReplaceAll(reason, " ", "-")
 		p.begin(&edriv1.StartRun{Id: id, Type: "order"})
 		a := p.advance(id)
@@ -111,15 +112,15 @@ func TestStepsThatAHistoryHasBegun(t *testing.T) {
 		"its worker is lost":  {`step.started {"seq":1,"name":"a"}; step.heartbeat {"seq":1,"name":"a"}; step.heartbeat {"seq":2,"name":"b"}; worker.lost {}`, "2 b"},
 		"the run was retried": {`step.failed {"seq":1,"name":"a"}; step.failed {"seq":2,"name":"b"}; reset {"failures":[2]}`, "2 b"},
 	} {
-		s := begun{bySeq: map[uint64]int{}}
+		s := history.Begun{BySeq: map[uint64]int{}}
 		for i, line := range strings.Split(c.history, "; ") {
 			kind, data, _ := strings.Cut(line, " ")
-			s.add(event.Revision(i+1), kind, []byte(data))
+			s.Add(event.Revision(i+1), kind, []byte(data))
 		}
-		var open []openStep
-		for _, b := range s.steps {
-			if !b.ended {
-				open = append(open, b.openStep)
+		var open []history.OpenStep
+		for _, b := range s.Steps {
+			if !b.Ended {
+				open = append(open, b.OpenStep)
 			}
 		}
 		equal(t, name, listSteps(open), c.want)

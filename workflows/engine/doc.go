@@ -15,7 +15,7 @@
 //	advance with an end │ terminate │ timeout ──▶ ended ──▶ forgotten, by retention
 //
 // Actions of others on a run go into its inbox, and never touch its progress; so they fail no
-// advance, but one that would end the run before its code has seen them (strict.go), or that
+// advance, but one that would end the run before its code has seen them (internal/apply/strict.go), or that
 // comes after the end. An advance consumes entries, which makes them events of the history, adds
 // records of its own, and executes their commands: timers, requests, children, waits for events.
 // All of it, and the effects of a step that stand in the same commit, takes effect or nothing
@@ -27,7 +27,7 @@
 //     be run again; it is pinned from its first event until the run is forgotten, and
 //     until then a purge of it is refused.
 //   - Entries are numbered without a gap; read up to `read`, come up to `last`. Of the
-//     entries that were read, only deferred updates still have rows (carry_updates.go).
+//     entries that were read, only deferred updates still have rows (internal/apply/carry_updates.go).
 //   - Each wait of a run has one row, whose end puts one entry into the inbox, in
 //     the commit that made it: a response, an event, a child's end, the time.
 //   - A run that has ended has no entries, timers, requests or waits. Entries of none are
@@ -40,11 +40,11 @@
 // # Rows
 //
 // Integers are big-endian (BE8: 8 bytes) or uvarints; layouts stand beside the types.
-// A text in a key is ended so that none is the beginning of another (appendValue).
+// A text in a key is ended so that none is the beginning of another (attr.AppendOrdered).
 //
 //	key                                row
 //	'd' type                           definition of a workflow: edri.v1.DefineWorkflow
-//	'n' type                           with which version its new runs begin, see versions.go
+//	'n' type                           with which version its new runs begin, see internal/apply/versions.go
 //	'i' id                             BE8 number of the last run of an id
 //	'h' id 0 BE8 number                run of the id before that
 //	'r' BE8 number                     run
@@ -53,36 +53,36 @@
 //	'm' BE8 number                     details of a run: attributes, memo, note, parent,
 //	                                   scheduled
 //	'o' BE8 number                     outcome of a run: result, error
-//	'b' BE8 number                     run that needs a worker, see ready.go
+//	'b' BE8 number                     run that needs a worker, see internal/rows/ready.go
 //	'e' BE8 number, BE8 n              entry of the inbox
-//	'S' BE8 number                     counts of a run's unread signals, see unread.go
-//	'G' BE8 list, name, 0, BE8 order   a start whose signal is unread, see unread_starts.go
-//	's' BE8 number                     signals that went ahead of a run's end, see carry.go
+//	'S' BE8 number                     counts of a run's unread signals, see internal/unread/counts.go
+//	'G' BE8 list, name, 0, BE8 order   a start whose signal is unread, see internal/unread/starts.go
+//	's' BE8 number                     signals that went ahead of a run's end, see internal/apply/carry.go
 //	't' BE8 number, BE8 seq            timer; seq 0: of the run itself
-//	'F' BE8 number, BE8 seq            step that is retried or blocks its run, see failing.go
+//	'F' BE8 number, BE8 seq            step that is retried or blocks its run, see internal/failures/failing.go
 //	'q' BE8 number, BE8 seq            open request: BE8 position
-//	'C' BE8 number, hash or BE8 seq    call: position of its first request, see call.go
+//	'C' BE8 number, hash or BE8 seq    call: position of its first request, see internal/calls/calls.go
 //	'p' BE8 position                   the same by its position: BE8 number, BE8 seq
 //	'c' BE8 number, BE8 seq            child: BE8 number, BE8 close policy
-//	'g' BE8 number, BE8 seq            work that a retry has kept: BE8 mode, BE8 value; see retry.go
-//	'L' BE8 number, BE8 seq            a late wait: BE8 selector, BE8 position, BE8 pause; see retry_waits.go
+//	'g' BE8 number, BE8 seq            work that a retry has kept: BE8 mode, BE8 value; see internal/apply/retry.go
+//	'L' BE8 number, BE8 seq            a late wait: BE8 selector, BE8 position, BE8 pause; see internal/waits/retry.go
 //	'J' BE8 number, BE8 selector       where the next wait begins: BE8 time, BE8 position
-//	'N' BE8 number, 8 bytes            a spawn that a reset has cut off, see spawn_again.go
-//	'a' BE8 number, BE8 seq            start of a child that waits for another's end, see child_again.go
+//	'N' BE8 number, 8 bytes            a spawn that a reset has cut off, see internal/apply/spawn.go
+//	'a' BE8 number, BE8 seq            start of a child that waits for another's end, see internal/apply/child_after_repair.go
 //	'u' BE8 number, update id          update and its answer
 //	'U' BE8 number, update id          BE8 number of the continued run that has the answer, by
-//	                                   that of the first of its chain; see carry_updates.go
+//	                                   that of the first of its chain; see internal/apply/carry_updates.go
 //	'I' BE8 number                     BE8 number under which the rows 'U' of a repaired chain stand
-//	'v', 'w', 'k', 'W', 'l', 'j'       waits for events, see awaited.go
-//	'H' BE8 number                     earlier events that a run or its successor may read, see backlog.go
-//	'x' field 0 value BE8 number       index, see attributes.go
+//	'v', 'w', 'k', 'W', 'l', 'j'       waits for events, see internal/waits/awaited.go
+//	'H' BE8 number                     earlier events that a run or its successor may read, see internal/waits/backlog.go
+//	'x' field 0 value BE8 number       index, see internal/rows/index.go
 //	'z' type 0 BE8 when, BE8 number    run of the type that has ended
 //	'y' type                           BE8 number of these
-//	'X' type 0 BE8 number              bulk repair, see bulk.go
-//	'D' BE8 number                     unfinished work of a run, see unfinished.go
-//	'E' key of a run                   BE8 number of its last run that has compensated, see compensated.go
-//	'Y' type                           forgotten failures: BE8 count, BE8 stamp; see forgotten.go
-//	'Q', 'K', 'A', 'O', 'T', 'B', 'R', 'P'  queues and their permits, see queue_row.go
+//	'X' type 0 BE8 number              bulk repair, see internal/bulk/bulk.go
+//	'D' BE8 number                     unfinished work of a run, see internal/failures/unfinished.go
+//	'E' key of a run                   BE8 number of its last run that has compensated, see internal/failures/compensated.go
+//	'Y' type                           forgotten failures: BE8 count, BE8 stamp; see internal/failures/forgotten.go
+//	'Q', 'K', 'A', 'O', 'T', 'B', 'R', 'P'  queues and their permits, see internal/queuerows/rows.go
 //
 // # JSON
 //
@@ -94,23 +94,23 @@
 // # Repairs
 //
 // A retry of a failed run is a reset whose event names the failures that count no more, with a plan
-// by which the open work goes on. A node makes the plan from the histories (propose.go). Apply executes
-// it for the run and its children at once, or refuses it if a child has changed since (retry.go).
-// Before that, one check names the risks of each plan (propose_risks.go). Apply also refuses a plan that has not
-// seen a dismissal or a cancel (reset_decisions.go).
+// by which the open work goes on. A node makes the plan from the histories (internal/repair/planner.go). Apply executes
+// it for the run and its children at once, or refuses it if a child has changed since (internal/apply/retry.go).
+// Before that, one check names the risks of each plan (internal/repair/risks.go). Apply also refuses a plan that has not
+// seen a dismissal or a cancel (internal/apply/reset_decisions.go).
 //
-// The result that a person gives a step is an entry (complete.go), before which
-// the worker's own result is refused (strict.go). Only workers that know rules 3 replay either, and
-// get the run (markRepaired). One that has the run already and does not know them loses it
-// (lead_repaired.go).
+// The result that a person gives a step is an entry (internal/apply/steps.go), before which
+// the worker's own result is refused (internal/apply/strict.go). Only workers that know rules 3 replay either, and
+// get the run (rows.MarkRepaired). One that has the run already and does not know them loses it
+// (lead_old_workers_repairs.go).
 //
-// The rows say whether a failure is unresolved (unresolved.go). The leader groups these failures in its
-// memory (lead_unresolved.go), raises one alarm for each cause (lead_incidents.go), and repairs them in
+// The rows say whether a failure is unresolved (internal/failures/unresolved.go). The leader groups these failures in its
+// memory (lead_unresolved.go), raises one alarm for each cause (lead_alarms_failures.go), and repairs them in
 // bulk (lead_bulk.go).
 //
 // # Queues
 //
-// Apply decides which run or step gets a permit (queue_grant.go), in the commit that asks for it or frees it.
+// Apply decides which run or step gets a permit (internal/queues/grant.go), in the commit that asks for it or frees it.
 // After every operation, no grant has exceeded a limit, each claim belongs to a run that is under way, and a
 // waiter that may have a free permit has it or a timer is due.
 //
@@ -123,7 +123,7 @@
 // the first in memory (lead_overflow.go).
 //
 // It also says in the log which version of a workflow new runs begin with, since only it sees
-// the workers: lead_versions.go. For the same reason it says whether a run has hashed ids: lead_rules.go.
+// the workers: lead_versions.go. For the same reason it says whether a run has hashed ids: lead_old_workers_rules.go.
 //
 // # Crashes
 //

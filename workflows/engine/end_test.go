@@ -12,6 +12,9 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 func TestContinueAsNew(t *testing.T) {
@@ -239,14 +242,14 @@ func TestRetentionByAge(t *testing.T) {
 	p.must(terminateRun("o", ""))
 	*now += int64(time.Minute) - int64(time.Second)
 	p.ring()
-	equal(t, "runs", p.count(kindRun), 2)
+	equal(t, "runs", p.count(rows.KindRun), 2)
 	*now += int64(time.Second) - 1
 	p.ring()
-	equal(t, "runs just before", p.count(kindRun), 2)
+	equal(t, "runs just before", p.count(rows.KindRun), 2)
 	*now++
 	p.ring()
-	equal(t, "runs of the other type", p.count(kindRun), 1)
-	*now += int64(defaultRetention)
+	equal(t, "runs of the other type", p.count(rows.KindRun), 1)
+	*now += int64(runop.DefaultRetention)
 	p.ring()
 	equal(t, "rows", p.rows(), "")
 }
@@ -278,7 +281,7 @@ func TestRunContinuesWithAllThatItMayTakeAlong(t *testing.T) {
 	p, _ := setup(t)
 	text := func(n int) string { return `"` + strings.Repeat("x", n-2) + `"` }
 	typ, id := strings.Repeat(`"`, 79), strings.Repeat(`"`, 200)
-	names := make([]*edriv1.WorkflowAttribute, maxAttributes)
+	names := make([]*edriv1.WorkflowAttribute, limits.MaxAttributes)
 	given := jsonwrite.Object{}
 	for i := range names {
 		names[i] = &edriv1.WorkflowAttribute{Name: fmt.Sprintf("%s%02d", strings.Repeat("n", 62), i)}
@@ -287,23 +290,23 @@ func TestRunContinuesWithAllThatItMayTakeAlong(t *testing.T) {
 	p.must(defineOp(&edriv1.DefineWorkflow{Name: typ, Version: 1, Attributes: names}))
 	p.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
 	p.mustStep("parent", childRecord(1, &edriv1.StartRun{
-		Id: id, Type: typ, Memo: text(maxMemo), Attributes: string(given.Done()), Input: text(maxPayload - maxMemo - maxAttributeBytes), Correlation: strings.Repeat(`"`, 255),
+		Id: id, Type: typ, Memo: text(limits.MaxMemo), Attributes: string(given.Done()), Input: text(limits.MaxPayload - limits.MaxMemo - limits.MaxAttributeBytes), Correlation: strings.Repeat(`"`, 255),
 	}, 0))
 	number := p.run(id).Number
 	for range 2 {
-		p.mustStep(id, continueRecord(&edriv1.StartRun{Input: text(maxPayload - maxMemo - maxAttributeBytes)}, &edriv1.RunSignal{Name: "s", Input: text(1000)}))
+		p.mustStep(id, continueRecord(&edriv1.StartRun{Input: text(limits.MaxPayload - limits.MaxMemo - limits.MaxAttributeBytes)}, &edriv1.RunSignal{Name: "s", Input: text(1000)}))
 		equal(t, "the signal that there is no room for", strings.HasPrefix(p.inbox(id), `1 signal.received`), true)
 		p.mustStep(id, entryRecord(1))
 	}
 	equal(t, "attributes", string(p.detailsOf(p.run(id).Number).Attributes), string(p.detailsOf(number).Attributes))
-	equal(t, "memo", string(p.detailsOf(p.run(id).Number).Memo), text(maxMemo))
+	equal(t, "memo", string(p.detailsOf(p.run(id).Number).Memo), text(limits.MaxMemo))
 
 	advance := func(r *edriv1.RunRecord) *edriv1.Op {
 		return advanceRunOp(&edriv1.AdvanceRun{Id: "o", Advance: 1, Records: []*edriv1.RunRecord{r}})
 	}
-	above := `{"customer":"x"` + strings.Repeat(" ", maxAttributeBytes) + "}"
+	above := `{"customer":"x"` + strings.Repeat(" ", limits.MaxAttributeBytes) + "}"
 	for what, start := range map[string]*edriv1.StartRun{
-		"memo": {Id: "o", Type: "order", Memo: text(maxMemo + 1)}, "attributes": {Id: "o", Type: "order", Attributes: above},
+		"memo": {Id: "o", Type: "order", Memo: text(limits.MaxMemo + 1)}, "attributes": {Id: "o", Type: "order", Attributes: above},
 	} {
 		for _, op := range []*edriv1.Op{startRunOp(start), advance(childRecord(1, start, 0)), advance(continueRecord(start))} {
 			equal(t, what+" above", p.refused(op), event.CodeTooLarge)
@@ -322,7 +325,7 @@ func TestRunWithTooLargeAMemoCanContinue(t *testing.T) {
 	refused := p.step("o-1", continueRecord(&edriv1.StartRun{Input: text(600_000)})).GetError()
 	equal(t, "code", refused.GetCode(), "too_large")
 	equal(t, "size", refused.GetSize(), 1_100_011)
-	equal(t, "message", refused.GetMessage(), fmt.Sprintf("input to continue run o-1/%d with, memo and attributes that go along, in bytes: 1100011 is more than %d", number, maxPayload))
+	equal(t, "message", refused.GetMessage(), fmt.Sprintf("input to continue run o-1/%d with, memo and attributes that go along, in bytes: 1100011 is more than %d", number, limits.MaxPayload))
 	equal(t, "nothing was done", p.run("o-1").Advance, 0)
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{Input: text(500_000)}))
 	equal(t, "memo", len(p.detailsOf(p.run("o-1").Number).Memo), 500_000)
@@ -345,7 +348,7 @@ func TestRefusedAdvanceNamesItsHistory(t *testing.T) {
 		r := p.do(op, effect)
 		equal(t, what, r.GetError().GetViolations()[0].GetError().GetStream(), "run/o-1")
 	}
-	_, _, err := p.check(advance(1, continueRecord(&edriv1.StartRun{Memo: `"` + strings.Repeat("x", maxMemo) + `"`})), effect)
+	_, _, err := p.check(advance(1, continueRecord(&edriv1.StartRun{Memo: `"` + strings.Repeat("x", limits.MaxMemo) + `"`})), effect)
 	var refused *event.Error
 	if !errors.As(err, &refused) || len(refused.Violations) != 1 || refused.Violations[0].Err.Stream != "run/o-1" {
 		t.Errorf("where it enters: %+v", refused)

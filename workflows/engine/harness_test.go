@@ -25,6 +25,7 @@ import (
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // failer has the common methods of *testing.T and *rapid.T.
@@ -188,7 +189,7 @@ func (rowWriter) Check(uint32, []byte) error { return nil }
 func (rowWriter) Apply(tx *core.Tx, _ uint32, body []byte) ([]byte, error) {
 	b := wire.ReadRow(bytes.Clone(body))
 	key := b.Text()
-	tx.In(machineName).Put(key, b.Rest())
+	tx.In(rows.Table).Put(key, b.Rest())
 	return nil, nil
 }
 
@@ -336,7 +337,7 @@ func (p *plant) inbox(id string) string {
 	defer v.Close()
 	var entries []workflows.Entry
 	for from := r.Entry + 1; ; from = entries[len(entries)-1].Number + 1 {
-		more, err := entriesOf(v, r.Number, from)
+		more, err := rows.EntriesOf(v, r.Number, from)
 		if err != nil {
 			p.Fatalf("entries of %s: %v", id, err)
 		}
@@ -402,7 +403,7 @@ func (p *plant) rows() string {
 	p.Helper()
 	v := p.core.View()
 	defer v.Close()
-	it := v.Scan(machineName, nil, nil, false)
+	it := v.Scan(rows.Table, nil, nil, false)
 	defer it.Close()
 	var b strings.Builder
 	counts := map[byte]int{}
@@ -410,7 +411,7 @@ func (p *plant) rows() string {
 		counts[it.Key()[0]]++
 	}
 	for kind := range 128 {
-		if n := counts[byte(kind)]; n > 0 && kind != kindDefinition && kind != kindNewRuns {
+		if n := counts[byte(kind)]; n > 0 && kind != rows.KindDefinition && kind != rows.KindNewRuns {
 			fmt.Fprintf(&b, "%c%d ", kind, n)
 		}
 	}

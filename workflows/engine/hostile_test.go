@@ -10,6 +10,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/check"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
 )
 
 // Anyone may append an event with the source and id that the next of a history would have.
@@ -73,17 +75,17 @@ func TestPayloadsAsLargeAsTheyMayBe(t *testing.T) {
 	text := func(n int) string { return `"` + strings.Repeat("x", n-2) + `"` }
 	p.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
 	id := strings.Repeat(`"`, 200)
-	p.mustStep("parent", childRecord(1, &edriv1.StartRun{Id: id, Type: "order", Input: text(maxPayload)}, 0))
-	over := &edriv1.StartRun{Id: "x", Type: "order", Input: text(maxPayload - 10), Memo: text(11)}
+	p.mustStep("parent", childRecord(1, &edriv1.StartRun{Id: id, Type: "order", Input: text(limits.MaxPayload)}, 0))
+	over := &edriv1.StartRun{Id: "x", Type: "order", Input: text(limits.MaxPayload - 10), Memo: text(11)}
 	equal(t, "input and memo above", p.refused(startRunOp(over)), event.CodeTooLarge)
-	p.must(signalRun(id, names, text(maxPayload)))
-	p.must(updateRun(id, names, names, text(maxPayload)))
-	equal(t, "signal above", p.refused(signalRun(id, "s", text(maxPayload+1))), event.CodeTooLarge)
+	p.must(signalRun(id, names, text(limits.MaxPayload)))
+	p.must(updateRun(id, names, names, text(limits.MaxPayload)))
+	equal(t, "signal above", p.refused(signalRun(id, "s", text(limits.MaxPayload+1))), event.CodeTooLarge)
 	p.mustStep(id, entryRecord(1))
 	p.mustStep(id, entryRecord(2))
-	p.must(signalRun(id, names, text(maxPayload)))
+	p.must(signalRun(id, names, text(limits.MaxPayload)))
 	end := completeRecord("1")
-	end.GetEnd().Result = text(maxPayload)
+	end.GetEnd().Result = text(limits.MaxPayload)
 	end.GetEnd().Insist = true
 	p.mustStep(id, end)
 	p.mustStep("parent", entryRecord(1))
@@ -91,16 +93,16 @@ func TestPayloadsAsLargeAsTheyMayBe(t *testing.T) {
 
 	end.GetEnd().Error = text(100)
 	equal(t, "an end with two payloads", p.refused(advanceRunOp(&edriv1.AdvanceRun{Id: id, Advance: 9, Records: []*edriv1.RunRecord{end}})), event.CodeTooLarge)
-	block := &edriv1.RunBlock{Reason: strings.Repeat(`"`, maxNote), Details: text(maxPayload - 2*maxNote)}
+	block := &edriv1.RunBlock{Reason: strings.Repeat(`"`, limits.MaxNote), Details: text(limits.MaxPayload - 2*limits.MaxNote)}
 	advance := func(b *edriv1.RunBlock) *edriv1.Op {
 		return advanceRunOp(&edriv1.AdvanceRun{Id: "parent", Advance: p.run("parent").Advance + 1, Nonce: 1, Block: b})
 	}
 	p.must(advance(block))
 	equal(t, "paused", p.run("parent").Paused, true)
-	block.Details = text(maxPayload - 2*maxNote + 1)
+	block.Details = text(limits.MaxPayload - 2*limits.MaxNote + 1)
 	equal(t, "a block above", p.refused(advance(block)), event.CodeTooLarge)
-	p.must(pauseRun("parent", false, strings.Repeat(`"`, maxNote)))
-	p.must(terminateRun("parent", strings.Repeat(`"`, maxNote)))
+	p.must(pauseRun("parent", false, strings.Repeat(`"`, limits.MaxNote)))
+	p.must(terminateRun("parent", strings.Repeat(`"`, limits.MaxNote)))
 }
 
 func TestPayloadsThatReadersDoNotTakeAreRefused(t *testing.T) {
@@ -111,8 +113,8 @@ func TestPayloadsThatReadersDoNotTakeAreRefused(t *testing.T) {
 		input string
 		want  event.Code
 	}{
-		{`"a\u0000b"`, ""}, {`{"a\"[":[1,{"b\\":"]}"}]}`, ""}, {deep(maxNesting), ""}, {`"\\"`, ""},
-		{deep(maxNesting + 1), event.CodeInvalid}, {`{`, event.CodeInvalid}, {`1 2`, event.CodeInvalid},
+		{`"a\u0000b"`, ""}, {`{"a\"[":[1,{"b\\":"]}"}]}`, ""}, {deep(limits.MaxNesting), ""}, {`"\\"`, ""},
+		{deep(limits.MaxNesting + 1), event.CodeInvalid}, {`{`, event.CodeInvalid}, {`1 2`, event.CodeInvalid},
 	} {
 		for _, op := range []*edriv1.Op{
 			signalRun("o", "s", test.input), updateRun("o", "u", "n", test.input),
@@ -127,7 +129,7 @@ func TestPayloadsThatReadersDoNotTakeAreRefused(t *testing.T) {
 		}
 	}
 	// The generated code writes no text that is not UTF-8.
-	equal(t, "not UTF-8", event.CodeOf(checkJSON("input", []byte("\"\xff\""))), event.CodeInvalid)
+	equal(t, "not UTF-8", event.CodeOf(check.JSON("input", []byte("\"\xff\""))), event.CodeInvalid)
 	for _, attributes := range []string{"[]", "null", "1", `{"total":1e999}`} {
 		equal(t, "attributes "+attributes, p.refused(startRunOp(&edriv1.StartRun{Id: "o", Type: "order", Attributes: attributes})), event.CodeInvalid)
 	}
@@ -140,7 +142,7 @@ func TestRequestsOfRunsCannotWriteWhatIsTheMachines(t *testing.T) {
 		func(s *edriv1.SendRunRequest) { s.Stream = "run/other" },
 		func(s *edriv1.SendRunRequest) { s.Stream = "kv/bucket" },
 		func(s *edriv1.SendRunRequest) { s.Event.Type = "edri.workflow.completed" },
-		func(s *edriv1.SendRunRequest) { s.Event.Attributes[event.AttrKind] = attr("notification") },
+		func(s *edriv1.SendRunRequest) { s.Event.Attributes[event.AttrKind] = eventAttribute("notification") },
 		func(s *edriv1.SendRunRequest) { s.Timeout = 1 },
 		func(s *edriv1.SendRunRequest) { s.Seq = 0 },
 	} {
@@ -180,7 +182,7 @@ func TestTerminateAlwaysWorks(t *testing.T) {
 	t.Parallel()
 	p, now := setup(t)
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	for from := uint64(1); from <= maxOpen; from += 500 {
+	for from := uint64(1); from <= limits.MaxOpen; from += 500 {
 		var records []*edriv1.RunRecord
 		for seq := from; seq < from+500; seq++ {
 			switch seq % 4 {
@@ -197,15 +199,15 @@ func TestTerminateAlwaysWorks(t *testing.T) {
 		p.mustStep("o-1", records...)
 	}
 	for _, r := range []*edriv1.RunRecord{
-		timerRecord(maxOpen+1, time.Minute), awaitRecord(maxOpen+1, "news", "", ""),
-		requestRecord(maxOpen+1, cloudEvent("more", "ask", event.KindRequest, ""), time.Minute),
-		childRecord(maxOpen+1, &edriv1.StartRun{Id: "more", Type: "order"}, 0),
+		timerRecord(limits.MaxOpen+1, time.Minute), awaitRecord(limits.MaxOpen+1, "news", "", ""),
+		requestRecord(limits.MaxOpen+1, cloudEvent("more", "ask", event.KindRequest, ""), time.Minute),
+		childRecord(limits.MaxOpen+1, &edriv1.StartRun{Id: "more", Type: "order"}, 0),
 	} {
 		if got := p.step("o-1", r).GetError().GetCode(); got != "quota_exceeded" {
 			t.Errorf("one more than may be, %v: %q", r, got)
 		}
 	}
-	for i := range maxMail {
+	for i := range limits.MaxMail {
 		p.must(signalRun("o-1", fmt.Sprint(i), "1"))
 	}
 	equal(t, "one more signal", p.code(signalRun("o-1", "more", "")), "quota_exceeded")
@@ -216,10 +218,10 @@ func TestTerminateAlwaysWorks(t *testing.T) {
 	p.must(terminateRun("o-1", "enough"))
 	p.check1(t)
 	p.ring()
-	equal(t, "events", p.runOf("o-1", number).Events, 1+maxOpen+1+1+maxMail)
+	equal(t, "events", p.runOf("o-1", number).Events, 1+limits.MaxOpen+1+1+limits.MaxMail)
 	statuses := map[workflows.Status]int{}
 	inboxes := map[string]int{}
-	for seq := 3; seq <= maxOpen; seq += 4 {
+	for seq := 3; seq <= limits.MaxOpen; seq += 4 {
 		id := fmt.Sprint("c", seq)
 		statuses[p.run(id).Status]++
 		inboxes[p.inbox(id)]++
@@ -236,7 +238,7 @@ func TestMailIsBoundedInBytes(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	text := `"` + strings.Repeat("x", maxPayload-2) + `"`
+	text := `"` + strings.Repeat("x", limits.MaxPayload-2) + `"`
 	for range 16 {
 		p.must(signalRun("o-1", "s", text))
 	}
@@ -253,8 +255,8 @@ func TestFullHistory(t *testing.T) {
 	p, now := setup(t)
 	for _, id := range []string{"a", "b", "c"} {
 		p.begin(&edriv1.StartRun{Id: id, Type: "order", Timeout: int64(time.Hour)})
-		for p.run(id).Events < maxEvents {
-			records := make([]*edriv1.RunRecord, min(10_000, maxEvents-p.run(id).Events))
+		for p.run(id).Events < limits.MaxEvents {
+			records := make([]*edriv1.RunRecord, min(10_000, limits.MaxEvents-p.run(id).Events))
 			for i := range records {
 				records[i] = ownRecord(workflows.KindStepCompleted, `1`)
 			}
@@ -271,5 +273,5 @@ func TestFullHistory(t *testing.T) {
 	*now += int64(time.Hour)
 	p.ring()
 	equal(t, "c", p.run("c").Status, workflows.TimedOut)
-	equal(t, "events of c", p.run("c").Events, maxEvents+3)
+	equal(t, "events of c", p.run("c").Events, limits.MaxEvents+3)
 }

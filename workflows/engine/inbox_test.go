@@ -12,6 +12,9 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 func rejectRecord(entry uint64, failure string) *edriv1.RunRecord {
@@ -138,7 +141,7 @@ func TestLostWorkersAreNotedOfBusyRunsAlone(t *testing.T) {
 	p, _ := setup(t)
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	lose := func(advance uint64) {
-		p.raw(internal(ops.LoseRuns, encodeLose([]lost{{number, advance}, {99, 1}})))
+		p.raw(internal(ops.LoseRuns, runop.EncodeLose([]runop.Lost{{Number: number, Advance: advance}, {Number: 99, Advance: 1}})))
 	}
 	lose(1)
 	equal(t, "another advance", p.inbox("o-1"), "")
@@ -234,15 +237,15 @@ func TestARunWithALongHistoryTakesNoMail(t *testing.T) {
 		p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 		events := func(n uint64) { // as if it had so many
 			v := p.core.View()
-			row, err := findRun(v, target{id: []byte("o-1")})
+			row, err := rows.FindRun(v, rows.Target{ID: []byte("o-1")})
 			v.Close()
 			if err != nil {
 				t.Fatal(err)
 			}
-			row.events = n
-			p.putRow(numberKey(kindRun, row.number), row.append(nil))
+			row.Events = n
+			p.putRow(rows.NumberKey(rows.KindRun, row.Number), row.Append(nil))
 		}
-		events(maxMailEvents - 1)
+		events(limits.MaxMailEvents - 1)
 		equal(t, "the last", p.code(signalRun("o-1", "s", "1")), "")
 		equal(t, fmt.Sprint("one more at level ", level), p.code(signalRun("o-1", "s", "1")), want)
 		equal(t, "update", p.code(updateRun("o-1", "u", "u", "1")), want)

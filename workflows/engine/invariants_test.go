@@ -11,6 +11,10 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/apply"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
 // census has the machine's rows, to check them against doc.go.
@@ -18,7 +22,7 @@ type census struct {
 	failer
 	view *core.View
 	rows map[string][]byte
-	runs map[uint64]*run
+	runs map[uint64]*rows.Run
 	// byRun are the keys of the runs' waits and updates, by kind and number.
 	byRun map[string][]string
 	// want are the rows that the runs and each other make necessary.
@@ -30,7 +34,7 @@ type census struct {
 // invariants checks all that doc.go says of the rows, and that none is left over.
 func invariants(t failer, v *core.View) {
 	t.Helper()
-	c := &census{failer: t, view: v, rows: map[string][]byte{}, runs: map[uint64]*run{}, byRun: map[string][]string{}, want: map[string]bool{}, timers: map[string][]byte{}}
+	c := &census{failer: t, view: v, rows: map[string][]byte{}, runs: map[uint64]*rows.Run{}, byRun: map[string][]string{}, want: map[string]bool{}, timers: map[string][]byte{}}
 	c.read()
 	for _, r := range c.runs {
 		c.run(r)
@@ -44,7 +48,7 @@ func invariants(t failer, v *core.View) {
 	c.pins()
 	c.tableOfTimers()
 	for key := range c.rows {
-		if !c.want[key] && key[0] != kindDefinition && key[0] != kindNewRuns && key[0] != kindBulk && key[0] != kindForgotten {
+		if !c.want[key] && key[0] != rows.KindDefinition && key[0] != rows.KindNewRuns && key[0] != rows.KindBulk && key[0] != rows.KindForgotten {
 			t.Errorf("a row is left over: %c %x", key[0], key[1:])
 		}
 	}
@@ -57,7 +61,7 @@ func invariants(t failer, v *core.View) {
 
 func (c *census) read() {
 	c.Helper()
-	it := c.view.Scan(machineName, nil, nil, false)
+	it := c.view.Scan(rows.Table, nil, nil, false)
 	for it.Next() {
 		c.rows[string(it.Key())] = append([]byte{}, it.Value()...)
 	}
@@ -68,20 +72,20 @@ func (c *census) read() {
 		}
 	}
 	for key, row := range c.rows {
-		if key[0] != kindRun {
+		if key[0] != rows.KindRun {
 			continue
 		}
-		r, err := parseRun(second([]byte(key)), bytes.Clone(row))
+		r, err := rows.ParseRun(rows.LastNumber([]byte(key)), bytes.Clone(row))
 		if err != nil {
 			c.Fatalf("run %x: %v", key, err)
 		}
-		c.runs[r.number] = r
+		c.runs[r.Number] = r
 	}
 	it = c.view.Scan("timers", nil, nil, false)
 	defer it.Close()
 	for it.Next() {
 		size, n := binary.Uvarint(it.Value())
-		if owner := string(it.Value()[n : n+int(size)]); owner == machineName {
+		if owner := string(it.Value()[n : n+int(size)]); owner == rows.Table {
 			c.timers[string(it.Key())] = bytes.Clone(it.Value()[n+int(size):])
 		}
 	}
@@ -89,7 +93,7 @@ func (c *census) read() {
 
 // of returns the keys of a kind and a run, in no order.
 func (c *census) of(kind byte, number uint64) []string {
-	return c.byRun[string(numberKey(kind, number))]
+	return c.byRun[string(rows.NumberKey(kind, number))]
 }
 
 // need says that rows are as they should be there.
@@ -99,129 +103,129 @@ func (c *census) need(keys ...[]byte) {
 	}
 }
 
-func (c *census) run(r *run) {
+func (c *census) run(r *rows.Run) {
 	c.Helper()
-	c.need(numberKey(kindRun, r.number), indexKey(fieldStatus, r.status.String(), r.number), indexKey(fieldType, string(r.typ), r.number))
+	c.need(rows.NumberKey(rows.KindRun, r.Number), rows.IndexKey(rows.FieldStatus, r.Status.String(), r.Number), rows.IndexKey(rows.FieldType, string(r.Type), r.Number))
 	var events uint64
 	var last event.Revision
-	for _, h := range r.history {
+	for _, h := range r.History {
 		if h.From <= last || h.To < h.From {
-			c.Errorf("%s: history is %v", r.name(), r.history)
+			c.Errorf("%s: history is %v", r.Name(), r.History)
 		}
 		events, last = events+uint64(h.To-h.From)+1, h.To
 	}
-	if events != r.events {
-		c.Errorf("%s: history %v has %d events, the row says %d", r.name(), r.history, events, r.events)
+	if events != r.Events {
+		c.Errorf("%s: history %v has %d events, the row says %d", r.Name(), r.History, events, r.Events)
 	}
 	c.inbox(r)
 	c.unfinished(r)
 	c.unreadSignals(r)
-	ended := r.status != statusRunning
-	failing := c.of(kindFailing, r.number)
-	if r.marked(markFailing) != (len(failing) > 0) || ended && len(failing) > 0 {
-		c.Errorf("%s: marks are %b with %d failing steps", r.name(), r.marks, len(failing))
+	ended := r.Status != rows.StatusRunning
+	failing := c.of(rows.KindFailing, r.Number)
+	if r.Marked(rows.MarkFailing) != (len(failing) > 0) || ended && len(failing) > 0 {
+		c.Errorf("%s: marks are %b with %d failing steps", r.Name(), r.Marks, len(failing))
 	}
 	for _, key := range failing {
 		c.need([]byte(key))
 	}
-	if r.marked(markFree) && !r.marked(markUnbegun) || r.marked(markUnbegun) && r.nonce != 0 {
-		c.Errorf("%s: marks are %b at advance %d", r.name(), r.marks, r.advance)
+	if r.Marked(rows.MarkFree) && !r.Marked(rows.MarkUnbegun) || r.Marked(rows.MarkUnbegun) && r.Nonce != 0 {
+		c.Errorf("%s: marks are %b at advance %d", r.Name(), r.Marks, r.Advance)
 	}
-	if !ended && r.first != r.number {
-		key := numberKey(kindChain, r.first)
+	if !ended && r.First != r.Number {
+		key := rows.NumberKey(rows.KindChain, r.First)
 		c.need(key)
-		if got := c.rows[string(key)]; !bytes.Equal(got, binary.BigEndian.AppendUint64(nil, r.number)) {
-			c.Errorf("the last run of the chain of %d is %x, want %d", r.first, got, r.number)
+		if got := c.rows[string(key)]; !bytes.Equal(got, binary.BigEndian.AppendUint64(nil, r.Number)) {
+			c.Errorf("the last run of the chain of %d is %x, want %d", r.First, got, r.Number)
 		}
 	}
-	if ended != (r.ended != 0) || ended && r.open != 0 || ended && r.unread() || ended && r.flags&(flagBusy|flagPaused|flagDelayed|flagReady) != 0 {
-		c.Errorf("%s: status %s, ended %d, open %d, unread %v, flags %b", r.name(), r.status, r.ended, r.open, r.unread(), r.flags)
+	if ended != (r.Ended != 0) || ended && r.Open != 0 || ended && r.Unread() || ended && r.Flags&(rows.FlagBusy|rows.FlagPaused|rows.FlagDelayed|rows.FlagReady) != 0 {
+		c.Errorf("%s: status %s, ended %d, open %d, unread %v, flags %b", r.Name(), r.Status, r.Ended, r.Open, r.Unread(), r.Flags)
 	}
-	ready := !ended && !r.is(flagDelayed) && (r.is(flagBusy) || r.unread())
-	if ready != r.is(flagReady) {
-		c.Errorf("%s: ready is %v, flags are %b, unread %v", r.name(), ready, r.flags, r.unread())
+	ready := !ended && !r.Is(rows.FlagDelayed) && (r.Is(rows.FlagBusy) || r.Unread())
+	if ready != r.Is(rows.FlagReady) {
+		c.Errorf("%s: ready is %v, flags are %b, unread %v", r.Name(), ready, r.Flags, r.Unread())
 	}
 	if ready {
-		c.need(numberKey(kindReady, r.number))
+		c.need(rows.NumberKey(rows.KindReady, r.Number))
 	}
-	if row := c.rows[string(numberKey(kindDetails, r.number))]; row != nil {
-		c.need(numberKey(kindDetails, r.number))
-		d, err := parseDetails(row)
+	if row := c.rows[string(rows.NumberKey(rows.KindDetails, r.Number))]; row != nil {
+		c.need(rows.NumberKey(rows.KindDetails, r.Number))
+		d, err := rows.ParseDetails(row)
 		if err != nil {
-			c.Fatalf("details of %s: %v", r.name(), err)
+			c.Fatalf("details of %s: %v", r.Name(), err)
 		}
-		for name, v := range d.attributes {
-			c.need(indexKey(name, v, r.number))
+		for name, v := range d.Attributes {
+			c.need(rows.IndexKey(name, v, r.Number))
 		}
 	}
-	if c.rows[string(numberKey(kindOutcome, r.number))] != nil && ended {
-		c.need(numberKey(kindOutcome, r.number))
+	if c.rows[string(rows.NumberKey(rows.KindOutcome, r.Number))] != nil && ended {
+		c.need(rows.NumberKey(rows.KindOutcome, r.Number))
 	}
 	var updates, answers uint64
-	chain := r.first
-	if key := numberKey(kindOldChain, r.number); r.marked(markOldChain) {
+	chain := r.First
+	if key := rows.NumberKey(rows.KindOldChain, r.Number); r.Marked(rows.MarkOldChain) {
 		c.need(key)
-		chain = second(c.rows[string(key)])
+		chain = rows.LastNumber(c.rows[string(key)])
 	}
-	for _, key := range c.of(kindUpdate, r.number) {
-		u, err := parseUpdate(c.rows[key])
+	for _, key := range c.of(rows.KindUpdate, r.Number) {
+		u, err := rows.ParseUpdate(c.rows[key])
 		if err != nil {
-			c.Fatalf("update of %s: %v", r.name(), err)
+			c.Fatalf("update of %s: %v", r.Name(), err)
 		}
-		if ended && !u.done && r.status != statusContinued {
-			c.Errorf("%s has ended, and its update %q has no answer", r.name(), key[9:])
+		if ended && !u.Done && r.Status != rows.StatusContinued {
+			c.Errorf("%s has ended, and its update %q has no answer", r.Name(), key[9:])
 		}
 		c.need([]byte(key))
-		if left := answeredKey(chain, []byte(key[9:])); u.done && r.status == statusContinued && c.rows[string(left)] != nil && second(c.rows[string(left)]) == r.number {
+		if left := apply.AnsweredKey(chain, []byte(key[9:])); u.Done && r.Status == rows.StatusContinued && c.rows[string(left)] != nil && rows.LastNumber(c.rows[string(left)]) == r.Number {
 			c.need(left)
 		}
 		updates++
-		answers += uint64(len(u.result) + len(u.failure))
+		answers += uint64(len(u.Result) + len(u.Failure))
 	}
-	if !r.uncounted && (updates != r.updates || answers != r.answers) {
-		c.Errorf("%s: has %d updates with answers of %d bytes, the row says %d of %d", r.name(), updates, answers, r.updates, r.answers)
+	if !r.Uncounted && (updates != r.Updates || answers != r.Answers) {
+		c.Errorf("%s: has %d updates with answers of %d bytes, the row says %d of %d", r.Name(), updates, answers, r.Updates, r.Answers)
 	}
 	c.opened(r, ended)
 }
 
-func (c *census) inbox(r *run) {
+func (c *census) inbox(r *rows.Run) {
 	c.Helper()
 	var mail, size uint64
-	first := r.read + 1
-	if r.is(flagUpdated) && r.status == statusRunning {
+	first := r.Read + 1
+	if r.Is(rows.FlagUpdated) && r.Status == rows.StatusRunning {
 		first = 1 // some may be deferred
 	}
-	for n := first; n <= r.last; n++ {
-		key := pairKey(kindEntry, r.number, n)
-		if e, err := parseEntry(c.rows[string(key)]); n > r.read || err == nil && string(e.kind) == workflows.KindUpdate {
+	for n := first; n <= r.Last; n++ {
+		key := rows.PairKey(rows.KindEntry, r.Number, n)
+		if e, err := rows.ParseEntry(c.rows[string(key)]); n > r.Read || err == nil && string(e.Kind) == workflows.KindUpdate {
 			c.need(key)
 		}
 		if c.rows[string(key)] == nil {
 			continue
 		}
-		e, err := parseEntry(c.rows[string(key)])
+		e, err := rows.ParseEntry(c.rows[string(key)])
 		if err != nil {
-			c.Fatalf("entry %d of %s: %v", n, r.name(), err)
+			c.Fatalf("entry %d of %s: %v", n, r.Name(), err)
 		}
-		if len(e.data) > event.MaxDataBytes {
-			c.Errorf("entry %d of %s has %d bytes, and can never be consumed", n, r.name(), len(e.data))
+		if len(e.Data) > event.MaxDataBytes {
+			c.Errorf("entry %d of %s has %d bytes, and can never be consumed", n, r.Name(), len(e.Data))
 		}
-		if e.mail && !e.carried {
-			mail, size = mail+1, size+uint64(len(e.data))
+		if e.Mail && !e.Carried {
+			mail, size = mail+1, size+uint64(len(e.Data))
 		}
 	}
-	if mail != r.mail || size != r.mailBytes {
-		c.Errorf("%s: has %d signals and updates of %d bytes, the row says %d of %d", r.name(), mail, size, r.mail, r.mailBytes)
+	if mail != r.Mail || size != r.MailBytes {
+		c.Errorf("%s: has %d signals and updates of %d bytes, the row says %d of %d", r.Name(), mail, size, r.Mail, r.MailBytes)
 	}
 }
 
 // opened checks the waits of a run.
-func (c *census) opened(r *run, ended bool) {
+func (c *census) opened(r *rows.Run, ended bool) {
 	c.Helper()
 	var open uint64
-	for _, kind := range []byte{kindTimer, kindRequest, kindAwait, kindChild, kindStepClaim} {
-		for _, key := range c.of(kind, r.number) {
-			if second([]byte(key)) == 0 {
+	for _, kind := range []byte{rows.KindTimer, rows.KindRequest, rows.KindAwait, rows.KindChild, rows.KindStepClaim} {
+		for _, key := range c.of(kind, r.Number) {
+			if rows.LastNumber([]byte(key)) == 0 {
 				continue
 			}
 			open++
@@ -230,15 +234,15 @@ func (c *census) opened(r *run, ended bool) {
 			}
 		}
 	}
-	if !ended && open != r.open {
-		c.Errorf("%s: waits for %d, the row says %d", r.name(), open, r.open)
+	if !ended && open != r.Open {
+		c.Errorf("%s: waits for %d, the row says %d", r.Name(), open, r.Open)
 	}
-	own := c.rows[string(pairKey(kindTimer, r.number, 0))]
+	own := c.rows[string(rows.PairKey(rows.KindTimer, r.Number, 0))]
 	if own != nil {
-		c.need(pairKey(kindTimer, r.number, 0))
+		c.need(rows.PairKey(rows.KindTimer, r.Number, 0))
 	}
-	if (ended || r.is(flagDelayed) && !r.queued()) && own == nil {
-		c.Errorf("%s: has no timer of its own", r.name())
+	if (ended || r.Is(rows.FlagDelayed) && !r.Queued()) && own == nil {
+		c.Errorf("%s: has no timer of its own", r.Name())
 	}
 }
 
@@ -247,17 +251,17 @@ func (c *census) ids() {
 	c.Helper()
 	last := map[string]uint64{}
 	for _, r := range c.runs {
-		last[string(r.id)] = max(last[string(r.id)], r.number)
+		last[string(r.ID)] = max(last[string(r.ID)], r.Number)
 	}
 	for _, r := range c.runs {
-		if last[string(r.id)] != r.number {
-			c.need(textKey(kindOlder, r.id, r.number))
+		if last[string(r.ID)] != r.Number {
+			c.need(rows.TextKey(rows.KindOlder, r.ID, r.Number))
 			continue
 		}
-		key := nameKey(kindID, r.id)
+		key := rows.NameKey(rows.KindID, r.ID)
 		c.need(key)
-		if got := c.rows[string(key)]; !bytes.Equal(got, binary.BigEndian.AppendUint64(nil, r.number)) {
-			c.Errorf("the last run of %s is %x, want %d", r.id, got, r.number)
+		if got := c.rows[string(key)]; !bytes.Equal(got, binary.BigEndian.AppendUint64(nil, r.Number)) {
+			c.Errorf("the last run of %s is %x, want %d", r.ID, got, r.Number)
 		}
 	}
 }
@@ -266,13 +270,13 @@ func (c *census) ended() {
 	c.Helper()
 	counts := map[string]uint64{}
 	for _, r := range c.runs {
-		if r.status != statusRunning {
-			c.need(endedKey(r))
-			counts[string(r.typ)]++
+		if r.Status != rows.StatusRunning {
+			c.need(rows.EndedKey(r))
+			counts[string(r.Type)]++
 		}
 	}
 	for typ, n := range counts {
-		key := nameKey(kindEndedCount, []byte(typ))
+		key := rows.NameKey(rows.KindEndedCount, []byte(typ))
 		c.need(key)
 		if got := c.rows[string(key)]; !bytes.Equal(got, binary.BigEndian.AppendUint64(nil, n)) {
 			c.Errorf("%x runs of %s have ended, want %d", got, typ, n)
@@ -285,33 +289,33 @@ func (c *census) pairs() {
 	c.Helper()
 	for key, row := range c.rows {
 		switch key[0] {
-		case kindCall:
+		case rows.KindCall:
 			if c.runs[binary.BigEndian.Uint64([]byte(key[1:9]))] != nil {
 				c.need([]byte(key))
 			}
-		case kindRequest:
-			position, _, err := parsePair(row, "")
+		case rows.KindRequest:
+			position, _, err := rows.ParsePair(row, "")
 			if err != nil {
 				c.Fatalf("%v", err)
 			}
-			back := numberKey(kindPosition, position)
+			back := rows.NumberKey(rows.KindPosition, position)
 			c.need(back)
 			if got := c.rows[string(back)]; string(got) != key[1:] {
 				c.Errorf("the request at %d is that of %x, want %x", position, got, key[1:])
 			}
-		case kindChild:
-			number, _, err := parsePair(row, "")
+		case rows.KindChild:
+			number, _, err := rows.ParsePair(row, "")
 			if err != nil {
 				c.Fatalf("%v", err)
 			}
 			parent := binary.BigEndian.Uint64([]byte(key[1:9]))
 			child := c.runs[number]
-			if r := c.runs[parent]; r == nil || r.status != statusRunning {
+			if r := c.runs[parent]; r == nil || r.Status != rows.StatusRunning {
 				c.need([]byte(key)) // to be closed
 				c.closing(parent)
 				continue
 			}
-			if child == nil || child.status != statusRunning || child.parent != parent || child.seq != second([]byte(key)) {
+			if child == nil || child.Status != rows.StatusRunning || child.Parent != parent || child.Seq != rows.LastNumber([]byte(key)) {
 				c.Errorf("run %d has the child %d, which is %+v", parent, number, child)
 			}
 		}
@@ -323,30 +327,30 @@ func (c *census) pairs() {
 func (c *census) carries() {
 	c.Helper()
 	for key, row := range c.rows {
-		if key[0] != kindCarry {
+		if key[0] != rows.KindCarry {
 			continue
 		}
-		got, err := parseCarry(row)
+		got, err := rows.ParseCarry(row)
 		if err != nil {
 			c.Fatalf("%v", err)
 		}
 		var bytes uint64
-		for n := range got.signals {
-			key := pairKey(kindEntry, got.heir, n+1)
+		for n := range got.Signals {
+			key := rows.PairKey(rows.KindEntry, got.Heir, n+1)
 			c.need(key)
-			e, err := parseEntry(c.rows[string(key)])
-			if err != nil || !e.mail || !e.carried || string(e.kind) != workflows.KindSignal {
-				c.Errorf("entry %d of the run %d to come: %+v, %v", n+1, got.heir, e, err)
+			e, err := rows.ParseEntry(c.rows[string(key)])
+			if err != nil || !e.Mail || !e.Carried || string(e.Kind) != workflows.KindSignal {
+				c.Errorf("entry %d of the run %d to come: %+v, %v", n+1, got.Heir, e, err)
 			}
-			bytes += uint64(len(e.data))
+			bytes += uint64(len(e.Data))
 		}
-		if r := c.runs[second([]byte(key))]; r == nil || r.status != statusRunning || c.runs[got.heir] != nil || bytes != got.bytes {
+		if r := c.runs[rows.LastNumber([]byte(key))]; r == nil || r.Status != rows.StatusRunning || c.runs[got.Heir] != nil || bytes != got.Bytes {
 			c.Errorf("of run %x %d bytes went ahead, the row says %+v", key[1:], bytes, got)
 		}
 		c.need([]byte(key))
 	}
 	for _, payload := range c.timers {
-		if payload[0] != timerVoid {
+		if payload[0] != runtimers.Void {
 			continue
 		}
 		number := binary.BigEndian.Uint64(payload[1:9])
@@ -354,7 +358,7 @@ func (c *census) carries() {
 			c.Errorf("the inbox of run %d is to be removed, which is there", number)
 		}
 		for key := range c.rows {
-			if key[0] == kindEntry && binary.BigEndian.Uint64([]byte(key[1:9])) == number {
+			if key[0] == rows.KindEntry && binary.BigEndian.Uint64([]byte(key[1:9])) == number {
 				c.need([]byte(key))
 			}
 		}
@@ -365,7 +369,7 @@ func (c *census) carries() {
 func (c *census) closing(parent uint64) {
 	c.Helper()
 	for _, payload := range c.timers {
-		if string(payload) == string(timerClose)+string(pair(parent, 0)) {
+		if string(payload) == string(runtimers.Close)+string(rows.Pair(parent, 0)) {
 			return
 		}
 	}
@@ -376,44 +380,44 @@ func (c *census) waits() {
 	c.Helper()
 	late := map[string]int{} // by position
 	for _, payload := range c.timers {
-		if payload[0] == timerMatch || payload[0] == timerStamped {
+		if payload[0] == runtimers.Match || payload[0] == runtimers.Stamped {
 			b := wire.ReadRow(payload[1:])
 			prefix, _, _ := b.Text(), b.Text(), b.Text()
-			key := lateKey(prefix)
+			key := waits.LateKey(prefix)
 			c.need(key)
 			late[string(key)]++
 		}
 	}
 	for key, row := range c.rows {
-		if key[0] == kindLate && late[key]*8 != len(row) {
+		if key[0] == rows.KindLate && late[key]*8 != len(row) {
 			c.Errorf("%q has %d late events, and %d timers", key, len(row)/8, late[key])
 		}
 	}
 	wants := map[string]uint64{}
 	all := uint64(0)
 	for key, row := range c.rows {
-		if key[0] != kindAwait {
+		if key[0] != rows.KindAwait {
 			continue
 		}
 		c.need(row)
-		typ, name, _, ok := splitWaiter(row)
+		typ, name, _, ok := waits.SplitWaiter(row)
 		if !ok || string(row[len(row)-16:]) != key[1:] {
 			c.Errorf("the wait %x is found by %x", key, row)
 			continue
 		}
-		wants[string(wantedKey([]byte(typ), name))]++
+		wants[string(waits.WantedKey([]byte(typ), name))]++
 		all++
-		look := append([]byte{kindLook}, key[1:]...)
-		a, err := parseAwaited(c.rows[string(row)])
-		if err != nil || a.back != (c.rows[string(look)] != nil) {
-			c.Errorf("the wait %x is for events from before: %v, %v", key, a.back, err)
+		look := append([]byte{rows.KindLook}, key[1:]...)
+		a, err := waits.ParseAwaited(c.rows[string(row)])
+		if err != nil || a.Back != (c.rows[string(look)] != nil) {
+			c.Errorf("the wait %x is for events from before: %v, %v", key, a.Back, err)
 		}
-		if a.back {
+		if a.Back {
 			c.need(look)
 		}
 	}
 	if all > 0 {
-		wants[string(rune(kindWants))] = all
+		wants[string(rune(rows.KindWants))] = all
 	}
 	for key, n := range wants {
 		c.need([]byte(key))
@@ -428,19 +432,19 @@ func (c *census) pins() {
 	c.Helper()
 	want := map[string]bool{}
 	for _, r := range c.runs {
-		want[fmt.Sprintf("%d %x", r.pin, numberKey(kindRun, r.number))] = true
-		b, err := parseBacklog(c.rows[string(backlogKey(r))], nil)
+		want[fmt.Sprintf("%d %x", r.Pin, rows.NumberKey(rows.KindRun, r.Number))] = true
+		b, err := waits.ParseBacklog(c.rows[string(waits.BacklogKey(r))], nil)
 		if err != nil {
 			c.Fatalf("backlog: %v", err)
 		}
-		if !b.isEmpty() {
-			c.need(backlogKey(r))
+		if !b.IsEmpty() {
+			c.need(waits.BacklogKey(r))
 		}
-		if b.held != 0 && r.status == statusRunning {
-			want[fmt.Sprintf("%d %x", b.held, backlogKey(r))] = true
+		if b.Held != 0 && r.Status == rows.StatusRunning {
+			want[fmt.Sprintf("%d %x", b.Held, waits.BacklogKey(r))] = true
 		}
 	}
-	for pin, err := range c.view.Pins(machineName, core.Pin{}, math.MaxUint64) {
+	for pin, err := range c.view.Pins(rows.Table, core.Pin{}, math.MaxUint64) {
 		if err != nil {
 			c.Fatalf("pins: %v", err)
 		}
@@ -460,7 +464,7 @@ func (c *census) tableOfTimers() {
 	c.Helper()
 	of := map[string]bool{}
 	for key, row := range c.rows {
-		if key[0] != kindTimer {
+		if key[0] != rows.KindTimer {
 			continue
 		}
 		of[string(row)] = true
@@ -469,22 +473,22 @@ func (c *census) tableOfTimers() {
 		if r == nil {
 			continue // told already
 		}
-		kind := byte(timerStep)
+		kind := byte(runtimers.Step)
 		switch {
-		case second([]byte(key)) != 0:
-		case r.status != statusRunning:
-			kind = timerForget
-		case r.is(flagDelayed):
-			kind = timerDelay
+		case rows.LastNumber([]byte(key)) != 0:
+		case r.Status != rows.StatusRunning:
+			kind = runtimers.Forget
+		case r.Is(rows.FlagDelayed):
+			kind = runtimers.Delay
 		default:
-			kind = timerTimeout
+			kind = runtimers.Timeout
 		}
 		if string(payload) != string(rune(kind))+key[1:] {
-			c.Errorf("%s: the timer %x is %q in the table, want %c", r.name(), key, payload, kind)
+			c.Errorf("%s: the timer %x is %q in the table, want %c", r.Name(), key, payload, kind)
 		}
 	}
 	for timer, payload := range c.timers {
-		if bytes.IndexByte([]byte{timerClose, timerMatch, timerStamped, timerVoid, timerQueue, timerKey, timerDropKeys}, payload[0]) < 0 && !of[timer] {
+		if bytes.IndexByte([]byte{runtimers.Close, runtimers.Match, runtimers.Stamped, runtimers.Void, runtimers.Queue, runtimers.Key, runtimers.DropKeys}, payload[0]) < 0 && !of[timer] {
 			c.Errorf("a timer is left over: %q", payload)
 		}
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 const (
@@ -46,7 +48,7 @@ type dispatcher struct {
 	asks []ask
 	// alone are tasks without the worker that they had, or may have had.
 	alone    []*task
-	ticks    rhythm // what follows from times, and from many changes at once
+	ticks    dueTime // what follows from times, and from many changes at once
 	queries  map[uint64]*query
 	asked    uint64 // counts queries
 	troubles troubles
@@ -120,18 +122,18 @@ func (d *dispatcher) load() error {
 	return nil
 }
 
-func (d *dispatcher) add(n noteRun) *task {
-	t := &task{number: n.number, of: workflows.Workflow{Type: n.typ, Version: n.version}}
-	d.tasks[n.number] = t
+func (d *dispatcher) add(n note.Run) *task {
+	t := &task{number: n.Number, of: workflows.Workflow{Type: n.Type, Version: n.Version}}
+	d.tasks[n.Number] = t
 	t.update(n)
 	return t
 }
 
-func (t *task) update(n noteRun) {
-	t.advance, t.last, t.ready, t.paused = n.advance, n.last, n.ready, n.paused
-	t.unbegun, t.free, t.rules = n.unbegun, n.free, n.rules
-	t.undecided = n.undecided
-	t.deciding = t.deciding && n.undecided
+func (t *task) update(n note.Run) {
+	t.advance, t.last, t.ready, t.paused = n.Advance, n.Last, n.Ready, n.Paused
+	t.unbegun, t.free, t.rules = n.Unbegun, n.Free, n.Rules
+	t.undecided = n.Undecided
+	t.deciding = t.deciding && n.Undecided
 }
 
 // Step does the work that is due, and returns when there is more to do, in cluster time, unless
@@ -158,15 +160,15 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	for _, n := range notes {
 		d.troubles.index.observe(n)
 		switch n := n.(type) {
-		case noteRun:
+		case note.Run:
 			d.troubles.changed(n)
 			d.overflows.changed(&n)
 			d.changed(n)
-		case noteStep:
+		case note.Step:
 			d.troubles.step(n, d.node.Now())
-		case noteVersions:
+		case note.Versions:
 			d.versions.changed(n)
-		case noteLook:
+		case note.Look:
 			wakeup.Send(d.looks)
 		case func():
 			n()
@@ -227,30 +229,30 @@ func (d *dispatcher) tick(now int64) error {
 }
 
 // changed takes over how a run stands.
-func (d *dispatcher) changed(n noteRun) {
-	t := d.tasks[n.number]
+func (d *dispatcher) changed(n note.Run) {
+	t := d.tasks[n.Number]
 	if d.spills(t, &n) {
 		return
 	}
-	if t != nil && t.of.Version != n.version {
+	if t != nil && t.of.Version != n.Version {
 		t.revoke("it goes on with another version")
 		d.drop(t)
 		t = nil
 	}
 	switch {
-	case n.ended:
+	case n.Ended:
 		if t != nil {
-			if t.advance == n.advance {
+			if t.advance == n.Advance {
 				t.revoke("the run has ended")
 			}
 			d.drop(t)
 		}
 		return
-	case t == nil && !n.ready:
+	case t == nil && !n.Ready:
 		return
 	case t == nil:
 		t = d.add(n)
-	case n.paused && !t.paused && t.holder != nil:
+	case n.Paused && !t.paused && t.holder != nil:
 		t.holder.tell(workflows.Message{Drain: &workflows.Drain{Number: t.number}})
 		fallthrough
 	default:
@@ -308,7 +310,7 @@ func (d *dispatcher) answer(v *core.View) error {
 // send sends a worker entries that have come for a run: the next ones, or all.
 func (d *dispatcher) send(v *core.View, t *task, all bool) error {
 	for more := true; more; more = all {
-		entries, err := entriesOf(v, t.number, t.sent+1)
+		entries, err := rows.EntriesOf(v, t.number, t.sent+1)
 		entries = t.holder.known(entries)
 		if err != nil || len(entries) == 0 {
 			return err // consumed since: the run was another's, or has ended

@@ -7,6 +7,8 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // waiting are those who wait for runs on this node: commits that are applied here wake them,
@@ -28,12 +30,12 @@ func (w *waiting) wake(notes []any) {
 	}
 	for _, n := range notes {
 		switch n := n.(type) {
-		case noteRun:
-			w.starts.close(n.number)
-		case noteEnd:
-			w.ends.close(n.number)
-		case noteUpdate:
-			w.ends.close(n.number)
+		case note.Run:
+			w.starts.close(n.Number)
+		case note.End:
+			w.ends.close(n.Number)
+		case note.Update:
+			w.ends.close(n.Number)
 		}
 	}
 }
@@ -106,7 +108,7 @@ func (e *Engine) AwaitStart(ctx context.Context, node Viewer, number uint64) boo
 	started, stop := e.waiting.add(&e.waiting.starts, number)
 	defer stop()
 	v := node.View()
-	_, err := viewRun(v, number)
+	_, err := rows.ViewRun(v, number)
 	v.Close()
 	if err == nil {
 		return true
@@ -150,20 +152,20 @@ func (e *Engine) look(node Viewer, id string, number uint64) (o Outcome, next ui
 	}
 	v := node.View()
 	defer v.Close()
-	r, err := findRun(v, target{[]byte(id), number})
+	r, err := rows.FindRun(v, rows.Target{ID: []byte(id), Number: number})
 	if err != nil {
 		return o, 0, changed, stop, err
 	}
 	if number == 0 { // now that it is known which, the view may be too old to wait by
-		return Outcome{Number: r.number, Status: workflows.Running}, r.number, changed, stop, nil
+		return Outcome{Number: r.Number, Status: workflows.Running}, r.Number, changed, stop, nil
 	}
-	o = Outcome{Number: r.number, Status: statuses[r.status]}
-	if r.status == statusRunning {
+	o = Outcome{Number: r.Number, Status: rows.Statuses[r.Status]}
+	if r.Status == rows.StatusRunning {
 		return o, 0, changed, stop, nil
 	}
-	got, err := outcomeOf(v, r.number)
-	o.Result, o.Failure = got.result, got.failure
-	return o, r.next, changed, stop, err
+	got, err := rows.OutcomeOf(v, r.Number)
+	o.Result, o.Failure = got.Result, got.Failure
+	return o, r.Next, changed, stop, err
 }
 
 // AwaitUpdate returns the answer to an update as soon as there is one, or the error of
@@ -173,9 +175,9 @@ func (e *Engine) AwaitUpdate(ctx context.Context, node Viewer, number uint64, id
 		changed, stop := e.waiting.watch(number)
 		u, next, err := updateOf(node, number, id)
 		switch {
-		case err != nil || u.done:
+		case err != nil || u.Done:
 			stop()
-			return u.result, u.failure, err
+			return u.Result, u.Failure, err
 		case next != 0:
 			stop()
 			number = next
@@ -190,25 +192,25 @@ func (e *Engine) AwaitUpdate(ctx context.Context, node Viewer, number uint64, id
 	}
 }
 
-func updateOf(node Viewer, number uint64, id string) (u update, next uint64, err error) {
+func updateOf(node Viewer, number uint64, id string) (u rows.Update, next uint64, err error) {
 	v := node.View()
 	defer v.Close()
-	row, err := v.Get(machineName, updateKey(number, []byte(id)))
+	row, err := v.Get(rows.Table, rows.UpdateKey(number, []byte(id)))
 	if err != nil {
 		return u, 0, err
 	}
 	if row == nil {
 		return u, 0, event.Errorf(event.CodeNotFound, "there is no update %s of run %d, or it is no longer known", id, number)
 	}
-	if u, err = parseUpdate(append([]byte(nil), row...)); err != nil || u.done {
+	if u, err = rows.ParseUpdate(append([]byte(nil), row...)); err != nil || u.Done {
 		return u, 0, err
 	}
-	r, err := viewRun(v, number)
+	r, err := rows.ViewRun(v, number)
 	if err != nil {
 		return u, 0, err
 	}
-	if r.status == statusContinued {
-		next = r.next
+	if r.Status == rows.StatusContinued {
+		next = r.Next
 	}
 	return u, next, nil
 }

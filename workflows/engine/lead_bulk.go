@@ -12,6 +12,8 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/bulk"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
 )
 
 const (
@@ -70,7 +72,7 @@ func (e *Engine) RepairInBulk(ctx context.Context, node Node, as func(principal 
 // round gives each repair under way a turn, and reports whether there was one.
 func (r *bulkRunner) round(ctx context.Context) (more bool, err error) {
 	v := r.node.View()
-	list, err := allBulks(v)
+	list, err := bulk.All(v)
 	v.Close()
 	for _, b := range list {
 		if b.State != workflows.BulkRunning {
@@ -82,7 +84,7 @@ func (r *bulkRunner) round(ctx context.Context) (more bool, err error) {
 	return more, err
 }
 
-func (r *bulkRunner) turn(ctx context.Context, b *bulk) error {
+func (r *bulkRunner) turn(ctx context.Context, b *bulk.Repair) error {
 	runs, known := r.runs[b.Number]
 	if !known {
 		var err error
@@ -91,16 +93,16 @@ func (r *bulkRunner) turn(ctx context.Context, b *bulk) error {
 		}
 		r.runs[b.Number] = runs
 	}
-	next, _ := slices.BinarySearch(runs, b.cursor+1)
+	next, _ := slices.BinarySearch(runs, b.Cursor+1)
 	runs = runs[next:]
-	a := bulkAdvance{workflow: b.Workflow, number: b.Number, from: b.cursor, to: b.cursor, left: uint64(len(runs))}
+	a := bulk.Advance{Workflow: b.Workflow, Number: b.Number, From: b.Cursor, To: b.Cursor, Left: uint64(len(runs))}
 	if b.Total > 0 && len(runs) > 0 { // the first turn only counts
 		if err := r.repair(ctx, b, runs[:min(len(runs), bulkTurn)], &a); err != nil {
 			return err
 		}
 	}
 	done := make(chan *event.Error, 1)
-	r.node.Enqueue(ops.AdvanceBulkRepair, a.encode(), func(err *event.Error) { done <- err })
+	r.node.Enqueue(ops.AdvanceBulkRepair, a.Encode(), func(err *event.Error) { done <- err })
 	select {
 	case err := <-done:
 		if err != nil {
@@ -113,7 +115,7 @@ func (r *bulkRunner) turn(ctx context.Context, b *bulk) error {
 }
 
 // repair changes some runs, and adds the outcomes to a report. After an error the turn is repeated.
-func (r *bulkRunner) repair(ctx context.Context, b *bulk, runs []uint64, a *bulkAdvance) error {
+func (r *bulkRunner) repair(ctx context.Context, b *bulk.Repair, runs []uint64, a *bulk.Advance) error {
 	by, err := r.as(b.StartedBy)
 	if err != nil {
 		return err
@@ -141,20 +143,20 @@ func (r *bulkRunner) repair(ctx context.Context, b *bulk, runs []uint64, a *bulk
 		case event.CodeDenied, event.CodeUnauthenticated:
 			denied++
 		}
-		a.refused++
-		a.firstRefused = cmp.Or(a.firstRefused, runs[i])
+		a.Refused++
+		a.FirstRefused = cmp.Or(a.FirstRefused, runs[i])
 		for kind := range risks[i].Kinds() {
-			addSkipped(a.skipped.Of(kind), workflows.SkippedRuns{Runs: 1, Number: runs[i]})
+			bulk.AddSkipped(a.Skipped.Of(kind), workflows.SkippedRuns{Runs: 1, Number: runs[i]})
 		}
 	}
-	a.to, a.reached, a.denied = runs[len(runs)-1], uint64(len(runs)), denied == len(runs)
-	a.left -= a.reached
+	a.To, a.Reached, a.Denied = runs[len(runs)-1], uint64(len(runs)), denied == len(runs)
+	a.Left -= a.Reached
 	return ctx.Err()
 }
 
 // repairRun returns no error for a run that no longer needs the repair. With a refusal, it returns the risks that
 // the person would have to accept.
-func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk, number uint64) (workflows.Risks, error) {
+func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk.Repair, number uint64) (workflows.Risks, error) {
 	u, wanted, err := r.failure(b, number)
 	if !wanted || err != nil {
 		return 0, err
@@ -165,7 +167,7 @@ func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk, number
 	if retries {
 		refusal = r.retry(ctx, strict, b, u)
 	} else {
-		refusal = by.Repair(ctx, u, b.Dismiss, b.note)
+		refusal = by.Repair(ctx, u, b.Dismiss, b.Note)
 	}
 	if refusal == nil || u.State == workflows.FailureRetrying && event.CodeOf(refusal) == event.CodeCheckFailed {
 		return 0, nil // or its attempt is under way
@@ -180,9 +182,9 @@ func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk, number
 }
 
 // retry retries a run. Only one run of an id can be open, so the failed runs of one id take turns.
-func (r *bulkRunner) retry(ctx context.Context, by StrictRepairer, b *bulk, u Unresolved) error {
+func (r *bulkRunner) retry(ctx context.Context, by StrictRepairer, b *bulk.Repair, u Unresolved) error {
 	for last := u.Number; ; {
-		refusal := by.RetryStrictly(ctx, u, b.Accept, b.note)
+		refusal := by.RetryStrictly(ctx, u, b.Accept, b.Note)
 		if event.CodeOf(refusal) != event.CodeCheckFailed || b.Accept&workflows.RiskReplaced == 0 || !u.State.Ended() {
 			return refusal
 		}
@@ -208,22 +210,18 @@ func (r *bulkRunner) risksOf(ctx context.Context, u Unresolved, accepted workflo
 	return kinds
 }
 
-func (r *bulkRunner) failure(b *bulk, number uint64) (u Unresolved, wanted bool, err error) {
+func (r *bulkRunner) failure(b *bulk.Repair, number uint64) (u Unresolved, wanted bool, err error) {
 	v := r.node.View()
 	defer v.Close()
-	f, err := unresolvedOf(v, number)
+	f, err := failures.UnresolvedOf(v, number)
 	u = publicFailure(f)
-	return u, b.selects(u.State, u.Group()) && u.Time <= b.Started.UnixNano(), err
-}
-
-func (b *bulk) selects(state workflows.FailureState, group string) bool {
-	return b.Covers(state) && (b.Group == "" || b.Group == group)
+	return u, b.Selects(u.State, u.Group()) && u.Time <= b.Started.UnixNano(), err
 }
 
 // runsOfBulk returns the runs that a repair is to change, in ascending order.
-func (e *Engine) runsOfBulk(ctx context.Context, b *bulk) (runs []uint64, _ error) {
+func (e *Engine) runsOfBulk(ctx context.Context, b *bulk.Repair) (runs []uint64, _ error) {
 	complete, err := e.eachFailureGroup(ctx, func(g *failureGroup) {
-		if g.workflow != b.Workflow || !b.selects(g.state, g.id) {
+		if g.workflow != b.Workflow || !b.Selects(g.state, g.id) {
 			return
 		}
 		for _, r := range g.runs {

@@ -13,6 +13,8 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // Each node counts the runs in its own memory: once by their rows, and from then on by the notes.
@@ -27,7 +29,7 @@ const (
 )
 
 // byStanding has one number for each standing. Index 0, no run, means nothing.
-type byStanding [standingPaused + 1]atomic.Int64
+type byStanding [rows.StandingPaused + 1]atomic.Int64
 
 // counts are a node's numbers of runs.
 type counts struct {
@@ -57,7 +59,7 @@ type piece struct {
 func (c *counts) opened(v *core.View) error {
 	t := &tally{opened: v.Index}
 	t.byType.Store(&map[string]*byStanding{})
-	first, _, err := startedFrom(v, 0, false)
+	first, _, err := rows.StartedFrom(v, 0, false)
 	if first == 0 && err == nil {
 		t.pieces = []piece{{math.MaxUint64, v.Index}}
 		t.exact.Store(v.Index + 1)
@@ -74,30 +76,30 @@ func (c *counts) observe(index uint64, notes []any) {
 	}
 	for _, n := range notes {
 		switch n := n.(type) {
-		case noteRun:
-			if n.was != n.is {
-				t.move(index, n.number, n.typ, n.was, n.is)
-				c.moved(n.was, n.is)
+		case note.Run:
+			if n.Was != n.Is {
+				t.move(index, n.Number, n.Type, n.Was, n.Is)
+				c.moved(n.Was, n.Is)
 			}
-		case noteForgotten:
-			t.move(index, n.number, n.typ, n.was, 0)
+		case note.Forgotten:
+			t.move(index, n.Number, n.Type, n.Was, 0)
 		}
 	}
 }
 
-func (c *counts) moved(was, is standing) {
+func (c *counts) moved(was, is rows.Standing) {
 	if was == 0 {
 		c.started.Add(1)
 	}
-	switch status(is) {
-	case statusCompleted:
+	switch rows.Status(is) {
+	case rows.StatusCompleted:
 		c.completed.Add(1)
-	case statusFailed, statusTimedOut:
+	case rows.StatusFailed, rows.StatusTimedOut:
 		c.failed.Add(1)
 	}
 }
 
-func (t *tally) move(index, number uint64, typ string, was, is standing) {
+func (t *tally) move(index, number uint64, typ string, was, is rows.Standing) {
 	if exact := t.exact.Load(); (exact == 0 || index < exact) && !t.missed(index, number) {
 		return
 	}
@@ -145,7 +147,7 @@ func (t *tally) countPiece(view func() *core.View, from uint64, size int) (below
 	t.pieces = append(t.pieces, piece{below, v.Index})
 	t.mu.Unlock()
 	defer v.Close()
-	_, err = eachRun(v, from, below, math.MaxInt, func(r *run) { t.of(string(r.typ))[r.standing()].Add(1) })
+	_, err = eachRun(v, from, below, math.MaxInt, func(r *rows.Run) { t.of(string(r.Type))[r.Standing()].Add(1) })
 	if err == nil && below == math.MaxUint64 {
 		t.exact.Store(v.Index + 1)
 	}
@@ -154,17 +156,17 @@ func (t *tally) countPiece(view func() *core.View, from uint64, size int) (below
 
 // eachRun calls f, which may be nil, for the first runs in [from, below). It returns the number of the
 // next run, or below.
-func eachRun(v *core.View, from, below uint64, most int, f func(*run)) (uint64, error) {
-	it := v.Scan(machineName, numberKey(kindRun, from), numberKey(kindRun, below), false)
+func eachRun(v *core.View, from, below uint64, most int, f func(*rows.Run)) (uint64, error) {
+	it := v.Scan(rows.Table, rows.NumberKey(rows.KindRun, from), rows.NumberKey(rows.KindRun, below), false)
 	defer it.Close()
 	for ; it.Next(); most-- {
 		if most == 0 {
-			return second(it.Key()), nil
+			return rows.LastNumber(it.Key()), nil
 		}
 		if f == nil {
 			continue
 		}
-		r, err := parseRun(second(it.Key()), it.Value())
+		r, err := rows.ParseRun(rows.LastNumber(it.Key()), it.Value())
 		if err != nil {
 			return 0, err
 		}
@@ -209,15 +211,15 @@ func (e *Engine) Counts() (list []RunCount, complete bool) {
 	complete = t.exact.Load() != 0
 	byType := *t.byType.Load()
 	for _, typ := range slices.Sorted(maps.Keys(byType)) {
-		add := func(s standing, of status) {
+		add := func(s rows.Standing, of rows.Status) {
 			if n := byType[typ][s].Load(); n > 0 {
-				list = append(list, RunCount{typ, statuses[of], s == standingPaused, uint64(n)})
+				list = append(list, RunCount{typ, rows.Statuses[of], s == rows.StandingPaused, uint64(n)})
 			}
 		}
-		add(standing(statusRunning), statusRunning)
-		add(standingPaused, statusRunning)
-		for s := statusCompleted; s <= statusContinued; s++ {
-			add(standing(s), s)
+		add(rows.Standing(rows.StatusRunning), rows.StatusRunning)
+		add(rows.StandingPaused, rows.StatusRunning)
+		for s := rows.StatusCompleted; s <= rows.StatusContinued; s++ {
+			add(rows.Standing(s), s)
 		}
 	}
 	return list, complete

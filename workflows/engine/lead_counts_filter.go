@@ -7,17 +7,19 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/workflows/engine/internal/listing"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // CountMatching counts the runs that ListVisible would list, by workflow and then by status. It reads at
 // most 100,000 runs. complete is false if that was not enough.
 func CountMatching(v *core.View, now time.Time, hides func(workflow string) bool, filter string) (counts []RunCount, complete bool, err error) {
 	found := map[RunCount]uint64{}
-	l := &lister{v: v, now: now, hides: hides, limit: math.MaxInt, most: maxCounted, take: func(r *run) (int, error) {
-		found[RunCount{Type: string(r.typ), Status: statuses[r.status], Paused: r.status == statusRunning && r.is(flagPaused)}]++
+	l := &listing.Lister{View: v, Now: now, Hides: hides, Limit: math.MaxInt, MaxRows: maxCounted, Take: func(r *rows.Run) (int, error) {
+		found[RunCount{Type: string(r.Type), Status: rows.Statuses[r.Status], Paused: r.Status == rows.StatusRunning && r.Is(rows.FlagPaused)}]++
 		return 0, nil
 	}}
-	more, err := l.list(filter, "")
+	more, err := l.List(filter, "")
 	if err != nil {
 		return nil, false, err
 	}
@@ -26,8 +28,8 @@ func CountMatching(v *core.View, now time.Time, hides func(workflow string) bool
 		counts = append(counts, c)
 	}
 	slices.SortFunc(counts, func(a, b RunCount) int {
-		byStatus := slices.Index(statuses[:], a.Status) - slices.Index(statuses[:], b.Status)
-		return cmp.Or(cmp.Compare(a.Type, b.Type), byStatus, cmp.Compare(flag(a.Paused), flag(b.Paused)))
+		byStatus := slices.Index(rows.Statuses[:], a.Status) - slices.Index(rows.Statuses[:], b.Status)
+		return cmp.Or(cmp.Compare(a.Type, b.Type), byStatus, cmp.Compare(rows.BoolByte(a.Paused), rows.BoolByte(b.Paused)))
 	})
 	return counts, more == "", nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // Runs change while they are counted, and a piece's view may show entries whose notes have not come yet.
@@ -68,8 +69,8 @@ func TestCountsAgreeWithTheRows(t *testing.T) {
 		}
 		v := p.View()
 		defer v.Close()
-		_, err := eachRun(v, 0, math.MaxUint64, math.MaxInt, func(r *run) {
-			want[RunCount{Type: string(r.typ), Status: statuses[r.status], Paused: r.is(flagPaused)}]++
+		_, err := eachRun(v, 0, math.MaxUint64, math.MaxInt, func(r *rows.Run) {
+			want[RunCount{Type: string(r.Type), Status: rows.Statuses[r.Status], Paused: r.Is(rows.FlagPaused)}]++
 		})
 		if err != nil || !complete || !maps.Equal(got, want) {
 			rt.Fatalf("counts are %v, complete %v, %v; the rows say %v", got, complete, err, want)

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
 )
 
 // Node is the part of a node that the leader's loop needs.
@@ -62,7 +63,7 @@ func (e *Engine) observe(index uint64, notes []any) {
 	if d := e.leading.Load(); d != nil {
 		d.inbox.Put(index, notes)
 	}
-	if slices.Contains(notes, any(noteBulk{})) {
+	if slices.Contains(notes, any(note.Bulk{})) {
 		wakeup.Send(e.bulkBegun)
 	}
 }
@@ -113,7 +114,7 @@ func (e *Engine) Leads() bool {
 // End ends all sessions.
 func (l *Leader) End() {
 	l.engine.leading.Store(nil)
-	l.engine.applier.meter.stepTimer.Store(nil)
+	l.engine.applier.Meter.StepTimer.Store(nil)
 	l.close()
 	l.node.ClearAlarms(troubleAlarm, nil) // the next leader looks for itself
 	l.node.ClearAlarms(queueAlarm, nil)
@@ -129,7 +130,7 @@ func (e *Engine) lead(node Node) *dispatcher {
 		sessions: map[*Session]bool{}, queries: map[uint64]*query{},
 	}
 	if e.TimeStep != nil {
-		e.applier.meter.stepTimer.Store((*func(bool, time.Duration))(&e.TimeStep))
+		e.applier.Meter.StepTimer.Store((*func(bool, time.Duration))(&e.TimeStep))
 	}
 	e.leading.Store(d)
 	return d

@@ -4,16 +4,14 @@ import (
 	"context"
 	"time"
 
-	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// maxLooks is how many waits it looks for at a time.
-const maxLooks = 100
-
-// lookBack looks for the events from before that runs wait for, until ctx ends. It does so at
+// waits.lookBack looks for the events from before that runs wait for, until ctx ends. It does so at
 // most half of the time: the journal may be long, and others need the leader too.
 func (d *dispatcher) lookBack(ctx context.Context) error {
 	var next []byte // key of the wait whose turn it is
@@ -40,7 +38,7 @@ func (d *dispatcher) lookBack(ctx context.Context) error {
 	return nil
 }
 
-// LookBack is a step of lookBack where operations are executed before the next step: it looks for
+// LookBack is a step of waits.lookBack where operations are executed before the next step: it looks for
 // some of the waits, and reports whether there may be more.
 func (l *Leader) LookBack() (more bool, err error) {
 	select {
@@ -53,17 +51,17 @@ func (l *Leader) LookBack() (more bool, err error) {
 	}
 	found, last, err := l.look(l.lookFrom)
 	for i := range found {
-		l.node.Enqueue(ops.Looked, found[i].encode(), func(*event.Error) {})
+		l.node.Enqueue(ops.Looked, found[i].Encode(), func(*event.Error) {})
 	}
 	l.lookFrom, l.behind = last, len(found) > 0
 	return l.behind, err
 }
 
 // propose has operations executed, and reports whether all were.
-func (d *dispatcher) propose(ctx context.Context, found []looked) bool {
+func (d *dispatcher) propose(ctx context.Context, found []waits.Finding) bool {
 	answers := make(chan *event.Error, len(found))
 	for i := range found {
-		d.node.Enqueue(ops.Looked, found[i].encode(), func(err *event.Error) { answers <- err })
+		d.node.Enqueue(ops.Looked, found[i].Encode(), func(err *event.Error) { answers <- err })
 	}
 	all := true
 	for range found {
@@ -79,35 +77,14 @@ func (d *dispatcher) propose(ctx context.Context, found []looked) bool {
 
 // look looks a while for some of the waits, from a key on. last is the key behind them; nil:
 // there are no more. It finds nothing only if there is no wait at all.
-func (d *dispatcher) look(from []byte) (found []looked, last []byte, err error) {
+func (d *dispatcher) look(from []byte) (found []waits.Finding, last []byte, err error) {
 	v := d.node.View()
 	defer v.Close()
 	if from != nil {
-		found, last, err = lookFrom(v, from)
+		found, last, err = waits.LookFrom(v, from)
 		if len(found) > 0 || err != nil {
 			return found, last, err
 		}
 	}
-	return lookFrom(v, []byte{kindLook})
-}
-
-func lookFrom(v *core.View, from []byte) (found []looked, last []byte, err error) {
-	it := v.Scan(machineName, from, []byte{kindLook + 1}, false)
-	defer it.Close()
-	for it.Next() {
-		if len(found) == maxLooks {
-			return found, clone(it.Key()), nil
-		}
-		after, through, err := parseLook(it.Value())
-		if err != nil {
-			return nil, nil, err
-		}
-		key := it.Key()
-		o := looked{number: second(key[:9]), seq: second(key), through: through}
-		if err := o.lookIn(v, event.Position(after)); err != nil {
-			return nil, nil, err
-		}
-		found = append(found, o)
-	}
-	return found, nil, it.Err()
+	return waits.LookFrom(v, []byte{rows.KindLook})
 }

@@ -11,6 +11,10 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/jsonwrite"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/check"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 const (
@@ -47,12 +51,12 @@ func (e *Engine) FindStep(ctx context.Context, s StepToComplete) (FoundStep, err
 	}
 	r, err := d.runningNow(s.Run, s.Number)
 	if err == nil {
-		err = cmp.Or(event.CheckName("step", s.Name), checkJSON("result", s.Result))
+		err = cmp.Or(event.CheckName("step", s.Name), check.JSON("result", s.Result))
 	}
 	if err != nil {
 		return FoundStep{}, err
 	}
-	found := FoundStep{Number: r.number, Seq: s.Seq, Through: r.history[len(r.history)-1].To}
+	found := FoundStep{Number: r.Number, Seq: s.Seq, Through: r.History[len(r.History)-1].To}
 	open, known, err := e.askOpenSteps(ctx, r, &s)
 	if err == nil && !known {
 		open, err = d.stepsBegun(r)
@@ -60,41 +64,41 @@ func (e *Engine) FindStep(ctx context.Context, s StepToComplete) (FoundStep, err
 	if err != nil {
 		return FoundStep{}, err
 	}
-	var meant []openStep
+	var meant []history.OpenStep
 	for _, o := range open {
-		if o.name == s.Name && (s.Seq == 0 || s.Seq == o.seq) {
+		if o.Name == s.Name && (s.Seq == 0 || s.Seq == o.Seq) {
 			meant = append(meant, o)
 		}
 	}
 	switch {
 	case len(meant) == 1:
-		found.Seq = meant[0].seq
+		found.Seq = meant[0].Seq
 	case len(meant) > 1:
-		err = event.Errorf(event.CodeCheckFailed, "run %s has %d open steps %s: choose one by its number (seq): %s", r.name(), len(meant), s.Name, listSteps(meant))
+		err = event.Errorf(event.CodeCheckFailed, "run %s has %d open steps %s: choose one by its number (seq): %s", r.Name(), len(meant), s.Name, listSteps(meant))
 	case known && len(open) == 0:
-		err = event.Errorf(event.CodeCheckFailed, "run %s has no open step", r.name())
+		err = event.Errorf(event.CodeCheckFailed, "run %s has no open step", r.Name())
 	case known:
-		err = event.Errorf(event.CodeCheckFailed, "run %s has no such open step; open are: %s", r.name(), listSteps(open))
+		err = event.Errorf(event.CodeCheckFailed, "run %s has no such open step; open are: %s", r.Name(), listSteps(open))
 	}
 	return found, err
 }
 
-func (d *dispatcher) runningNow(id string, number uint64) (*run, error) {
+func (d *dispatcher) runningNow(id string, number uint64) (*rows.Run, error) {
 	v := d.node.View()
 	defer v.Close()
-	r, err := findRun(v, target{[]byte(id), number})
-	if err == nil && r.status != statusRunning {
-		err = event.Errorf(event.CodeRunEnded, "run %s has ended: %s", r.name(), r.status)
+	r, err := rows.FindRun(v, rows.Target{ID: []byte(id), Number: number})
+	if err == nil && r.Status != rows.StatusRunning {
+		err = event.Errorf(event.CodeRunEnded, "run %s has ended: %s", r.Name(), r.Status)
 	}
 	return r, err
 }
 
-func listSteps(steps []openStep) string {
+func listSteps(steps []history.OpenStep) string {
 	var list []string
 	for _, s := range steps[:min(len(steps), maxStepsListed)] {
-		text := fmt.Sprintf("%d %s", s.seq, s.name)
-		if s.attempt > 1 {
-			text += fmt.Sprintf(" (attempt %d)", s.attempt)
+		text := fmt.Sprintf("%d %s", s.Seq, s.Name)
+		if s.Attempt > 1 {
+			text += fmt.Sprintf(" (attempt %d)", s.Attempt)
 		}
 		list = append(list, text)
 	}
@@ -105,12 +109,12 @@ func listSteps(steps []openStep) string {
 }
 
 // askOpenSteps asks a worker for the open steps of a run; known is false if none can say it.
-func (e *Engine) askOpenSteps(ctx context.Context, r *run, s *StepToComplete) (open []openStep, known bool, err error) {
+func (e *Engine) askOpenSteps(ctx context.Context, r *rows.Run, s *StepToComplete) (open []history.OpenStep, known bool, err error) {
 	var input jsonwrite.Object
 	input.String("name", s.Name).JSON("result", s.Result)
 	limited, cancel := context.WithTimeout(ctx, askSteps)
 	defer cancel()
-	result, failure, err := e.Query(limited, string(r.id), r.number, workflows.QueryOpenSteps, input.Done())
+	result, failure, err := e.Query(limited, string(r.ID), r.Number, workflows.QueryOpenSteps, input.Done())
 	switch {
 	case ctx.Err() != nil:
 		return nil, false, ctx.Err()
@@ -119,38 +123,38 @@ func (e *Engine) askOpenSteps(ctx context.Context, r *run, s *StepToComplete) (o
 	case err != nil:
 		return nil, false, err
 	}
-	if refusal := member(result, "refusal"); refusal.kind == '"' {
-		return nil, false, invalid("%s", refusal.text())
+	if refusal := jsonread.Member(result, "refusal"); refusal.Kind == '"' {
+		return nil, false, check.Invalid("%s", refusal.Text())
 	}
-	steps := member(result, "steps")
-	list := jsonReader{rest: steps.raw}
-	list.array(func(int) {
-		step := list.value().raw
-		open = append(open, openStep{numberOf(step, "seq"), member(step, "name").text(), numberOf(step, "attempt")})
+	steps := jsonread.Member(result, "steps")
+	list := jsonread.Reader{Rest: steps.Raw}
+	list.Array(func(int) {
+		step := list.Value().Raw
+		open = append(open, history.OpenStep{Seq: jsonread.NumberOf(step, "seq"), Name: jsonread.Member(step, "name").Text(), Attempt: jsonread.NumberOf(step, "attempt")})
 	})
-	return open, steps.kind == '[', nil // else the code has a query of that name
+	return open, steps.Kind == '[', nil // else the code has a query of that name
 }
 
 // stepsBegun returns the steps that have no result by the history of a run, as far as something of
 // them is recorded.
-func (d *dispatcher) stepsBegun(r *run) (open []openStep, err error) {
+func (d *dispatcher) stepsBegun(r *rows.Run) (open []history.OpenStep, err error) {
 	v := d.node.View()
 	defer v.Close()
-	s := begun{bySeq: map[uint64]int{}}
-	err = eachEvent(v, r, func(at event.Revision, e *event.Event) error {
-		s.add(at, strings.TrimPrefix(e.Type, workflows.HistoryPrefix), e.Data)
+	s := history.Begun{BySeq: map[uint64]int{}}
+	err = history.EachEvent(v, r, func(at event.Revision, e *event.Event) error {
+		s.Add(at, strings.TrimPrefix(e.Type, workflows.HistoryPrefix), e.Data)
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	entries, err := entriesOf(v, r.number, r.read+1)
+	entries, err := rows.EntriesOf(v, r.Number, r.Read+1)
 	for _, e := range entries {
-		s.add(0, e.Kind, e.Data)
+		s.Add(0, e.Kind, e.Data)
 	}
-	for _, b := range s.steps {
-		if !b.ended {
-			open = append(open, b.openStep)
+	for _, b := range s.Steps {
+		if !b.Ended {
+			open = append(open, b.OpenStep)
 		}
 	}
 	return open, err

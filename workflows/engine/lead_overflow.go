@@ -8,13 +8,15 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // The leader keeps only the front of each queue in memory. The other waiting runs are its overflow: they have
 // a row 'b' and no task. A queue knows between which numbers they lie, and reads them as its front shrinks.
 //
 // A worker of an earlier leader may have had a run of the overflow, if its row is older than this leader
-// (ready.go). Such a run is noted as lost when its turn comes.
+// (internal/rows/ready.go). Such a run is noted as lost when its turn comes.
 
 // maxFront is the length of a queue from which on new runs go to its overflow. Reading the overflow
 // adds up to a fifth, so that new runs cannot starve it.
@@ -35,28 +37,28 @@ type overflows struct {
 // demandOf is a demand for the workers of a workflow.
 type demandOf struct {
 	typ string
-	demand
+	rows.Demand
 }
 
 func (k demandOf) pool() pool {
-	return pool{workflows.Workflow{Type: k.typ, Version: k.version}, k.rules}
+	return pool{workflows.Workflow{Type: k.typ, Version: k.Version}, k.Rules}
 }
 
 // overflow is that of one queue.
 type overflow struct {
 	// pass is being read, in the order of numbers. Runs that come meanwhile wait for the next pass.
-	pass, next numbers
+	pass, next rows.RunRange
 	// suspects are the tasks that join the queue once they are noted as lost.
 	suspects []*task
 }
 
-func (o *overflow) isEmpty() bool { return o.pass.isEmpty() && o.next.isEmpty() }
+func (o *overflow) isEmpty() bool { return o.pass.IsEmpty() && o.next.IsEmpty() }
 
 // piece is how many rows are read at a time.
 func (o *overflows) piece() int { return max(o.front/10, 1) }
 
-func (o *overflows) count(typ string, of demand, by int) {
-	if !of.ready {
+func (o *overflows) count(typ string, of rows.Demand, by int) {
+	if !of.Ready {
 		return
 	}
 	key := demandOf{typ, of}
@@ -66,27 +68,27 @@ func (o *overflows) count(typ string, of demand, by int) {
 	}
 }
 
-func (o *overflows) changed(n *noteRun) {
-	if n.demanded != n.demands {
-		o.count(n.typ, n.demanded, -1)
-		o.count(n.typ, n.demands, +1)
+func (o *overflows) changed(n *note.Run) {
+	if n.Demanded != n.Demands {
+		o.count(n.Type, n.Demanded, -1)
+		o.count(n.Type, n.Demands, +1)
 	}
 }
 
 // loadReady takes over the runs that need a worker. They may have one, of the leader before: it has some
 // time to say so.
 func (d *dispatcher) loadReady(v *core.View) error {
-	all := numbers{0, math.MaxUint64}
-	err := all.takeReady(v, math.MaxInt, func(r *run, _ int64) {
-		n := noteOf(r)
-		d.overflows.count(n.typ, n.demands, +1)
+	all := rows.RunRange{From: 0, Below: math.MaxUint64}
+	err := all.TakeReady(v, math.MaxInt, func(r *rows.Run, _ int64) {
+		n := note.OfRun(r)
+		d.overflows.count(n.Type, n.Demands, +1)
 		switch q := d.queueOf(&n); {
-		case n.paused || v.Feature < feature.ReadyStamps:
+		case n.Paused || v.Feature < feature.ReadyStamps:
 			d.add(n)
 		case len(q.overflow.suspects) < d.overflows.front:
 			q.overflow.suspects = append(q.overflow.suspects, d.add(n))
 		default:
-			d.spill(q, n.number)
+			d.spill(q, n.Number)
 		}
 	})
 	d.overflows.began, d.overflows.adoptUntil = v.Stamp, d.node.Now()+int64(adoptionTime)
@@ -96,25 +98,25 @@ func (d *dispatcher) loadReady(v *core.View) error {
 	return err
 }
 
-func (d *dispatcher) queueOf(n *noteRun) *queue { return d.queue(demandOf{n.typ, n.demands}.pool()) }
+func (d *dispatcher) queueOf(n *note.Run) *queue { return d.queue(demandOf{n.Type, n.Demands}.pool()) }
 
 func (d *dispatcher) spill(q *queue, number uint64) {
 	d.overflows.used = true
-	q.overflow.next.include(number)
+	q.overflow.next.Include(number)
 }
 
 // spills reports whether a changed run belongs to an overflow, and puts it there. t is its task, or nil.
-func (d *dispatcher) spills(t *task, n *noteRun) bool {
-	if !n.stamped || !n.ready || t != nil && (t.holder != nil || t.until != 0 || !n.unbegun) {
+func (d *dispatcher) spills(t *task, n *note.Run) bool {
+	if !n.Stamped || !n.Ready || t != nil && (t.holder != nil || t.until != 0 || !n.Unbegun) {
 		return false
 	}
 	q := d.queueOf(n)
-	stays := t == nil && n.demanded.ready
-	if !stays && (len(q.tasks) < d.overflows.front || n.paused || t != nil && (t.queued == q || t.deciding && n.undecided)) {
+	stays := t == nil && n.Demanded.Ready
+	if !stays && (len(q.tasks) < d.overflows.front || n.Paused || t != nil && (t.queued == q || t.deciding && n.Undecided)) {
 		return false
 	}
-	delete(d.tasks, n.number)
-	d.spill(q, n.number)
+	delete(d.tasks, n.Number)
+	d.spill(q, n.Number)
 	return true
 }
 
@@ -142,18 +144,18 @@ func (d *dispatcher) refill() (read bool, _ error) {
 }
 
 func (d *dispatcher) readOverflow(of pool, o *overflow) error {
-	if o.pass.isEmpty() {
-		o.pass, o.next = o.next, numbers{}
+	if o.pass.IsEmpty() {
+		o.pass, o.next = o.next, rows.RunRange{}
 	}
 	v := d.node.View()
 	defer v.Close()
 	d.ticks.changed(tick)
 	d.versions.moves.changed(moveEvery)
-	return o.pass.takeReady(v, d.overflows.piece(), func(r *run, stamp int64) {
-		if d.tasks[r.number] != nil || r.is(flagPaused) || string(r.typ) != of.Type || r.version != of.Version || r.needs() != of.rules {
+	return o.pass.TakeReady(v, d.overflows.piece(), func(r *rows.Run, stamp int64) {
+		if d.tasks[r.Number] != nil || r.Is(rows.FlagPaused) || string(r.Type) != of.Type || r.Version != of.Version || r.Needs() != of.rules {
 			return
 		}
-		t := d.add(noteOf(r))
+		t := d.add(note.OfRun(r))
 		if stamp <= d.overflows.began {
 			d.leaveAlone(t, d.overflows.adoptUntil)
 			o.suspects = append(o.suspects, t)
@@ -169,10 +171,10 @@ func (d *dispatcher) recall(v *core.View, number uint64) error {
 	if d.tasks[number] != nil {
 		return nil
 	}
-	one := numbers{number, number + 1}
-	return one.takeReady(v, 1, func(r *run, stamp int64) {
+	one := rows.RunRange{From: number, Below: number + 1}
+	return one.TakeReady(v, 1, func(r *rows.Run, stamp int64) {
 		if d.overflows.used && stamp <= d.overflows.began {
-			d.leaveAlone(d.add(noteOf(r)), d.overflows.adoptUntil)
+			d.leaveAlone(d.add(note.OfRun(r)), d.overflows.adoptUntil)
 		}
 	})
 }
@@ -184,7 +186,7 @@ func (d *dispatcher) countOverflows() map[demandOf]int {
 	}
 	counts := maps.Clone(d.overflows.counts)
 	for _, t := range d.tasks {
-		counts[demandOf{t.of.Type, demand{ready: t.ready, paused: t.paused, unbegun: t.unbegun, version: t.of.Version, rules: t.rules}}]--
+		counts[demandOf{t.of.Type, rows.Demand{Ready: t.ready, Paused: t.paused, Unbegun: t.unbegun, Version: t.of.Version, Rules: t.rules}}]--
 	}
 	maps.DeleteFunc(counts, func(_ demandOf, n int) bool { return n <= 0 })
 	return counts
@@ -194,7 +196,7 @@ func (d *dispatcher) countOverflows() map[demandOf]int {
 func (d *dispatcher) waitingInOverflows() map[pool]int {
 	waiting := map[pool]int{}
 	for of, n := range d.countOverflows() {
-		if !of.paused {
+		if !of.Paused {
 			waiting[of.pool()] += n
 		}
 	}
@@ -217,18 +219,18 @@ func (d *dispatcher) holdOverflow(of workflows.Workflow) (release func()) {
 }
 
 // unbegunInOverflow is unbegunOf for the runs without a task. It takes a piece off rest.
-func (d *dispatcher) unbegunInOverflow(of workflows.Workflow, rest *numbers) (runs []uint64, _ error) {
+func (d *dispatcher) unbegunInOverflow(of workflows.Workflow, rest *rows.RunRange) (runs []uint64, _ error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.overflows.used || d.node.Now() < d.overflows.adoptUntil {
-		*rest = numbers{}
+		*rest = rows.RunRange{}
 		return nil, nil
 	}
 	v := d.node.View()
 	defer v.Close()
-	err := rest.takeReady(v, maxMoved, func(r *run, _ int64) {
-		if d.tasks[r.number] == nil && r.unbegun() && string(r.typ) == of.Type && r.version == of.Version {
-			runs = append(runs, r.number)
+	err := rest.TakeReady(v, maxMoved, func(r *rows.Run, _ int64) {
+		if d.tasks[r.Number] == nil && r.Unbegun() && string(r.Type) == of.Type && r.Version == of.Version {
+			runs = append(runs, r.Number)
 		}
 	})
 	return runs, err

@@ -10,6 +10,8 @@ import (
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/check"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // query is one that a worker was asked.
@@ -37,12 +39,12 @@ func (e *Engine) Query(ctx context.Context, id string, number uint64, name strin
 	// It goes to a worker in a message between others.
 	err := event.CheckName("query", name)
 	if err == nil {
-		err = checkJSON("input of query "+name, input)
+		err = check.JSON("input of query "+name, input)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
-	t, through := target{[]byte(id), number}, uint64(math.MaxUint64)
+	t, through := rows.Target{ID: []byte(id), Number: number}, uint64(math.MaxUint64)
 	for {
 		q, err := d.ask(t, name, input, through)
 		if err != nil {
@@ -53,7 +55,7 @@ func (e *Engine) Query(ctx context.Context, id string, number uint64, name strin
 			return a.result, a.failure, a.err
 		}
 		// Later entries are left out, or a steady flow of signals would keep the query waiting.
-		t.number, through = q.run, q.through
+		t.Number, through = q.run, q.through
 		if err := d.awaitAdvance(ctx, t, q.advance); err != nil {
 			return nil, nil, err
 		}
@@ -73,26 +75,26 @@ func (d *dispatcher) awaitAnswer(ctx context.Context, q *query) answer {
 }
 
 // awaitAdvance waits about four seconds for a run's next advance.
-func (d *dispatcher) awaitAdvance(ctx context.Context, t target, after uint64) error {
+func (d *dispatcher) awaitAdvance(ctx context.Context, t rows.Target, after uint64) error {
 	for wait := time.Millisecond; wait < time.Second; wait += wait / 4 {
 		v := d.node.View()
-		r, err := findRun(v, t)
+		r, err := rows.FindRun(v, t)
 		v.Close()
-		if err != nil || r.advance > after {
+		if err != nil || r.Advance > after {
 			return err
 		}
 		if timing.Sleep(ctx, wait) != nil {
 			return ctx.Err()
 		}
 	}
-	return event.Errorf(event.CodeUnavailable, "the answer depends on the time at which run %s goes on, and it has not yet; see 'edri workflow show'", t.id)
+	return event.Errorf(event.CodeUnavailable, "the answer depends on the time at which run %s goes on, and it has not yet; see 'edri workflow show'", t.ID)
 }
 
 // ask sends a query to a worker, with the unread entries up to a number.
-func (d *dispatcher) ask(t target, name string, input []byte, through uint64) (*query, error) {
+func (d *dispatcher) ask(t rows.Target, name string, input []byte, through uint64) (*query, error) {
 	v := d.node.View()
 	defer v.Close()
-	r, err := findRun(v, t)
+	r, err := rows.FindRun(v, t)
 	if err != nil {
 		return nil, err
 	}
@@ -103,15 +105,15 @@ func (d *dispatcher) ask(t target, name string, input []byte, through uint64) (*
 	}
 	s := d.knower(r)
 	if s == nil {
-		return nil, event.Errorf(event.CodeUnavailable, "no worker of workflow %s, version %d, is there to ask", r.typ, r.version)
+		return nil, event.Errorf(event.CodeUnavailable, "no worker of workflow %s, version %d, is there to ask", r.Type, r.Version)
 	}
-	entries, err := entriesOf(v, r.number, r.read+1)
+	entries, err := rows.EntriesOf(v, r.Number, r.Read+1)
 	if err != nil {
 		return nil, err
 	}
 	entries = firstEntries(slices.DeleteFunc(entries, func(e workflows.Entry) bool { return e.Number > through }))
 	d.asked++
-	q := &query{id: d.asked, run: r.number, advance: r.advance, through: min(through, r.last), session: s, done: make(chan answer, 1)}
+	q := &query{id: d.asked, run: r.Number, advance: r.Advance, through: min(through, r.Last), session: s, done: make(chan answer, 1)}
 	d.queries[d.asked] = q
 	state := stateOf(r)
 	state.Feature = v.Feature
@@ -135,11 +137,11 @@ func firstEntries(entries []workflows.Entry) []workflows.Entry {
 }
 
 // knower returns a worker that can answer for a run, nil if there is none.
-func (d *dispatcher) knower(r *run) *Session {
-	if t := d.tasks[r.number]; t != nil && t.holder != nil {
+func (d *dispatcher) knower(r *rows.Run) *Session {
+	if t := d.tasks[r.Number]; t != nil && t.holder != nil {
 		return t.holder
 	}
-	of := pool{workflows.Workflow{Type: string(r.typ), Version: r.version}, r.needs()}
+	of := pool{workflows.Workflow{Type: string(r.Type), Version: r.Version}, r.Needs()}
 	q := d.queues[of]
 	if q == nil || len(q.workers) == 0 {
 		return nil

@@ -6,6 +6,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 // A worker in another language has its machines at a host. If it loses the host, its steps go on, and it
@@ -43,7 +44,7 @@ func (d *dispatcher) resume(s *Session, all bool, attached []uint64) {
 	}
 	// The old host's last advances may be on their way through the log. If the new host missed one, it would
 	// lose the run at its own first advance. An operation that loses no run follows them.
-	d.node.Enqueue(ops.LoseRuns, encodeLose(nil), func(*event.Error) {
+	d.node.Enqueue(ops.LoseRuns, runop.EncodeLose(nil), func(*event.Error) {
 		d.inbox.Add(func() { d.assignAgain(s, numbers) })
 	})
 }

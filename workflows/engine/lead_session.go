@@ -9,6 +9,9 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/check"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // Session is a worker's membership, on the leader.
@@ -49,7 +52,7 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 		return nil, event.Errorf(event.CodeNotLeader, "this node does not lead")
 	}
 	if len(w.Workflows) == 0 {
-		return nil, invalid("workflows: the worker knows none")
+		return nil, check.Invalid("workflows: the worker knows none")
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -85,7 +88,7 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 			attached = append(attached, h.Number)
 			continue
 		}
-		r, err := viewRun(v, h.Number)
+		r, err := rows.ViewRun(v, h.Number)
 		if err != nil && event.CodeOf(err) != event.CodeNotFound {
 			return nil, err
 		}
@@ -99,22 +102,22 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 }
 
 // adopt lets a worker keep a run that it has from before, unless it is another's.
-func (d *dispatcher) adopt(s *Session, h workflows.Held, r *run) bool {
+func (d *dispatcher) adopt(s *Session, h workflows.Held, r *rows.Run) bool {
 	// The worker may not know yet that its last advance was committed.
-	if r.status != statusRunning || r.is(flagPaused) || h.Advance != r.advance && h.Advance+1 != r.advance {
+	if r.Status != rows.StatusRunning || r.Is(rows.FlagPaused) || h.Advance != r.Advance && h.Advance+1 != r.Advance {
 		return false
 	}
-	if !slices.Contains(s.workflows, workflows.Workflow{Type: string(r.typ), Version: r.version}) || !s.replays(r) {
+	if !slices.Contains(s.workflows, workflows.Workflow{Type: string(r.Type), Version: r.Version}) || !s.replays(r) {
 		return false // it goes on with another version, or only with newer workers
 	}
 	t := d.tasks[h.Number]
 	if t == nil {
-		t = d.add(noteOf(r))
+		t = d.add(note.OfRun(r))
 	}
 	if t.holder != nil {
 		return false
 	}
-	t.holder, t.sent, t.until = s, r.read, 0
+	t.holder, t.sent, t.until = s, r.Read, 0
 	s.held[t.number] = t
 	if t.last > t.sent {
 		d.fed = append(d.fed, t)

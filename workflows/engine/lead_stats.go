@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // maxCounted is up to how many runs are counted one by one.
@@ -32,9 +34,9 @@ type Stats struct {
 
 // Stats returns how runs are. It costs a walk over the runs that are under way.
 func (e *Engine) Stats(v *core.View) (Stats, error) {
-	s := Stats{Advances: e.applier.meter.advances.Load(), Failures: e.applier.meter.failures.Load()}
-	prefix := indexPrefix(fieldStatus, statusRunning.String())
-	running := v.Scan(machineName, prefix, after(prefix), false)
+	s := Stats{Advances: e.applier.Meter.Advances.Load(), Failures: e.applier.Meter.Failures.Load()}
+	prefix := rows.IndexPrefix(rows.FieldStatus, rows.StatusRunning.String())
+	running := v.Scan(rows.Table, prefix, rows.KeyAfter(prefix), false)
 	defer running.Close()
 	for s.Running < maxCounted && running.Next() {
 		s.Running++
@@ -42,15 +44,15 @@ func (e *Engine) Stats(v *core.View) (Stats, error) {
 	if err := running.Err(); err != nil {
 		return s, err
 	}
-	ended := v.Scan(machineName, []byte{kindEndedCount}, []byte{kindEndedCount + 1}, false)
+	ended := v.Scan(rows.Table, []byte{rows.KindEndedCount}, []byte{rows.KindEndedCount + 1}, false)
 	defer ended.Close()
 	for ended.Next() {
 		if len(ended.Value()) != 8 {
-			return s, fmt.Errorf("%w: number of ended runs", errRow)
+			return s, fmt.Errorf("%w: number of ended runs", rows.ErrCorrupt)
 		}
 		s.Ended += binary.BigEndian.Uint64(ended.Value())
 	}
-	forgotten, err := listForgotten(v, func(string) bool { return true })
+	forgotten, err := failures.ListForgotten(v, func(string) bool { return true })
 	if err != nil {
 		return s, err
 	}

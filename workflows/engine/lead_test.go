@@ -15,6 +15,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
 )
 
 // office is a plant whose leader's loop makes its steps when a test says so.
@@ -434,7 +436,7 @@ func TestQueries(t *testing.T) {
 		}
 		return c
 	}
-	for input, code := range map[string]event.Code{"{": event.CodeInvalid, `"` + strings.Repeat("x", maxPayload-1) + `"`: event.CodeTooLarge} {
+	for input, code := range map[string]event.Code{"{": event.CodeInvalid, `"` + strings.Repeat("x", limits.MaxPayload-1) + `"`: event.CodeTooLarge} {
 		_, _, err := o.engine.Query(t.Context(), "o-1", 0, "q", []byte(input))
 		equal(t, "input", event.CodeOf(err), code)
 	}
@@ -491,7 +493,7 @@ func TestOneLeaderAfterAnother(t *testing.T) {
 		t.Errorf("join before it has loaded: %v", err)
 	}
 	o.begin(&edriv1.StartRun{Id: "early", Type: "order"}) // in its view
-	notes := []any{noteRun{number: o.run("o-1").Number, typ: "order", version: 1, ready: true, last: 7}}
+	notes := []any{note.Run{Number: o.run("o-1").Number, Type: "order", Version: 1, Ready: true, Last: 7}}
 	d.inbox.Put(o.index-1, notes) // of before its view, and told late
 	if err := d.load(); err != nil {
 		t.Fatal(err)

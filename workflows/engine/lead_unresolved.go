@@ -9,6 +9,10 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/bulk"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 const (
@@ -29,7 +33,7 @@ type failureIndex struct {
 type failureGroup struct {
 	id, workflow     string
 	state            workflows.FailureState
-	cause, errorType digest
+	cause, errorType failures.Digest
 	runs             []failedRun // by number; never empty
 	alarmed          bool
 	blamed           bool // it is an alarm at once, because its step harms other runs
@@ -48,18 +52,18 @@ func (g *failureGroup) place(number uint64) int {
 }
 
 // observe remembers the run whose failure a note may have changed.
-func (x *failureIndex) observe(note any) {
+func (x *failureIndex) observe(noted any) {
 	var number uint64
 	var fails bool
-	switch n := note.(type) {
-	case noteRun:
-		number, fails = n.number, n.blocked || n.unfinished || status(n.is).isFailure()
-	case noteStep:
-		number, fails = n.number, n.again
-	case noteLatest:
-		number, fails = n.number, n.is
-	case noteForgotten:
-		number = n.number
+	switch n := noted.(type) {
+	case note.Run:
+		number, fails = n.Number, n.Blocked || n.Unfinished || rows.Status(n.Is).IsFailure()
+	case note.Step:
+		number, fails = n.Number, n.Again
+	case note.Latest:
+		number, fails = n.Number, n.Is
+	case note.Forgotten:
+		number = n.Number
 	}
 	if fails || x.groupOf[number] != nil {
 		x.stale = append(x.stale, number)
@@ -83,7 +87,7 @@ func (x *failureIndex) refresh(node Node) error {
 }
 
 func (x *failureIndex) read(v *core.View, number uint64) error {
-	u, err := unresolvedOf(v, number)
+	u, err := failures.UnresolvedOf(v, number)
 	if u.State == "" || err != nil {
 		x.remove(number)
 		return err
@@ -91,8 +95,8 @@ func (x *failureIndex) read(v *core.View, number uint64) error {
 	id := u.Group()
 	g := x.groups[id]
 	if g == nil {
-		g = &failureGroup{id: id, workflow: u.Workflow, state: u.State, cause: u.cause(), errorType: digestOf(u.errorType), blamed: u.blamed}
-		g.lacksRight = u.lacksRight()
+		g = &failureGroup{id: id, workflow: u.Workflow, state: u.State, cause: u.Cause(), errorType: failures.DigestOf(u.ErrorType), blamed: u.Blamed}
+		g.lacksRight = u.LacksRight()
 		x.groups[id] = g
 	}
 	failed := failedRun{number, u.Time, sumsOf(u.Error)}
@@ -208,7 +212,7 @@ func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows
 		if err != nil {
 			return list, err
 		}
-		u, err := unresolvedOf(v, g.Example.Number)
+		u, err := failures.UnresolvedOf(v, g.Example.Number)
 		if err != nil {
 			return list, err
 		}
@@ -216,30 +220,9 @@ func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows
 			list.Groups[i].Example = publicFailure(u)
 		}
 	}
-	if list.Forgotten, err = listForgotten(v, shows); err != nil {
+	if list.Forgotten, err = failures.ListForgotten(v, shows); err != nil {
 		return list, err
 	}
-	list.Repairs, err = listBulks(v, shows)
-	return list, err
-}
-
-// listBulks returns the bulk repairs, the newest first.
-func listBulks(v *core.View, shows func(workflow string) bool) (list []workflows.BulkProgress, _ error) {
-	all, err := allBulks(v)
-	for _, b := range all {
-		if !shows(b.Workflow) {
-			continue
-		}
-		if r, err := viewRun(v, b.RefusedNumber); err == nil { // else there is none, or it is forgotten
-			b.RefusedID = string(r.id)
-		}
-		for kind := range b.Skipped.Risks().Kinds() {
-			if r, err := viewRun(v, b.Skipped.Of(kind).Number); err == nil {
-				b.Skipped.Of(kind).ID = string(r.id)
-			}
-		}
-		list = append(list, b.BulkProgress)
-	}
-	slices.SortFunc(list, func(a, b workflows.BulkProgress) int { return cmp.Compare(b.Number, a.Number) })
+	list.Repairs, err = bulk.List(v, shows)
 	return list, err
 }

@@ -18,6 +18,10 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/bulk"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 func setupIncident(t *testing.T) *office {
@@ -28,7 +32,7 @@ func setupIncident(t *testing.T) *office {
 
 func failedRecord(typ, message string) *edriv1.RunRecord {
 	r := ownRecord(workflows.KindFailed, `{}`)
-	r.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: edriv1.RunStatus_FAILED, Error: string(failure(typ, message)), Insist: true}}
+	r.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: edriv1.RunStatus_FAILED, Error: string(history.Failure(typ, message)), Insist: true}}
 	return r
 }
 
@@ -118,7 +122,7 @@ func TestALossBeforeTheLastOneIsReadIsNotNoted(t *testing.T) {
 	o.raw(core.FeatureCommit(feature.SuspectSteps, 0))
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	for range 2 {
-		o.raw(internal(ops.LoseRuns, encodeLose([]lost{{number, 0}})))
+		o.raw(internal(ops.LoseRuns, runop.EncodeLose([]runop.Lost{{Number: number, Advance: 0}})))
 	}
 	equal(t, "inbox", o.inbox("o-1"), "1 worker.lost {}")
 }
@@ -180,7 +184,7 @@ func TestAFailedChildCountsOnlyIfItsParentHasEnded(t *testing.T) {
 		o.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
 		for i, id := range []string{"early", "late"} {
 			r := ownRecord(workflows.KindChildStarted, `{}`)
-			r.Do = &edriv1.RunRecord_StartChild{StartChild: &edriv1.StartChildRun{Seq: uint64(i + 1), Start: &edriv1.StartRun{Id: id, Type: "order"}, OnClose: closeAbandon}}
+			r.Do = &edriv1.RunRecord_StartChild{StartChild: &edriv1.StartChildRun{Seq: uint64(i + 1), Start: &edriv1.StartRun{Id: id, Type: "order"}, OnClose: runop.CloseAbandon}}
 			o.mustStep("parent", r)
 		}
 		for _, id := range []string{"early", "parent", "late"} {
@@ -213,7 +217,7 @@ func TestTheIndexOfFailuresAgreesWithTheRows(t *testing.T) {
 			v := o.View()
 			page, _, err := List(v, time.Now(), "unresolved = true", 100, "")
 			for _, r := range page {
-				u, _ := unresolvedOf(v, r.Number)
+				u, _ := failures.UnresolvedOf(v, r.Number)
 				want[r.Number] = u.Group()
 			}
 			v.Close()
@@ -317,12 +321,12 @@ func TestABulkRepairOutlivesItsLeaderAndTakesEachRunOnce(t *testing.T) {
 	o.must(start)
 	deny := func(Unresolved) error { return event.Errorf(event.CodeDenied, "no right") }
 	equal(t, "without the right", o.repairRounds(4, deny), "denied 0/301 refused 128 o-0")
-	for range maxBulks {
+	for range bulk.MaxKept {
 		stop := &edriv1.StopBulkRepair{Workflow: "order", Number: o.must(start).GetBulkRepairStarted().Number}
 		o.must(&edriv1.Op{Op: &edriv1.Op_StopBulkRepair{StopBulkRepair: stop}})
 	}
 	equal(t, "after a stop", o.repairRounds(2, deny), "stopped 0/0 refused 0")
-	equal(t, "kept repairs", len(o.unresolved().Repairs), maxBulks)
+	equal(t, "kept repairs", len(o.unresolved().Repairs), bulk.MaxKept)
 }
 
 func TestABulkRepairWaitsWhileTheClusterCannotServeIt(t *testing.T) {

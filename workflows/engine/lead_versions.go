@@ -10,6 +10,9 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 const (
@@ -32,12 +35,12 @@ type versions struct {
 	leveled bool     // the cluster knows the operations
 	asked   int      // of these are under way
 	kept    []uint64 // runs that the cluster is to be told to leave with their version
-	moves   rhythm   // of movable runs
+	moves   dueTime  // of movable runs
 }
 
 // served are the versions of one workflow.
 type served struct {
-	newRuns
+	rows.NewRuns
 	highest uint32         // that is defined
 	workers map[uint32]int // sessions, by version
 	// missing is since when the version of new runs has no worker, while an earlier one has; 0:
@@ -62,28 +65,28 @@ func (v *versions) load(view *core.View) error {
 		if err != nil {
 			return err
 		}
-		d, err := decodeDefinition(b)
+		d, err := runop.DecodeDefinition(b)
 		if err != nil {
-			return errRow
+			return rows.ErrCorrupt
 		}
-		n, err := viewNewRuns(view, d.name)
+		n, err := rows.ViewNewRuns(view, d.Name)
 		if err != nil {
 			return err
 		}
-		v.changed(noteVersions{typ: string(d.name), highest: d.version, newRuns: n})
-		v.get(string(d.name)).expected = false // it is not new
+		v.changed(note.Versions{Type: string(d.Name), Highest: d.Version, NewRuns: n})
+		v.get(string(d.Name)).expected = false // it is not new
 	}
 	return nil
 }
 
-func (v *versions) changed(n noteVersions) {
-	s := v.get(n.typ)
-	if n.highest > s.highest {
+func (v *versions) changed(n note.Versions) {
+	s := v.get(n.Type)
+	if n.Highest > s.highest {
 		s.missing, s.expected = 0, true
-	} else if n.served != s.served {
+	} else if n.Served != s.Served {
 		s.expected = false
 	}
-	s.highest, s.newRuns = n.highest, n.newRuns
+	s.highest, s.NewRuns = n.Highest, n.NewRuns
 }
 
 func (v *versions) joined(worker *Session) {
@@ -125,7 +128,7 @@ func (s *served) next(now int64) (version uint32, due int64) {
 	case newest == 0:
 		s.missing = 0
 		return 0, 0
-	case newest >= cmp.Or(s.served, s.highest):
+	case newest >= cmp.Or(s.Served, s.highest):
 		s.missing, s.expected = 0, false
 	case s.missing == 0:
 		s.missing = now
@@ -133,7 +136,7 @@ func (s *served) next(now int64) (version uint32, due int64) {
 	case now-s.missing < int64(wait):
 		return 0, s.missing + int64(wait)
 	}
-	if newest == s.served {
+	if newest == s.Served {
 		return 0, 0
 	}
 	return newest, 0
@@ -157,7 +160,7 @@ func (d *dispatcher) judgeVersions(now int64) {
 	if n := min(len(v.kept), maxMoved); n > 0 {
 		kept := v.kept[:n:n]
 		v.kept = v.kept[n:]
-		d.tellVersions(ops.MoveRuns, (&moveOp{runs: kept, keep: true}).encode(), func(err *event.Error) {
+		d.tellVersions(ops.MoveRuns, (&runop.Move{Runs: kept, Keep: true}).Encode(), func(err *event.Error) {
 			if err != nil {
 				v.kept = append(v.kept, kept...)
 			}
@@ -170,15 +173,15 @@ func (d *dispatcher) judgeVersions(now int64) {
 			d.ticks.at(due, tick)
 		}
 		if next != 0 {
-			if before := cmp.Or(s.served, s.highest); next != before {
+			if before := cmp.Or(s.Served, s.highest); next != before {
 				d.logger.Info("new runs begin with another version", "workflow", typ, "version", next, "before", before)
 			}
-			d.tellVersions(ops.ServeVersion, versionOp{[]byte(typ), next, s.highest}.encode(), nil)
+			d.tellVersions(ops.ServeVersion, runop.Version{Type: []byte(typ), Version: next, Highest: s.highest}.Encode(), nil)
 		}
 	}
 	if v.asked == 0 && v.moves.begin(now) {
 		if runs := d.movable(); len(runs) > 0 {
-			d.tellVersions(ops.MoveRuns, (&moveOp{runs: runs}).encode(), nil)
+			d.tellVersions(ops.MoveRuns, (&runop.Move{Runs: runs}).Encode(), nil)
 		}
 	}
 }
@@ -202,7 +205,7 @@ func (d *dispatcher) movable() []uint64 {
 	var runs []uint64
 	for of, q := range d.queues {
 		s := d.versions.get(of.Type)
-		to := s.version(s.highest)
+		to := s.Version(s.highest)
 		if to == of.Version || s.workers[to] == 0 || s.workers[of.Version] > 0 {
 			continue
 		}

@@ -11,6 +11,10 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/check"
+	"github.com/edri-io/edri/workflows/engine/internal/definitions"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 // Versions are those of a workflow.
@@ -43,14 +47,6 @@ func (e *Engine) leader() (*dispatcher, error) {
 		return nil, event.Errorf(event.CodeUnavailable, "the leader begins; ask it again")
 	}
 	return d, nil
-}
-
-func viewNewRuns(v *core.View, typ []byte) (newRuns, error) {
-	row, err := v.Get(machineName, nameKey(kindNewRuns, typ))
-	if err != nil {
-		return newRuns{}, err
-	}
-	return parseNewRuns(row)
 }
 
 // VersionsOf returns the versions of a workflow, or of all where name is empty, in the order of
@@ -87,24 +83,24 @@ func (e *Engine) versionsOf(v *core.View, name string, countRuns bool) (list []V
 		if err != nil {
 			return nil, false, err
 		}
-		def, err := decodeDefinition(b)
+		def, err := runop.DecodeDefinition(b)
 		if err != nil {
-			return nil, false, errRow
+			return nil, false, rows.ErrCorrupt
 		}
-		if name != "" && string(def.name) != name {
+		if name != "" && string(def.Name) != name {
 			continue
 		}
-		n, err := viewNewRuns(v, def.name)
+		n, err := rows.ViewNewRuns(v, def.Name)
 		if err != nil {
 			return nil, false, err
 		}
-		of := Versions{Workflow: string(def.name), NewRuns: n.version(def.version), Set: n.set != 0}
-		get(workflows.Workflow{Type: of.Workflow, Version: def.version})
+		of := Versions{Workflow: string(def.Name), NewRuns: n.Version(def.Version), Set: n.Set != 0}
+		get(workflows.Workflow{Type: of.Workflow, Version: def.Version})
 		get(workflows.Workflow{Type: of.Workflow, Version: of.NewRuns})
 		list = append(list, of)
 	}
 	if name != "" && len(list) == 0 {
-		return nil, false, unknownWorkflow([]byte(name))
+		return nil, false, definitions.UnknownWorkflow([]byte(name))
 	}
 	if countRuns {
 		if more, err = countRunning(v, get); err != nil {
@@ -123,18 +119,18 @@ func (e *Engine) versionsOf(v *core.View, name string, countRuns bool) (list []V
 
 // countRunning counts the runs under way.
 func countRunning(v *core.View, get func(workflows.Workflow) *Version) (more bool, err error) {
-	prefix := indexPrefix(fieldStatus, statusRunning.String())
-	it := v.Scan(machineName, prefix, after(prefix), true)
+	prefix := rows.IndexPrefix(rows.FieldStatus, rows.StatusRunning.String())
+	it := v.Scan(rows.Table, prefix, rows.KeyAfter(prefix), true)
 	defer it.Close()
 	for n := 0; it.Next(); n++ {
 		if n == maxCounted {
 			return true, nil
 		}
-		r, err := viewRun(v, second(it.Key()))
+		r, err := rows.ViewRun(v, rows.LastNumber(it.Key()))
 		if err != nil {
 			return false, err
 		}
-		get(workflows.Workflow{Type: string(r.typ), Version: r.version}).Running++
+		get(workflows.Workflow{Type: string(r.Type), Version: r.Version}).Running++
 	}
 	return false, it.Err()
 }
@@ -152,10 +148,10 @@ func (d *dispatcher) countWaiting(get func(workflows.Workflow) *Version, countRu
 		return
 	}
 	for of, n := range d.countOverflows() {
-		if !of.paused {
+		if !of.Paused {
 			get(of.pool().Workflow).Waiting += n
 		}
-		if of.unbegun {
+		if of.Unbegun {
 			get(of.pool().Workflow).Unbegun += n
 		}
 	}
@@ -179,10 +175,10 @@ func (e *Engine) MoveRuns(ctx context.Context, typ string, from, to uint32) (mov
 	of := workflows.Workflow{Type: typ, Version: from}
 	defer d.holdOverflow(of)()
 	runs, to, err := d.toMove(of, to)
-	for rest := (numbers{0, math.MaxUint64}); err == nil; runs, err = d.unbegunInOverflow(of, &rest) {
+	for rest := (rows.RunRange{From: 0, Below: math.MaxUint64}); err == nil; runs, err = d.unbegunInOverflow(of, &rest) {
 		n, err := d.move(ctx, runs, to)
 		moved += n
-		if err != nil || rest.isEmpty() {
+		if err != nil || rest.IsEmpty() {
 			return moved, err
 		}
 	}
@@ -193,7 +189,7 @@ func (e *Engine) MoveRuns(ctx context.Context, typ string, from, to uint32) (mov
 func (d *dispatcher) move(ctx context.Context, runs []uint64, to uint32) (moved int, _ error) {
 	for some := range slices.Chunk(runs, maxMoved) {
 		done := make(chan *event.Error, 1)
-		d.node.Enqueue(ops.MoveRuns, (&moveOp{runs: some, version: to}).encode(), func(err *event.Error) { done <- err })
+		d.node.Enqueue(ops.MoveRuns, (&runop.Move{Runs: some, Version: to}).Encode(), func(err *event.Error) { done <- err })
 		select {
 		case err := <-done:
 			if err != nil {
@@ -213,16 +209,16 @@ func (d *dispatcher) toMove(of workflows.Workflow, to uint32) ([]uint64, uint32,
 	defer d.mu.Unlock()
 	s := d.versions.of[of.Type]
 	if s == nil || s.highest == 0 {
-		return nil, 0, unknownWorkflow([]byte(of.Type))
+		return nil, 0, definitions.UnknownWorkflow([]byte(of.Type))
 	}
-	to = cmp.Or(to, s.version(s.highest))
+	to = cmp.Or(to, s.Version(s.highest))
 	switch {
 	case to > s.highest:
-		return nil, 0, unknownVersion([]byte(of.Type), to, s.highest)
+		return nil, 0, definitions.UnknownVersion([]byte(of.Type), to, s.highest)
 	case to == of.Version:
-		return nil, 0, invalid("to: the runs have version %d already; name another one", to)
+		return nil, 0, check.Invalid("to: the runs have version %d already; name another one", to)
 	case !d.versions.leveled:
-		return nil, 0, invalid("runs are moved from feature level 2 on, which the cluster has once every node runs a version that knows it")
+		return nil, 0, check.Invalid("runs are moved from feature level 2 on, which the cluster has once every node runs a version that knows it")
 	}
 	return d.unbegunOf(of), to, nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 func TestALineageOutlivesResetsAndContinuations(t *testing.T) {
@@ -37,10 +38,10 @@ func TestALineageOutlivesResetsAndContinuations(t *testing.T) {
 func TestTheRowOfALineageKeepsItsLayout(t *testing.T) {
 	t.Parallel()
 	const row = "\x06\x00\x00\x00\x00\x00\x00\x00\x03ann\x00\x07\x01\x04\x09\x00"
-	d := details{pausedBy: "ann", lineage: lineageRow{Original: 7, Undone: []workflows.Range{{From: 4, To: 9}}}}
-	equal(t, "row", string(d.append(nil)), row)
+	d := rows.Details{PausedBy: "ann", Lineage: rows.Lineage{Original: 7, Undone: []workflows.Range{{From: 4, To: 9}}}}
+	equal(t, "row", string(d.Append(nil)), row)
 	for n := 1; n <= len(row); n++ {
-		_, err := parseDetails([]byte(row[:n]))
+		_, err := rows.ParseDetails([]byte(row[:n]))
 		equal(t, fmt.Sprint(n, " bytes are a valid row"), err == nil, n == len(row))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/workflows/engine/internal/listing"
 )
 
 // BenchmarkList looks at as many runs as one call does, of which none matches; and finds
@@ -14,7 +15,7 @@ func BenchmarkList(b *testing.B) {
 	var now int64
 	p := newPlant(b, &now)
 	p.define("order", 1)
-	for at := 0; at < maxLooked; at += 100 {
+	for at := 0; at < listing.MaxLooked; at += 100 {
 		var ops []*edriv1.Op
 		for i := range 100 {
 			ops = append(ops, startRunOp(&edriv1.StartRun{

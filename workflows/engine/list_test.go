@@ -14,6 +14,9 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/definitions"
+	"github.com/edri-io/edri/workflows/engine/internal/listing"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // known is a run that a test made, as the test knows it.
@@ -205,7 +208,7 @@ func (p *plant) listAll(t failer, filter string, limit, most int) (numbers []uin
 	defer v.Close()
 	cursor := ""
 	for {
-		l := &lister{v: v, limit: limit, most: most}
+		l := &listing.Lister{View: v, Limit: limit, MaxRows: most}
 		page, more, err := listPage(l, filter, cursor)
 		if err != nil {
 			t.Fatalf("list %q after %d: %v", filter, len(numbers), err)
@@ -229,7 +232,7 @@ func TestListFindsWhatAFilterSays(t *testing.T) {
 	p, all := listedPlant(t)
 	v := p.core.View()
 	defer v.Close()
-	declared, err := declaredAttributes(v)
+	declared, err := definitions.DeclaredAttributes(v)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -242,15 +245,15 @@ func TestListFindsWhatAFilterSays(t *testing.T) {
 				want = append(want, all[i].number)
 			}
 		}
-		parsed, err := parseFilter(c.text, declared, time.Time{})
+		parsed, err := listing.ParseFilter(c.text, declared, time.Time{})
 		if err != nil {
 			rt.Fatal(err)
 		}
-		plan, err := planOf(v, parsed, declared)
+		plan, err := listing.PlanOf(v, parsed, declared)
 		if err != nil {
 			rt.Fatal(err)
 		}
-		if plan.span != nil { // in the order of an attribute
+		if plan.Span != nil { // in the order of an attribute
 			slices.Sort(got)
 		} else {
 			slices.Reverse(want)
@@ -307,7 +310,7 @@ func TestListGoesAlongARangeFromItsEnd(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	p, all := listedPlant(t)
-	got, pages := p.listAll(t, `total >= 1`, 3, maxLooked)
+	got, pages := p.listAll(t, `total >= 1`, 3, listing.MaxLooked)
 	var want []known
 	for _, k := range all {
 		if k.hasTotal && k.total >= 1 {
@@ -370,8 +373,8 @@ func TestListCursorBelongsToItsFilter(t *testing.T) {
 	for name, c := range map[string][2]string{
 		"another filter": {`status = "completed"`, cursor}, "none": {`status = "running"`, "abc"},
 		"cut": {`status = "running"`, cursor[:len(cursor)-2]}, "of a span": {`status = "running"`, span},
-		"outside":   {`total < 0`, listCursor(`total < 0`, true, indexKey("total", 7.0, 1))},
-		"no number": {``, listCursor(``, false, []byte("abc"))},
+		"outside":   {`total < 0`, listing.Cursor(`total < 0`, true, rows.IndexKey("total", 7.0, 1))},
+		"no number": {``, listing.Cursor(``, false, []byte("abc"))},
 		"long":      {``, strings.Repeat("a", 4000)},
 	} {
 		if _, _, err := List(v, time.Time{}, c[0], 1, c[1]); event.CodeOf(err) != event.CodeInvalid {

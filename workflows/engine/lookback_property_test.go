@@ -14,6 +14,8 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
 // Whatever is appended while leaders look, and however late and often they propose their
@@ -35,7 +37,7 @@ func TestWaitsHaveTheFirstEventBehindTheirPosition(t *testing.T) {
 		p.define("order", 1)
 		p.begin(&edriv1.StartRun{Id: "o", Type: "order"})
 		d := p.engine.lead(p)
-		var stale []looked // that some leader found, and may say again
+		var stale []waits.Finding // that some leader found, and may say again
 		news, want, last := map[string][]uint64{}, map[uint64]func() uint64{}, uint64(0)
 		look := func() {
 			found, _, err := d.look(nil)
@@ -69,22 +71,22 @@ func TestWaitsHaveTheFirstEventBehindTheirPosition(t *testing.T) {
 			case 4, 5:
 				if len(stale) > 0 {
 					o := rapid.SampledFrom(stale).Draw(rt, "found")
-					p.raw(internal(ops.Looked, o.encode()))
+					p.raw(internal(ops.Looked, o.Encode()))
 				}
 			}
 		}
 		for range rapid.IntRange(1, 40).Draw(rt, "steps") {
 			step()
 		}
-		for p.count(kindLook) > 0 {
+		for p.count(rows.KindLook) > 0 {
 			look()
 			for _, o := range stale {
-				p.raw(internal(ops.Looked, o.encode()))
+				p.raw(internal(ops.Looked, o.Encode()))
 			}
 		}
 		got := map[uint64]uint64{}
 		v := p.View()
-		entries, err := entriesOf(v, p.run("o").Number, 1)
+		entries, err := rows.EntriesOf(v, p.run("o").Number, 1)
 		v.Close()
 		if err != nil {
 			rt.Fatalf("entries: %v", err)

@@ -14,6 +14,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
 // lookbackScene is a cluster at feature level 2 with a run that waits for news from its start on.
@@ -46,9 +48,9 @@ func awaitAfter(seq uint64, match string, after uint64) *edriv1.RunRecord {
 func (o *lookbackScene) news(id string) {
 	o.Helper()
 	e := cloudEvent(id, "news", "", "")
-	e.Attributes["subject"] = attr("x")
+	e.Attributes["subject"] = eventAttribute("x")
 	if strings.HasPrefix(id, "other") {
-		e.Attributes["subject"] = attr("y")
+		e.Attributes["subject"] = eventAttribute("y")
 	}
 	o.must(appendEvent("s", e))
 }
@@ -107,10 +109,10 @@ func TestRunsWaitForEventsFromBefore(t *testing.T) {
 				o.news(id)
 			}
 			equal(t, "it has", o.got(), test.want)
-			equal(t, "waits that are looked for", o.count(kindLook), 0)
+			equal(t, "waits that are looked for", o.count(rows.KindLook), 0)
 			o.check1(t)
 			o.must(terminateRun("o-1", ""))
-			equal(t, "waits at last", o.count(kindWanted)+o.count(kindWants)+o.count(kindWaiter), 0)
+			equal(t, "waits at last", o.count(rows.KindWanted)+o.count(rows.KindWants)+o.count(rows.KindWaiter), 0)
 		})
 	}
 }
@@ -119,7 +121,7 @@ func TestRunsWaitForEventsFromBefore(t *testing.T) {
 func TestLookingBackBeginsAgainBehindTheLastWait(t *testing.T) {
 	t.Parallel()
 	o := setupLookbackScene(t, "a")
-	found, _, err := o.d.look(numberKey(kindLook, math.MaxUint64))
+	found, _, err := o.d.look(rows.NumberKey(rows.KindLook, math.MaxUint64))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -142,7 +144,7 @@ func TestWhatALeaderFoundHoldsOnce(t *testing.T) {
 	drop := ownRecord(workflows.KindEventDropped, `{"seq":2}`)
 	drop.Do = &edriv1.RunRecord_DropEvent{DropEvent: 2}
 	o.mustStep("o-1", drop)
-	equal(t, "waits that are looked for", o.count(kindLook), 0)
+	equal(t, "waits that are looked for", o.count(rows.KindLook), 0)
 	o.looks()
 	equal(t, "entries", o.run("o-1").Unread, 0)
 }
@@ -189,7 +191,7 @@ func TestLookingFarBackIsDoneInParts(t *testing.T) {
 	t.Parallel()
 	o := setupLookbackScene(t)
 	o.looks()
-	for n := 0; n < maxLookEvents+500; n += 500 {
+	for n := 0; n < waits.MaxLookEvents+500; n += 500 {
 		ops := make([]*edriv1.Op, 500)
 		for i := range ops {
 			ops[i] = appendEvent("s", cloudEvent(fmt.Sprint("n", n+i), "news", "", ""))

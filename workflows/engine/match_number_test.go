@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
 func TestPlainNumbers(t *testing.T) {
@@ -16,7 +17,7 @@ func TestPlainNumbers(t *testing.T) {
 		"4700": "4700", "4700.0": "4700", "4.7E+3": "4700", "-19.90": "-19.9", "1e-07": "0.0000001", "-0.0": "0",
 		"0.05e1": "0.5", "9007199254740993.0": "9007199254740993", "1e999999": "1e999999",
 	} {
-		equal(t, number, plainNumber(number), want)
+		equal(t, number, waits.PlainNumber(number), want)
 	}
 }
 

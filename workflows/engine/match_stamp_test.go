@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
 // The event reaches a run in its own commit, by a timer, and by the leader's search.
@@ -23,14 +24,14 @@ func TestAnAwaitedEventHasItsRevisionAndStamp(t *testing.T) {
 		o := setupLookbackScene(t)
 		o.raw(core.FeatureCommit(level, 0))
 		ids := []string{"o-1"}
-		for i := range maxMatchedBytes>>19 + 2 {
+		for i := range waits.MaxMatchedBytes>>19 + 2 {
 			id := fmt.Sprint("waits-", i)
 			ids = append(ids, id)
 			o.begin(&edriv1.StartRun{Id: id, Type: "order"})
 			o.mustStep(id, awaitRecord(1, "news", "", ""))
 		}
 		large := cloudEvent("large", "news", "", `"`+strings.Repeat("x", 1<<19)+`"`)
-		large.Attributes["subject"] = attr("x")
+		large.Attributes["subject"] = eventAttribute("x")
 		position := o.must(appendEvent("s", large)).GetAppended().GetPosition()
 		v := o.core.View()
 		read, err := v.Journal().Get(event.Position(position))

@@ -10,6 +10,9 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
 func TestWaitsForEvents(t *testing.T) {
@@ -17,8 +20,8 @@ func TestWaitsForEvents(t *testing.T) {
 	t.Parallel()
 	with := func(change func(*edriv1.CloudEvent)) *edriv1.CloudEvent {
 		e := cloudEvent("e", "news", "", `{"order":{"id":"7","n":1.50,"paid":true,"none":null},"a/b":["x","y~"],"":"empty"}`)
-		e.Attributes["region"] = attr("eu")
-		e.Attributes["subject"] = attr("sub")
+		e.Attributes["region"] = eventAttribute("eu")
+		e.Attributes["subject"] = eventAttribute("sub")
 		if change != nil {
 			change(e)
 		}
@@ -66,7 +69,7 @@ func TestWaitsAreChecked(t *testing.T) {
 	for _, r := range []*edriv1.RunRecord{
 		awaitRecord(0, "news", "", ""), awaitRecord(1, "", "", ""), awaitRecord(1, "news", "[]", ""), awaitRecord(1, "news", `{"":"x"}`, ""),
 		awaitRecord(1, "news", `{"a":1}`, ""), awaitRecord(1, "news", `{"a":"`+strings.Repeat("x", 256)+`"}`, ""), awaitRecord(1, "news", "", "{"),
-		awaitRecord(1, "news", `{"a":"b"}`+strings.Repeat(" ", maxWaited), ""), awaitRecord(1, "news", `{"a":"\u0000"}`, ""),
+		awaitRecord(1, "news", `{"a":"b"}`+strings.Repeat(" ", limits.MaxWaited), ""), awaitRecord(1, "news", `{"a":"\u0000"}`, ""),
 	} {
 		if got := p.refused(advanceRunOp(&edriv1.AdvanceRun{Id: "o", Advance: 1, Records: []*edriv1.RunRecord{r}})); got == "" {
 			t.Errorf("accepted: %.200v", r)
@@ -85,7 +88,7 @@ func TestEventEndsAllWaitsForIt(t *testing.T) {
 		p.mustStep(id, awaitRecord(1, "news", match, ""), awaitRecord(2, "news", match, ""))
 	}
 	e := cloudEvent("e", "news", "", `{"id":7}`)
-	e.Attributes["subject"] = attr("x")
+	e.Attributes["subject"] = eventAttribute("x")
 	p.must(appendEvent("s", e))
 	var got []uint64
 	for i := range matches {
@@ -100,7 +103,7 @@ func TestEventEndsAllWaitsForIt(t *testing.T) {
 	p.check1(t)
 	p.must(terminateRun("o-3", ""))
 	p.must(terminateRun("o-4", ""))
-	equal(t, "waits at last", p.count(kindWanted)+p.count(kindWants)+p.count(kindWaiter), 0)
+	equal(t, "waits at last", p.count(rows.KindWanted)+p.count(rows.KindWants)+p.count(rows.KindWaiter), 0)
 }
 
 // An event before the wait, in its commit or not, is none that was waited for.
@@ -182,13 +185,13 @@ func TestManyRunsWaitForOneEvent(t *testing.T) {
 		p.mustStep(id, awaitRecord(1, "news", `{"/k":"v"}`, ""))
 	}
 	unread := func() (n uint64) {
-		for i := range p.count(kindRun) {
+		for i := range p.count(rows.KindRun) {
 			n += p.run(fmt.Sprint("o-", i)).Unread
 		}
 		return n
 	}
 	p.must(appendEvent("s", cloudEvent("1", "news", "", `{"k":"v"}`)))
-	equal(t, "in its commit", unread(), maxMatched)
+	equal(t, "in its commit", unread(), waits.MaxMatched)
 	p.must(terminateRun("o-1499", ""))
 	// Another event is behind the first for those who have not got it yet.
 	second := p.must(appendEvent("s", cloudEvent("2", "news", "", `{"k":"v"}`))).GetAppended().GetPosition()
@@ -222,7 +225,7 @@ func TestLargeEventReachesManyRunsOverSeveralEntries(t *testing.T) {
 	second := p.must(appendEvent("s", cloudEvent("2", "news", "", ""))).GetAppended().GetPosition()
 	var left []int
 	for range 4 {
-		left = append(left, p.count(kindWaiter))
+		left = append(left, p.count(rows.KindWaiter))
 		p.raw(internal(16, []byte{8, 0xe8, 7}))
 	}
 	equal(t, "waits after each entry", fmt.Sprint(left), "[23 6 0 0]")
@@ -254,14 +257,14 @@ func TestTypeIsWaitedForByManyNames(t *testing.T) {
 func TestWaiterKeysAreTakenApart(t *testing.T) {
 	t.Parallel()
 	for _, texts := range [][3]string{{"a", "b", "c"}, {"", "", ""}, {"a\x00", "\x00\x01", "\xff"}} {
-		key := append(waiterPrefix([]byte(texts[0]), texts[1], texts[2]), pair(1, 2)...)
-		typ, name, want, ok := splitWaiter(key)
+		key := append(waits.WaiterPrefix([]byte(texts[0]), texts[1], texts[2]), rows.Pair(1, 2)...)
+		typ, name, want, ok := waits.SplitWaiter(key)
 		if !ok || typ != texts[0] || name != texts[1] || want != texts[2] {
 			t.Errorf("%q: %q %q %q %v", texts, typ, name, want, ok)
 		}
 	}
 	for _, bad := range []string{"", "w", "w0123456789abcdef", "wa\x00\x01b\x00\x010123456789abcdef", "wa\x00\x01b\x00\x01c\x00\x01d0123456789abcdef"} {
-		if _, _, _, ok := splitWaiter([]byte(bad)); ok {
+		if _, _, _, ok := waits.SplitWaiter([]byte(bad)); ok {
 			t.Errorf("taken apart: %q", bad)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 // model has the runs as a reader of doc.go expects them.
@@ -98,7 +100,7 @@ func (m *model) end(r *modelRun, s workflows.Status, next *modelRun) {
 	}
 	children := map[uint64]*modelOpen{}
 	for seq, o := range r.open {
-		if o.kind == kindChild {
+		if o.kind == rows.KindChild {
 			children[seq] = o
 		}
 	}
@@ -119,9 +121,9 @@ func (m *model) end(r *modelRun, s workflows.Status, next *modelRun) {
 	for _, seq := range sortedKeys(children) {
 		switch c := children[seq]; {
 		case c.child.status != workflows.Running:
-		case c.onClose == closeTerminate:
+		case c.onClose == runop.CloseTerminate:
 			m.end(c.child, workflows.Terminated, nil)
-		case c.onClose == closeCancel:
+		case c.onClose == runop.CloseCancel:
 			m.cancel(c.child)
 		}
 	}
@@ -175,7 +177,7 @@ func (m *model) madeBefore(r *modelRun) (ids []string) {
 		c := m.last(id)
 		made := c.parent != nil && c.parent.number != r.number && c.from == r.root
 		for _, o := range r.open {
-			made = made && (o.kind != kindChild || o.typ != id)
+			made = made && (o.kind != rows.KindChild || o.typ != id)
 		}
 		if made {
 			ids = append(ids, id)
@@ -198,7 +200,7 @@ func (m *model) cancel(r *modelRun) {
 func (m *model) event(typ string) {
 	for _, r := range m.runs {
 		for seq, o := range r.open {
-			if o.kind == kindAwait && o.typ == typ {
+			if o.kind == rows.KindAwait && o.typ == typ {
 				delete(r.open, seq)
 				r.inbox = append(r.inbox, "event.received")
 			}
@@ -237,7 +239,7 @@ func (m *model) fire() {
 		for seq, o := range r.open {
 			if o.due == m.now {
 				delete(r.open, seq)
-				r.inbox = append(r.inbox, map[byte]string{kindTimer: "timer.fired", kindRequest: "request.expired"}[o.kind])
+				r.inbox = append(r.inbox, map[byte]string{rows.KindTimer: "timer.fired", rows.KindRequest: "request.expired"}[o.kind])
 			}
 		}
 		if r.own == m.now {

@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // setup returns a plant on whose clock a test sets the time, with the workflow "order".
@@ -62,7 +63,7 @@ func deleteRun(id string, number uint64) *edriv1.Op {
 	return &edriv1.Op{Op: &edriv1.Op_DeleteRun{DeleteRun: &edriv1.DeleteRun{Id: id, Number: number}}}
 }
 
-func attr(s string) *edriv1.CloudEvent_CloudEventAttributeValue {
+func eventAttribute(s string) *edriv1.CloudEvent_CloudEventAttributeValue {
 	return &edriv1.CloudEvent_CloudEventAttributeValue{Attr: &edriv1.CloudEvent_CloudEventAttributeValue_CeString{CeString: s}}
 }
 
@@ -70,10 +71,10 @@ func attr(s string) *edriv1.CloudEvent_CloudEventAttributeValue {
 func cloudEvent(id, typ, kind, data string) *edriv1.CloudEvent {
 	e := &edriv1.CloudEvent{Id: id, Source: "tests", SpecVersion: "1.0", Type: typ, Attributes: map[string]*edriv1.CloudEvent_CloudEventAttributeValue{}}
 	if kind != "" {
-		e.Attributes[event.AttrKind] = attr(kind)
+		e.Attributes[event.AttrKind] = eventAttribute(kind)
 	}
 	if data != "" {
-		e.Attributes["datacontenttype"] = attr("application/json")
+		e.Attributes["datacontenttype"] = eventAttribute("application/json")
 		e.Data = &edriv1.CloudEvent_BinaryData{BinaryData: []byte(data)}
 	}
 	return e
@@ -141,11 +142,11 @@ func (p *plant) request(number, seq uint64) uint64 {
 	p.Helper()
 	v := p.core.View()
 	defer v.Close()
-	row, err := v.Get(machineName, pairKey(kindRequest, number, seq))
+	row, err := v.Get(rows.Table, rows.PairKey(rows.KindRequest, number, seq))
 	if err != nil || row == nil {
 		p.Fatalf("run %d has no request %d: %v", number, seq, err)
 	}
-	position, _, err := parsePair(row, "")
+	position, _, err := rows.ParsePair(row, "")
 	if err != nil {
 		p.Fatalf("%v", err)
 	}

@@ -13,10 +13,11 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
 )
 
 // aroundLimit are the two largest sizes that have room, and the first beyond.
-var aroundLimit = []int{maxPayload - 1, maxPayload, maxPayload + 1}
+var aroundLimit = []int{limits.MaxPayload - 1, limits.MaxPayload, limits.MaxPayload + 1}
 
 // longName is the name that takes most room in JSON.
 var longName = strings.Repeat(`"`, event.MaxNameBytes)
@@ -70,7 +71,7 @@ func TestAwaitedEventsAroundTheLimit(t *testing.T) {
 			t.Fatalf("%d bytes: %s, %v", size, kind, err)
 		}
 		equal(t, "where it is", fmt.Sprint(got.Position, got.Stream == longName, got.Seq), fmt.Sprint(position, true, 1))
-		if size <= maxPayload {
+		if size <= limits.MaxPayload {
 			equal(t, "bytes that came", fmt.Sprint(len(got.Event), got.Error), fmt.Sprint(size, (*workflows.Error)(nil)))
 			continue
 		}
@@ -87,8 +88,8 @@ func TestAwaitedEventsAroundTheLimit(t *testing.T) {
 		equal(t, "details", fmt.Sprint(where), fmt.Sprint(struct {
 			Stream, Type        string
 			Position, Size, Max int
-		}{longName, "news", int(position), size, maxPayload}))
-		equal(t, "message", got.Error.Error(), fmt.Sprintf("edri.too_large: the event of type news at position %d, stream %s, has %d bytes in JSON; a history can take %d", position, longName, size, maxPayload))
+		}{longName, "news", int(position), size, limits.MaxPayload}))
+		equal(t, "message", got.Error.Error(), fmt.Sprintf("edri.too_large: the event of type news at position %d, stream %s, has %d bytes in JSON; a history can take %d", position, longName, size, limits.MaxPayload))
 		equal(t, "final", got.Error.Final, true)
 	}
 }
@@ -115,11 +116,11 @@ func TestResponsesAroundTheLimit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if size <= maxPayload {
+		if size <= limits.MaxPayload {
 			equal(t, "bytes that came", fmt.Sprint(len(got.Response), e.DataContentType), fmt.Sprint(size, "application/json"))
 			continue
 		}
-		equal(t, "the problem", string(e.Data), fmt.Sprintf(`{"type":"edri.too_large","title":"the response is larger than a history can take","status":413,"detail":"the event at position %d has %d bytes in JSON, and not %d"}`, got.Position, size, maxPayload))
+		equal(t, "the problem", string(e.Data), fmt.Sprintf(`{"type":"edri.too_large","title":"the response is larger than a history can take","status":413,"detail":"the event at position %d has %d bytes in JSON, and not %d"}`, got.Position, size, limits.MaxPayload))
 	}
 }
 
@@ -133,7 +134,7 @@ func TestSignalsAndUpdatesAroundTheLimit(t *testing.T) {
 		id, text := fmt.Sprint("o-", i), jsonText(size)
 		p.begin(&edriv1.StartRun{Id: id, Type: "order"})
 		ops := []*edriv1.Op{signalRun(id, longName, text), updateRun(id, longName, longName, text)}
-		if size > maxPayload {
+		if size > limits.MaxPayload {
 			for _, op := range ops {
 				equal(t, "one byte more", p.refused(op), event.CodeTooLarge)
 			}
@@ -161,7 +162,7 @@ func TestResultsAroundTheLimit(t *testing.T) {
 		p.mustStep(parent, childRecord(1, &edriv1.StartRun{Id: child, Type: "order"}, 0))
 		step := ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":`+string(event.AppendQuoted(nil, longName))+`,"attempt":1000,"result":`+jsonText(size)+`}`)
 		p.mustStep(child, step)
-		if size > maxPayload {
+		if size > limits.MaxPayload {
 			end := completeRecord("1")
 			end.GetEnd().Result = jsonText(size)
 			equal(t, "one byte more", p.refused(advanceRunOp(&edriv1.AdvanceRun{Id: child, Advance: 1, Records: []*edriv1.RunRecord{end}})), event.CodeTooLarge)

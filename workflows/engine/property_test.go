@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // At every step the runs are as the model says and the rows as doc.go says. When all are
@@ -71,14 +72,14 @@ func (p *plant) state() string {
 	v := p.core.View()
 	defer v.Close()
 	var b strings.Builder
-	it := v.Scan(machineName, []byte{kindRun}, []byte{kindRun + 1}, false)
+	it := v.Scan(rows.Table, []byte{rows.KindRun}, []byte{rows.KindRun + 1}, false)
 	defer it.Close()
 	for it.Next() {
-		r, err := viewRun(v, second(it.Key()))
+		r, err := rows.ViewRun(v, rows.LastNumber(it.Key()))
 		if err != nil {
 			p.Fatalf("%v", err)
 		}
-		entries, err := entriesOf(v, r.number, r.read+1)
+		entries, err := rows.EntriesOf(v, r.Number, r.Read+1)
 		if err != nil {
 			p.Fatalf("%v", err)
 		}
@@ -86,21 +87,21 @@ func (p *plant) state() string {
 		for _, e := range entries {
 			inbox = append(inbox, e.Kind)
 		}
-		for _, kind := range []byte{kindTimer, kindRequest, kindAwait, kindChild} {
-			for key := range rowsOf(p, kind, r.number) {
-				if seq := second([]byte(key)); seq != 0 {
+		for _, kind := range []byte{rows.KindTimer, rows.KindRequest, rows.KindAwait, rows.KindChild} {
+			for key := range rowsOf(p, kind, r.Number) {
+				if seq := rows.LastNumber([]byte(key)); seq != 0 {
 					open = append(open, fmt.Sprintf("%c%d", kind, seq))
 				}
 			}
 		}
-		for key, row := range rowsOf(p, kindUpdate, r.number) {
-			u, err := parseUpdate([]byte(row))
+		for key, row := range rowsOf(p, rows.KindUpdate, r.Number) {
+			u, err := rows.ParseUpdate([]byte(row))
 			if err != nil {
 				p.Fatalf("%v", err)
 			}
-			updates = append(updates, key[9:]+map[bool]string{false: " open", true: " done"}[u.done])
+			updates = append(updates, key[9:]+map[bool]string{false: " open", true: " done"}[u.Done])
 		}
-		render(&b, string(r.id), r.number, statuses[r.status], r.is(flagPaused), r.is(flagBusy), inbox, open, updates)
+		render(&b, string(r.ID), r.Number, rows.Statuses[r.Status], r.Is(rows.FlagPaused), r.Is(rows.FlagBusy), inbox, open, updates)
 	}
 	return b.String()
 }
@@ -108,8 +109,8 @@ func (p *plant) state() string {
 func rowsOf(p *plant, kind byte, number uint64) map[string]string {
 	v := p.core.View()
 	defer v.Close()
-	lo, hi := pairsOf(kind, number)
-	it := v.Scan(machineName, lo, hi, false)
+	lo, hi := rows.PairsOf(kind, number)
+	it := v.Scan(rows.Table, lo, hi, false)
 	defer it.Close()
 	rows := map[string]string{}
 	for it.Next() {
@@ -352,8 +353,8 @@ func (g *play) advance(r *modelRun) {
 	}
 	g.p.must(advanceRunOp(a))
 	for seq, o := range r.open { // children that were started have a number now
-		if o.kind == kindChild && o.child == nil {
-			number, _, err := parsePair([]byte(rowsOf(g.p, kindChild, r.number)[string(pairKey(kindChild, r.number, seq))]), "")
+		if o.kind == rows.KindChild && o.child == nil {
+			number, _, err := rows.ParsePair([]byte(rowsOf(g.p, rows.KindChild, r.number)[string(rows.PairKey(rows.KindChild, r.number, seq))]), "")
 			if err != nil {
 				g.Fatalf("child: %v", err)
 			}
@@ -385,15 +386,15 @@ func (g *play) do(r *modelRun, add func(...*edriv1.RunRecord)) {
 	case 0:
 		after := g.after()
 		add(timerRecord(seq, time.Duration(after)))
-		r.open[seq] = &modelOpen{kind: kindTimer, due: g.m.now + after}
+		r.open[seq] = &modelOpen{kind: rows.KindTimer, due: g.m.now + after}
 	case 1:
 		after := g.after()
 		add(requestRecord(seq, cloudEvent(g.name(), "ask", event.KindRequest, ""), time.Duration(after)))
-		r.open[seq] = &modelOpen{kind: kindRequest, due: g.m.now + after}
+		r.open[seq] = &modelOpen{kind: rows.KindRequest, due: g.m.now + after}
 	case 2:
 		typ := rapid.SampledFrom([]string{"e", "f"}).Draw(g.T, "type")
 		add(awaitRecord(seq, typ, "", ""))
-		r.open[seq] = &modelOpen{kind: kindAwait, typ: typ}
+		r.open[seq] = &modelOpen{kind: rows.KindAwait, typ: typ}
 	case 3:
 		id := g.name()
 		if made := g.m.madeBefore(r); len(made) > 0 && rapid.Bool().Draw(g.T, "again") {
@@ -408,7 +409,7 @@ func (g *play) do(r *modelRun, add func(...*edriv1.RunRecord)) {
 			delay = g.after()
 		}
 		add(childRecord(seq, &edriv1.StartRun{Id: id, Type: "order", Delay: delay}, edriv1.StartChildRun_OnClose(onClose)))
-		r.open[seq] = &modelOpen{kind: kindChild, typ: id, delay: delay, onClose: onClose}
+		r.open[seq] = &modelOpen{kind: rows.KindChild, typ: id, delay: delay, onClose: onClose}
 	case 4:
 		g.drop(r, add)
 	case 5:
@@ -424,11 +425,11 @@ func (g *play) drop(r *modelRun, add func(...*edriv1.RunRecord)) {
 	seq := rapid.SampledFrom(seqs).Draw(g.T, "drop")
 	record := &edriv1.RunRecord{Time: start2026, Data: "1"}
 	switch o := r.open[seq]; o.kind {
-	case kindTimer:
+	case rows.KindTimer:
 		record.Kind, record.Do = workflows.KindTimerCanceled, &edriv1.RunRecord_CancelTimer{CancelTimer: seq}
-	case kindRequest:
+	case rows.KindRequest:
 		record.Kind, record.Do = workflows.KindRequestDropped, &edriv1.RunRecord_DropRequest{DropRequest: seq}
-	case kindAwait:
+	case rows.KindAwait:
 		record.Kind, record.Do = workflows.KindEventDropped, &edriv1.RunRecord_DropEvent{DropEvent: seq}
 	default:
 		if o.child != nil { // else it is started by the same advance
@@ -445,11 +446,11 @@ func (g *play) drop(r *modelRun, add func(...*edriv1.RunRecord)) {
 // respond answers a request that is open since before.
 func (g *play) respond(r *modelRun) {
 	for _, seq := range sortedKeys(r.open) {
-		row := rowsOf(g.p, kindRequest, r.number)[string(pairKey(kindRequest, r.number, seq))]
-		if r.open[seq].kind != kindRequest || row == "" {
+		row := rowsOf(g.p, rows.KindRequest, r.number)[string(rows.PairKey(rows.KindRequest, r.number, seq))]
+		if r.open[seq].kind != rows.KindRequest || row == "" {
 			continue
 		}
-		position, _, err := parsePair([]byte(row), "")
+		position, _, err := rows.ParsePair([]byte(row), "")
 		if err != nil {
 			g.Fatalf("%v", err)
 		}

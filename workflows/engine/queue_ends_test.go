@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/queues"
 )
 
 func (p *plant) wantUse(held, waiting uint64) {
@@ -17,7 +18,7 @@ func (p *plant) wantUse(held, waiting uint64) {
 }
 
 func TestOnlyTheEndOfARunWithAPermitFreesOne(t *testing.T) {
-	p, now := queued(t, &limits{AtOnce: n32(2)})
+	p, now := queued(t, &queueLimits{AtOnce: n32(2)})
 	p.imports("a-1 a-2 a-3 a-4 a-5 a-6 a-7")
 	timed := importOf("a-8", 0)
 	timed.Timeout = int64(time.Minute)
@@ -51,7 +52,7 @@ func TestOnlyTheEndOfARunWithAPermitFreesOne(t *testing.T) {
 func TestTheEndOfAParentFreesThePermitsOfItsChildren(t *testing.T) {
 	for _, onClose := range []edriv1.StartChildRun_OnClose{edriv1.StartChildRun_TERMINATE, edriv1.StartChildRun_CANCEL} {
 		t.Run(onClose.String(), func(t *testing.T) {
-			p, _ := queued(t, &limits{AtOnce: n32(1)})
+			p, _ := queued(t, &queueLimits{AtOnce: n32(1)})
 			p.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
 			var children []*edriv1.RunRecord
 			for seq := range uint64(3) {
@@ -84,7 +85,7 @@ func TestAScheduleCountsAWaitingRunAsOpen(t *testing.T) {
 		edriv1.ScheduleSpec_ALLOW:        {workflows.Running, 3, 3},
 	} {
 		t.Run(overlap.String(), func(t *testing.T) {
-			p, _ := queued(t, &limits{AtOnce: n32(1)})
+			p, _ := queued(t, &queueLimits{AtOnce: n32(1)})
 			p.imports("holder")
 			trigger := p.scheduled(overlap, &edriv1.StartRun{Type: "import", Priority: 2})
 			first := "nightly/" + trigger().Id
@@ -101,7 +102,7 @@ func TestAScheduleCountsAWaitingRunAsOpen(t *testing.T) {
 }
 
 func TestEachWayToStartKeepsThePriority(t *testing.T) {
-	p, now := queued(t, &limits{AtOnce: n32(1)})
+	p, now := queued(t, &queueLimits{AtOnce: n32(1)})
 	p.imports("holder plain")
 	signaled := importOf("signaled", 1)
 	signaled.Conflict, signaled.Signal = edriv1.StartRun_USE, &edriv1.RunSignal{Name: "s"}
@@ -133,11 +134,11 @@ func TestABacklogInOneQueueDoesNotHoldUpAnother(t *testing.T) {
 	slow.Test(t)
 	p, _ := queued(t, nil)
 	p.must(pauseQueueOf("imports", true))
-	p.manyImports(2*maxTurns, func(i int) string { return fmt.Sprint("big-", i) })
+	p.manyImports(2*queues.MaxTurns, func(i int) string { return fmt.Sprint("big-", i) })
 	p.must(pauseQueueOf("imports", false)) // more may go than one operation grants
 	p.begin(&edriv1.StartRun{Id: "o", Type: "order"})
 	p.mustStep("o", askRecord(1, &edriv1.DeclaredQueue{Name: "bank"}, "", 0))
 	equal(t, "permits of the other queue", p.queue("bank").Held, 1)
 	p.ring()
-	p.wantUse(2*maxTurns, 0)
+	p.wantUse(2*queues.MaxTurns, 0)
 }

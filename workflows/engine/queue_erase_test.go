@@ -7,10 +7,11 @@ import (
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 func TestAnErasureHashesIdleKeysAndKeepsTheirRates(t *testing.T) {
-	p, now := queued(t, &limits{RatePerKey: n32(1), Per: new(int64(time.Hour))})
+	p, now := queued(t, &queueLimits{RatePerKey: n32(1), Per: new(int64(time.Hour))})
 	leftovers := func() []core.Leftover {
 		v := p.core.View()
 		defer v.Close()
@@ -31,7 +32,7 @@ func TestAnErasureHashesIdleKeysAndKeepsTheirRates(t *testing.T) {
 		return n
 	}
 	inClear := func() int {
-		return mentions(machineName, []byte{kindQueueKey}, []byte{kindQueueKey + 1}) + mentions("timers", nil, nil)
+		return mentions(rows.Table, []byte{rows.KindQueueKey}, []byte{rows.KindQueueKey + 1}) + mentions("timers", nil, nil)
 	}
 	p.imports("ann-1 bob-1 bob-2")
 	p.mustStep("ann-1", completeRecord("1"))
@@ -52,5 +53,5 @@ func TestAnErasureHashesIdleKeysAndKeepsTheirRates(t *testing.T) {
 	*now += int64(time.Hour + time.Second)
 	p.ring()
 	p.wantGoing("bob-2 ann-2")
-	equal(t, "rows of keys", p.count(kindQueueKey), 2)
+	equal(t, "rows of keys", p.count(rows.KindQueueKey), 2)
 }

@@ -3,30 +3,33 @@ package engine
 import (
 	"cmp"
 	"strings"
+
+	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // queues checks that the counts and the other rows of each queue follow from the claims and the keys.
 func (c *census) queues() {
 	c.Helper()
-	claims := map[string][]*claim{}
+	claims := map[string][]*queuerows.Claim{}
 	for key, row := range c.rows {
-		if key[0] != kindRunClaim && key[0] != kindStepClaim {
+		if key[0] != rows.KindRunClaim && key[0] != rows.KindStepClaim {
 			continue
 		}
-		one, err := parseClaim(second([]byte(key[:9])), second([]byte(key)), row)
+		one, err := queuerows.ParseClaim(rows.LastNumber([]byte(key[:9])), rows.LastNumber([]byte(key)), row)
 		if err != nil {
 			c.Fatalf("%v", err)
 		}
-		claims[string(one.queue)] = append(claims[string(one.queue)], one)
+		claims[string(one.Queue)] = append(claims[string(one.Queue)], one)
 	}
 	for _, r := range c.runs {
-		if key := claimKey(r.first, 0); r.status == statusRunning && (r.queued() || c.rows[string(key)] != nil) {
+		if key := queuerows.ClaimKey(r.First, 0); r.Status == rows.StatusRunning && (r.Queued() || c.rows[string(key)] != nil) {
 			c.need(key)
 		}
 	}
 	for key, row := range c.rows {
-		if key[0] == kindQueue {
-			q, err := parseQueue([]byte(key[1:]), row)
+		if key[0] == rows.KindQueue {
+			q, err := queuerows.ParseQueue([]byte(key[1:]), row)
 			if err != nil {
 				c.Fatalf("%v", err)
 			}
@@ -36,54 +39,54 @@ func (c *census) queues() {
 	}
 }
 
-func (c *census) queue(q *permitQueue, claims []*claim) {
+func (c *census) queue(q *queuerows.Queue, claims []*queuerows.Claim) {
 	c.Helper()
 	var states [3]uint64
-	counted := map[string]*queueKey{}
+	counted := map[string]*queuerows.Key{}
 	for _, one := range claims {
-		if states[one.state]++; one.state == claimSuspended {
+		if states[one.State]++; one.State == queuerows.ClaimSuspended {
 			continue
 		}
-		k := counted[string(one.key)]
+		k := counted[string(one.Key)]
 		if k == nil {
-			k = new(queueKey)
-			counted[string(one.key)] = k
-			c.need(q.keyRow(one.key))
+			k = new(queuerows.Key)
+			counted[string(one.Key)] = k
+			c.need(q.KeyRow(one.Key))
 		}
-		if one.state == claimHolds {
-			k.held++
+		if one.State == queuerows.ClaimHolds {
+			k.Held++
 		} else {
-			k.lines[one.priority-1].waiting++
-			c.need(q.lineRow(one.key, int(one.priority-1), one.arrival), pairKey(kindOldest, q.id, one.arrival))
+			k.Lines[one.Priority-1].Waiting++
+			c.need(q.LineRow(one.Key, int(one.Priority-1), one.Arrival), rows.PairKey(rows.KindOldest, q.ID, one.Arrival))
 		}
 	}
-	equal(c, "waiting, held and suspended", [3]uint64{q.waiting, q.held, q.suspended}, states)
-	var turns [priorities]uint64
+	equal(c, "waiting, held and suspended", [3]uint64{q.Waiting, q.Held, q.Suspended}, states)
+	var turns [queuerows.Priorities]uint64
 	for key, row := range c.rows {
-		name, ok := strings.CutPrefix(key, string(q.keyRow(nil)))
+		name, ok := strings.CutPrefix(key, string(q.KeyRow(nil)))
 		if !ok {
 			continue
 		}
-		k, err := parseKey([]byte(name), row)
+		k, err := queuerows.ParseKey([]byte(name), row)
 		if err != nil {
 			c.Fatalf("%v", err)
 		}
-		want := cmp.Or(counted[name], new(queueKey))
-		equal(c, "held by "+name, k.held, want.held)
-		if k.limits != want.limits || k.pace.timer != 0 {
+		want := cmp.Or(counted[name], new(queuerows.Key))
+		equal(c, "held by "+name, k.Held, want.Held)
+		if k.Limits != want.Limits || k.Pace.Timer != 0 {
 			c.need([]byte(key))
 		}
-		if k.rankNow() != 0 {
-			c.need(q.busyRow(k.rankNow(), k.name))
+		if k.RankNow() != 0 {
+			c.need(q.BusyRow(k.RankNow(), k.Name))
 		}
-		for i, l := range k.lines {
-			if equal(c, "waiting of "+name, l.waiting, want.lines[i].waiting); l.serial != 0 {
+		for i, l := range k.Lines {
+			if equal(c, "waiting of "+name, l.Waiting, want.Lines[i].Waiting); l.Serial != 0 {
 				turns[i]++
-				c.need(q.turnRow(i, l.round, l.serial))
+				c.need(q.TurnRow(i, l.Round, l.Serial))
 			}
 		}
 	}
-	for i, w := range q.orders {
-		equal(c, "turns", w.turns, turns[i])
+	for i, w := range q.Orders {
+		equal(c, "turns", w.Turns, turns[i])
 	}
 }

@@ -16,6 +16,9 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
 // queueModel does random things to runs and steps in one queue. After each it judges the claims by what
@@ -33,7 +36,7 @@ type queueModel struct {
 	atOnce, perKey, rate, keyRate int
 	paused                        bool
 	own                           map[string]int // at once, by key
-	claims                        map[[2]uint64]claim
+	claims                        map[[2]uint64]queuerows.Claim
 	grants                        map[string][]int64 // times since the rates were set, by key; "*": of all
 	passed                        map[[2]uint64]int  // grants to others since a claim could have had one
 }
@@ -63,7 +66,7 @@ func TestQueuesKeepTheirPromises(t *testing.T) {
 		defer func() { _ = m.core.Close() }()
 		m.raw(core.FeatureCommit(feature.Newest, 0))
 		m.define("order", 1)
-		m.withImports(&limits{AtOnce: n32(1)})
+		m.withImports(&queueLimits{AtOnce: n32(1)})
 		actions := []func(){m.start, m.start, m.start, m.work, m.work, m.work, m.work, m.disturb, m.disturb, m.change, m.wait}
 		for range 80 {
 			actions[m.upTo(len(actions)-1)]()
@@ -101,7 +104,7 @@ func (m *queueModel) work() {
 	}
 	a := &edriv1.AdvanceRun{Id: r.ID, Number: r.Number, Advance: r.Advance + 1, Nonce: r.Advance + 1, Busy: true}
 	v := m.core.View()
-	entries, _ := entriesOf(v, r.Number, r.Entry+1)
+	entries, _ := rows.EntriesOf(v, r.Number, r.Entry+1)
 	v.Close()
 	for _, e := range entries {
 		if a.Records = append(a.Records, entryRecord(e.Number)); e.Kind == workflows.KindPermitGranted && m.upTo(5) == 5 {
@@ -140,8 +143,8 @@ func (m *queueModel) disturb() {
 	case 3:
 		m.lose(r.ID)
 		for _, c := range m.allClaims() {
-			if c.seq != 0 && c.number == r.Number && c.state == claimHolds && c.entry <= r.Entry && r.Busy {
-				m.Fatalf("a lost worker keeps the permit of step %d", c.seq)
+			if c.Seq != 0 && c.Number == r.Number && c.State == queuerows.ClaimHolds && c.Entry <= r.Entry && r.Busy {
+				m.Fatalf("a lost worker keeps the permit of step %d", c.Seq)
 			}
 		}
 	case 4:
@@ -155,11 +158,11 @@ func (m *queueModel) change() {
 	switch key := modelKeys[m.upTo(2)]; m.upTo(3) {
 	case 0:
 		m.atOnce, m.perKey = m.upTo(3), m.upTo(2)
-		m.must(setImports(&limits{AtOnce: n32(m.atOnce), AtOncePerKey: n32(m.perKey)}))
+		m.must(setImports(&queueLimits{AtOnce: n32(m.atOnce), AtOncePerKey: n32(m.perKey)}))
 	case 1:
 		m.rate, m.keyRate = m.upTo(3), m.upTo(2)
 		clear(m.grants)
-		m.must(setImports(&limits{Rate: n32(m.rate), RatePerKey: n32(m.keyRate)}))
+		m.must(setImports(&queueLimits{Rate: n32(m.rate), RatePerKey: n32(m.keyRate)}))
 	case 2:
 		m.own[key] = m.upTo(2)
 		m.must(setQueueOp(&edriv1.SetQueue{Name: "imports", Key: key, KeyLimits: &edriv1.KeyLimits{AtOnce: n32(m.own[key]), Weight: n32(m.upTo(modelWeight))}}))
@@ -178,8 +181,8 @@ func (m *queueModel) wait() {
 func (m *queueModel) runTimerIsDue() (due bool) {
 	v := m.core.View()
 	defer v.Close()
-	err := timers.Each(v, machineName, func(t timers.Timer, payload []byte) error {
-		due = due || t.Due <= *m.now && (payload[0] == timerDelay || payload[0] == timerTimeout)
+	err := timers.Each(v, rows.Table, func(t timers.Timer, payload []byte) error {
+		due = due || t.Due <= *m.now && (payload[0] == runtimers.Delay || payload[0] == runtimers.Timeout)
 		return nil
 	})
 	if err != nil {
@@ -188,18 +191,18 @@ func (m *queueModel) runTimerIsDue() (due bool) {
 	return due
 }
 
-func (m *queueModel) allClaims() map[[2]uint64]claim {
+func (m *queueModel) allClaims() map[[2]uint64]queuerows.Claim {
 	v := m.core.View()
 	defer v.Close()
-	all := map[[2]uint64]claim{}
-	for _, kind := range []byte{kindRunClaim, kindStepClaim} {
-		it := v.Scan(machineName, []byte{kind}, []byte{kind + 1}, false)
+	all := map[[2]uint64]queuerows.Claim{}
+	for _, kind := range []byte{rows.KindRunClaim, rows.KindStepClaim} {
+		it := v.Scan(rows.Table, []byte{kind}, []byte{kind + 1}, false)
 		for it.Next() {
-			c, err := parseClaim(second(it.Key()[:9]), second(it.Key()), it.Value())
+			c, err := queuerows.ParseClaim(rows.LastNumber(it.Key()[:9]), rows.LastNumber(it.Key()), it.Value())
 			if err != nil {
 				m.Fatalf("claim: %v", err)
 			}
-			all[[2]uint64{c.number, c.seq}] = *c
+			all[[2]uint64{c.Number, c.Seq}] = *c
 		}
 		it.Close()
 	}
@@ -216,19 +219,19 @@ func (m *queueModel) judge() {
 	before, claims := m.claims, m.allClaims()
 	m.claims = claims
 	held := map[string]int{}
-	var granted []claim
+	var granted []queuerows.Claim
 	for id, c := range claims {
-		if was := before[id]; c.state == claimHolds {
+		if was := before[id]; c.State == queuerows.ClaimHolds {
 			held["*"]++
-			held[string(c.key)]++
-			if was.state != claimHolds || was.arrival != c.arrival || was.entry != c.entry {
+			held[string(c.Key)]++
+			if was.State != queuerows.ClaimHolds || was.Arrival != c.Arrival || was.Entry != c.Entry {
 				granted = append(granted, c)
 			}
 		}
 	}
 	limitOf := func(key string) int { return cmp.Or(m.own[key], m.perKey, 99) }
 	for _, c := range granted {
-		key := string(c.key)
+		key := string(c.Key)
 		if m.paused || held["*"] > cmp.Or(m.atOnce, 99) || held[key] > limitOf(key) {
 			m.Fatalf("%+v is granted beyond a limit: %v are held", c, held)
 		}
@@ -241,8 +244,8 @@ func (m *queueModel) judge() {
 	}
 	hasRoom := map[[2]uint64]bool{}
 	for id, c := range claims {
-		key := string(c.key)
-		if c.state != claimWaits || held[key] >= limitOf(key) || !m.rested(key, m.keyRate) {
+		key := string(c.Key)
+		if c.State != queuerows.ClaimWaits || held[key] >= limitOf(key) || !m.rested(key, m.keyRate) {
 			delete(m.passed, id)
 			continue
 		}
@@ -263,14 +266,14 @@ func (m *queueModel) judge() {
 }
 
 // judgeOrder looks at the grants that went past a claim whose key has room.
-func (m *queueModel) judgeOrder(id [2]uint64, c claim, granted []claim) {
+func (m *queueModel) judgeOrder(id [2]uint64, c queuerows.Claim, granted []queuerows.Claim) {
 	for _, g := range granted {
-		switch same := string(g.key) == string(c.key); {
-		case g.priority > c.priority, same && g.priority == c.priority && g.arrival > c.arrival:
+		switch same := string(g.Key) == string(c.Key); {
+		case g.Priority > c.Priority, same && g.Priority == c.Priority && g.Arrival > c.Arrival:
 			m.Fatalf("%+v went before %+v", g, c)
-		case same && g.priority == c.priority:
+		case same && g.Priority == c.Priority:
 			delete(m.passed, id)
-		case g.priority == c.priority:
+		case g.Priority == c.Priority:
 			if m.passed[id]++; m.passed[id] > 2*modelWeight*len(modelKeys) {
 				m.Fatalf("%+v starves", c)
 			}
@@ -284,24 +287,24 @@ func (m *queueModel) judgeOwners() {
 	defer v.Close()
 	owned := 0
 	for _, id := range modelIDs {
-		r, err := findRun(v, target{id: []byte(id)})
-		if err != nil || r.status != statusRunning {
+		r, err := rows.FindRun(v, rows.Target{ID: []byte(id)})
+		if err != nil || r.Status != rows.StatusRunning {
 			continue
 		}
 		steps := 0
 		for _, c := range m.claims {
-			if c.seq == 0 && c.number == r.first || c.seq != 0 && c.number == r.number {
+			if c.Seq == 0 && c.Number == r.First || c.Seq != 0 && c.Number == r.Number {
 				owned++
-				steps += int(min(c.seq, 1))
-				if c.state == claimSuspended && !r.is(flagPaused) {
+				steps += int(min(c.Seq, 1))
+				if c.State == queuerows.ClaimSuspended && !r.Is(rows.FlagPaused) {
 					m.Fatalf("%+v is suspended, and its run is not paused", c)
 				}
 			}
 		}
-		equal(m, "open of "+id, int(r.open), steps)
-		c, claims := m.claims[[2]uint64{r.first, 0}]
-		if holds := claims && c.state == claimHolds; string(r.typ) == "import" && (holds == r.is(flagDelayed) || claims && !holds != r.queued()) {
-			m.Fatalf("run %s has the flags %b and the claim %+v", id, r.flags, c)
+		equal(m, "open of "+id, int(r.Open), steps)
+		c, claims := m.claims[[2]uint64{r.First, 0}]
+		if holds := claims && c.State == queuerows.ClaimHolds; string(r.Type) == "import" && (holds == r.Is(rows.FlagDelayed) || claims && !holds != r.Queued()) {
+			m.Fatalf("run %s has the flags %b and the claim %+v", id, r.Flags, c)
 		}
 	}
 	equal(m, "claims with a run", owned, len(m.claims))
@@ -318,7 +321,7 @@ func (m *queueModel) drain() {
 	}
 	*m.now += int64(time.Minute)
 	m.ring()
-	for _, kind := range []byte{kindQueueKey, kindLine, kindOldest, kindTurn, kindBusy, kindRunClaim, kindStepClaim} {
+	for _, kind := range []byte{rows.KindQueueKey, rows.KindLine, rows.KindOldest, rows.KindTurn, rows.KindBusy, rows.KindRunClaim, rows.KindStepClaim} {
 		equal(m, fmt.Sprintf("rows %c", kind), m.count(kind), 0)
 	}
 }

@@ -15,21 +15,24 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/queues"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-type limits = edriv1.QueueLimits
+type queueLimits = edriv1.QueueLimits
 
 func n32(n int) *uint32 { return new(uint32(n)) }
 
 // queued returns a plant whose workflow "import" has the queue "imports", and whose workflow "order" has none.
-func queued(t *testing.T, l *limits) (*plant, *int64) {
+func queued(t *testing.T, l *queueLimits) (*plant, *int64) {
 	t.Parallel()
 	p, now := setup(t)
 	p.withImports(l)
 	return p, now
 }
 
-func (p *plant) withImports(l *limits) {
+func (p *plant) withImports(l *queueLimits) {
 	p.raw(core.FeatureCommit(feature.Queues, 0))
 	p.must(defineOp(&edriv1.DefineWorkflow{
 		Name: "import", Version: 1, Attributes: []*edriv1.WorkflowAttribute{{Name: "customer"}},
@@ -68,14 +71,14 @@ func (p *plant) manyImports(n int, name func(i int) string) {
 func (p *plant) going() (ids []string) {
 	v := p.core.View()
 	defer v.Close()
-	it := v.Scan(machineName, []byte{kindReady}, []byte{kindReady + 1}, false)
+	it := v.Scan(rows.Table, []byte{rows.KindReady}, []byte{rows.KindReady + 1}, false)
 	defer it.Close()
 	for it.Next() {
-		r, err := viewRun(v, second(it.Key()))
+		r, err := rows.ViewRun(v, rows.LastNumber(it.Key()))
 		if err != nil {
 			p.Fatalf("ready run: %v", err)
 		}
-		ids = append(ids, string(r.id))
+		ids = append(ids, string(r.ID))
 	}
 	return ids
 }
@@ -124,7 +127,7 @@ func setQueueOp(m *edriv1.SetQueue) *edriv1.Op {
 	return &edriv1.Op{Op: &edriv1.Op_SetQueue{SetQueue: m}}
 }
 
-func setImports(l *limits) *edriv1.Op {
+func setImports(l *queueLimits) *edriv1.Op {
 	return setQueueOp(&edriv1.SetQueue{Name: "imports", Limits: l})
 }
 
@@ -149,7 +152,7 @@ func continuesRecord() *edriv1.RunRecord {
 }
 
 func TestPrioritiesComeFirstThenKeysInTurnByTheirWeights(t *testing.T) {
-	p, _ := queued(t, &limits{AtOnce: n32(1)})
+	p, _ := queued(t, &queueLimits{AtOnce: n32(1)})
 	p.must(setQueueOp(&edriv1.SetQueue{Name: "imports", Key: "a", KeyLimits: &edriv1.KeyLimits{Weight: n32(2)}}))
 	p.imports("first a-1 a-2 a-3 a-4 a-5 b-1 b-2 b-3 c-1")
 	p.begin(importOf("low", 5))
@@ -161,7 +164,7 @@ func TestPrioritiesComeFirstThenKeysInTurnByTheirWeights(t *testing.T) {
 
 func TestBesideALongBacklogAnotherKeyGetsTheNextPermit(t *testing.T) {
 	slow.Test(t)
-	p, _ := queued(t, &limits{AtOnce: n32(1)})
+	p, _ := queued(t, &queueLimits{AtOnce: n32(1)})
 	p.manyImports(backlog(), func(i int) string { return fmt.Sprint("big-", i) })
 	for i := range 3 {
 		p.imports(fmt.Sprint("small", i))
@@ -171,7 +174,7 @@ func TestBesideALongBacklogAnotherKeyGetsTheNextPermit(t *testing.T) {
 }
 
 func TestNewKeysDoNotStarveAnOldOne(t *testing.T) {
-	p, _ := queued(t, &limits{AtOnce: n32(1)})
+	p, _ := queued(t, &queueLimits{AtOnce: n32(1)})
 	p.imports("old-1 old-2 old-3")
 	var order []string
 	for i := range 30 { // twice as many come as are served
@@ -185,16 +188,16 @@ func TestNewKeysDoNotStarveAnOldOne(t *testing.T) {
 
 func TestChangedLimitsReachAllKeysAndTakeNoPermitAway(t *testing.T) {
 	slow.Test(t)
-	const keys = 3*maxTurns + 1
-	p, _ := queued(t, &limits{AtOncePerKey: n32(1)})
+	const keys = 3*queues.MaxTurns + 1
+	p, _ := queued(t, &queueLimits{AtOncePerKey: n32(1)})
 	p.manyImports(3*keys, func(i int) string { return fmt.Sprintf("k%d-%d", i%keys, i/keys) })
 	equal(t, "why", p.why("k0-1"), "its key holds 1 of 1 permits")
-	p.must(setImports(&limits{AtOncePerKey: n32(2)}))
-	equal(t, "held after one operation", p.queue("imports").Held, keys+maxTurns)
+	p.must(setImports(&queueLimits{AtOncePerKey: n32(2)}))
+	equal(t, "held after one operation", p.queue("imports").Held, keys+queues.MaxTurns)
 	p.ring()
 	equal(t, "held", p.queue("imports").Held, 2*keys)
 
-	p.must(setImports(&limits{AtOncePerKey: n32(1)}))
+	p.must(setImports(&queueLimits{AtOncePerKey: n32(1)}))
 	p.mustStep("k0-0", completeRecord("1"))
 	equal(t, "k0-2 waits", p.run("k0-2").Queued, true)
 	p.mustStep("k0-1", completeRecord("1"))
@@ -203,7 +206,7 @@ func TestChangedLimitsReachAllKeysAndTakeNoPermitAway(t *testing.T) {
 
 func TestARateIsNeverExceededAndNearlyReachedByLateTimers(t *testing.T) {
 	slow.Test(t)
-	p, now := queued(t, &limits{Rate: n32(100)})
+	p, now := queued(t, &queueLimits{Rate: n32(100)})
 	p.manyImports(1000, func(i int) string { return fmt.Sprintf("k%d-%d", i%7, i) })
 	var granted []uint64 // by each hundredth of a second
 	for range 500 {
@@ -224,7 +227,7 @@ func TestARateIsNeverExceededAndNearlyReachedByLateTimers(t *testing.T) {
 }
 
 func TestAKeyKeepsItsRateWhileItIsIdle(t *testing.T) {
-	p, now := queued(t, &limits{RatePerKey: n32(1), Per: new(int64(time.Hour))})
+	p, now := queued(t, &queueLimits{RatePerKey: n32(1), Per: new(int64(time.Hour))})
 	p.imports("a-1")
 	p.mustStep("a-1", completeRecord("1"))
 	p.imports("a-2 b-1")
@@ -237,11 +240,11 @@ func TestAKeyKeepsItsRateWhileItIsIdle(t *testing.T) {
 	p.mustStep("b-1", completeRecord("1"))
 	*now += int64(time.Hour + time.Second)
 	p.ring()
-	equal(t, "rows of keys", p.count(kindQueueKey), 0)
+	equal(t, "rows of keys", p.count(rows.KindQueueKey), 0)
 }
 
 func TestAChainKeepsItsPermitAndAWaitingRunItsPlace(t *testing.T) {
-	p, now := queued(t, &limits{AtOnce: n32(1)})
+	p, now := queued(t, &queueLimits{AtOnce: n32(1)})
 	p.imports("a-1 a-2 a-3 a-4")
 	timed := importOf("a-5", 0)
 	timed.Timeout = int64(time.Minute)
@@ -262,7 +265,7 @@ func TestAChainKeepsItsPermitAndAWaitingRunItsPlace(t *testing.T) {
 }
 
 func TestPausedQueuesAndPausedRunsGetNoPermits(t *testing.T) {
-	p, _ := queued(t, &limits{AtOnce: n32(1)})
+	p, _ := queued(t, &queueLimits{AtOnce: n32(1)})
 	p.imports("a-1 a-2 a-3 a-4")
 	p.must(pauseQueueOf("imports", true))
 	equal(t, "order while paused", p.order(9), "a-1")
@@ -276,15 +279,15 @@ func TestPausedQueuesAndPausedRunsGetNoPermits(t *testing.T) {
 }
 
 func TestADeletedQueueReturnsWithTheLimitsOfTheCode(t *testing.T) {
-	p, now := queued(t, &limits{AtOnce: n32(1)})
-	p.must(setQueueOp(&edriv1.SetQueue{Name: "imports", Limits: &limits{AtOnce: n32(9)}, Key: "a", KeyLimits: &edriv1.KeyLimits{Weight: n32(2)}}))
-	p.withImports(&limits{AtOnce: n32(1)})
+	p, now := queued(t, &queueLimits{AtOnce: n32(1)})
+	p.must(setQueueOp(&edriv1.SetQueue{Name: "imports", Limits: &queueLimits{AtOnce: n32(9)}, Key: "a", KeyLimits: &edriv1.KeyLimits{Weight: n32(2)}}))
+	p.withImports(&queueLimits{AtOnce: n32(1)})
 	equal(t, "at once after a worker's start", p.queue("imports").Limits.AtOnce, 9)
 	delayed := importOf("a-1", 0)
 	delayed.Delay = int64(time.Minute)
 	p.begin(delayed)
 	p.must(deleteQueueOf("imports"))
-	equal(t, "rows of keys", p.count(kindQueueKey), 0)
+	equal(t, "rows of keys", p.count(rows.KindQueueKey), 0)
 	equal(t, "delete again", p.code(deleteQueueOf("imports")), "not_found")
 	*now += int64(time.Minute)
 	p.ring()
@@ -293,7 +296,7 @@ func TestADeletedQueueReturnsWithTheLimitsOfTheCode(t *testing.T) {
 }
 
 func TestAWorkerThatKnowsNoQueuesLeavesThem(t *testing.T) {
-	p, _ := queued(t, &limits{AtOncePerKey: n32(1)})
+	p, _ := queued(t, &queueLimits{AtOncePerKey: n32(1)})
 	older := &edriv1.DefineWorkflow{Name: "import", Version: 1}
 	for range 2 {
 		equal(t, "kept", p.must(defineOp(older)).GetWorkflowDefined().GetKeptQueue(), "imports")
@@ -309,7 +312,7 @@ func TestAWorkerThatKnowsNoQueuesLeavesThem(t *testing.T) {
 }
 
 func TestAFullQueueRefusesOnlyNewWork(t *testing.T) {
-	p, _ := queued(t, &limits{AtOnce: n32(1), MaxWaiting: n32(1)})
+	p, _ := queued(t, &queueLimits{AtOnce: n32(1), MaxWaiting: n32(1)})
 	p.imports("a-1 a-2")
 	equal(t, "another run", p.code(startRunOp(importOf("a-3", 0))), "quota_exceeded")
 	again := importOf("a-2", 0)
@@ -362,7 +365,7 @@ func TestQueuesAndSendsNeedTheFeatureLevel(t *testing.T) {
 		}
 	}
 	for _, op := range []*edriv1.Op{
-		setImports(&limits{Per: new(int64(-1))}), setImports(&limits{Rate: new(uint32(1 << 31))}), startRunOp(importOf("a", 6)),
+		setImports(&queueLimits{Per: new(int64(-1))}), setImports(&queueLimits{Rate: new(uint32(1 << 31))}), startRunOp(importOf("a", 6)),
 		setQueueOp(&edriv1.SetQueue{Name: "q", Key: "k"}), setQueueOp(&edriv1.SetQueue{Name: "q", Key: "\x00", KeyLimits: &edriv1.KeyLimits{Rate: n32(1)}}),
 		defineOp(&edriv1.DefineWorkflow{Name: "import", Version: 1, Queue: &edriv1.DeclaredQueue{Name: "q"}, KeyAttribute: "undeclared"}),
 	} {
@@ -392,7 +395,7 @@ func TestOlderWorkersGetNoRunWithPermitsOfSteps(t *testing.T) {
 }
 
 func TestALongWaitAndANearlyFullQueueAreAlarms(t *testing.T) {
-	p, now := queued(t, &limits{AtOnce: n32(1), AlarmAfter: new(int64(time.Minute))})
+	p, now := queued(t, &queueLimits{AtOnce: n32(1), AlarmAfter: new(int64(time.Minute))})
 	p.imports("a-1 a-2")
 	l, err := p.engine.Begin(p)
 	if err != nil {
@@ -411,7 +414,7 @@ func TestALongWaitAndANearlyFullQueueAreAlarms(t *testing.T) {
 	equal(t, "alarm", after(0)+after(50*time.Second), "")
 	const advice = "; edri queues show names its limits and busiest keys"
 	equal(t, "alarm", after(15*time.Second), "queue imports: 1 run or step waits, the oldest for more than 1m0s"+advice)
-	p.must(setImports(&limits{MaxWaiting: n32(1)}))
+	p.must(setImports(&queueLimits{MaxWaiting: n32(1)}))
 	equal(t, "alarm", after(10*time.Second), "queue imports: 1 run or step waits, and it refuses work from 1 on"+advice)
 	p.must(cancelRunOp("a-2", ""))
 	equal(t, "alarm", after(10*time.Second), "")
@@ -420,7 +423,7 @@ func TestALongWaitAndANearlyFullQueueAreAlarms(t *testing.T) {
 // lose notes that the worker of a run is gone.
 func (p *plant) lose(id string) {
 	r := p.run(id)
-	p.raw(internal(ops.LoseRuns, encodeLose([]lost{{r.Number, r.Advance}})))
+	p.raw(internal(ops.LoseRuns, runop.EncodeLose([]runop.Lost{{Number: r.Number, Advance: r.Advance}})))
 }
 
 func backlog() int {

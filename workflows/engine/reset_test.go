@@ -10,6 +10,8 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // resetTo resets a run as a node does.
@@ -149,7 +151,7 @@ func TestResetTakesMuchThatWasNotConsumed(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	const signals, size = maxMail + 500, 2000
+	const signals, size = limits.MaxMail + 500, 2000
 	carry := &edriv1.AdvanceRun{Id: "o-1"}
 	for range 500 {
 		carry.Carry = append(carry.Carry, &edriv1.RunSignal{Name: "s", Input: jsonText(size)})
@@ -160,13 +162,13 @@ func TestResetTakesMuchThatWasNotConsumed(t *testing.T) {
 		carry.CarryFrom += 500
 	}
 	p.mustStep("o-1", carriedRecord(signals))
-	for range maxMail {
+	for range limits.MaxMail {
 		p.must(signalRun("o-1", "s", jsonText(size)))
 	}
 	if r := p.resetTo(&edriv1.ResetRun{Id: "o-1", Revision: uint64(p.run("o-1").History[0].To)}); r.Error != nil {
 		t.Fatal(r.Error)
 	}
-	equal(t, "unread", p.run("o-1").Unread, uint64(signals+maxMail))
+	equal(t, "unread", p.run("o-1").Unread, uint64(signals+limits.MaxMail))
 	p.must(signalRun("o-1", "s", "")) // there is room for more
 	p.must(terminateRun("o-1", ""))
 }
@@ -180,10 +182,10 @@ func TestResetWithTooManySignals(t *testing.T) {
 		signals, size int
 		want          string
 	}{
-		"few":      {3, maxPayload, ""},
-		"in bytes": {5, maxPayload, "signals of run o-1/1 after revision 1 in bytes: "},
-		"many":     {maxUnreceived, 1, ""},
-		"too many": {maxUnreceived + 1, 1, "number of signals of run o-1/1 after revision 1: 10001 is more than 10000"},
+		"few":      {3, limits.MaxPayload, ""},
+		"in bytes": {5, limits.MaxPayload, "signals of run o-1/1 after revision 1 in bytes: "},
+		"many":     {limits.MaxUnreceived, 1, ""},
+		"too many": {limits.MaxUnreceived + 1, 1, "number of signals of run o-1/1 after revision 1: 10001 is more than 10000"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -267,9 +269,9 @@ func TestARunThatWasResetStartsItsChildrenAgain(t *testing.T) {
 		equal(t, "started again", p.run("running").Status, workflows.Running)
 		equal(t, "started again", p.run("ended").Status, workflows.Running)
 		v := p.core.View()
-		was, err := findRun(v, target{[]byte("running"), before})
+		was, err := rows.FindRun(v, rows.Target{ID: []byte("running"), Number: before})
 		v.Close()
-		if err != nil || was.status != statusTerminated {
+		if err != nil || was.Status != rows.StatusTerminated {
 			t.Fatalf("the child from before is %v, %v", was, err)
 		}
 		before = p.run("running").Number

@@ -12,6 +12,10 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/rights"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 // failByStep ends a run by the failure of its step number 2.
@@ -63,7 +67,7 @@ func TestARetriedRunCountsForItsSchedule(t *testing.T) {
 func (p *plant) onlyRun() string {
 	v := p.core.View()
 	defer v.Close()
-	it := v.Scan(machineName, []byte{kindID}, []byte{kindID + 1}, false)
+	it := v.Scan(rows.Table, []byte{rows.KindID}, []byte{rows.KindID + 1}, false)
 	defer it.Close()
 	it.Next()
 	return string(it.Key()[1:])
@@ -94,18 +98,18 @@ func TestARunThatFailedAtLevel4IsRetried(t *testing.T) {
 }
 
 func FuzzRetryPlansAreDecodedOrRefused(f *testing.F) {
-	child := &resetOp{target: target{[]byte("c"), 2}, revision: 1, through: 2, retry: new(retryPlan)}
-	f.Add((&resetOp{target: target{[]byte("r"), 1}, revision: 1, through: 2, retry: &retryPlan{
-		work:    []keptWork{{seq: 1, mode: keptAsIs, child: 2, retry: child}},
-		entries: []entry{{kind: []byte(workflows.KindTimerFired), data: seqData(2)}},
-	}}).encode())
+	child := &runop.Reset{Target: rows.Target{ID: []byte("c"), Number: 2}, Revision: 1, Through: 2, Retry: new(runop.RetryPlan)}
+	f.Add((&runop.Reset{Target: rows.Target{ID: []byte("r"), Number: 1}, Revision: 1, Through: 2, Retry: &runop.RetryPlan{
+		Work:    []runop.KeptWork{{Seq: 1, Mode: runop.KeptAsIs, Child: 2, Retry: child}},
+		Entries: []rows.Entry{{Kind: []byte(workflows.KindTimerFired), Data: history.SeqData(2)}},
+	}}).Encode())
 	f.Fuzz(func(t *testing.T, b []byte) {
-		o, err := decodeReset(b)
-		if err != nil || checkReset(o) != nil {
+		o, err := runop.DecodeReset(b)
+		if err != nil || runop.CheckReset(o) != nil {
 			return
 		}
-		again, err := decodeReset(o.encode())
-		if err != nil || string(again.encode()) != string(o.encode()) {
+		again, err := runop.DecodeReset(o.Encode())
+		if err != nil || string(again.Encode()) != string(o.Encode()) {
 			t.Errorf("%x does not survive encoding: %v", b, err)
 		}
 	})
@@ -119,10 +123,10 @@ func TestARetryNeedsARightToAChildOnlyToGiveItData(t *testing.T) {
 	p.mustStep("r", childRecord(1, &edriv1.StartRun{Id: "c", Type: "payout"}, edriv1.StartChildRun_ABANDON))
 	v := p.View()
 	defer v.Close()
-	needs := func(id string, entries ...entry) string {
-		child := &resetOp{target: target{[]byte(id), p.run(id).Number}, retry: &retryPlan{entries: entries}}
-		plan := &retryPlan{work: []keptWork{{seq: 1, child: child.number, retry: child}}}
-		rights, err := rightsToReset(v, resetOp{target: target{[]byte("r"), p.run("r").Number}, retry: plan})
+	needs := func(id string, entries ...rows.Entry) string {
+		child := &runop.Reset{Target: rows.Target{ID: []byte(id), Number: p.run(id).Number}, Retry: &runop.RetryPlan{Entries: entries}}
+		plan := &runop.RetryPlan{Work: []runop.KeptWork{{Seq: 1, Child: child.Number, Retry: child}}}
+		rights, err := rights.ToReset(v, runop.Reset{Target: rows.Target{ID: []byte("r"), Number: p.run("r").Number}, Retry: plan})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -133,7 +137,7 @@ func TestARetryNeedsARightToAChildOnlyToGiveItData(t *testing.T) {
 		return last.Name + " or denied"
 	}
 	equal(t, "to go on", needs("c"), "report or not_found")
-	equal(t, "with a result", needs("c", entry{kind: []byte(workflows.KindStepResolved)}), "payout or denied")
+	equal(t, "with a result", needs("c", rows.Entry{Kind: []byte(workflows.KindStepResolved)}), "payout or denied")
 	equal(t, "for another run", needs("stranger"), "payout or not_found")
 }
 
@@ -150,7 +154,7 @@ func TestApplyRefusesARetryThatHasNotSeenADismissal(t *testing.T) {
 func TestTheChildOfARunWhoseIDStartedAgainMayBeReplaced(t *testing.T) {
 	t.Parallel()
 	o := setupKeptFailures(t)
-	o.beginFamily(closeAbandon)
+	o.beginFamily(runop.CloseAbandon)
 	o.failByStep("parent")
 	o.failByStep("child")
 	risks := func() string {

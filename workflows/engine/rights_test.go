@@ -6,6 +6,8 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/workflows/engine/internal/rights"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 // Beside older nodes apply asks for no rights. So the node where a start enters must.
@@ -16,11 +18,11 @@ func TestBeforeDeferredRightsAStartNeedsThemWhereItEnters(t *testing.T) {
 	p.raw(core.FeatureCommit(3, 0))
 	p.define("payroll", 1)
 	p.begin(&edriv1.StartRun{Id: "a", Type: "payroll"})
-	needed := func(o startOp, child bool) (verbs []core.Verb) {
+	needed := func(o runop.Start, child bool) (verbs []core.Verb) {
 		v := p.View()
 		defer v.Close()
-		o.id, o.typ = []byte("a"), []byte("mine")
-		rights, err := starts(v, &o, child)
+		o.ID, o.Type = []byte("a"), []byte("mine")
+		rights, err := rights.ToStart(v, &o, child)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -32,18 +34,18 @@ func TestBeforeDeferredRightsAStartNeedsThemWhereItEnters(t *testing.T) {
 		return verbs
 	}
 	for _, c := range []struct {
-		start startOp
+		start runop.Start
 		child bool
 		want  []core.Verb
 	}{
-		{startOp{conflict: conflictTerminate}, false, []core.Verb{core.Control}},
-		{startOp{conflict: conflictTerminate}, true, []core.Verb{core.Control}},
-		{startOp{conflict: conflictUse, signal: &signal{}}, false, []core.Verb{core.Signal}},
-		{startOp{conflict: conflictUse}, false, []core.Verb{core.Start}},
-		{startOp{}, true, nil},
+		{runop.Start{Conflict: runop.ConflictTerminate}, false, []core.Verb{core.Control}},
+		{runop.Start{Conflict: runop.ConflictTerminate}, true, []core.Verb{core.Control}},
+		{runop.Start{Conflict: runop.ConflictUse, Signal: &runop.Signal{}}, false, []core.Verb{core.Signal}},
+		{runop.Start{Conflict: runop.ConflictUse}, false, []core.Verb{core.Start}},
+		{runop.Start{}, true, nil},
 	} {
 		if got := needed(c.start, c.child); !slices.Equal(got, c.want) {
-			t.Errorf("conflict %d, child %v: needs %v, want %v", c.start.conflict, c.child, got, c.want)
+			t.Errorf("conflict %d, child %v: needs %v, want %v", c.start.Conflict, c.child, got, c.want)
 		}
 	}
 	if seal := (core.Seal{Granted: core.Granted{}.Reset()}).Within(3); seal.Granted != nil {

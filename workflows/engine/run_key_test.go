@@ -11,11 +11,12 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 	"github.com/edri-io/edri/internal/format/replayrules"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 )
 
 // startKey returns the key in the first event of an id's stream; empty: it has none.
 func (p *plant) startKey(id string) string {
-	return string(member(p.events(workflows.HistoryStream(id))[0].Data, "key").raw)
+	return string(jsonread.Member(p.events(workflows.HistoryStream(id))[0].Data, "key").Raw)
 }
 
 func TestCausesAndHashesNeedTheFeatureLevel(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/core/coretest"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // scheduled makes a schedule that starts runs of a workflow, and returns a function that
@@ -199,7 +200,7 @@ func TestScheduledRunReachesAChainWithGaps(t *testing.T) {
 				p.must(deleteRun(id, chain[i]))
 			}
 			if c.old {
-				p.erase(numberKey(kindChain, chain[0]))
+				p.erase(rows.NumberKey(rows.KindChain, chain[0]))
 			} else {
 				p.check1(t)
 			}
@@ -221,7 +222,7 @@ func (eraser) Name() string               { return "eraser" }
 func (eraser) Ops() (first, last uint32)  { return 90, 90 }
 func (eraser) Check(uint32, []byte) error { return nil }
 func (eraser) Apply(tx *core.Tx, _ uint32, key []byte) ([]byte, error) {
-	tx.In(machineName).Delete(key)
+	tx.In(rows.Table).Delete(key)
 	return nil, nil
 }
 

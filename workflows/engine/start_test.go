@@ -9,6 +9,9 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/attr"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 func TestStartMeetsTheRunsOfItsID(t *testing.T) {
@@ -112,7 +115,7 @@ func TestStartIsRefused(t *testing.T) {
 	}
 	for _, start := range []*edriv1.StartRun{
 		{Type: "order"}, {Id: "o"}, {Id: strings.Repeat("x", 201), Type: "order"}, {Id: "o", Type: "order", Delay: -1},
-		{Id: "o", Type: "order", Timeout: maxDuration + 1}, {Id: "o", Type: "order", Reuse: 3}, {Id: "o", Type: "order", Conflict: 3},
+		{Id: "o", Type: "order", Timeout: limits.MaxDuration + 1}, {Id: "o", Type: "order", Reuse: 3}, {Id: "o", Type: "order", Conflict: 3},
 		{Id: "o", Type: "order", Correlation: "\n"}, {Id: "o", Type: "order", Signal: &edriv1.RunSignal{}},
 	} {
 		if got := p.refused(startRunOp(start)); got == "" {
@@ -194,7 +197,7 @@ func TestDefinitionsAreChecked(t *testing.T) {
 		"a digit":        {Name: "w", Version: 1, Attributes: attributes("1a")},
 		"too many":       {Name: "w", Version: 1, Attributes: attributes(many...)},
 		"negative age":   {Name: "w", Version: 1, RetentionAge: -1},
-		"too far an age": {Name: "w", Version: 1, RetentionAge: maxDuration + 1},
+		"too far an age": {Name: "w", Version: 1, RetentionAge: limits.MaxDuration + 1},
 	} {
 		if got := p.refused(defineOp(d)); got == "" {
 			t.Errorf("accepted: %s", what)
@@ -228,14 +231,14 @@ func TestAttributes(t *testing.T) {
 
 func TestValuesAreInOrderInTheIndex(t *testing.T) {
 	t.Parallel()
-	for _, list := range [][]value{
+	for _, list := range [][]attr.Value{
 		{"", "\x00", "\x00\x00", "\x00a", "a", "a\x00", "a\x00\x01", "a\x01", "aa", "b", "\xff"},
 		{-1e300, -2.0, -1.5, -1e-300, 0.0, 1e-300, 1.0, 2.0, 1e300},
 		{int64(-1 << 63), int64(-1), int64(0), int64(1), int64(1<<63 - 1)},
 		{false, true},
 	} {
 		for i := 1; i < len(list); i++ {
-			a, b := indexPrefix("f", list[i-1]), indexPrefix("f", list[i])
+			a, b := rows.IndexPrefix("f", list[i-1]), rows.IndexPrefix("f", list[i])
 			if string(a) >= string(b) || strings.HasPrefix(string(b), string(a)) {
 				t.Errorf("%q is not before %q: %x, %x", list[i-1], list[i], a, b)
 			}

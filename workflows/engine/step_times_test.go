@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 func TestTheLeaderTimesStepsByTheirRecords(t *testing.T) {
@@ -18,7 +19,7 @@ func TestTheLeaderTimesStepsByTheirRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	const timed = `{"name":"\"started\":\"","started":"1970-01-01T00:00:08.5Z","result":{"started":"1970-01-01T00:00:01Z"}}`
-	var r *record
+	var r *runop.Record
 	for _, c := range []struct{ kind, data, want string }{
 		{workflows.KindStepCompleted, `{"seq":1}`, "false -1ns"},
 		{workflows.KindStepCompleted, `{"started":"soon"}`, "false -1ns"},
@@ -27,13 +28,13 @@ func TestTheLeaderTimesStepsByTheirRecords(t *testing.T) {
 		{workflows.KindStepCompleted, timed, "false 1.5s"},
 		{workflows.KindStepFailed, timed, "true 1.5s"},
 	} {
-		r, took = &record{kind: []byte(c.kind), data: []byte(c.data), time: int64(10 * time.Second)}, -1
-		o.engine.applier.meter.timeStep(r)
+		r, took = &runop.Record{Kind: []byte(c.kind), Data: []byte(c.data), Time: int64(10 * time.Second)}, -1
+		o.engine.applier.Meter.TimeStep(r)
 		equal(t, c.data, fmt.Sprint(failed, took), c.want)
 	}
-	equal(t, "allocations", testing.AllocsPerRun(100, func() { o.engine.applier.meter.timeStep(r) }), 0)
+	equal(t, "allocations", testing.AllocsPerRun(100, func() { o.engine.applier.Meter.TimeStep(r) }), 0)
 	leader.End()
 	took = -1
-	o.engine.applier.meter.timeStep(r)
+	o.engine.applier.Meter.TimeStep(r)
 	equal(t, "duration on a follower", took, -1)
 }

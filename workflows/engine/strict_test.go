@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
 // advance is an advance of a run, the next one, which a test may change.
@@ -174,7 +175,7 @@ func TestOldWorkersGetNoRunsOfNewerRules(t *testing.T) {
 	o.must(signalRun("o-1", "s", ""))
 	o.begin(&edriv1.StartRun{Id: "o-2", Type: "order"})
 	equal(t, "an older worker", o.told(older), "assign o-2@0 []+1")
-	if _, err := o.d.ask(target{[]byte("o-1"), 0}, "q", nil, math.MaxUint64); event.CodeOf(err) != event.CodeUnavailable {
+	if _, err := o.d.ask(rows.Target{ID: []byte("o-1"), Number: 0}, "q", nil, math.MaxUint64); event.CodeOf(err) != event.CodeUnavailable {
 		t.Errorf("an older worker is asked: %v", err)
 	}
 	equal(t, "a newer worker", o.told(join(2)), "assign o-1@1 [1:signal.received]+0")

@@ -10,17 +10,20 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/unfinished"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-func (c *census) unfinished(r *run) {
-	if r.marked(markUnfinished) {
-		c.need(numberKey(kindUnfinished, r.number))
+func (c *census) unfinished(r *rows.Run) {
+	if r.Marked(rows.MarkUnfinished) {
+		c.need(rows.NumberKey(rows.KindUnfinished, r.Number))
 	}
-	if key := unfinishedIndex(r); key != nil {
+	if key := failures.UnfinishedIndex(r); key != nil {
 		c.need(key)
 	}
-	if row := c.rows[string(compensatedKey(r))]; row != nil && second(row) == r.number {
-		c.need(compensatedKey(r))
+	if row := c.rows[string(failures.CompensatedKey(r))]; row != nil && rows.LastNumber(row) == r.Number {
+		c.need(failures.CompensatedKey(r))
 	}
 }
 
@@ -64,14 +67,14 @@ func TestOnlyAStartIfFailedResolvesTheLastFailureOfItsID(t *testing.T) {
 	o.expectCounts("[{order failed 3 0}]")
 	o.begin(&edriv1.StartRun{Id: "ann", Type: "order", Reuse: edriv1.StartRun_IF_FAILED})
 	o.expectCounts("[{order failed 2 0}]")
-	o.pass(defaultRetention + time.Hour)
+	o.pass(runop.DefaultRetention + time.Hour)
 	o.ring()
 	equal(t, "forgotten", o.unresolved().Forgotten[0].Runs, 2)
 }
 
 func TestAParentDoesNotResolveAnAbandonedChild(t *testing.T) {
 	t.Parallel()
-	for onClose, want := range map[edriv1.StartChildRun_OnClose]string{closeAbandon: "child", closeTerminate: ""} {
+	for onClose, want := range map[edriv1.StartChildRun_OnClose]string{runop.CloseAbandon: "child", runop.CloseTerminate: ""} {
 		o := setupKeptFailures(t)
 		o.beginFamily(onClose)
 		o.mustStep("child", failedRecord("bank", "down"))
@@ -82,7 +85,7 @@ func TestAParentDoesNotResolveAnAbandonedChild(t *testing.T) {
 func TestAChildsFailureInTheInboxIsUnfinishedWork(t *testing.T) {
 	t.Parallel()
 	o := setupKeptFailures(t)
-	o.beginFamily(closeTerminate)
+	o.beginFamily(runop.CloseTerminate)
 	o.mustStep("child", failedRecord("bank", "down"))
 	o.must(terminateRun("parent", ""))
 	equal(t, "unresolved", o.found("unresolved = true"), "parent")
@@ -91,7 +94,7 @@ func TestAChildsFailureInTheInboxIsUnfinishedWork(t *testing.T) {
 func TestATerminatedChildThatOwesARefundIsUnresolved(t *testing.T) {
 	t.Parallel()
 	o := setupKeptFailures(t)
-	o.beginFamily(closeTerminate)
+	o.beginFamily(runop.CloseTerminate)
 	o.must(o.owingAdvance("child"))
 	o.expectCounts("[]")
 	o.must(advanceRunOp(&edriv1.AdvanceRun{Id: "child", Advance: 2, Block: &edriv1.RunBlock{Reason: "divergence"}}))
@@ -127,7 +130,7 @@ func TestAResetThatKeepsTheChargeTakesItsRefundAlong(t *testing.T) {
 func TestAParentDoesNotResolveTheUnfinishedWorkOfItsChild(t *testing.T) {
 	t.Parallel()
 	o := setupKeptFailures(t)
-	o.beginFamily(closeTerminate)
+	o.beginFamily(runop.CloseTerminate)
 	o.must(o.owingAdvance("child", failedRecord("bank", "down")))
 	o.expectCounts("[{order unfinished 1 0}]")
 	o.must(dismissRun("child"))
@@ -163,7 +166,7 @@ func TestRetentionCountsTheFailuresThatItForgets(t *testing.T) {
 	o.must(o.owingAdvance("by age"))
 	o.must(terminateRun("by age", ""))
 	equal(t, "by count", o.unresolved().Forgotten[0].Runs, 2)
-	o.pass(defaultRetention + time.Hour)
+	o.pass(runop.DefaultRetention + time.Hour)
 	o.ring()
 
 	seen := &edriv1.DismissForgottenFailures{Workflow: "pay", Runs: 2}
@@ -189,12 +192,12 @@ func TestAStartWithTheCauseOfACompensatedRunIsWarnedAndListed(t *testing.T) {
 	end.Data = `{"compensated":true}`
 	o.mustStep("o", end)
 	equal(t, "with another cause", warning("o", "invoice-8"), "")
-	equal(t, "after a compensation", warning("again", "invoice-7"), compensatedWarning)
+	equal(t, "after a compensation", warning("again", "invoice-7"), failures.CompensatedWarning)
 	done := ownRecord(workflows.KindCompleted, `{}`)
 	done.Do = &edriv1.RunRecord_End{End: &edriv1.EndRun{Status: edriv1.RunStatus_COMPLETED}}
 	o.mustStep("again", done)
 	equal(t, "unresolved", o.found("unresolved = true"), "again")
-	o.pass(defaultRetention + time.Hour)
+	o.pass(runop.DefaultRetention + time.Hour)
 	o.ring()
 	equal(t, "after the retention", warning("late", "invoice-7"), "")
 }

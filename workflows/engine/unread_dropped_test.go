@@ -7,6 +7,8 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/unfinished"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/unread"
 )
 
 func TestASignalThatNoRunWillReadIsReported(t *testing.T) {
@@ -53,7 +55,7 @@ func TestASignalThatNoRunWillReadIsReported(t *testing.T) {
 			o.must(signalRunOp("o-1", "edit", "2")) // a plain signal is never reported
 			c.end(o)
 			var dropped uint64
-			for _, u := range unfinishedWork(o.detailsOf(number).Unfinished).only(unfinished.SignalDropped) {
+			for _, u := range rows.UnfinishedWork(o.detailsOf(number).Unfinished).Only(unfinished.SignalDropped) {
 				dropped += u.Count
 			}
 			equal(t, "dropped signals", dropped, c.dropped)
@@ -62,21 +64,21 @@ func TestASignalThatNoRunWillReadIsReported(t *testing.T) {
 	}
 }
 
-func (c *census) unreadSignals(r *run) {
-	key := numberKey(kindUnread, r.number)
-	u, err := parseUnread(c.rows[string(key)], nil)
-	if err != nil || len(u.names) == 0 {
+func (c *census) unreadSignals(r *rows.Run) {
+	key := rows.NumberKey(rows.KindUnread, r.Number)
+	u, err := unread.Parse(c.rows[string(key)], nil)
+	if err != nil || len(u.Names) == 0 {
 		return
 	}
 	c.need(key)
-	for _, n := range u.names {
-		prefix, found := keptPrefix(u.list, n.name), uint64(0)
+	for _, n := range u.Names {
+		prefix, found := unread.KeptPrefix(u.List, n.Name), uint64(0)
 		for key := range c.rows {
-			if string(textKey(kindKeptStart, prefix, 0)) <= key && key < string(textEnd(kindKeptStart, prefix)) {
+			if string(rows.TextKey(rows.KindKeptStart, prefix, 0)) <= key && key < string(rows.TextEnd(rows.KindKeptStart, prefix)) {
 				c.need([]byte(key))
 				found++
 			}
 		}
-		equal(c, "kept starts of "+r.name(), found, n.kept)
+		equal(c, "kept starts of "+r.Name(), found, n.Kept)
 	}
 }

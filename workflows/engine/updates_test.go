@@ -10,6 +10,9 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 // takeUpdates has a run take updates from one number on, the even ones of which its
@@ -42,7 +45,7 @@ func TestUpdatesAreBounded(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
 	first := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	p.takeUpdates("o-1", 0, maxUpdates)
+	p.takeUpdates("o-1", 0, limits.MaxUpdates)
 	equal(t, "one more", p.code(updateRun("o-1", "more", "add", "")), "quota_exceeded")
 	p.must(updateRun("o-1", "u0", "add", "")) // which is known
 	equal(t, "the first", p.answerOf(first, "u0"), "1")
@@ -50,13 +53,13 @@ func TestUpdatesAreBounded(t *testing.T) {
 	p.must(signalRun("o-1", "s", ""))
 	p.check1(t)
 
-	p.mustStep("o-1", finishRecord(fmt.Sprint("u", maxUpdates-1), "3"), continueRecord(&edriv1.StartRun{}))
-	equal(t, "the last", p.answerOf(first, fmt.Sprint("u", maxUpdates-1)), "3")
-	p.takeUpdates("o-1", 0, maxUpdates)
+	p.mustStep("o-1", finishRecord(fmt.Sprint("u", limits.MaxUpdates-1), "3"), continueRecord(&edriv1.StartRun{}))
+	equal(t, "the last", p.answerOf(first, fmt.Sprint("u", limits.MaxUpdates-1)), "3")
+	p.takeUpdates("o-1", 0, limits.MaxUpdates)
 	equal(t, "one more of the next", p.code(updateRun("o-1", "more", "add", "")), "quota_exceeded")
 	second := p.run("o-1").Number
 	p.must(terminateRun("o-1", ""))
-	equal(t, "the open one", p.answerOf(second, fmt.Sprint("u", maxUpdates-1)), `failed {"type":"edri.unhandled","message":"the run ended before it had an answer"}`)
+	equal(t, "the open one", p.answerOf(second, fmt.Sprint("u", limits.MaxUpdates-1)), `failed {"type":"edri.unhandled","message":"the run ended before it had an answer"}`)
 	equal(t, "after the end", p.code(updateRun("o-1", "more", "add", "")), "run_ended")
 	p.must(deleteRun("o-1", first))
 	p.must(deleteRun("o-1", second))
@@ -69,7 +72,7 @@ func TestUpdatesThatGoOnCount(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	for i := range maxUpdates {
+	for i := range limits.MaxUpdates {
 		p.must(updateRun("o-1", fmt.Sprint("u", i), "add", ""))
 	}
 	p.mustStep("o-1", entryRecord(1), continueRecord(&edriv1.StartRun{}))
@@ -85,12 +88,12 @@ func TestAnswersAreBoundedInBytes(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	text := `"` + strings.Repeat("x", maxPayload-2) + `"`
+	text := `"` + strings.Repeat("x", limits.MaxPayload-2) + `"`
 	taken := 0
 	for ; p.code(updateRun("o-1", fmt.Sprint("u", taken), "add", "")) == ""; taken++ {
 		p.mustStep("o-1", entryRecord(uint64(taken)+1), finishRecord(fmt.Sprint("u", taken), text))
 	}
-	equal(t, "updates", taken, maxAnswerBytes/maxPayload+1)
+	equal(t, "updates", taken, limits.MaxAnswerBytes/limits.MaxPayload+1)
 	equal(t, "one more", p.code(updateRun("o-1", "more", "add", "")), "quota_exceeded")
 	p.must(updateRun("o-1", "u0", "add", ""))
 	p.mustStep("o-1", completeRecord("1"))
@@ -98,22 +101,22 @@ func TestAnswersAreBoundedInBytes(t *testing.T) {
 
 // earlierLayout is the row of a run as it was in version 1, before updates were counted, or
 // in version 2, before signals that were not received were.
-func earlierLayout(r *run, version byte) []byte {
-	b := []byte{version, byte(r.status), r.flags}
+func earlierLayout(r *rows.Run, version byte) []byte {
+	b := []byte{version, byte(r.Status), r.Flags}
 	numbers := []uint64{
-		uint64(r.version), r.advance, r.nonce, r.last, r.read, r.mail, r.mailBytes, r.events,
-		uint64(r.started), uint64(r.ended), r.parent, r.seq, r.first, r.next, uint64(r.pin), r.open,
+		uint64(r.Version), r.Advance, r.Nonce, r.Last, r.Read, r.Mail, r.MailBytes, r.Events,
+		uint64(r.Started), uint64(r.Ended), r.Parent, r.Seq, r.First, r.Next, uint64(r.Pin), r.Open,
 	}
 	if version == 2 {
-		numbers = append(numbers, r.updates, r.answers)
+		numbers = append(numbers, r.Updates, r.Answers)
 	}
-	for _, v := range append(numbers, uint64(len(r.history))) {
+	for _, v := range append(numbers, uint64(len(r.History))) {
 		b = binary.AppendUvarint(b, v)
 	}
-	for _, h := range r.history {
+	for _, h := range r.History {
 		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(h.From)), uint64(h.To-h.From))
 	}
-	for _, text := range [...][]byte{r.id, r.typ, r.correlation} {
+	for _, text := range [...][]byte{r.ID, r.Type, r.Correlation} {
 		b = wire.AppendText(b, text)
 	}
 	return b
@@ -126,12 +129,12 @@ func TestUpdatesOfEarlierRunsAreCounted(t *testing.T) {
 	p, now := setup(t)
 	before := func(id string) {
 		v := p.core.View()
-		r, err := findRun(v, target{id: []byte(id)})
+		r, err := rows.FindRun(v, rows.Target{ID: []byte(id)})
 		v.Close()
 		if err != nil {
 			t.Fatal(err)
 		}
-		p.putRow(numberKey(kindRun, r.number), earlierLayout(r, 1))
+		p.putRow(rows.NumberKey(rows.KindRun, r.Number), earlierLayout(r, 1))
 		p.check1(t)
 	}
 	p.begin(&edriv1.StartRun{Id: "few", Type: "order"})
@@ -142,14 +145,14 @@ func TestUpdatesOfEarlierRunsAreCounted(t *testing.T) {
 	p.mustStep("few", entryRecord(4))
 	p.check1(t)
 	before("few")
-	p.takeUpdates("few", 3, maxUpdates)
+	p.takeUpdates("few", 3, limits.MaxUpdates)
 	equal(t, "one more", p.code(updateRun("few", "more", "add", "")), "quota_exceeded")
 
 	// One that has more than it may have now.
 	p.begin(&edriv1.StartRun{Id: "many", Type: "order"})
-	p.takeUpdates("many", 0, maxUpdates)
-	row := (&update{done: true, outcome: outcome{result: []byte("7")}}).append(nil)
-	p.putRow(updateKey(p.run("many").Number, []byte("earlier")), row)
+	p.takeUpdates("many", 0, limits.MaxUpdates)
+	row := (&rows.Update{Done: true, Outcome: rows.Outcome{Result: []byte("7")}}).Append(nil)
+	p.putRow(rows.UpdateKey(p.run("many").Number, []byte("earlier")), row)
 	before("many")
 	equal(t, "one more of many", p.code(updateRun("many", "more", "add", "")), "quota_exceeded")
 	p.must(updateRun("many", "earlier", "add", ""))
@@ -165,7 +168,7 @@ func TestUpdatesOfEarlierRunsAreCounted(t *testing.T) {
 	equal(t, "status", p.run("few").Status, workflows.Terminated)
 	p.must(terminateRun("many", ""))
 	p.mustStep("none", completeRecord("1"))
-	*now += int64(defaultRetention)
+	*now += int64(runop.DefaultRetention)
 	p.ring()
 	equal(t, "rows", p.rows(), "")
 }
@@ -178,13 +181,13 @@ func TestRunsOfTheSecondLayoutGoOn(t *testing.T) {
 	p.takeUpdates("o-1", 0, 2)
 	p.must(signalRun("o-1", "s", "1"))
 	v := p.core.View()
-	r, err := findRun(v, target{id: []byte("o-1")})
+	r, err := rows.FindRun(v, rows.Target{ID: []byte("o-1")})
 	v.Close()
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := fmt.Sprintf("%+v", p.run("o-1"))
-	p.putRow(numberKey(kindRun, r.number), earlierLayout(r, 2))
+	p.putRow(rows.NumberKey(rows.KindRun, r.Number), earlierLayout(r, 2))
 	p.check1(t)
 	equal(t, "the run", fmt.Sprintf("%+v", p.run("o-1")), want)
 	p.mustStep("o-1", entryRecord(3))

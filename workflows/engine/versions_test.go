@@ -13,6 +13,8 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
 // setupVersions has a leader at the newest feature level, and workflow "order" with version 2.
@@ -330,23 +332,23 @@ func TestVersionIsToldAgainWhenItWasNotTaken(t *testing.T) {
 	free := func() bool {
 		v := o.View()
 		defer v.Close()
-		r, err := viewRun(v, number)
-		return err == nil && r.marked(markFree)
+		r, err := rows.ViewRun(v, number)
+		return err == nil && r.Marked(rows.MarkFree)
 	}
-	equal(t, "refused", o.versionOfNewRuns(), newRuns{served: 1})
+	equal(t, "refused", o.versionOfNewRuns(), rows.NewRuns{Served: 1})
 	equal(t, "refused: the run is free", free(), true)
 	o.d.node = o.plant
 	o.live(5 * time.Second)
-	equal(t, "taken", o.versionOfNewRuns(), newRuns{served: 2})
+	equal(t, "taken", o.versionOfNewRuns(), rows.NewRuns{Served: 2})
 	equal(t, "taken: the run is free", free(), false)
 	equal(t, "it stays", o.run("called").Version, 1)
 }
 
-func (o *office) versionOfNewRuns() newRuns {
+func (o *office) versionOfNewRuns() rows.NewRuns {
 	o.Helper()
 	v := o.View()
 	defer v.Close()
-	n, err := viewNewRuns(v, []byte("order"))
+	n, err := rows.ViewNewRuns(v, []byte("order"))
 	if err != nil {
 		o.Fatalf("%v", err)
 	}
@@ -363,7 +365,7 @@ func TestVersionsBelowTheirFeatureLevel(t *testing.T) {
 	o.live(2*withdrawnAfter, one)
 	equal(t, "new runs", o.started("a"), 2)
 	equal(t, "version 1 has", o.told(one), "")
-	equal(t, "row", o.versionOfNewRuns(), newRuns{})
+	equal(t, "row", o.versionOfNewRuns(), rows.NewRuns{})
 	_, err := o.engine.MoveRuns(t.Context(), "order", 2, 1)
 	equal(t, "move", event.CodeOf(err), event.CodeInvalid)
 	o.raw(core.FeatureCommit(2, 0))
@@ -394,7 +396,7 @@ func TestVersionsOfRunsThatComeOfOthers(t *testing.T) {
 	o.begin(&edriv1.StartRun{Id: "moved", Type: "order", Version: 1, Delay: 1e9})
 	*o.now += 1e9
 	o.d.node = refusing{o.plant} // no worker gets it meanwhile
-	o.raw(internal(ops.MoveRuns, (&moveOp{runs: []uint64{o.run("moved").Number}, version: 2}).encode()))
+	o.raw(internal(ops.MoveRuns, (&runop.Move{Runs: []uint64{o.run("moved").Number}, Version: 2}).Encode()))
 	o.must(resetRun("moved", 0, 1))
 	r := o.run("moved")
 	equal(t, "reset", r.Version, 2)

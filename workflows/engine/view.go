@@ -4,12 +4,18 @@ import (
 	"bytes"
 	"fmt"
 	"iter"
-	"time"
 
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
 	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/attr"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/rights"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/unread"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
 // Run is a run as the state has it.
@@ -50,7 +56,7 @@ func (d *Details) ErrorText() string {
 	if len(d.Failure) == 0 {
 		return d.Fault
 	}
-	return cutText(errorText(d.Failure))
+	return history.CutText(history.ErrorText(d.Failure))
 }
 
 // OpenKind is the kind of a run's wait, with the numbers of the schema.
@@ -74,43 +80,12 @@ type Open struct {
 	What string // a request's position, a child's ID/number, an event's type
 }
 
-func viewRun(v *core.View, number uint64) (*run, error) {
-	row, err := v.Get(machineName, numberKey(kindRun, number))
-	if err != nil {
-		return nil, err
-	}
-	if row == nil {
-		return nil, event.Errorf(event.CodeNotFound, "there is no run %d", number)
-	}
-	return parseRun(number, bytes.Clone(row))
-}
-
-// findRun returns the run that is meant: the last one of the id, without a number.
-func findRun(v *core.View, t target) (*run, error) {
-	number := t.number
-	if number == 0 {
-		row, err := v.Get(machineName, nameKey(kindID, t.id))
-		if err != nil {
-			return nil, err
-		}
-		if len(row) != 8 {
-			return nil, noRun(t)
-		}
-		number = second(row)
-	}
-	r, err := viewRun(v, number)
-	if event.CodeOf(err) == event.CodeNotFound || err == nil && string(r.id) != string(t.id) {
-		return nil, noRun(t)
-	}
-	return r, err
-}
-
 // stateOf is a run as workers are told.
-func stateOf(r *run) workflows.Run {
+func stateOf(r *rows.Run) workflows.Run {
 	return workflows.Run{
-		ID: string(r.id), Number: r.number, Type: string(r.typ), Version: r.version,
-		Advance: r.advance, Entry: r.read, History: since(r.history, r.pin), Ended: r.status != statusRunning,
-		Correlation: string(r.correlated()), Rules: r.rules(),
+		ID: string(r.ID), Number: r.Number, Type: string(r.Type), Version: r.Version,
+		Advance: r.Advance, Entry: r.Read, History: since(r.History, r.Pin), Ended: r.Status != rows.StatusRunning,
+		Correlation: string(r.Correlated()), Rules: r.Rules(),
 	}
 }
 
@@ -122,19 +97,9 @@ func since(history []workflows.Range, first event.Position) []workflows.Range {
 	return history
 }
 
-// firstEvent returns the first event of a run's history.
-func firstEvent(v *core.View, r *run) (event.Recorded, error) {
-	got, err := v.Journal().Get(r.pin)
-	if err != nil {
-		return event.Recorded{}, err
-	}
-	e, err := event.DecodeEvent(got.Event)
-	return event.Recorded{Event: e, Position: got.Position, Revision: got.Revision, Stream: got.Stream, Stamp: time.Unix(0, got.Stamp).UTC()}, err
-}
-
 // RunOf returns the run of an id: the last, where number is 0.
 func RunOf(v *core.View, id string, number uint64) (Run, error) {
-	r, err := findRun(v, target{[]byte(id), number})
+	r, err := rows.FindRun(v, rows.Target{ID: []byte(id), Number: number})
 	if err != nil {
 		return Run{}, err
 	}
@@ -143,84 +108,76 @@ func RunOf(v *core.View, id string, number uint64) (Run, error) {
 
 // RunByNumber returns a run by its number alone.
 func RunByNumber(v *core.View, number uint64) (Run, error) {
-	r, err := viewRun(v, number)
+	r, err := rows.ViewRun(v, number)
 	if err != nil {
 		return Run{}, err
 	}
 	return shown(r), nil
 }
 
-func shown(r *run) Run {
+func shown(r *rows.Run) Run {
 	var signals []string
-	for _, name := range r.signals {
+	for _, name := range r.Signals {
 		signals = append(signals, string(name))
 	}
 	return Run{
-		Run: stateOf(r), Status: statuses[r.status], Paused: r.is(flagPaused), Busy: r.is(flagBusy), Queued: r.queued(),
-		HashedIDs: r.marked(markHashed),
-		Started:   r.started, Ended: r.ended, Events: r.events, Unread: r.last - r.read, Open: r.open,
-		First: r.first, Next: r.next, Signals: signals,
+		Run: stateOf(r), Status: rows.Statuses[r.Status], Paused: r.Is(rows.FlagPaused), Busy: r.Is(rows.FlagBusy), Queued: r.Queued(),
+		HashedIDs: r.Marked(rows.MarkHashed),
+		Started:   r.Started, Ended: r.Ended, Events: r.Events, Unread: r.Last - r.Read, Open: r.Open,
+		First: r.First, Next: r.Next, Signals: signals,
 	}
 }
 
 // DetailsOf returns the details of a run, with Open and UnreadSignals if open is set.
 func DetailsOf(v *core.View, number uint64, open bool) (Details, error) {
-	row, err := v.Get(machineName, numberKey(kindDetails, number))
+	row, err := v.Get(rows.Table, rows.NumberKey(rows.KindDetails, number))
 	if err != nil {
 		return Details{}, err
 	}
-	d, err := parseDetails(row)
+	d, err := rows.ParseDetails(row)
 	if err != nil {
 		return Details{}, err
 	}
-	out := Details{Attributes: valuesJSON(d.attributes), Memo: bytes.Clone(d.memo), Note: string(d.note), Parent: string(d.parent), Scheduled: d.scheduled}
-	out.PausedBy, out.CanceledBy = d.pausedBy, d.canceledBy
-	out.Lineage = Lineage(d.lineage)
-	o, err := outcomeOf(v, number)
+	out := Details{Attributes: attr.JSON(d.Attributes), Memo: bytes.Clone(d.Memo), Note: string(d.Note), Parent: string(d.Parent), Scheduled: d.Scheduled}
+	out.PausedBy, out.CanceledBy = d.PausedBy, d.CanceledBy
+	out.Lineage = Lineage(d.Lineage)
+	o, err := rows.OutcomeOf(v, number)
 	if err != nil {
 		return Details{}, err
 	}
-	out.Result, out.Failure = o.result, o.failure
-	failing, err := firstFailing(v, number)
+	out.Result, out.Failure = o.Result, o.Failure
+	failing, err := failures.FirstFailing(v, number)
 	if err != nil {
 		return Details{}, err
 	}
 	out.Failing = FailingStep(failing)
-	if out.Fault, err = faultOf(v, number, d.note); err != nil {
+	if out.Fault, err = failures.FaultOf(v, number, d.Note); err != nil {
 		return Details{}, err
 	}
-	if out.Unfinished, err = parseUnfinished(v.Get(machineName, numberKey(kindUnfinished, number))); err != nil {
+	if out.Unfinished, err = rows.ParseUnfinished(v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, number))); err != nil {
 		return Details{}, err
 	}
 	if !open {
 		return out, nil
 	}
-	if out.UnreadSignals, err = unreadSignals(v, number); err != nil {
+	if out.UnreadSignals, err = unread.ByName(v, number); err != nil {
 		return Details{}, err
 	}
 	out.Open, err = openOf(v, number)
 	return out, err
 }
 
-func outcomeOf(v *core.View, number uint64) (outcome, error) {
-	row, err := v.Get(machineName, numberKey(kindOutcome, number))
-	if err != nil {
-		return outcome{}, err
-	}
-	return parseOutcome(bytes.Clone(row))
-}
-
 func openOf(v *core.View, number uint64) ([]Open, error) {
 	var list []Open
-	r, err := viewRun(v, number)
-	if err != nil || r.status != statusRunning {
+	r, err := rows.ViewRun(v, number)
+	if err != nil || r.Status != rows.StatusRunning {
 		return nil, err
 	}
-	for _, kind := range [...]byte{kindTimer, kindRequest, kindAwait, kindChild} {
-		lo, hi := pairsOf(kind, number)
-		it := v.Scan(machineName, lo, hi, false)
+	for _, kind := range [...]byte{rows.KindTimer, rows.KindRequest, rows.KindAwait, rows.KindChild} {
+		lo, hi := rows.PairsOf(kind, number)
+		it := v.Scan(rows.Table, lo, hi, false)
 		for it.Next() {
-			o, err := openRow(v, r, kind, second(it.Key()), it.Value())
+			o, err := openRow(v, r, kind, rows.LastNumber(it.Key()), it.Value())
 			if err != nil {
 				it.Close()
 				return nil, err
@@ -235,74 +192,49 @@ func openOf(v *core.View, number uint64) ([]Open, error) {
 	return list, nil
 }
 
-func openRow(v *core.View, r *run, kind byte, seq uint64, row []byte) (Open, error) {
+func openRow(v *core.View, r *rows.Run, kind byte, seq uint64, row []byte) (Open, error) {
 	switch kind {
-	case kindTimer:
-		due, _, err := parseTimer(row)
+	case rows.KindTimer:
+		due, _, err := rows.ParseTimer(row)
 		o := Open{Kind: OpenTimer, Seq: seq, Due: due}
-		if seq == 0 && r.is(flagDelayed) {
+		if seq == 0 && r.Is(rows.FlagDelayed) {
 			o.Kind = OpenDelay
 		} else if seq == 0 {
 			o.Kind = OpenTimeout
 		}
 		return o, err
-	case kindRequest:
-		position, _, err := parsePair(row, "request of a run")
+	case rows.KindRequest:
+		position, _, err := rows.ParsePair(row, "request of a run")
 		return Open{Kind: OpenRequest, Seq: seq, What: fmt.Sprint(position)}, err
-	case kindAwait:
-		typ, _, _, ok := splitWaiter(row)
+	case rows.KindAwait:
+		typ, _, _, ok := waits.SplitWaiter(row)
 		if !ok {
-			return Open{}, errRow
+			return Open{}, rows.ErrCorrupt
 		}
 		return Open{Kind: OpenEvent, Seq: seq, What: typ}, nil
 	}
-	number, _, err := parsePair(row, "child of a run")
+	number, _, err := rows.ParsePair(row, "child of a run")
 	if err != nil {
 		return Open{}, err
 	}
-	child, err := viewRun(v, number)
+	child, err := rows.ViewRun(v, number)
 	if err != nil {
 		return Open{}, err
 	}
-	return Open{Kind: OpenChild, Seq: seq, What: child.name()}, nil
-}
-
-// maxEntries and maxEntriesBytes are about how many entries a worker is sent at once. The
-// others follow as it consumes them.
-const (
-	maxEntries      = 2000
-	maxEntriesBytes = 4 << 20
-)
-
-// entriesOf returns the entries of a run from one on, as many as a worker is sent at once.
-func entriesOf(v *core.View, number, from uint64) ([]workflows.Entry, error) {
-	_, hi := pairsOf(kindEntry, number)
-	it := v.Scan(machineName, pairKey(kindEntry, number, from), hi, false)
-	defer it.Close()
-	var list []workflows.Entry
-	for size := 0; len(list) < maxEntries && size < maxEntriesBytes && it.Next(); size += len(it.Value()) {
-		e, err := parseEntry(it.Value())
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, workflows.Entry{
-			Number: second(it.Key()), Kind: string(e.kind), Time: time.Unix(0, e.time).UTC(), Data: bytes.Clone(e.data),
-		})
-	}
-	return list, it.Err()
+	return Open{Kind: OpenChild, Seq: seq, What: child.Name()}, nil
 }
 
 // Definitions yields the known workflows, as edri.v1.DefineWorkflow, in the order of their
 // names. The sequence ends with an error.
 func Definitions(v *core.View) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
-		it := v.Scan(machineName, []byte{kindDefinition}, []byte{kindDefinition + 1}, false)
+		it := v.Scan(rows.Table, []byte{rows.KindDefinition}, []byte{rows.KindDefinition + 1}, false)
 		defer it.Close()
 		for it.Next() {
 			b := wire.ReadRow(it.Value())
-			b.Version(rowVersion)
+			b.Version(rows.Version)
 			message := bytes.Clone(b.Rest())
-			if err := b.Done(errRow, "workflow"); !yield(message, err) || err != nil {
+			if err := b.Done(rows.ErrCorrupt, "workflow"); !yield(message, err) || err != nil {
 				return
 			}
 		}
@@ -312,10 +244,52 @@ func Definitions(v *core.View) iter.Seq2[[]byte, error] {
 	}
 }
 
-// ifKnown returns nil for a run that is not found.
-func ifKnown(r *run, err error) (*run, error) {
-	if event.CodeOf(err) == event.CodeNotFound {
-		return nil, nil
+// Lineage tells readers which output of earlier runs belongs to a run. It is zero until the first retry or reset,
+// and passes on to all successors, so it outlives the earlier runs.
+type Lineage struct {
+	// Original is the run that began the work, before any continue-as-new, retry or reset.
+	Original uint64
+	// Undone has the revisions that a reset or retry has discarded, or that belong to another use of the id.
+	Undone []workflows.Range
+}
+
+// LineageOf returns the lineage of a run.
+func LineageOf(v *core.View, number uint64) (Lineage, error) {
+	row, err := v.Get(rows.Table, rows.NumberKey(rows.KindDetails, number))
+	if err != nil {
+		return Lineage{}, err
 	}
-	return r, err
+	d, err := rows.ParseDetails(row)
+	return Lineage(d.Lineage), err
+}
+
+// RightTo returns the right to do something to a run of a workflow, which the caller has named by its
+// id, and its number or 0.
+func RightTo(verb core.Verb, workflow, id string, number uint64) core.Right {
+	return rights.ToRun(verb, workflow, id, number)
+}
+
+// Working returns a run that can go on without time passing: its code is to be called, a step of
+// it is under way, or the leader looks for its earlier events. Paused runs do not count. ok is
+// false if all runs rest.
+func Working(v *core.View) (r Run, ok bool, err error) {
+	for _, kind := range []byte{rows.KindReady, rows.KindLook} {
+		if r, ok, err = firstUnpaused(v, kind); ok || err != nil {
+			break
+		}
+	}
+	return r, ok, err
+}
+
+// firstUnpaused looks at the rows of a kind whose keys begin with a run's number.
+func firstUnpaused(v *core.View, kind byte) (Run, bool, error) {
+	it := v.Scan(rows.Table, []byte{kind}, []byte{kind + 1}, false)
+	defer it.Close()
+	for it.Next() {
+		r, err := RunByNumber(v, rows.LastNumber(it.Key()[:9]))
+		if err != nil || !r.Paused {
+			return r, err == nil, err
+		}
+	}
+	return Run{}, false, it.Err()
 }

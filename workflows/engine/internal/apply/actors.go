@@ -1,0 +1,55 @@
+package apply
+
+import (
+	"fmt"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// An entry of the inbox becomes an event in a commit of the run's worker. So the entry keeps who has sent it.
+
+// actorOf returns the actor of an entry's event. The worker never stands in for an unknown sender.
+func actorOf(tx *core.Tx, e *rows.Entry) string {
+	sent := e.Actor != "" || e.Mail
+	switch string(e.Kind) {
+	case workflows.KindCancelRequested, workflows.KindRetryRequested, workflows.KindStepResolved:
+		sent = true
+	}
+	if sent {
+		return e.Actor
+	}
+	return tx.Principal()
+}
+
+// keepActor sets the field of a run's details that says who has paused or canceled the run.
+func keepActor(tx *core.Tx, r *rows.Run, field func(*rows.Details) *string, actor string) error {
+	if tx.Feature() < feature.NamedActs {
+		return nil
+	}
+	d, err := rows.ReadDetails(tx, r.Number)
+	if err != nil || *field(&d) == actor {
+		return err
+	}
+	*field(&d) = actor
+	tx.Put(rows.NumberKey(rows.KindDetails, r.Number), d.Append(nil))
+	return nil
+}
+
+func pausedBy(d *rows.Details) *string   { return &d.PausedBy }
+func canceledBy(d *rows.Details) *string { return &d.CanceledBy }
+
+func actOnQueue(done string, name []byte) core.Act {
+	return core.Act{Done: done, Kind: "queue", Name: string(name)}
+}
+
+func deletionOfRun(o runop.WithNote) core.Act {
+	name := string(o.ID)
+	if o.Number != 0 {
+		name = fmt.Sprintf("%s/%d", o.ID, o.Number)
+	}
+	return core.Act{Done: "deleted", Kind: "run", Name: name}
+}

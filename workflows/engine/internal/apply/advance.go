@@ -1,0 +1,199 @@
+package apply
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/engine/internal/unread"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
+)
+
+// advance executes advance_run. It fails if another advance came first, the run has ended or was
+// moved, a limit is broken, or an end misses entries that the code must see first (strict.go).
+func (x *execution) advance(o runop.Advance) ([]byte, error) {
+	result, err := x.advanceRun(o)
+	return result, refuses(o.ID, err)
+}
+
+// refuses says of an error that it is the advance of a run that is refused, by the stream of
+// its history: the worker must not take it for that of the effects in the same commit.
+func refuses(id []byte, err error) error {
+	if refused, ok := errors.AsType[*event.Error](err); ok && refused.Stream == "" {
+		refused.Stream = workflows.HistoryStream(string(id))
+	}
+	return err
+}
+
+func (x *execution) advanceRun(o runop.Advance) ([]byte, error) {
+	r, err := x.find(o.Target)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case r.Advance == o.Advance && r.Nonce == o.Nonce:
+		return advanced(r), nil // it is known already
+	case r.Status != rows.StatusRunning:
+		return nil, event.Errorf(event.CodeRunEnded, "run %s has ended: %s", r.Name(), r.Status)
+	case r.Advance+1 != o.Advance:
+		return nil, event.Errorf(event.CodeRevisionConflict, "run %s has come to advance %d; %d does not follow", r.Name(), r.Advance, o.Advance)
+	}
+	if o.Version != 0 && o.Version != r.Version {
+		return nil, event.Errorf(event.CodeRevisionConflict, "run %s begins with version %d, and not %d", r.Name(), r.Version, o.Version)
+	}
+	if err := refuseUnseen(x.tx, r, &o); err != nil {
+		return nil, err
+	}
+	if err := takeRules(r, o.Rules); err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(unread.Count(x.tx, r, &o), failures.TakeUnfinished(x.tx, r, &o)); err != nil {
+		return nil, err
+	}
+	r.Advance, r.Nonce, r.Dirty, r.Came = o.Advance, o.Nonce, true, r.Last
+	r.Marks &= rows.MarkKept
+	x.trace = o.Trace
+	x.waits.ForgetLateEvent()
+	r.Set(rows.FlagBusy, o.Busy)
+	r.Unreceived, r.UnreceivedBytes, r.Signals = o.Unreceived, o.UnreceivedBytes, o.Signals
+	for i := range o.Records {
+		if err := x.advanceBy(r, &o.Records[i]); err != nil {
+			return nil, err
+		}
+	}
+	if len(o.Carry) > 0 {
+		if err := x.carry(r, o.Carry, o.CarryFrom); err != nil {
+			return nil, err
+		}
+	}
+	if o.Block != nil && r.Status == rows.StatusRunning {
+		err = x.setPaused(r, workflows.KindPaused, true, o.Block.Reason, o.Block.Details)
+		r.Set(rows.FlagBlocked, true)
+	}
+	return advanced(r), err
+}
+
+func (x *execution) advanceBy(r *rows.Run, o *runop.Record) error {
+	if r.Status != rows.StatusRunning {
+		return event.Errorf(event.CodeInvalid, "records: there is one after the end")
+	}
+	if o.Entry != 0 {
+		if err := x.waits.PassLateEvent(r, o.Entry); err != nil {
+			return err
+		}
+		return x.consume(r, o)
+	}
+	if o.Do == runop.DoEnd {
+		return x.endOp(r, o)
+	}
+	if r.Events >= limits.MaxEvents {
+		return event.Errorf(event.CodeQuotaExceeded, "run %s has a history of %d events, the most there may be: let it continue as new", r.Name(), r.Events)
+	}
+	if err := x.recordWith(r, string(o.Kind), o.Time, rows.Clone(o.Data), callsAttribute(o)); err != nil {
+		return err
+	}
+	if err := x.noteStep(r, o); err != nil {
+		return err
+	}
+	if kind := string(o.Kind); r.Marked(rows.MarkNewKinds) && (kind == workflows.KindStepCompleted || kind == workflows.KindStepFailed) {
+		if err := x.permits.DropPermit(r, jsonread.NumberOf(o.Data, "seq")); err != nil {
+			return err
+		}
+	}
+	if r.Marked(rows.MarkRetried) {
+		if kept, err := x.askAgain(r, o); kept || err != nil {
+			return err
+		}
+	}
+	return x.do(r, o)
+}
+
+// consume makes the next entry a part of the history.
+func (x *execution) consume(r *rows.Run, o *runop.Record) error {
+	if o.Entry != r.Read+1 || !r.Unread() {
+		return event.Errorf(event.CodeInvalid, "records: entry %d of run %s is not the next; it has consumed %d of %d", o.Entry, r.Name(), r.Read, r.Last)
+	}
+	key := r.ReadNext()
+	e, err := rows.ReadEntry(x.tx, key)
+	if err != nil {
+		return err
+	}
+	if string(e.Kind) == workflows.KindUpdate && defers(x.tx, o.Reject) {
+		return nil
+	}
+	rows.RemoveEntry(x.tx, r, key, &e)
+	if len(o.Reject) > 0 && string(e.Kind) == workflows.KindPermitGranted {
+		return x.permits.RejectGrant(r, &e)
+	}
+	if len(o.Reject) > 0 {
+		id, ok := updateID(&e)
+		if !ok {
+			return event.Errorf(event.CodeInvalid, "records: entry %d is no update, and cannot be rejected", o.Entry)
+		}
+		return answerUpdate(x.tx, r, id, rows.Outcome{Failure: rows.Clone(o.Reject)})
+	}
+	if r.Events >= limits.MaxEvents {
+		return event.Errorf(event.CodeQuotaExceeded, "run %s has a history of %d events, the most there may be: let it continue as new", r.Name(), r.Events)
+	}
+	if string(e.Kind) == workflows.KindStepResolved {
+		x.tx.Note(note.Step{Number: r.Number, Seq: jsonread.NumberOf(e.Data, "seq")})
+		if err := failures.DropFailing(x.tx, r, jsonread.NumberOf(e.Data, "seq")); err != nil {
+			return err
+		}
+	}
+	return x.recordAs(actorOf(x.tx, &e), r, string(e.Kind), e.Time, e.Data, callsAttribute(o))
+}
+
+// do executes the command of a record.
+func (x *execution) do(r *rows.Run, o *runop.Record) error {
+	switch o.Do {
+	case runop.DoNothing:
+		return nil
+	case runop.DoCancelTimer:
+		return x.cancelStepTimer(r, o.Seq)
+	case runop.DoDropRequest:
+		return x.calls.DropRequest(r, o.Seq)
+	case runop.DoDropEvent:
+		return cmp.Or(waits.DropLateWait(x.tx, r, o.Seq), waits.Drop(x.tx, r, o.Seq))
+	case runop.DoDropPermit:
+		return x.permits.DropPermit(r, o.Seq)
+	case runop.DoAskPermit:
+		return command(x, r, o, runop.DecodeAskPermit, func(x *execution, r *rows.Run, c runop.AskPermit) error { return x.permits.AskPermit(r, c, o.Data) })
+	case runop.DoSend:
+		return command(x, r, o, runop.DecodeSending, (*execution).send)
+	case runop.DoSetAttributes:
+		return changeAttributes(x.tx, r, o.Command)
+	case runop.DoSetTimer:
+		return command(x, r, o, runop.DecodeSetTimer, (*execution).setStepTimer)
+	case runop.DoSendRequest:
+		return command(x, r, o, runop.DecodeSendRequest, func(x *execution, r *rows.Run, c runop.SendRequest) error { return x.calls.SendRequest(r, c) })
+	case runop.DoAwaitEvent:
+		return command(x, r, o, runop.DecodeAwaitEvent, func(x *execution, r *rows.Run, c runop.AwaitEvent) error { return x.waits.AwaitNext(r, c, o.Data) })
+	case runop.DoStartChild:
+		return x.askChild(r, o.Command, false)
+	case runop.DoCancelChild:
+		return command(x, r, o, runop.DecodeCancelChild, (*execution).cancelChild)
+	case runop.DoFinishUpdate:
+		return command(x, r, o, runop.DecodeFinishUpdate, func(x *execution, r *rows.Run, c runop.FinishUpdate) error {
+			return answerUpdate(x.tx, r, c.ID, rows.Outcome{Result: c.Result, Failure: c.Failure})
+		})
+	}
+	return fmt.Errorf("a record does %d", o.Do)
+}
+
+// command decodes the command of a record, which Check has seen, and executes it.
+func command[T any](x *execution, r *rows.Run, o *runop.Record, decode func([]byte) (T, error), execute func(*execution, *rows.Run, T) error) error {
+	c, err := decode(o.Command)
+	if err != nil {
+		return fmt.Errorf("a record does %d: %v", o.Do, err)
+	}
+	return execute(x, r, c)
+}

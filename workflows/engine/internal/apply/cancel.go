@@ -1,0 +1,45 @@
+package apply
+
+import (
+	"cmp"
+
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// cancel executes cancel_run.
+func (x *execution) cancel(o runop.WithNote) ([]byte, error) {
+	r, err := x.running(o.Target)
+	if err != nil {
+		return nil, err
+	}
+	return changed(r), x.cancelRun(r, o.Note)
+}
+
+// cancelRun asks a run to end, once.
+func (x *execution) cancelRun(r *rows.Run, reason []byte) error {
+	return x.cancelAs(x.tx.Actor(), r, reason)
+}
+
+func (x *execution) cancelAs(actor string, r *rows.Run, reason []byte) error {
+	switch {
+	case isIdle(x.tx, r):
+		return x.cancelIdle(actor, r, reason)
+	case r.Is(rows.FlagCanceling):
+		return nil
+	}
+	r.Set(rows.FlagCanceling, true)
+	rows.DeliverFrom(x.tx, actor, r, workflows.KindCancelRequested, history.NoteData(reason, nil))
+	return keepActor(x.tx, r, canceledBy, actor)
+}
+
+// cancelForParent cancels a child. If somebody has canceled its parent, it names that person and not the worker.
+func (x *execution) cancelForParent(parent uint64, child *rows.Run, reason []byte) error {
+	d, err := rows.ReadDetails(x.tx, parent)
+	if err != nil {
+		return err
+	}
+	return x.cancelAs(cmp.Or(d.CanceledBy, x.tx.Actor()), child, reason)
+}

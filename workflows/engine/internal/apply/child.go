@@ -1,0 +1,188 @@
+package apply
+
+import (
+	"errors"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
+)
+
+// runop.StartChild starts a child. That it cannot be started is how it ended.
+func (x *execution) startChild(r *rows.Run, c runop.StartChild, replaces *rows.Run) error {
+	if row, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq)); err != nil {
+		return err
+	} else if row != nil {
+		return event.Errorf(event.CodeInvalid, "start_child: run %s has a child of sequence number %d", r.Name(), c.Seq)
+	}
+	if err := r.Opens(); err != nil {
+		return err
+	}
+	if len(c.Start.Correlation) == 0 {
+		c.Start.Correlation = r.Correlated()
+	}
+	child, _, err := x.start(c.Start, origin{parent: r, seq: c.Seq, replaces: replaces, granted: x.tx.Granted()})
+	if refused, ok := errors.AsType[*event.Error](err); ok {
+		r.Open--
+		typ := workflows.ErrorInvalid
+		switch refused.Code {
+		case event.CodeExists, event.CodeDenied:
+			typ = workflows.ErrorExists
+		case event.CodeNotFound:
+			typ = workflows.ErrorNotFound
+		case event.CodeQuotaExceeded:
+			if x.tx.Feature() >= feature.Queues {
+				typ = workflows.ErrorQuota
+			}
+		}
+		childEnded(x.tx, r, c.Seq, rows.StatusFailed, rows.Outcome{Failure: history.Failure(typ, refused.Message)})
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if replaces != nil && replaces.Status == rows.StatusFailed {
+		replaces.Next, replaces.Dirty = child.Number, true // so that nobody retries it
+	}
+	x.tx.Put(rows.PairKey(rows.KindChild, r.Number, c.Seq), rows.Pair(child.Number, uint64(c.OnClose)))
+	return nil
+}
+
+// madeBeforeReset reports whether a run is a child of the run that parent was reset from, or
+// of one before that: if the code starts the child again, the new one takes its place.
+func (x *execution) madeBeforeReset(child, parent *rows.Run) (bool, error) {
+	if child.Parent == 0 || child.Parent == parent.Number {
+		return false, nil
+	}
+	// They have the beginning of their histories in common. The run before may be forgotten
+	// by now, so the child itself says where that was.
+	d, err := rows.ReadDetails(x.tx, child.Number)
+	if err != nil || d.Root != 0 {
+		return d.Root == parent.Pin, err
+	}
+	before, err := x.Run(child.Parent) // versions that wrote no root
+	if before == nil || err != nil {
+		return false, err
+	}
+	return before.Pin == parent.Pin, nil
+}
+
+// childEnded tells a run how a child ended.
+func childEnded(tx *core.Tx, r *rows.Run, seq uint64, s rows.Status, o rows.Outcome) {
+	kind, data := history.ChildEnd(seq, s, o)
+	rows.Deliver(tx, r, kind, data)
+}
+
+func (x *execution) cancelChild(r *rows.Run, c runop.CancelChild) error {
+	if r.Marked(rows.MarkRetried) {
+		x.tx.Delete(rows.PairKey(rows.KindNextChild, r.Number, c.Seq))
+	}
+	row, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq))
+	if row == nil || err != nil {
+		return err // it has ended
+	}
+	number, _, err := rows.ParsePair(row, "child of a run")
+	if err != nil {
+		return err
+	}
+	child, err := x.Run(number)
+	if err != nil || child == nil || child.Status != rows.StatusRunning {
+		return err
+	}
+	return x.cancelForParent(r.Number, child, rows.Clone(c.Reason))
+}
+
+// tellParent tells the parent of a run that has ended, or who goes on in its place.
+func (x *execution) tellParent(r *rows.Run, o rows.Outcome, next *rows.Run) error {
+	if r.Parent == 0 {
+		return nil
+	}
+	key := rows.PairKey(rows.KindChild, r.Parent, r.Seq)
+	row, err := x.tx.Get(key)
+	if row == nil || err != nil {
+		return err
+	}
+	number, onClose, err := rows.ParsePair(row, "child of a run")
+	if err != nil || number != r.Number {
+		return err // it was reset: the parent's child is another
+	}
+	if next != nil { // also where the parent has ended, and its children are still to be closed
+		x.tx.Put(key, rows.Pair(next.Number, onClose))
+		return nil
+	}
+	parent, err := x.Run(r.Parent)
+	if err != nil || parent == nil || parent.Status != rows.StatusRunning {
+		return err
+	}
+	x.tx.Delete(key)
+	parent.Open--
+	abandoned := onClose == runop.CloseAbandon && x.tx.Feature() >= feature.KeepFailures
+	if r.Status.IsFailure() && !abandoned && x.tx.Feature() >= feature.ResolveFailures {
+		r.Marks |= rows.MarkResolved
+	}
+	if started, err := x.startNextChild(parent, r); started || err != nil {
+		return err
+	}
+	childEnded(x.tx, parent, r.Seq, r.Status, o)
+	return nil
+}
+
+// closeChildren applies the close policy of each child of a run that has ended.
+func (x *execution) closeChildren(number uint64) error {
+	lo, hi := rows.PairsOf(rows.KindChild, number)
+	keys, err := rows.KeysIn(x.tx, lo, hi, limits.MaxClosed)
+	if err != nil {
+		return err
+	}
+	more := len(keys) == limits.MaxClosed
+	spent := uint64(0)
+	for _, key := range keys {
+		if spent > limits.MaxClosed {
+			more = true
+			break
+		}
+		row, err := x.tx.Get(key)
+		if err != nil {
+			return err
+		}
+		child, onClose, err := rows.ParsePair(row, "child of a run")
+		if err != nil {
+			return err
+		}
+		x.tx.Delete(key)
+		r, err := x.Run(child)
+		if err != nil {
+			return err
+		}
+		if r == nil || r.Status != rows.StatusRunning {
+			continue
+		}
+		spent += 1 + r.Open + r.Mail + r.Unreceived + (r.MailBytes+r.UnreceivedBytes)>>12
+		if onClose == runop.CloseTerminate && r.Is(rows.FlagCanceling) && x.tx.Feature() >= feature.RetryContinues {
+			if parent, err := x.Run(number); err != nil {
+				return err
+			} else if parent != nil && parent.Status == rows.StatusTerminated && parent.Next != 0 {
+				continue // a reset does not interrupt its cleanup
+			}
+		}
+		switch onClose {
+		case runop.CloseTerminate:
+			err = x.end(r, stopped(rows.StatusTerminated, history.ParentEnded))
+		case runop.CloseCancel:
+			err = x.cancelForParent(number, r, []byte(history.ParentEnded))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if more {
+		x.timers.Set(rows.Now(x.tx), runtimers.Close, number, 0)
+	}
+	return nil
+}

@@ -1,0 +1,143 @@
+package apply
+
+import (
+	"fmt"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// After a reset or a retry, the code may start a child whose id belongs to a child of the earlier run. If
+// that one is cleaning up, it stands in for the new child until it ends. The start waits in a row:
+//
+//	'a' BE8 number, BE8 seq     byte afresh | edri.v1.StartChildRun
+
+// askChild executes start_child. afresh says that a retry replaces a child that may have undone its work.
+func (x *execution) askChild(r *rows.Run, command []byte, afresh bool) error {
+	c, err := runop.DecodeStartChild(command)
+	if err != nil {
+		return fmt.Errorf("a record does %d: %v", runop.DoStartChild, err)
+	}
+	if x.tx.Feature() < feature.RetryContinues {
+		return x.startChild(r, c, nil)
+	}
+	if afresh {
+		if err := freshCause(x.tx, &c.Start); err != nil {
+			return err
+		}
+	}
+	earlier, err := x.earlierChild(r, &c)
+	switch {
+	case err != nil:
+		return err
+	case earlier == nil:
+		return x.startChild(r, c, nil)
+	case earlier.Status == rows.StatusCompleted && afresh:
+		row, err := x.tx.Get(rows.NumberKey(rows.KindOutcome, earlier.Number))
+		if err != nil {
+			return err
+		}
+		o, err := rows.ParseOutcome(rows.Clone(row))
+		childEnded(x.tx, r, c.Seq, rows.StatusCompleted, o)
+		return err
+	case earlier.Status != rows.StatusRunning:
+		return x.startChild(r, c, earlier)
+	}
+	if err := r.Opens(); err != nil {
+		return err
+	}
+	r.Marks |= rows.MarkRetried
+	x.tx.Put(rows.PairKey(rows.KindNextChild, r.Number, c.Seq), append([]byte{rows.BoolByte(afresh)}, command...))
+	if err := adopt(x.tx, r, c.Seq, earlier, runop.CloseCancel); err != nil {
+		return err
+	}
+	return x.cancelRun(earlier, []byte(history.ParentReset))
+}
+
+// earlierChild returns the child of an earlier run that has the id of a start. It returns nil if there is
+// none, or if that child is about to be terminated.
+func (x *execution) earlierChild(r *rows.Run, c *runop.StartChild) (*rows.Run, error) {
+	last, err := rows.LatestRun(x.tx, c.Start.ID)
+	if last == 0 || err != nil {
+		return nil, err
+	}
+	child, err := x.Run(last)
+	if child == nil || err != nil {
+		return nil, err
+	}
+	if made, err := x.madeBeforeReset(child, r); !made || err != nil {
+		return nil, err
+	}
+	if taken, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq)); taken != nil || err != nil {
+		return nil, err // runop.StartChild refuses it
+	}
+	row, err := x.tx.Get(rows.PairKey(rows.KindChild, child.Parent, child.Seq))
+	if row != nil && rows.LastNumber(row) == runop.CloseTerminate && child.Status == rows.StatusRunning && !child.Is(rows.FlagCanceling) {
+		return nil, err
+	}
+	return child, err
+}
+
+// startNextChild executes the start that has waited for the end of a child, and reports whether there was one.
+func (x *execution) startNextChild(parent, ended *rows.Run) (bool, error) {
+	if !parent.Marked(rows.MarkRetried) {
+		return false, nil
+	}
+	key := rows.PairKey(rows.KindNextChild, parent.Number, ended.Seq)
+	row, err := x.tx.Get(key)
+	if row == nil || err != nil {
+		return false, err
+	}
+	row = rows.Clone(row)
+	x.tx.Delete(key)
+	parent.Dirty = true
+	c, err := runop.DecodeStartChild(row[1:])
+	if err != nil {
+		return false, fmt.Errorf("%w: start of a child: %v", rows.ErrCorrupt, err)
+	}
+	if afresh := row[0] != 0; afresh {
+		if ended.Status == rows.StatusCompleted {
+			return false, nil
+		}
+		if err := freshCause(x.tx, &c.Start); err != nil {
+			return false, err
+		}
+	}
+	return true, x.startChild(parent, c, ended)
+}
+
+// freshCause gives a start a cause that no other has.
+func freshCause(tx *core.Tx, o *runop.Start) error {
+	key, err := tx.FreshKey()
+	o.Cause = []byte(key.String())
+	return err
+}
+
+// adopt makes a child of an earlier run the child of the run that has replaced it.
+func adopt(tx *core.Tx, parent *rows.Run, seq uint64, child *rows.Run, onClose uint64) error {
+	if err := disown(tx, child); err != nil {
+		return err
+	}
+	d, err := rows.ReadDetails(tx, child.Number)
+	if err != nil {
+		return err
+	}
+	d.Parent = []byte(parent.Name())
+	tx.Put(rows.NumberKey(rows.KindDetails, child.Number), d.Append(nil))
+	child.Parent, child.Seq, child.Dirty = parent.Number, seq, true
+	tx.Put(rows.PairKey(rows.KindChild, parent.Number, seq), rows.Pair(child.Number, onClose))
+	return nil
+}
+
+// disown spares a child the close policy of its ended parent, if that is still to be applied.
+func disown(tx *core.Tx, child *rows.Run) error {
+	key := rows.PairKey(rows.KindChild, child.Parent, child.Seq)
+	row, err := tx.Get(key)
+	if row != nil {
+		tx.Delete(key)
+	}
+	return err
+}

@@ -1,0 +1,145 @@
+package apply
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows/engine/internal/calls"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/queues"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
+)
+
+// within calls f with the current execution, or with one that begins and ends here.
+func (m *Machine) within(tx *core.Tx, f func(*execution) error) error {
+	if m.current != nil {
+		return f(m.current)
+	}
+	m.current = newExecution(m, tx)
+	defer func() { m.current = nil }()
+	if err := f(m.current); err != nil {
+		return err
+	}
+	x := m.current
+	if err := x.permits.GrantPermits(); err != nil {
+		return err
+	}
+	x.put()
+	m.current = nil // who is told may begin another
+	for _, chain := range x.ended {
+		for _, e := range m.enders {
+			if err := e.RunEnded(tx.In(e.Name()), chain); err != nil {
+				// Not %w: an *event.Error in it would only fail the operation.
+				return fmt.Errorf("tell %s of the end of run %d: %v", e.Name(), chain, err)
+			}
+		}
+	}
+	return nil
+}
+
+// execution is one operation, timer or reaction while apply executes it. It has each run once, however
+// many of its parts change it, and writes their rows at its end. Code that needs only the
+// transaction and a given run is a plain function.
+type execution struct {
+	m    *Machine
+	tx   *core.Tx
+	runs []*rows.Run // in the order in which they were read
+	// ended are chains of runs that have, by the numbers of their first.
+	ended []uint64
+	trace runop.Trace // of the advance in execution
+
+	timers  runtimers.Timers
+	permits queues.Permits
+	waits   waits.Matcher
+	calls   calls.Table
+}
+
+func newExecution(m *Machine, tx *core.Tx) *execution {
+	x := &execution{m: m, tx: tx}
+	x.timers = runtimers.New(tx, m.timers, m)
+	x.permits = queues.New(tx, &x.timers, x, &m.woken)
+	x.waits = waits.NewMatcher(tx, &x.timers, x)
+	x.calls = calls.New(tx, m.requests)
+	return x
+}
+
+// Run returns a run, nil if there is none of the number.
+func (x *execution) Run(number uint64) (*rows.Run, error) {
+	for _, r := range x.runs {
+		if r.Number == number {
+			return r, nil
+		}
+	}
+	row, err := x.tx.Get(rows.NumberKey(rows.KindRun, number))
+	if row == nil || err != nil {
+		return nil, err
+	}
+	r, err := rows.ParseRun(number, bytes.Clone(row))
+	if err == nil && r.Uncounted {
+		err = countUpdates(x.tx, r)
+	}
+	if err != nil {
+		return nil, err
+	}
+	x.runs = append(x.runs, r)
+	return r, nil
+}
+
+// find returns the run that an operation names: the last one of the id, where it gives no
+// number.
+func (x *execution) find(t rows.Target) (*rows.Run, error) {
+	number := t.Number
+	if number == 0 {
+		var err error
+		if number, err = rows.LatestRun(x.tx, t.ID); err != nil {
+			return nil, err
+		}
+	}
+	r, err := x.Run(number)
+	if err != nil {
+		return nil, err
+	}
+	if r == nil || string(r.ID) != string(t.ID) {
+		return nil, rows.NoRun(t)
+	}
+	return r, nil
+}
+
+// running is find for an operation that a run which has ended refuses.
+func (x *execution) running(t rows.Target) (*rows.Run, error) {
+	r, err := x.find(t)
+	if err == nil && r.Status != rows.StatusRunning {
+		err = event.Errorf(event.CodeRunEnded, "run %s has ended: %s", r.Name(), r.Status)
+	}
+	return r, err
+}
+
+// put writes the rows of runs that were changed, and keeps the rows of those that need a
+// worker.
+func (x *execution) put() {
+	var space [512]byte // for a usual row
+	for _, r := range x.runs {
+		if !r.Dirty {
+			continue
+		}
+		r.Set(rows.FlagReady, r.Status == rows.StatusRunning && !r.Is(rows.FlagDelayed) && (r.Is(rows.FlagBusy) || r.Unread()))
+		if r.Is(rows.FlagReady) != (r.Was&rows.FlagReady != 0) {
+			if r.Is(rows.FlagReady) {
+				rows.PutReady(x.tx, r)
+			} else {
+				x.tx.Delete(rows.NumberKey(rows.KindReady, r.Number))
+			}
+		}
+		x.tx.Put(rows.NumberKey(rows.KindRun, r.Number), r.Append(space[:0]))
+		n := note.OfRun(r)
+		n.Stamped = x.tx.Feature() >= feature.ReadyStamps
+		x.tx.Note(n)
+	}
+	x.runs = nil
+}

@@ -1,0 +1,80 @@
+package apply
+
+import (
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// dismiss executes dismiss_run. The history has ended, so the run's note names the person.
+func (x *execution) dismiss(o runop.WithNote) ([]byte, error) {
+	r, err := x.find(o.Target)
+	if err != nil {
+		return nil, err
+	}
+	if !r.Status.IsFailure() && !r.LeftUnfinished() {
+		return nil, event.Errorf(event.CodeCheckFailed, "run %s has not failed: it is %s", r.Name(), r.Status)
+	}
+	marks := x.tx.Feature() >= feature.RepairRisks
+	if r.Marked(rows.MarkDismissed) || r.Marked(rows.MarkResolved) && !marks {
+		return changed(r), nil
+	}
+	if marks {
+		r.Marks |= rows.MarkDismissed
+	}
+	r.Marks |= rows.MarkResolved
+	if marks {
+		r.Marks |= rows.MarkDismissed
+	}
+	r.Dirty = true
+	if err := rows.Audit(x.tx, "dismissed", "run", r.Name()); err != nil {
+		return nil, err
+	}
+	note := failures.DismissedBy + rows.PrincipalOf(x.tx)
+	if len(o.Note) > 0 {
+		note += ": " + string(o.Note)
+	}
+	return changed(r), setNote(x.tx, r, []byte(note))
+}
+
+// supersede is called before the last run of an id gets a later one. resolves says that the new run repeats its work.
+func (x *execution) supersede(last uint64, resolves bool) error {
+	if x.tx.Feature() < feature.KeepFailures {
+		return nil
+	}
+	r, err := x.Run(last)
+	if r == nil || err != nil {
+		return err
+	}
+	if counts, err := failures.ErrorCounts(x.tx.Get, r); !counts || err != nil {
+		return err
+	}
+	r.Dirty = true
+	r.Marks |= rows.MarkOutlives
+	if resolves {
+		r.Marks |= rows.MarkResolved
+	}
+	return nil
+}
+
+// forgetByRetention forgets a run, and counts it if it is unresolved.
+func (x *execution) forgetByRetention(r *rows.Run) error {
+	if x.tx.Feature() < feature.KeepFailures {
+		return x.forget(r)
+	}
+	state, err := failures.EndedState(x.tx.Get, r)
+	if err != nil {
+		return err
+	}
+	if state != "" {
+		key := rows.NameKey(rows.KindForgotten, r.Type)
+		runs, _, err := failures.ParseForgotten(x.tx.Get(key))
+		if err != nil {
+			return err
+		}
+		x.tx.Put(key, rows.Pair(runs+1, uint64(x.tx.Stamp())))
+	}
+	return x.forget(r)
+}

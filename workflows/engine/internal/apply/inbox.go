@@ -1,0 +1,145 @@
+package apply
+
+import (
+	"cmp"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/engine/internal/unread"
+)
+
+// sendSignal delivers a signal from others, unless the run has too many already. start is as in unread.KeepStart.
+func sendSignal(tx *core.Tx, r *rows.Run, s *runop.Signal, start []byte) error {
+	data := runop.SignalData(s)
+	signals, bytes := r.Mail+r.Unreceived, r.MailBytes+r.UnreceivedBytes
+	switch {
+	case signals >= limits.MaxUnreceived:
+		return event.Errorf(event.CodeQuotaExceeded, "run %s has %d signals and updates that its code has not received, the most there may be", r.Name(), signals)
+	case bytes+uint64(len(data)) > limits.MaxUnreceivedBytes:
+		return event.Errorf(event.CodeQuotaExceeded, "run %s has signals and updates of %d bytes that its code has not received; %d more would be above %d", r.Name(), bytes, len(data), limits.MaxUnreceivedBytes)
+	}
+	if err := deliverMail(tx, tx.Actor(), r, workflows.KindSignal, data); err != nil {
+		return err
+	}
+	return unread.KeepStart(tx, r, s.Name, start)
+}
+
+// deliverMail is deliver for signals and updates, which it refuses from a run with too many.
+func deliverMail(tx *core.Tx, actor string, r *rows.Run, kind string, data []byte) error {
+	switch events := r.Events + r.Last - r.Read; {
+	case events >= limits.MaxMailEvents && tx.Feature() >= feature.HistoryLimitsSignals && kind != workflows.KindStepResolved:
+		return event.Errorf(event.CodeQuotaExceeded, "run %s has a history of %d events, and takes no signals and updates from %d on: let it continue as new", r.Name(), events, limits.MaxMailEvents)
+	case r.Mail >= limits.MaxMail:
+		return event.Errorf(event.CodeQuotaExceeded, "run %s has %d signals and updates that it has not taken, the most there may be", r.Name(), r.Mail)
+	case r.MailBytes+uint64(len(data)) > limits.MaxMailBytes:
+		return event.Errorf(event.CodeQuotaExceeded, "run %s has signals and updates of %d bytes that it has not taken; %d more would be above %d", r.Name(), r.MailBytes, len(data), limits.MaxMailBytes)
+	}
+	r.Mail++
+	r.MailBytes += uint64(len(data))
+	rows.Enter(tx, r, rows.Entry{Actor: actor, Mail: true, Kind: []byte(kind), Data: data})
+	return nil
+}
+
+// signal executes signal_run.
+func (x *execution) signal(o runop.SignalRun) ([]byte, error) {
+	r, err := x.running(o.Target)
+	if err != nil {
+		return nil, err
+	}
+	return changed(r), sendSignal(x.tx, r, o.Signal, nil)
+}
+
+// update executes update_run. An update whose id the run or its chain knows is a repeat.
+func (x *execution) update(o runop.Update) ([]byte, error) {
+	r, err := x.find(o.Target)
+	if err != nil {
+		return nil, err
+	}
+	key := rows.UpdateKey(r.Number, o.UpdateID)
+	if row, err := x.tx.Get(key); row != nil || err != nil {
+		return changed(r), err
+	}
+	if number, err := answeredBefore(x.tx, r, o.UpdateID); number != 0 || err != nil {
+		return changed(&rows.Run{Number: number}), err
+	}
+	if r, err = x.running(o.Target); err != nil {
+		return nil, err
+	}
+	switch {
+	case r.Updates >= limits.MaxUpdates:
+		return nil, event.Errorf(event.CodeQuotaExceeded, "run %s has taken %d updates, the most there may be: let it continue as new", r.Name(), r.Updates)
+	case r.Answers >= limits.MaxAnswerBytes:
+		return nil, event.Errorf(event.CodeQuotaExceeded, "run %s keeps answers to updates of %d bytes, and takes no more from %d on: let it continue as new", r.Name(), r.Answers, limits.MaxAnswerBytes)
+	}
+	var data jsonwrite.Object
+	data.Text("id", o.UpdateID).Text("name", o.Name).JSON("input", o.Input)
+	if err := deliverMail(x.tx, x.tx.Actor(), r, workflows.KindUpdate, data.Done()); err != nil {
+		return nil, err
+	}
+	openUpdate(x.tx, r, o.UpdateID)
+	return changed(r), nil
+}
+
+// openUpdate keeps that an update is to be answered.
+func openUpdate(tx *core.Tx, r *rows.Run, id []byte) {
+	r.Dirty = true
+	r.Set(rows.FlagUpdated, true)
+	r.Updates++
+	tx.Put(rows.UpdateKey(r.Number, id), (&rows.Update{}).Append(nil))
+}
+
+// answerUpdate answers an update that is open.
+func answerUpdate(tx *core.Tx, r *rows.Run, id []byte, o rows.Outcome) error {
+	key := rows.UpdateKey(r.Number, id)
+	row, err := tx.Get(key)
+	if row == nil || err != nil {
+		return err
+	}
+	u, err := rows.ParseUpdate(row)
+	if err != nil || u.Done {
+		return err
+	}
+	r.Dirty = true
+	r.Answers += o.Size()
+	tx.Put(key, (&rows.Update{Done: true, Outcome: o}).Append(nil))
+	tx.Note(note.Update{Number: r.Number})
+	return nil
+}
+
+// lose notes that the workers of runs are gone, unless these have gone on since.
+func (x *execution) lose(list []runop.Lost) ([]byte, error) {
+	for _, l := range list {
+		r, err := x.Run(l.Number)
+		if err != nil {
+			return nil, err
+		}
+		if r != nil && r.Status == rows.StatusRunning && r.Advance == l.Advance && r.Is(rows.FlagBusy) {
+			if err := cmp.Or(deliverLoss(x.tx, r), x.permits.LosePermits(r)); err != nil {
+				return nil, err
+			}
+			rows.Restamp(x.tx, r)
+		}
+	}
+	return nil, nil
+}
+
+// deliverLoss tells a run that its worker is gone. A worker begins no step before it has committed the last loss.
+// So if that is still unread, no attempt was lost.
+func deliverLoss(tx *core.Tx, r *rows.Run) error {
+	for n := r.Last; n > r.Read && tx.Feature() >= feature.SuspectSteps; n-- {
+		e, err := rows.ReadEntry(tx, rows.PairKey(rows.KindEntry, r.Number, n))
+		if err != nil || string(e.Kind) == workflows.KindWorkerLost {
+			return err
+		}
+	}
+	rows.Deliver(tx, r, workflows.KindWorkerLost, history.NoteData(nil, nil))
+	return nil
+}

@@ -1,0 +1,36 @@
+package apply
+
+import (
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// countUpdates counts the updates of a run whose row does not say how many there are.
+func countUpdates(tx *core.Tx, r *rows.Run) error {
+	lo, hi := rows.PairsOf(rows.KindUpdate, r.Number)
+	it := tx.Scan(lo, hi, false)
+	defer it.Close()
+	for it.Next() {
+		u, err := rows.ParseUpdate(it.Value())
+		if err != nil {
+			return err
+		}
+		r.Updates++
+		r.Answers += u.Size()
+	}
+	return it.Err()
+}
+
+func (x *execution) setRules(o runop.SetRules) ([]byte, error) {
+	for _, number := range o.Runs {
+		r, err := x.Run(number)
+		if err != nil {
+			return nil, err
+		}
+		if r != nil && r.Undecided() {
+			r.SetRules(o.Rules)
+		}
+	}
+	return nil, nil
+}

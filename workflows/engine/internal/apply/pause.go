@@ -1,0 +1,87 @@
+package apply
+
+import (
+	"cmp"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// pause executes pause_run.
+func (x *execution) pause(o runop.Pause) ([]byte, error) {
+	r, err := x.running(o.Target)
+	if err != nil || r.Is(rows.FlagPaused) == o.Paused {
+		return changed(r), err
+	}
+	kind := workflows.KindPaused
+	if !o.Paused {
+		kind = workflows.KindResumed
+	}
+	blocked := r.Is(rows.FlagBlocked)
+	if o.Paused {
+		if err := keepActor(x.tx, r, pausedBy, x.tx.Actor()); err != nil {
+			return nil, err
+		}
+	}
+	if err := x.setPaused(r, kind, o.Paused, o.Note, nil); err != nil {
+		return nil, err
+	}
+	if blocked && !o.Paused {
+		// A step that blocked the run would else wait for ever.
+		rows.DeliverFrom(x.tx, x.tx.Actor(), r, workflows.KindRetryRequested, history.NoteData(o.Note, nil))
+	}
+	return changed(r), nil
+}
+
+func (x *execution) setPaused(r *rows.Run, kind string, paused bool, reason, details []byte) error {
+	return x.setPausedAs(x.tx.Actor(), r, kind, paused, reason, details)
+}
+
+func (x *execution) setPausedAs(actor string, r *rows.Run, kind string, paused bool, reason, details []byte) error {
+	r.Set(rows.FlagPaused, paused)
+	r.Set(rows.FlagBlocked, false)
+	if err := setNote(x.tx, r, reason); err != nil {
+		return err
+	}
+	if !paused {
+		if err := cmp.Or(keepActor(x.tx, r, pausedBy, ""), x.permits.ResumeClaims(r)); err != nil {
+			return err
+		}
+	}
+	return x.recordAs(actor, r, kind, rows.Now(x.tx), history.NoteData(reason, details), nil)
+}
+
+// retry executes retry_run. It refuses a run that a person paused: nothing has failed there that
+// could be tried anew.
+func (x *execution) retry(o runop.RetryPaused) ([]byte, error) {
+	r, err := x.running(o.Target)
+	if err != nil {
+		return nil, err
+	}
+	if !r.Is(rows.FlagPaused) {
+		return nil, event.Errorf(event.CodeCheckFailed, "run %s is not paused", r.Name())
+	}
+	if !r.Is(rows.FlagBlocked) {
+		return nil, event.Errorf(event.CodeCheckFailed, "run %s was paused by request and not by a failure: resume it", r.Name())
+	}
+	if err := x.setPaused(r, workflows.KindResumed, false, o.Note, o.Details()); err != nil {
+		return nil, err
+	}
+	rows.DeliverFrom(x.tx, x.tx.Actor(), r, workflows.KindRetryRequested, history.NoteData(o.Note, nil))
+	return changed(r), nil
+}
+
+// setNote says why a run is as it is.
+func setNote(tx *core.Tx, r *rows.Run, note []byte) error {
+	d, err := rows.ReadDetails(tx, r.Number)
+	if err != nil || string(d.Note) == string(note) {
+		return err
+	}
+	d.Note = note
+	tx.Put(rows.NumberKey(rows.KindDetails, r.Number), d.Append(nil))
+	return nil
+}

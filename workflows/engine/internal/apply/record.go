@@ -1,0 +1,44 @@
+package apply
+
+import (
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// record appends an event to a run's history.
+func (x *execution) record(r *rows.Run, kind string, at int64, data []byte) error {
+	return x.recordWith(r, kind, at, data, nil)
+}
+
+// recordWith is record for an event with more attributes, which are encoded.
+func (x *execution) recordWith(r *rows.Run, kind string, at int64, data, attributes []byte) error {
+	return x.recordAs(x.tx.Principal(), r, kind, at, data, attributes)
+}
+
+// recordAs is recordWith for an event that an actor has asked for, perhaps in an earlier commit.
+func (x *execution) recordAs(actor string, r *rows.Run, kind string, at int64, data, attributes []byte) error {
+	r.Dirty = true
+	r.Events++
+	stream := workflows.HistoryStream(string(r.ID))
+	position, revision, err := x.tx.AppendAs(actor, stream, history.EncodeEvent(r, 0, kind, at, data, attributes))
+	// Anyone may have appended an event of this source and id. A run must go on, and end,
+	// nevertheless.
+	for again := uint64(1); event.CodeOf(err) == event.CodeIDConflict || err == nil && revision == 0; again++ {
+		position, revision, err = x.tx.AppendAs(actor, stream, history.EncodeEvent(r, again, kind, at, data, attributes))
+	}
+	if err != nil {
+		return err
+	}
+	if n := len(r.History); n > 0 && r.History[n-1].To+1 == revision {
+		r.History[n-1].To = revision
+	} else {
+		r.History = append(r.History, workflows.Range{From: revision, To: revision})
+	}
+	if r.Pin == 0 {
+		r.Pin = position
+		return x.tx.Pin(position, rows.NumberKey(rows.KindRun, r.Number))
+	}
+	return nil
+}

@@ -1,0 +1,60 @@
+package apply
+
+import (
+	"bytes"
+	"math"
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// mayFollow reports whether a repair of r may make the next run of an id whose last run has a number.
+func (x *execution) mayFollow(r *rows.Run, last uint64, d *runop.Decisions) (bool, error) {
+	if last == r.Number || d == nil || !d.Older || r.Next != 0 {
+		return last == r.Number, nil
+	}
+	later, err := x.Run(last)
+	return later != nil && later.Status != rows.StatusRunning, err
+}
+
+// passUpdates lets the run that repairs r answer a repeated update as r and its chain did.
+func passUpdates(tx *core.Tx, r, next *rows.Run, d *runop.Decisions) error {
+	if d == nil {
+		return nil
+	}
+	if err := passUpdateChain(tx, r, next); err != nil || !r.Is(rows.FlagUpdated) {
+		return err
+	}
+	lo, hi := rows.PairsOf(rows.KindUpdate, r.Number)
+	keys, err := rows.KeysIn(tx, lo, hi, math.MaxInt)
+	if err != nil {
+		return err
+	}
+	neverAccepted := history.Failure(workflows.ErrorUnhandled, history.Unanswered)
+	for _, key := range keys {
+		row, err := tx.Get(key)
+		if err != nil {
+			return err
+		}
+		u, err := rows.ParseUpdate(rows.Clone(row))
+		if err != nil {
+			return err
+		}
+		switch id := key[len(lo):]; {
+		case slices.Contains(d.Reopened, string(id)):
+			openUpdate(tx, next, id)
+		case slices.Contains(d.Dropped, string(id)), !u.Done, bytes.Equal(u.Failure, neverAccepted):
+			// Its caller may send it again.
+		default:
+			openUpdate(tx, next, id)
+			if err := answerUpdate(tx, next, id, u.Outcome); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

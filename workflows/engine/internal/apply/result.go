@@ -1,0 +1,34 @@
+package apply
+
+import (
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// The results of operations, fields of edri.v1.OpResult.
+
+func defined(version uint32, keptQueue []byte) []byte {
+	return wire.AppendMessage(nil, 40, wire.AppendBytes(wire.AppendUint(nil, 1, uint64(version)), 2, keptQueue))
+}
+
+func started(number uint64, byThis bool) []byte {
+	return wire.AppendMessage(nil, 41, wire.AppendBool(wire.AppendUint(nil, 1, number), 2, byThis))
+}
+
+func startedWithWarning(number uint64, warning string) []byte {
+	body := wire.AppendBool(wire.AppendUint(nil, 1, number), 2, true)
+	return wire.AppendMessage(nil, 41, wire.AppendBytes(body, 10, []byte(warning)))
+}
+
+func changed(r *rows.Run) []byte {
+	if r == nil {
+		return nil // with an error
+	}
+	return wire.AppendMessage(nil, 42, wire.AppendUint(nil, 1, r.Number))
+}
+
+func advanced(r *rows.Run) []byte {
+	over := r.Status != rows.StatusRunning || r.Is(rows.FlagPaused)
+	body := wire.AppendBool(wire.AppendUint(nil, 1, r.Advance), 2, over)
+	return wire.AppendMessage(nil, 43, wire.AppendUint(body, 3, uint64(r.History[len(r.History)-1].To)))
+}

@@ -1,0 +1,217 @@
+package apply
+
+import (
+	"bytes"
+	"math"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/attr"
+	"github.com/edri-io/edri/workflows/engine/internal/definitions"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/queues"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
+)
+
+// After a retry the code asks again for its open operations, as after a reset. A row 'g' for each says
+// how it goes on instead of starting again. So workers need to know nothing of it.
+
+// continueWork gives a new run the open work of the run that it retries.
+func (x *execution) continueWork(next *rows.Run, p *runop.RetryPlan) error {
+	next.Marks |= rows.MarkRetried
+	if p.Flags&runop.PlanNewRules != 0 {
+		next.Marks |= rows.MarkForgets
+	}
+	next.Set(rows.FlagCanceling, p.Flags&runop.PlanCanceling != 0)
+	for _, e := range p.Entries {
+		actor := ""
+		if string(e.Kind) == workflows.KindStepResolved {
+			actor = x.tx.Actor()
+		}
+		rows.DeliverFrom(x.tx, actor, next, string(e.Kind), rows.Clone(e.Data))
+	}
+	for i := range p.Work {
+		k := &p.Work[i]
+		x.tx.Put(rows.PairKey(rows.KindKept, next.Number, k.Seq), rows.Pair(k.Mode, k.Value))
+		if k.Selector != 0 {
+			waits.PutLateWait(x.tx, next, k.Seq, waits.LateWait{Selector: k.Selector, After: k.Value})
+		}
+		if k.Child == 0 {
+			continue
+		}
+		if err := x.continueChild(next, k); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// continueChild lets a child of the earlier run go on.
+func (x *execution) continueChild(parent *rows.Run, k *runop.KeptWork) error {
+	child, err := x.Run(k.Child)
+	if k.Retry == nil && err == nil {
+		child, err = x.Chain(k.Child)
+	}
+	if err != nil {
+		return err
+	}
+	planned := child != nil && child.Seq == k.Seq && child.Next == 0 && (child.Status == rows.StatusRunning) == (k.Retry == nil)
+	if planned {
+		if planned, err = x.madeBeforeReset(child, parent); err != nil {
+			return err
+		}
+	}
+	if !planned {
+		return event.Errorf(event.CodeRevisionConflict, "child %d of run %s has changed since the retry was planned", k.Seq, parent.ID)
+	}
+	if k.Retry != nil {
+		due := int64(0)
+		if k.Mode == runop.KeptUnbegun {
+			due = rows.Later(rows.Now(x.tx), limits.MaxDuration) // until the code tells its delay
+		}
+		if child, err = x.replace(*k.Retry, due); err != nil {
+			return err
+		}
+	}
+	if k.Mode == runop.KeptAfresh {
+		return disown(x.tx, child) // it only finishes its cleanup
+	}
+	if err := parent.Opens(); err != nil {
+		return err
+	}
+	return adopt(x.tx, parent, k.Seq, child, k.OnClose)
+}
+
+// askAgain executes a record by which the code asks for work that a retry has kept. It reports false
+// for any other record.
+func (x *execution) askAgain(r *rows.Run, o *runop.Record) (bool, error) {
+	switch o.Do {
+	case runop.DoSetTimer, runop.DoAwaitEvent, runop.DoStartChild, runop.DoSendRequest, runop.DoSend:
+	default:
+		if string(o.Kind) == workflows.KindStepCompleted || string(o.Kind) == workflows.KindStepFailed {
+			x.waits.ForgetLateEvent() // the next wait may be that of the retried step's branch, which is not late
+		}
+		return false, nil
+	}
+	key := rows.PairKey(rows.KindKept, r.Number, jsonread.NumberOf(o.Data, "seq"))
+	row, err := x.tx.Get(key)
+	if row == nil || err != nil {
+		return false, err
+	}
+	mode, value, err := rows.ParsePair(row, "work that a retry has kept")
+	if err != nil {
+		return false, err
+	}
+	x.tx.Delete(key)
+	switch {
+	case mode == runop.KeptTimer && o.Do == runop.DoSetTimer:
+		return true, command(x, r, o, runop.DecodeSetTimer, func(x *execution, r *rows.Run, c runop.SetTimer) error {
+			c.After = max(int64(value)-rows.Now(x.tx), 0)
+			return x.setStepTimer(r, c)
+		})
+	case mode == runop.KeptWait && o.Do == runop.DoAwaitEvent:
+		return true, command(x, r, o, runop.DecodeAwaitEvent, func(x *execution, r *rows.Run, c runop.AwaitEvent) error {
+			c.After = max(c.After, value)
+			return waits.Open(x.tx, r, c)
+		})
+	case mode == runop.KeptUnbegun && o.Do == runop.DoStartChild:
+		return true, command(x, r, o, runop.DecodeStartChild, func(x *execution, r *rows.Run, c runop.StartChild) error {
+			return x.beginChild(r, c.Seq, rows.Later(int64(value), c.Start.Delay))
+		})
+	case mode == runop.KeptAfresh && o.Do == runop.DoStartChild:
+		return true, x.askChild(r, o.Command, true)
+	}
+	return mode == runop.KeptAsIs, nil
+}
+
+// beginChild sets the time at which a delayed child begins.
+func (x *execution) beginChild(r *rows.Run, seq uint64, due int64) error {
+	row, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, seq))
+	if row == nil || err != nil {
+		return err // it has ended
+	}
+	number, _, err := rows.ParsePair(row, "child of a run")
+	if err != nil {
+		return err
+	}
+	child, err := x.Run(number)
+	if err != nil || child == nil || !child.Is(rows.FlagDelayed) || child.Queued() {
+		return err
+	}
+	if err := x.timers.CancelOwn(child); err != nil {
+		return err
+	}
+	return x.beginAt(child, max(due, 1))
+}
+
+// clearKept deletes the rows that a retry has made for a run that ends.
+func clearKept(tx *core.Tx, r *rows.Run) error {
+	if !r.Marked(rows.MarkRetried) {
+		return nil
+	}
+	for _, kind := range [...]byte{rows.KindKept, rows.KindNextChild, rows.KindLateWait, rows.KindNextWait, rows.KindCutSpawn} {
+		lo, hi := rows.PairsOf(kind, r.Number)
+		keys, err := rows.KeysIn(tx, lo, hi, math.MaxInt)
+		if err != nil {
+			return err
+		}
+		for _, key := range keys {
+			tx.Delete(key)
+		}
+	}
+	return nil
+}
+
+// retryNeeds reports whether an unconsumed entry is the only trace of an outcome, which a retry must not lose.
+func retryNeeds(tx *core.Tx, e *rows.Entry) bool {
+	switch string(e.Kind) {
+	case workflows.KindSendFailed, workflows.KindSendCompleted, workflows.KindStepResolved:
+		return tx.Feature() >= feature.RetryContinues && len(e.Data) < event.MaxDataBytes-100 // with its kind around it
+	}
+	return false
+}
+
+// restoreAttributes undoes the changes after a cut. A value that the workflow no longer allows is removed.
+func (x *execution) restoreAttributes(r *rows.Run, kept *rows.Details, text []byte) error {
+	d, _, err := definitions.Read(x.tx, r.Type)
+	jsonread.Members(text, func(member, given jsonread.Value) {
+		name := member.Text()
+		delete(kept.Attributes, name)
+		typ, declared := d.Attribute(name)
+		if v, err := typ.Convert(name, given, exactNumbers(x.tx)); declared && err == nil && v != nil {
+			if kept.Attributes == nil {
+				kept.Attributes = map[string]attr.Value{}
+			}
+			kept.Attributes[name] = v
+		}
+	})
+	if err != nil || len(d.KeyAttribute) == 0 || jsonread.Member(text, string(d.KeyAttribute)).Kind == 0 {
+		return err
+	}
+	c, err := x.permits.ChainClaim(r)
+	if c == nil || err != nil || bytes.Equal(c.Key, queues.KeyOf(kept.Attributes[string(d.KeyAttribute)])) {
+		return err
+	}
+	return x.permits.Release(c) // the run asks again when it begins
+}
+
+// resumer is an Ender that wants to know when a scheduled run that had ended goes on, as a new chain.
+type resumer interface {
+	RunResumed(tx *core.Tx, id string, number uint64) error
+}
+
+func (x *execution) tellResumed(r *rows.Run) error {
+	for _, e := range x.m.enders {
+		if told, ok := e.(resumer); ok {
+			if err := told.RunResumed(x.tx.In(e.Name()), string(r.ID), r.First); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

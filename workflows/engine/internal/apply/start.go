@@ -1,0 +1,298 @@
+package apply
+
+import (
+	"cmp"
+	"encoding/binary"
+	"maps"
+	"strconv"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/spans"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/attr"
+	"github.com/edri-io/edri/workflows/engine/internal/definitions"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/rights"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
+	"github.com/edri-io/edri/workflows/engine/internal/unread"
+)
+
+// origin says where a run comes from.
+type origin struct {
+	parent *rows.Run // that starts it as a child
+	seq    uint64    // of the parent's or the sender's call
+	before *rows.Run // that it continues
+	sender *rows.Run // that starts it, but not as a child
+	// replaces is the ended child of an earlier run whose id it takes.
+	replaces *rows.Run
+	// scheduled is the time for which a schedule starts it; 0: none does.
+	scheduled int64
+	// signals were not read by the run that it continues, attributes are those that it had,
+	// ahead are the signals in its inbox already.
+	signals    []runop.Signal
+	ahead      rows.Carry
+	attributes map[string]attr.Value
+	// anyVersion says that nobody asked for one.
+	anyVersion bool
+	// granted are the rights of whoever starts it, to the last run of its id.
+	granted core.Granted
+	// queued says that its workflow has a queue, and refused why that takes no more work.
+	queued  bool
+	refused error
+	// accepted says that the start was acknowledged earlier, so that a full queue must take it.
+	accepted bool
+}
+
+// prefetchStart names the two rows of a run that lie by its id. The others lie by its number.
+func prefetchStart(p core.Prefetch, o runop.Start) {
+	p.Row(rows.NameKey(rows.KindID, o.ID))
+	p.Stream([]byte(workflows.HistoryStream(string(o.ID))))
+}
+
+// runop.Start executes start_run.
+func (x *execution) startOp(o runop.Start) ([]byte, error) {
+	if err := x.startAfterFailure(&o); err != nil {
+		return nil, err
+	}
+	r, byThis, err := x.start(o, origin{granted: x.tx.Granted()})
+	if err != nil {
+		return nil, err
+	}
+	if byThis && r.Marked(rows.MarkUnfinished) {
+		return startedWithWarning(r.Number, failures.CompensatedWarning), nil
+	}
+	return started(r.Number, byThis), nil
+}
+
+// start starts a run, unless one of its id stands against it. An *event.Error says that
+// nothing was changed.
+func (x *execution) start(o runop.Start, from origin) (r *rows.Run, byThis bool, err error) {
+	from.anyVersion = o.Version == 0
+	d, err := definitions.ResolveVersion(x.tx, &o)
+	if err != nil {
+		return nil, false, err
+	}
+	values := from.attributes
+	if values == nil {
+		if values, err = d.ParseAttributes(o.Attributes, exactNumbers(x.tx)); err != nil {
+			return nil, false, err
+		}
+	}
+	from.queued = len(d.Queue.Name) > 0
+	if from.queued && from.before == nil && !from.accepted {
+		from.refused = x.permits.Refusal(d.Queue.Name, from.parent)
+	}
+	last, err := rows.LatestRun(x.tx, o.ID)
+	if err != nil {
+		return nil, false, err
+	}
+	if last != 0 && from.before == nil {
+		other, err := x.Run(last)
+		if err != nil {
+			return nil, false, err
+		}
+		if other != nil {
+			use, err := x.meet(&o, from, other)
+			if use || err != nil {
+				return other, false, err
+			}
+		}
+	}
+	if from.refused != nil { // only now: a repeated start must learn that its run exists
+		return nil, false, from.refused
+	}
+	maps.DeleteFunc(values, func(_ string, v attr.Value) bool { return v == nil })
+	r, err = x.newRun(&o, values, from, last)
+	if err != nil {
+		return nil, false, err
+	}
+	rows.IndexRun(x.tx, r, values)
+	if o.Signal != nil {
+		sender := x.tx.Actor()
+		if from.accepted { // in an earlier commit
+			sender = ""
+		}
+		err = deliverMail(x.tx, sender, r, workflows.KindSignal, runop.SignalData(o.Signal))
+		unread.WatchFirstSignal(x.tx, r, &o)
+	}
+	return r, true, err
+}
+
+// meet decides about the last run of a start's id: use it, or an error, or neither: then nothing
+// stands against the start.
+func (x *execution) meet(o *runop.Start, from origin, other *rows.Run) (use bool, err error) {
+	if from.parent != nil {
+		switch made, err := x.madeBeforeReset(other, from.parent); {
+		case err != nil:
+			return false, err
+		case made && other.Status == rows.StatusRunning && from.refused == nil:
+			return false, x.end(other, stopped(rows.StatusTerminated, "its parent was reset, and starts it again"))
+		case made, other == from.replaces:
+			return false, nil
+		}
+	}
+	if err := rights.MayMeet(o, from.granted, from.parent != nil, other); err != nil {
+		return false, err
+	}
+	if other.Status != rows.StatusRunning {
+		if o.Reuse == runop.ReuseNever || o.Reuse == runop.ReuseIfFailed && other.Status == rows.StatusCompleted {
+			return false, event.Errorf(event.CodeExists, "run %s has ended, %s, and its id is not to be used again", other.Name(), other.Status)
+		}
+		return false, nil
+	}
+	switch {
+	case o.Conflict == runop.ConflictUse && from.parent == nil:
+		if o.Signal != nil {
+			err = sendSignal(x.tx, other, o.Signal, o.KeptFor(other))
+		}
+		return true, err
+	case o.Conflict == runop.ConflictTerminate && other != from.parent:
+		if from.refused != nil {
+			return false, nil
+		}
+		return false, x.end(other, stopped(rows.StatusTerminated, "another run of the id was started"))
+	}
+	return false, event.Errorf(event.CodeExists, "run %s is under way", other.Name())
+}
+
+// newRun makes the rows of a run, and the first event of its history.
+func (x *execution) newRun(o *runop.Start, values map[string]attr.Value, from origin, last uint64) (*rows.Run, error) {
+	number := from.ahead.Heir
+	if number == 0 {
+		number = x.tx.Incarnation()
+	}
+	r := &rows.Run{
+		Number: number, Status: rows.StatusRunning, Version: o.Version, Started: x.tx.Stamp(),
+		ID: rows.Clone(o.ID), Type: rows.Clone(o.Type), Correlation: rows.Clone(o.Correlation),
+	}
+	r.First = r.Number
+	if err := giveKey(x.tx, r, o, from); err != nil {
+		return nil, err
+	}
+	if x.tx.Feature() >= feature.WorkflowVersions {
+		r.Marks |= rows.MarkUnbegun
+		if from.anyVersion {
+			r.Marks |= rows.MarkFree
+		}
+	}
+	if from.queued || from.before != nil && from.before.Marked(rows.MarkQueued) {
+		r.Marks |= rows.MarkQueued
+	}
+	x.runs = append(x.runs, r)
+	if last != 0 {
+		if err := x.supersede(last, o.Reuse == runop.ReuseIfFailed || from.replaces != nil); err != nil {
+			return nil, err
+		}
+		x.tx.Put(rows.TextKey(rows.KindOlder, r.ID, last), []byte{rows.Version})
+		x.tx.Note(note.Latest{Number: last, Is: false})
+	}
+	x.tx.Put(rows.NameKey(rows.KindID, r.ID), binary.BigEndian.AppendUint64(nil, r.Number))
+	d := rows.Details{Timeout: o.Timeout, Attributes: values, Memo: o.Memo, Scheduled: from.scheduled, Priority: uint64(o.Priority)}
+	if maker := cmp.Or(from.parent, from.before, from.sender); maker != nil && d.Priority == 0 {
+		its, err := rows.ReadDetails(x.tx, maker.Number)
+		if err != nil {
+			return nil, err
+		}
+		d.Priority = its.Priority
+	}
+	var data jsonwrite.Object
+	data.Text("type", r.Type).Number("version", uint64(r.Version)).JSON("input", o.Input)
+	data.JSON("attributes", o.Attributes).JSON("memo", o.Memo)
+	data.Text("seed", strconv.AppendUint(nil, seedOf(r), 10))
+	if !r.Key.IsZero() {
+		data.String("key", r.Key.String())
+	}
+	switch {
+	case from.parent != nil:
+		r.Parent, r.Seq = from.parent.Number, from.seq
+		d.Parent, d.Root = []byte(from.parent.Name()), from.parent.Pin
+	case from.before != nil:
+		b := from.before
+		r.First, r.Parent, r.Seq = b.First, b.Parent, b.Seq
+		r.Last, r.Unreceived, r.UnreceivedBytes = from.ahead.Signals, from.ahead.Signals, from.ahead.Bytes
+		before, err := rows.ReadDetails(x.tx, b.Number)
+		if err != nil {
+			return nil, err
+		}
+		d.Parent, d.Root, d.Scheduled = before.Parent, before.Root, before.Scheduled
+		d.Lineage = before.Lineage
+		data.Text("continues", strconv.AppendUint(nil, b.Number, 10))
+		if len(from.signals) > 0 {
+			data.JSON("signals", runop.SignalList(from.signals))
+		}
+	}
+	data.Text("parent", d.Parent)
+	if d.Priority != 0 {
+		data.Number("priority", d.Priority)
+	}
+	if d.Scheduled != 0 {
+		data.Text("scheduled_for", time.Unix(0, d.Scheduled).UTC().AppendFormat(nil, time.RFC3339Nano))
+	}
+	if err := x.recordWith(r, workflows.KindStarted, rows.Now(x.tx), data.Done(), x.traceOf(o, from)); err != nil {
+		return nil, err
+	}
+	if d.Timeout != 0 || len(d.Attributes) > 0 || d.Memo != nil || d.Parent != nil || d.Scheduled != 0 || d.Priority != 0 || d.Lineage.Original != 0 {
+		x.tx.Put(rows.NumberKey(rows.KindDetails, r.Number), d.Append(nil))
+	}
+	if o.Delay > 0 {
+		r.Set(rows.FlagDelayed, true)
+		x.timers.SetOwn(r, o.Delay, runtimers.Delay)
+		return r, nil
+	}
+	return r, x.begin(r)
+}
+
+// begin lets workers have a run, once it has the permit that it needs.
+func (x *execution) begin(r *rows.Run) error {
+	if r == nil {
+		return rows.ErrCorrupt
+	}
+	if r.Is(rows.FlagDelayed) {
+		x.timers.OwnFired(r)
+	}
+	r.Dirty = true
+	if r.Marked(rows.MarkQueued) {
+		return x.permits.BeginQueued(r)
+	}
+	return x.Proceed(r)
+}
+
+// Proceed lets workers have a run.
+func (x *execution) Proceed(r *rows.Run) error {
+	r.Dirty = true
+	r.Set(rows.FlagDelayed, false)
+	r.Set(rows.FlagBusy, true)
+	d, err := rows.ReadDetails(x.tx, r.Number)
+	if err == nil && d.Timeout > 0 {
+		x.timers.SetOwn(r, d.Timeout, runtimers.Timeout)
+	}
+	return err
+}
+
+// mix makes a seed of two numbers (the finalizer of splitmix64).
+func mix(a, b uint64) uint64 {
+	x := a ^ b*0x9e3779b97f4a7c15
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
+}
+
+// traceOf returns the encoded attributes for the first event of a new run; nil: it has no valid trace.
+// A run that another run starts has the trace of that run's advance.
+func (x *execution) traceOf(o *runop.Start, from origin) []byte {
+	t := o.Trace
+	if !t.Given() && cmp.Or(from.parent, from.before, from.sender) != nil {
+		t = x.trace
+	}
+	if !t.Given() {
+		return nil
+	}
+	return spans.AppendAttributes(nil, spans.Parse(string(t.Parent), string(t.State)))
+}

@@ -1,0 +1,123 @@
+package apply
+
+import (
+	"cmp"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// complete executes complete_step. A run that failed steps have paused goes on; it is paused again if
+// others of them are left.
+func (x *execution) complete(o runop.Complete) ([]byte, error) {
+	r, err := x.running(o.Target)
+	if err != nil {
+		return nil, err
+	}
+	end := uint64(r.History[len(r.History)-1].To)
+	switch {
+	case isIdle(x.tx, r) && r.Queued():
+		return nil, event.Errorf(event.CodeCheckFailed, "run %s waits for its permit, and has no step yet", r.Name())
+	case isIdle(x.tx, r):
+		return nil, event.Errorf(event.CodeCheckFailed, "run %s waits for its delay, and has no step yet", r.Name())
+	case o.Through != 0 && o.Through != end:
+		return nil, &event.Error{
+			Code: event.CodeRevisionConflict, Message: "the run has gone on since its open steps were looked at",
+			Stream: workflows.HistoryStream(string(r.ID)), Expected: event.Expected(o.Through), Actual: event.Revision(end),
+		}
+	}
+	var data jsonwrite.Object
+	if o.Seq != 0 {
+		data.Number("seq", o.Seq)
+	}
+	data.Text("name", o.Step).JSON("result", o.Result).JSON("error", o.Failure).Text("reason", o.Note)
+	if err := deliverMail(x.tx, x.tx.Actor(), r, workflows.KindStepResolved, data.Done()); err != nil {
+		return nil, err
+	}
+	r.Marks |= rows.MarkRepaired
+	if !r.Is(rows.FlagBlocked) {
+		return changed(r), nil
+	}
+	d, err := rows.ReadDetails(x.tx, r.Number)
+	if err == nil && string(d.Note) == history.PausedByStep {
+		err = x.setPaused(r, workflows.KindResumed, false, o.Note, nil)
+	}
+	return changed(r), err
+}
+
+// note.Step notes the news that a record has of a step, if there is any, and keeps the rows of failing steps.
+func (x *execution) noteStep(r *rows.Run, o *runop.Record) error {
+	n := note.Step{Number: r.Number}
+	blocks := false
+	switch string(o.Kind) {
+	case workflows.KindTimerCanceled: // of a step that waited for its next attempt, maybe
+		n.Seq = o.Seq
+	case workflows.KindStepCompleted, workflows.KindStepFailed:
+		x.m.Meter.TimeStep(o)
+		attempt := jsonread.NumberOf(o.Data, "attempt")
+		if string(o.Kind) == workflows.KindStepFailed {
+			x.m.Meter.Failures.Add(1)
+			blocks = string(jsonread.Member(o.Data, "blocks").Raw) == "true"
+		} else if attempt <= 1 && !r.Marked(rows.MarkFailing) {
+			return nil
+		}
+		n.Seq = jsonread.NumberOf(o.Data, "seq")
+		if n.Again = o.Do == runop.DoSetTimer; n.Again || blocks {
+			n.Attempt = attempt
+			n.Name, n.Error = history.CutText(jsonread.Member(o.Data, "name").Text()), history.CutText(history.ErrorText(jsonread.Member(o.Data, "error").Raw))
+		}
+	default:
+		return nil
+	}
+	x.tx.Note(n)
+	if n.Again || blocks {
+		failures.PutFailing(x.tx, r, failures.FailingStep{Seq: n.Seq, Name: n.Name, Attempts: n.Attempt, Error: n.Error})
+		return nil
+	}
+	return failures.DropFailing(x.tx, r, n.Seq)
+}
+
+// retryStep executes retry_step: the timers of failing steps fire now. No other timer can be meant,
+// since a sleep has no row of a failing step.
+func (x *execution) retryStep(o runop.RetryStep) ([]byte, error) {
+	r, err := x.running(o.Target)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := failures.FailingKeys(x.tx, r)
+	if err != nil {
+		return nil, err
+	}
+	fired := false
+	for _, key := range keys {
+		seq := rows.LastNumber(key)
+		if o.Seq != 0 && seq != o.Seq {
+			continue
+		}
+		timer, err := x.tx.Get(rows.PairKey(rows.KindTimer, r.Number, seq))
+		if err != nil {
+			return nil, err
+		}
+		if timer == nil {
+			continue // its attempt is under way, or it blocks the run
+		}
+		if err := cmp.Or(x.timers.Cancel(timer), timerFired(x.tx, r, r.Number, seq)); err != nil {
+			return nil, err
+		}
+		fired = true
+	}
+	switch {
+	case fired:
+		return changed(r), nil
+	case o.Seq != 0:
+		return nil, event.Errorf(event.CodeCheckFailed, "run %s has no step %d that waits for its next attempt", r.Name(), o.Seq)
+	}
+	return nil, event.Errorf(event.CodeCheckFailed, "run %s has no step that waits for its next attempt", r.Name())
+}

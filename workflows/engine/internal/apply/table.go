@@ -1,0 +1,149 @@
+package apply
+
+import (
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/workflows/engine/internal/bulk"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/queues"
+	"github.com/edri-io/edri/workflows/engine/internal/retention"
+	"github.com/edri-io/edri/workflows/engine/internal/rights"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
+)
+
+// StateMachine returns the machine with its table of operations.
+func (m *Machine) StateMachine() core.StateMachine {
+	return core.StateMachine{
+		Name: rows.Table, Ops: m.table(),
+		Reacts: waits.Reacts, Appended: m.appended, CheckPurge: retention.CheckPurge,
+		Needs: retention.PinNeeds, Owner: retention.PinOwner, Leftovers: retention.Leftovers, Losses: retention.Losses, Unreached: queues.Unreached,
+	}
+}
+
+func (m *Machine) table() []core.Row {
+	return []core.Row{
+		core.Op(ops.DefineWorkflow, "define_workflow", runop.DecodeDefinition, runop.CheckDefinition, execute(m, (*execution).define)).SinceFor(runop.LevelOfDefinition).Needs(rights.ToDefine),
+		core.Op(ops.SetWorkflowVersion, "set_workflow_version", runop.DecodeVersion, runop.CheckVersion, execute(m, inTx(setVersion))).Since(feature.WorkflowVersions).
+			Audits(func(o runop.Version) core.Act { return core.Act{Done: "set", Kind: "workflow", Name: string(o.Type)} }).
+			Needs(func(o runop.Version) []core.Right { return rights.On(core.Control, o.Type) }),
+		core.Op(ops.StartRun, "start_run", runop.DecodeStart, runop.CheckStart, execute(m, (*execution).startOp)).SinceFor(runop.LevelOfStart).Prefetches(prefetchStart).
+			NeedsIn(func(v *core.View, o runop.Start) ([]core.Right, error) { return rights.ToStart(v, &o, false) }),
+		core.Op(ops.SignalRun, "signal_run", runop.DecodeSignalRun, runop.CheckSignalRun, execute(m, byID(core.Signal, (*execution).signal))).
+			NeedsIn(func(v *core.View, o runop.SignalRun) ([]core.Right, error) {
+				return rights.OnRun(core.Signal, v, o.Target)
+			}).
+			NeedsAfter(rights.SignalsStarted[runop.SignalRun]),
+		core.Op(ops.UpdateRun, "update_run", runop.DecodeUpdate, runop.CheckUpdate, execute(m, byID(core.Signal, (*execution).update))).
+			NeedsIn(func(v *core.View, o runop.Update) ([]core.Right, error) {
+				return rights.OnRun(core.Signal, v, o.Target)
+			}).
+			NeedsAfter(rights.SignalsStarted[runop.Update]),
+		core.Op(ops.CancelRun, "cancel_run", runop.DecodeNote, runop.CheckReason, execute(m, byID(core.Control, (*execution).cancel))).NeedsIn(rights.ToControl),
+		core.Op(ops.TerminateRun, "terminate_run", runop.DecodeNote, runop.CheckReason, execute(m, byID(core.Control, (*execution).terminate))).Spares().NeedsIn(rights.ToControl),
+		core.Op(ops.PauseRun, "pause_run", runop.DecodePause, runop.CheckPause, execute(m, byID(core.Control, (*execution).pause))).
+			NeedsIn(func(v *core.View, o runop.Pause) ([]core.Right, error) {
+				return rights.OnRun(core.Control, v, o.Target)
+			}),
+		core.Op(ops.RetryRun, "retry_run", runop.DecodeRetryPaused, runop.CheckRetryPaused, execute(m, byID(core.Control, (*execution).retry))).SinceFor(runop.LevelOfRetryPaused).
+			NeedsIn(func(v *core.View, o runop.RetryPaused) ([]core.Right, error) { return rights.ToControl(v, o.WithNote) }),
+		core.Op(ops.RetryStep, "retry_step", runop.DecodeRetryStep, runop.CheckRetryStep, execute(m, byID(core.Control, (*execution).retryStep))).Since(feature.RetryNow).
+			NeedsIn(func(v *core.View, o runop.RetryStep) ([]core.Right, error) {
+				return rights.OnRun(core.Control, v, o.Target)
+			}),
+		core.Op(ops.ResetRun, "reset_run", runop.DecodeReset, runop.CheckReset, execute(m, byID(core.Control, (*execution).reset))).SinceFor(runop.LevelOfReset).NeedsIn(rights.ToReset),
+		core.Op(ops.CompleteStep, "complete_step", runop.DecodeComplete, runop.CheckComplete, execute(m, byID(core.Control, (*execution).complete))).Since(feature.RepairRuns).
+			NeedsIn(func(v *core.View, o runop.Complete) ([]core.Right, error) {
+				return rights.OnRun(core.Control, v, o.Target)
+			}),
+		core.Op(ops.DeleteRun, "delete_run", runop.DecodeNote, runop.CheckReason, execute(m, byID(core.Control, (*execution).deleteOp))).Spares().
+			Audits(deletionOfRun).NeedsIn(rights.ToControl),
+		core.Op(ops.AdvanceRun, "advance_run", runop.DecodeAdvance, m.checkAdvanceOp, m.countedAdvance()).
+			SinceFor(runop.LevelOfAdvance).
+			NeedsIn(func(v *core.View, o runop.Advance) ([]core.Right, error) { return rights.ToAdvance(&m.delayer, v, o) }),
+		core.Op(ops.SetQueue, "set_queue", runop.DecodeQueue, runop.CheckQueue, execute(m, inQueues((*queues.Permits).SetQueue))).Since(feature.Queues).
+			Audits(func(o runop.Queue) core.Act { return actOnQueue("set", o.Name) }).
+			Needs(func(o runop.Queue) []core.Right { return rights.OnQueue(core.Define, o.Name) }),
+		core.Op(ops.PauseQueue, "pause_queue", runop.DecodePauseQueue, runop.CheckPauseQueue, execute(m, inQueues((*queues.Permits).PauseQueue))).Since(feature.Queues).
+			Audits(func(o runop.PauseQueue) core.Act { return actOnQueue(core.PausedOrResumed(o.Paused), o.Name) }).
+			Needs(func(o runop.PauseQueue) []core.Right { return rights.OnQueue(core.Control, o.Name) }),
+		core.Op(ops.DeleteQueue, "delete_queue", runop.DecodePauseQueue, runop.CheckDeleteQueue, execute(m, inQueues((*queues.Permits).DeleteQueue))).Since(feature.Queues).Spares().
+			Audits(func(o runop.PauseQueue) core.Act { return actOnQueue("deleted", o.Name) }).
+			Needs(func(o runop.PauseQueue) []core.Right { return rights.OnQueue(core.Define, o.Name) }),
+		core.Op(ops.DismissForgottenFailures, "dismiss_forgotten_failures", runop.DecodeDismissForgotten, runop.CheckDismissForgotten, execute(m, inTx(failures.DismissForgotten))).
+			Since(feature.KeepFailures).Needs(func(o runop.DismissForgotten) []core.Right { return rights.On(core.Control, o.Type) }).
+			Audits(func(o runop.DismissForgotten) core.Act {
+				return core.Act{Done: "dismissed", Kind: "workflow", Name: string(o.Type)}
+			}),
+		core.Op(ops.DismissRun, "dismiss_run", runop.DecodeNote, runop.CheckReason, execute(m, byID(core.Control, (*execution).dismiss))).Since(feature.ResolveFailures).NeedsIn(rights.ToControl),
+		core.Op(ops.StartBulkRepair, "start_bulk_repair", bulk.DecodeStart, bulk.Check, execute(m, inTx(bulk.Start))).Since(feature.ResolveFailures).
+			SinceFor(bulk.LevelOfStart).Needs(bulk.Rights),
+		core.Op(ops.StopBulkRepair, "stop_bulk_repair", bulk.DecodeStop, bulk.Check, execute(m, inTx(bulk.Stop))).Since(feature.ResolveFailures).Spares().Needs(bulk.Rights),
+
+		// Any node's own, see ../queues/erase.go.
+		core.Op(ops.EraseQueueKeys, "erase_queue_keys", queues.DecodeEraseKeys, nil, execute(m, inQueues((*queues.Permits).EraseKeys))).Since(feature.EraseQueueKeys).Spares(),
+
+		// The leader's own.
+		core.Op(ops.LoseRuns, "lose_runs", runop.DecodeLose, nil, execute(m, (*execution).lose)),
+		core.Op(ops.Looked, "looked", waits.DecodeFinding, nil, execute(m, (*execution).looked)).Since(feature.AwaitAfter).SinceFor(waits.LevelOfFinding),
+		core.Op(ops.ServeVersion, "serve_version", runop.DecodeVersion, nil, execute(m, inTx(serveVersion))).Since(feature.WorkflowVersions),
+		core.Op(ops.MoveRuns, "move_runs", runop.DecodeMove, nil, execute(m, (*execution).moveRuns)).Since(feature.WorkflowVersions),
+		core.Op(ops.AdvanceBulkRepair, "advance_bulk_repair", bulk.DecodeAdvance, nil, execute(m, inTx(bulk.ApplyAdvance))).Since(feature.ResolveFailures).SinceFor(bulk.LevelOfAdvance),
+		core.Op(ops.SetRunRules, "set_run_rules", runop.DecodeSetRules, nil, execute(m, (*execution).setRules)).Since(feature.RunKeys),
+	}
+}
+
+// execute returns the function that executes an operation within an execution.
+func execute[T any](m *Machine, do func(*execution, T) ([]byte, error)) func(*core.Tx, T) ([]byte, error) {
+	return func(tx *core.Tx, o T) (result []byte, err error) {
+		err = m.within(tx, func(x *execution) error {
+			result, err = do(x, o)
+			return err
+		})
+		return result, err
+	}
+}
+
+// inTx adapts an operation that needs only the transaction.
+func inTx[T any](do func(*core.Tx, T) ([]byte, error)) func(*execution, T) ([]byte, error) {
+	return func(x *execution, o T) ([]byte, error) { return do(x.tx, o) }
+}
+
+// inQueues adapts an operation on queues.
+func inQueues[T any](do func(*queues.Permits, T) ([]byte, error)) func(*execution, T) ([]byte, error) {
+	return func(x *execution, o T) ([]byte, error) { return do(&x.permits, o) }
+}
+
+func (x *execution) looked(o waits.Finding) ([]byte, error) { return x.waits.TakeFinding(o) }
+
+func (m *Machine) countedAdvance() func(*core.Tx, runop.Advance) ([]byte, error) {
+	advance := execute(m, byID(core.Work, (*execution).advance))
+	return func(tx *core.Tx, o runop.Advance) ([]byte, error) {
+		result, err := advance(tx, o)
+		if err == nil {
+			m.Meter.Advances.Add(1)
+		}
+		return result, err
+	}
+}
+
+func (m *Machine) checkAdvanceOp(o runop.Advance) error {
+	return refuses(o.ID, m.checker().Check(o))
+}
+
+// byID wraps an operation whose rights are those of rights.OnRun. If it names no number, a run of another
+// workflow may have taken the id since the rights were checked.
+func byID[T interface{ Named() rows.Target }](verb core.Verb, do func(*execution, T) ([]byte, error)) func(*execution, T) ([]byte, error) {
+	return func(x *execution, o T) ([]byte, error) {
+		if t, granted := o.Named(), x.tx.Granted(); t.Number == 0 && len(granted) > 0 {
+			r, err := x.find(t)
+			if err == nil && !granted.Allows(verb, core.Workflows, string(r.Type)) {
+				return nil, event.Errorf(event.CodeCheckFailed, "the id %s has gone to a run of another workflow since the rights were checked", t.ID)
+			}
+		}
+		return do(x, o)
+	}
+}

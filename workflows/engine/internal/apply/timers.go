@@ -1,0 +1,94 @@
+package apply
+
+import (
+	"fmt"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/timers"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
+)
+
+// Fire implements timers.Owner.
+func (m *Machine) Fire(tx *core.Tx, t timers.Timer, payload []byte) error {
+	if len(payload) == 0 {
+		return fmt.Errorf("%w: timer of a workflow without payload", core.ErrUndecodable)
+	}
+	return m.within(tx, func(x *execution) error { return x.fire(payload[0], payload[1:]) })
+}
+
+func (x *execution) fire(kind byte, payload []byte) error {
+	switch kind {
+	case runtimers.Match, runtimers.Stamped:
+		return x.waits.MatchOn(kind, payload)
+	case runtimers.Queue, runtimers.Key:
+		return x.permits.Woken(kind, payload)
+	}
+	number, seq, err := rows.ParsePair(payload, "payload of a timer")
+	if err != nil {
+		return err
+	}
+	r, err := x.Run(number)
+	if err != nil {
+		return err
+	}
+	switch kind {
+	case runtimers.Step:
+		return timerFired(x.tx, r, number, seq)
+	case runtimers.Claim:
+		return x.permits.ClaimTimerFired(r, number, seq)
+	case runtimers.Delay:
+		return x.begin(r)
+	case runtimers.Timeout:
+		return x.timeOut(r)
+	case runtimers.Close:
+		return x.closeChildren(number)
+	case runtimers.Forget:
+		return x.expire(r)
+	case runtimers.Void:
+		return x.removeVoid(number)
+	case runtimers.DropKeys:
+		return x.permits.DropKeys(number)
+	}
+	return fmt.Errorf("%w: timer of a workflow of kind %q", core.ErrUndecodable, kind)
+}
+
+func (x *execution) setStepTimer(r *rows.Run, c runop.SetTimer) error {
+	key := rows.PairKey(rows.KindTimer, r.Number, c.Seq)
+	if row, err := x.tx.Get(key); err != nil {
+		return err
+	} else if row != nil || c.Seq == 0 {
+		return event.Errorf(event.CodeInvalid, "set_timer: run %s has a timer of sequence number %d", r.Name(), c.Seq)
+	}
+	x.tx.Put(key, x.timers.Set(rows.Later(rows.Now(x.tx), c.After), runtimers.Step, r.Number, c.Seq))
+	return r.Opens()
+}
+
+func (x *execution) cancelStepTimer(r *rows.Run, seq uint64) error {
+	key := rows.PairKey(rows.KindTimer, r.Number, seq)
+	row, err := x.tx.Get(key)
+	if row == nil || err != nil {
+		return err // it has fired
+	}
+	if err := x.timers.Cancel(row); err != nil {
+		return err
+	}
+	x.tx.Delete(key)
+	r.Open--
+	return nil
+}
+
+// timerFired delivers a timer. Its row goes, as the table's has.
+func timerFired(tx *core.Tx, r *rows.Run, number, seq uint64) error {
+	tx.Delete(rows.PairKey(rows.KindTimer, number, seq))
+	if r == nil || r.Status != rows.StatusRunning {
+		return fmt.Errorf("%w: timer of run %d, which has ended", rows.ErrCorrupt, number)
+	}
+	r.Open--
+	rows.DeliverFrom(tx, tx.Actor(), r, workflows.KindTimerFired, history.SeqData(seq)) // a person may end a backoff
+	return nil
+}

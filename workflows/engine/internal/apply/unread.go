@@ -1,0 +1,99 @@
+package apply
+
+import (
+	"errors"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/engine/internal/unread"
+)
+
+// nameUnread records the signals in the history of an ending run that its code has not read.
+// clearInbox records the signals in the inbox.
+func (x *execution) nameUnread(r *rows.Run) error {
+	if r.Unreceived == 0 || r.Advance == 0 || x.tx.Feature() < feature.UnreadSignals {
+		return nil
+	}
+	u, err := unread.Of(x.tx, r)
+	if err != nil {
+		return err
+	}
+	unnamed := r.Unreceived // a worker below feature level 5 gives no names
+	for _, n := range u.Names {
+		unnamed -= min(unnamed, n.InHistory)
+		if err := x.recordSignals(r, workflows.UnhandledUnread, n.Name, n.InHistory); err != nil {
+			return err
+		}
+	}
+	return x.recordSignals(r, workflows.UnhandledUnread, nil, unnamed)
+}
+
+// recordSignals records a workflows.SignalCount, unless the count is 0.
+func (x *execution) recordSignals(r *rows.Run, kind string, name []byte, count uint64) error {
+	if count == 0 {
+		return nil
+	}
+	var signals, data jsonwrite.Object
+	signals.Text("name", name).Number("count", count)
+	data.Text("kind", []byte(kind)).JSON("data", signals.Done())
+	return x.record(r, workflows.KindUnhandled, rows.Now(x.tx), data.Done())
+}
+
+// passUnread is called at the end of a run. next continues it, or is nil.
+func (x *execution) passUnread(r, next *rows.Run) error {
+	switch r.Status {
+	case rows.StatusContinued:
+		return unread.Move(x.tx, r, next)
+	case rows.StatusFailed: // a retry reads the signals
+		return nil
+	case rows.StatusTerminated: // somebody wants the work to stop
+		return nil
+	}
+	return x.startNext(r)
+}
+
+// startAfterFailure lets the kept starts of a failed run go before a new one. Only the last run of an id
+// can be retried, so nobody else will read their signals.
+func (x *execution) startAfterFailure(o *runop.Start) error {
+	if o.Kept == nil {
+		return nil
+	}
+	last, err := rows.LatestRun(x.tx, o.ID)
+	if err != nil || last == 0 {
+		return err
+	}
+	r, err := x.Run(last)
+	if err != nil || r == nil || r.Status != rows.StatusFailed || o.KeptFor(r) == nil {
+		return err
+	}
+	return x.startNext(r)
+}
+
+// startNext executes the kept starts of a run that has ended.
+func (x *execution) startNext(r *rows.Run) error {
+	starts, err := unread.KeptStarts(x.tx, r)
+	if err != nil || len(starts) == 0 {
+		return err
+	}
+	next, _, err := x.start(starts[0].Start, origin{accepted: true})
+	if _, ok := errors.AsType[*event.Error](err); ok {
+		return nil // the history names the signals as unread
+	}
+	if err != nil {
+		return err
+	}
+	for _, s := range starts[1:] {
+		carryTo(x.tx, next, s.Start.Signal)
+		if err := unread.KeepStart(x.tx, next, s.Start.Signal.Name, s.Start.Kept); err != nil {
+			return err
+		}
+	}
+	if err := x.recordSignals(r, workflows.UnhandledPassed, nil, uint64(len(starts))); err != nil {
+		return err
+	}
+	return unread.Forget(x.tx, r)
+}

@@ -1,0 +1,327 @@
+package bulk
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/store"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/check"
+	"github.com/edri-io/edri/workflows/engine/internal/definitions"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/rights"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// MaxKept is how many bulk repairs a workflow keeps. A new one replaces the oldest that has ended.
+const MaxKept = 20
+
+// Repair is a bulk repair. Apply keeps only its progress, and the leader does the work (../../lead_bulk.go). Its row is:
+//
+//	version | dismiss | uvarints: started, cursor, total, left, refused, first refused run |
+//	texts: workflow, group, state, started by, stopped by, note |
+//	only in version 2: accepted risks | for each kind of risk, uvarints: skipped runs, the first of them
+type Repair struct {
+	workflows.BulkProgress
+	Cursor uint64 // the last run that it has reached
+	Note   string // only while it runs
+}
+
+const bulkWithRisks = 2
+
+func skippedNumbers(s *workflows.Skipped) (list []*uint64) {
+	for kind := range workflows.AllRisks.Kinds() {
+		list = append(list, &s.Of(kind).Runs, &s.Of(kind).Number)
+	}
+	return list
+}
+
+func bulkKey(workflow string, number uint64) []byte {
+	return rows.TextKey(rows.KindBulk, []byte(workflow), number)
+}
+
+func putBulk(tx *core.Tx, b *Repair) {
+	if b.State != workflows.BulkRunning {
+		b.Note = ""
+	}
+	row := []byte{rows.Version, rows.BoolByte(b.Dismiss)}
+	for _, n := range [...]uint64{uint64(b.Started.UnixNano()), b.Cursor, b.Total, b.Left, b.Refused, b.RefusedNumber} {
+		row = binary.AppendUvarint(row, n)
+	}
+	for _, text := range [...]string{b.Workflow, b.Group, string(b.State), b.StartedBy, b.StoppedBy, b.Note} {
+		row = wire.AppendText(row, text)
+	}
+	if b.Accept|b.Skipped.Risks() != 0 {
+		row[0] = bulkWithRisks
+		row = append(row, byte(b.Accept))
+		for _, n := range skippedNumbers(&b.Skipped) {
+			row = binary.AppendUvarint(row, *n)
+		}
+	}
+	tx.Put(bulkKey(b.Workflow, b.Number), row)
+}
+
+func parseBulk(number uint64, row []byte) (*Repair, error) {
+	r := wire.ReadRow(row)
+	version := r.Byte()
+	if version != rows.Version && version != bulkWithRisks {
+		r.Fail()
+	}
+	b := new(Repair)
+	b.Number, b.Dismiss, b.Started = number, r.Byte() != 0, time.Unix(0, int64(r.Uvarint())).UTC()
+	b.Cursor, b.Total, b.Left, b.Refused, b.RefusedNumber = r.Uvarint(), r.Uvarint(), r.Uvarint(), r.Uvarint(), r.Uvarint()
+	b.Workflow, b.Group, b.State = string(r.Text()), string(r.Text()), workflows.BulkState(r.Text())
+	b.StartedBy, b.StoppedBy, b.Note = string(r.Text()), string(r.Text()), string(r.Text())
+	if version == bulkWithRisks {
+		b.Accept = workflows.Risks(r.Byte())
+		for _, n := range skippedNumbers(&b.Skipped) {
+			*n = r.Uvarint()
+		}
+	}
+	return b, r.Done(rows.ErrCorrupt, "bulk repair")
+}
+
+// readBulks reads all rows of an iterator, and closes it.
+func readBulks(it *store.Iterator) (list []*Repair, _ error) {
+	defer it.Close()
+	for it.Next() {
+		b, err := parseBulk(rows.LastNumber(it.Key()), it.Value())
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, b)
+	}
+	return list, it.Err()
+}
+
+func All(v *core.View) ([]*Repair, error) {
+	return readBulks(v.Scan(rows.Table, []byte{rows.KindBulk}, []byte{rows.KindBulk + 1}, false))
+}
+
+func readBulk(tx *core.Tx, workflow string, number uint64) (*Repair, error) {
+	row, err := tx.Get(bulkKey(workflow, number))
+	if err != nil {
+		return nil, err
+	}
+	if row == nil {
+		return nil, event.Errorf(event.CodeNotFound, "workflow %s has no bulk repair %d", workflow, number)
+	}
+	return parseBulk(number, row)
+}
+
+// DecodeStart reads an edri.v1.StartBulkRepair.
+func DecodeStart(body []byte) (b Repair, _ error) {
+	f := wire.Walk(body)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetString(&b.Workflow)
+		case 2:
+			f.SetString(&b.Group)
+		case 3:
+			f.SetBool(&b.Dismiss)
+		case 4:
+			f.SetString(&b.Note)
+		case 5:
+			f.WantBytes()
+			kind, err := workflows.ParseRisks(string(f.Bytes))
+			f.Fail(err)
+			b.Accept |= kind
+		default:
+			f.Unknown()
+		}
+	}
+	return b, f.Err()
+}
+
+// DecodeStop reads an edri.v1.StopBulkRepair.
+func DecodeStop(body []byte) (b Repair, _ error) {
+	f := wire.Walk(body)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetString(&b.Workflow)
+		case 2:
+			f.SetUint64(&b.Number)
+		default:
+			f.Unknown()
+		}
+	}
+	return b, f.Err()
+}
+
+func Check(b Repair) error {
+	if b.Group != "" && (len(b.Group) != 2*len(failures.Digest{}) || strings.Trim(b.Group, "0123456789abcdef") != "") {
+		return check.Invalid("group: must be 16 hexadecimal digits, as 'edri workflow failures' prints them")
+	}
+	return cmp.Or(runop.CheckType([]byte(b.Workflow)), check.Note("note", []byte(b.Note)))
+}
+
+func LevelOfStart(b Repair) uint32 { return levelOfRisks(b.Accept) }
+
+func LevelOfAdvance(a Advance) uint32 { return levelOfRisks(a.Skipped.Risks()) }
+
+func levelOfRisks(risks workflows.Risks) uint32 {
+	if risks != 0 {
+		return feature.RepairRisks
+	}
+	return feature.ResolveFailures
+}
+
+func Rights(b Repair) []core.Right { return rights.On(core.Control, []byte(b.Workflow)) }
+
+// Start executes start_bulk_repair.
+func Start(tx *core.Tx, b Repair) ([]byte, error) {
+	typ := []byte(b.Workflow)
+	_, found, err := definitions.Read(tx, typ)
+	if err != nil {
+		return nil, err
+	}
+	if !found {
+		return nil, definitions.UnknownWorkflow(typ)
+	}
+	others, err := readBulks(tx.Scan(rows.TextKey(rows.KindBulk, typ, 0), rows.TextEnd(rows.KindBulk, typ), false))
+	if err != nil {
+		return nil, err
+	}
+	for _, other := range others {
+		if other.State == workflows.BulkRunning && other.BulkRepair == b.BulkRepair {
+			return bulkStarted(other), nil
+		}
+	}
+	if len(others) >= MaxKept {
+		i := slices.IndexFunc(others, func(other *Repair) bool { return other.State != workflows.BulkRunning })
+		if i < 0 {
+			return nil, event.Errorf(event.CodeQuotaExceeded, "workflow %s has %d bulk repairs under way, which is the limit: wait for one, or stop it", typ, MaxKept)
+		}
+		tx.Delete(bulkKey(b.Workflow, others[i].Number))
+	}
+	b.Number, b.State = tx.Incarnation(), workflows.BulkRunning
+	b.Started, b.StartedBy = time.Unix(0, tx.Stamp()), rows.PrincipalOf(tx)
+	putBulk(tx, &b)
+	tx.Note(note.Bulk{})
+	done := "retried"
+	if b.Dismiss {
+		done = "dismissed"
+	}
+	return bulkStarted(&b), rows.Audit(tx, done, "workflow", b.Workflow)
+}
+
+func bulkStarted(b *Repair) []byte {
+	return wire.AppendMessage(nil, ops.StartBulkRepair, wire.AppendUint(nil, 1, b.Number))
+}
+
+// Stop executes stop_bulk_repair.
+func Stop(tx *core.Tx, o Repair) ([]byte, error) {
+	b, err := readBulk(tx, o.Workflow, o.Number)
+	if err == nil && b.State == workflows.BulkRunning {
+		b.State, b.StoppedBy = workflows.BulkStopped, rows.PrincipalOf(tx)
+		putBulk(tx, b)
+		err = rows.Audit(tx, "stopped", "workflow", b.Workflow)
+	}
+	return nil, err
+}
+
+// Advance is the leader's report on the runs in (from, to].
+type Advance struct {
+	Workflow              string
+	Number, From, To      uint64
+	Reached, Left         uint64 // runs in the range, and beyond it
+	Refused, FirstRefused uint64
+	Denied                bool
+	Skipped               workflows.Skipped
+}
+
+// numbers are the fields from 3 on.
+func (a *Advance) numbers() []*uint64 {
+	return append([]*uint64{&a.Number, &a.From, &a.To, &a.Reached, &a.Left, &a.Refused, &a.FirstRefused}, skippedNumbers(&a.Skipped)...)
+}
+
+func (a *Advance) Encode() []byte {
+	b := wire.AppendBool(wire.AppendBytes(nil, 1, a.Workflow), 2, a.Denied)
+	for i, n := range a.numbers() {
+		b = wire.AppendUint(b, uint32(3+i), *n)
+	}
+	return b
+}
+
+func DecodeAdvance(body []byte) (a Advance, _ error) {
+	f, numbers := wire.Walk(body), a.numbers()
+	for f.Next() {
+		switch i := int(f.Number) - 3; {
+		case f.Number == 1:
+			f.SetString(&a.Workflow)
+		case f.Number == 2:
+			f.SetBool(&a.Denied)
+		case i >= 0 && i < len(numbers):
+			f.SetUint64(numbers[i])
+		default:
+			f.Unknown()
+		}
+	}
+	return a, f.Err()
+}
+
+// ApplyAdvance executes advance_bulk_repair. A repeated report changes nothing.
+func ApplyAdvance(tx *core.Tx, a Advance) ([]byte, error) {
+	b, err := readBulk(tx, a.Workflow, a.Number)
+	if err != nil || b.Cursor != a.From {
+		return nil, err
+	}
+	b.Total = max(b.Total, b.Total-b.Left+a.Reached+a.Left)
+	b.Cursor, b.Left = a.To, a.Left
+	b.Refused += a.Refused
+	b.RefusedNumber = cmp.Or(b.RefusedNumber, a.FirstRefused)
+	for kind := range a.Skipped.Risks().Kinds() {
+		AddSkipped(b.Skipped.Of(kind), *a.Skipped.Of(kind))
+	}
+	switch {
+	case b.State != workflows.BulkRunning:
+	case a.Denied:
+		b.State = workflows.BulkDenied
+	case a.Left == 0:
+		b.State = workflows.BulkFinished
+	}
+	putBulk(tx, b)
+	return nil, nil
+}
+
+func AddSkipped(to *workflows.SkippedRuns, more workflows.SkippedRuns) {
+	to.Runs += more.Runs
+	to.Number = cmp.Or(to.Number, more.Number)
+}
+
+func (b *Repair) Selects(state workflows.FailureState, group string) bool {
+	return b.Covers(state) && (b.Group == "" || b.Group == group)
+}
+
+// List returns the bulk repairs, the newest first.
+func List(v *core.View, shows func(workflow string) bool) (list []workflows.BulkProgress, _ error) {
+	all, err := All(v)
+	for _, b := range all {
+		if !shows(b.Workflow) {
+			continue
+		}
+		if r, err := rows.ViewRun(v, b.RefusedNumber); err == nil { // else there is none, or it is forgotten
+			b.RefusedID = string(r.ID)
+		}
+		for kind := range b.Skipped.Risks().Kinds() {
+			if r, err := rows.ViewRun(v, b.Skipped.Of(kind).Number); err == nil {
+				b.Skipped.Of(kind).ID = string(r.ID)
+			}
+		}
+		list = append(list, b.BulkProgress)
+	}
+	slices.SortFunc(list, func(a, b workflows.BulkProgress) int { return cmp.Compare(b.Number, a.Number) })
+	return list, err
+}

@@ -1,0 +1,89 @@
+package check
+
+import (
+	"strconv"
+	"unicode/utf8"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+)
+
+func Invalid(format string, args ...any) *event.Error {
+	return event.Errorf(event.CodeInvalid, format, args...)
+}
+
+func ID(id []byte) error {
+	if err := event.CheckName("id", id); err != nil {
+		return err
+	}
+	if len(id) > limits.MaxIDBytes {
+		return event.TooLarge("id in bytes", int64(len(id)), limits.MaxIDBytes)
+	}
+	return nil
+}
+
+func Note(what string, note []byte) error { return event.CheckText(what, note, limits.MaxNote) }
+
+// JSON refuses text that is too long, or neither empty nor JSON.
+func JSON(what string, b []byte) error {
+	if len(b) > limits.MaxPayload {
+		return event.TooLarge(what+" in bytes", int64(len(b)), limits.MaxPayload)
+	}
+	if len(b) > 0 {
+		return Text(what, b)
+	}
+	return nil
+}
+
+// Text refuses text unless it is JSON that every reader takes.
+func Text(what string, b []byte) error {
+	r := jsonread.Reader{Rest: b}
+	r.Value()
+	switch {
+	case !utf8.Valid(b):
+		return Invalid("%s: is not UTF-8", what)
+	case !r.Ended():
+		return Invalid("%s: is no JSON", what)
+	case r.Deepest > limits.MaxNesting:
+		return Invalid("%s: arrays and objects nest deeper than %d", what, limits.MaxNesting)
+	}
+	return nil
+}
+
+// Members refuses an object that apply reads, but that other readers of JSON may read
+// differently: with a name that comes twice, half of a surrogate pair, or a number beyond
+// float64.
+func Members(what string, b []byte) error {
+	var err error
+	names := map[string]bool{}
+	object := jsonread.Members(b, func(name, v jsonread.Value) {
+		text := name.Text()
+		switch {
+		case err != nil:
+		case names[text]:
+			err = Invalid("%s: the name %+q comes twice", what, text)
+		case name.HasHalfPair() || v.Kind == '"' && v.HasHalfPair():
+			err = Invalid("%s: %+q has half of a surrogate pair", what, text)
+		case v.Kind == '0' && !isFloat(v.Raw):
+			err = Invalid("%s: the number %+q is beyond what one can be", what, text)
+		}
+		names[text] = true
+	})
+	if !object {
+		return Invalid("%s: is no JSON object", what)
+	}
+	return err
+}
+
+func isFloat(number []byte) bool {
+	_, err := strconv.ParseFloat(string(number), 64)
+	return err == nil
+}
+
+func Duration(what string, d int64) error {
+	if d < 0 || d > limits.MaxDuration {
+		return Invalid("%s: %d ns is not within 0 and 100 years", what, d)
+	}
+	return nil
+}

@@ -1,0 +1,55 @@
+package failures
+
+import (
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// Retention also forgets unresolved runs, because a known run pins the journal. One row for each workflow counts
+// them. It has no ids or texts, so an erasure need not reach it.
+
+// ParseForgotten takes the results of a Get.
+func ParseForgotten(row []byte, err error) (runs, stamp uint64, _ error) {
+	if row == nil || err != nil {
+		return 0, 0, err
+	}
+	return rows.ParsePair(row, "count of forgotten failures")
+}
+
+// DismissForgotten executes dismiss_forgotten_failures. It refuses more than the count: another person was
+// faster then, and the remaining failures are new.
+func DismissForgotten(tx *core.Tx, o runop.DismissForgotten) ([]byte, error) {
+	key := rows.NameKey(rows.KindForgotten, o.Type)
+	runs, stamp, err := ParseForgotten(tx.Get(key))
+	switch {
+	case err != nil:
+	case runs < o.Runs:
+		err = event.Errorf(event.CodeCheckFailed, "the count of forgotten failures of workflow %s is %d, and not %d: look at it again", o.Type, runs, o.Runs)
+	case runs == o.Runs:
+		tx.Delete(key)
+	default:
+		tx.Put(key, rows.Pair(runs-o.Runs, stamp))
+	}
+	return nil, err
+}
+
+// ListForgotten returns the counts of the workflows that shows accepts.
+func ListForgotten(v *core.View, shows func(workflow string) bool) (list []workflows.ForgottenFailures, _ error) {
+	it := v.Scan(rows.Table, []byte{rows.KindForgotten}, []byte{rows.KindForgotten + 1}, false)
+	defer it.Close()
+	for it.Next() {
+		runs, stamp, err := ParseForgotten(it.Value(), nil)
+		if err != nil {
+			return nil, err
+		}
+		if workflow := string(it.Key()[1:]); shows(workflow) {
+			list = append(list, workflows.ForgottenFailures{Workflow: workflow, Runs: runs, Last: time.Unix(0, int64(stamp))})
+		}
+	}
+	return list, it.Err()
+}

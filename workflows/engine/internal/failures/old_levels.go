@@ -1,0 +1,40 @@
+package failures
+
+import (
+	"bytes"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// oldErrorCounts is ErrorCounts for a run that failed below feature.KeepFailures.
+func oldErrorCounts(get func(key []byte) ([]byte, error), r *rows.Run) (bool, error) {
+	// It has ended below feature.KeepFailures.
+	last, err := get(rows.NameKey(rows.KindID, r.ID))
+	if len(last) != 8 || rows.LastNumber(last) != r.Number {
+		return false, err
+	}
+	if r.Parent == 0 || !r.Key.IsZero() {
+		return true, nil
+	}
+	// It may have ended before children got rows.MarkResolved.
+	row, err := get(rows.NumberKey(rows.KindRun, r.Parent))
+	if row == nil || err != nil {
+		return false, err
+	}
+	parent, err := rows.ParseRun(r.Parent, row)
+	return parent.Ended != 0 && parent.Ended < r.Ended, err
+}
+
+// IsDismissed also knows a dismissal from below feature.RepairRisks, which has left only its note.
+func IsDismissed(v *core.View, r *rows.Run) (bool, error) {
+	if r.Marked(rows.MarkDismissed) || !r.Marked(rows.MarkResolved) {
+		return r.Marked(rows.MarkDismissed), nil
+	}
+	row, err := v.Get(rows.Table, rows.NumberKey(rows.KindDetails, r.Number))
+	if err != nil {
+		return false, err
+	}
+	d, err := rows.ParseDetails(row)
+	return bytes.HasPrefix(d.Note, []byte(DismissedBy)), err
+}

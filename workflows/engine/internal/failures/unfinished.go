@@ -1,0 +1,112 @@
+package failures
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/unfinished"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// fieldUnfinished indexes the ended runs with unfinished work, unless they have failed or timed out.
+const fieldUnfinished = ".unfinished"
+
+func UnfinishedOf(tx *core.Tx, r *rows.Run) (rows.UnfinishedWork, error) {
+	if !r.Marked(rows.MarkUnfinished) {
+		return nil, nil
+	}
+	return rows.ParseUnfinished(tx.Get(rows.NumberKey(rows.KindUnfinished, r.Number)))
+}
+
+// PutUnfinished sets the work of a run. That of an ended run may only shrink, because of its index.
+func PutUnfinished(tx *core.Tx, r *rows.Run, list rows.UnfinishedWork) {
+	if len(list) == 0 {
+		DropUnfinished(tx, r)
+		return
+	}
+	row := binary.AppendUvarint([]byte{rows.Version}, uint64(len(list)))
+	for _, u := range list {
+		row = binary.AppendUvarint(wire.AppendText(wire.AppendText(row, u.Kind), u.Name), u.Count)
+	}
+	r.Marks |= rows.MarkUnfinished
+	tx.Put(rows.NumberKey(rows.KindUnfinished, r.Number), row)
+}
+
+func DropUnfinished(tx *core.Tx, r *rows.Run) {
+	if key := UnfinishedIndex(r); key != nil {
+		tx.Delete(key)
+	}
+	if r.Marked(rows.MarkUnfinished) {
+		r.Marks &^= rows.MarkUnfinished
+		tx.Delete(rows.NumberKey(rows.KindUnfinished, r.Number))
+	}
+}
+
+// UnfinishedIndex returns the run's key in the index of fieldUnfinished; nil: it has none.
+func UnfinishedIndex(r *rows.Run) []byte {
+	if !r.LeftUnfinished() || r.Status.IsFailure() {
+		return nil
+	}
+	return rows.IndexKey(fieldUnfinished, true, r.Number)
+}
+
+// TakeUnfinished takes the report of an advance.
+func TakeUnfinished(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
+	if o.Block != nil && len(o.Records) == 0 {
+		return nil // it follows a refused advance, or half a replay
+	}
+	before, err := UnfinishedOf(tx, r)
+	if list := append(before.Only(unfinished.CauseCompensated), o.Unfinished...); err == nil && !slices.Equal(list, before) {
+		PutUnfinished(tx, r, list)
+	}
+	return err
+}
+
+// CountUnreadFailure counts an entry that an ending run has not consumed, if it is the failure of a child.
+func CountUnreadFailure(tx *core.Tx, r *rows.Run, e *rows.Entry) error {
+	if string(e.Kind) != workflows.KindChildFailed || tx.Feature() < feature.KeepFailures {
+		return nil
+	}
+	if s := workflows.Status(jsonread.TextIn(e.Data, "status")); s != workflows.Failed && s != workflows.TimedOut {
+		return nil
+	}
+	list, err := UnfinishedOf(tx, r)
+	if err != nil {
+		return err
+	}
+	if last := len(list) - 1; last < 0 || list[last].Kind != unfinished.ChildFailureUnread || list[last].Name != "" {
+		list = append(list, workflows.Unfinished{Kind: unfinished.ChildFailureUnread})
+	}
+	list[len(list)-1].Count++
+	PutUnfinished(tx, r, list)
+	return nil
+}
+
+// PassUnfinished moves the work to the run that takes over, which may be terminated before its first report.
+// A reset may charge again, and its compensations would undo only the new charge. So r stays listed for its debts.
+func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
+	list, err := UnfinishedOf(tx, r)
+	hadEnded := next.First == next.Number
+	keepsDebts := hadEnded || next.Events == 1 || len(list.Only(unfinished.Compensating)) > 0
+	var stays, moves rows.UnfinishedWork
+	for _, u := range list {
+		switch {
+		case retry:
+			moves = append(moves, u)
+		case u.Kind == unfinished.CompensationFailed, u.Kind == unfinished.CallDropped, u.Kind == unfinished.CompensationOwed && keepsDebts:
+			stays = append(stays, u)
+		case u.Kind != unfinished.CauseCompensated || next.Events > 1: // else all work gets new effect ids
+			moves = append(moves, u)
+		}
+	}
+	next.Marks &^= rows.MarkUnfinished | rows.MarkOutlives | rows.MarkExpected | rows.MarkCompensated
+	PutUnfinished(tx, r, stays)
+	PutUnfinished(tx, next, moves)
+	return err
+}

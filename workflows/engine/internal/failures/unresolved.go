@@ -1,0 +1,194 @@
+package failures
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// maxGistBytes is well below history.maxErrorNoted, because ids of different lengths move the place where an error is cut.
+const maxGistBytes = 180
+
+// Unresolved is a run's failure that nobody has dealt with. The zero value is none.
+type Unresolved struct {
+	ID       string
+	Number   uint64
+	Workflow string
+	State    workflows.FailureState
+	Error    string // cut after history.maxErrorNoted bytes
+	Step     string // that fails, in a run that has not ended
+	// Unfinished describes the work that an ended run has left undone.
+	Unfinished string
+	Time       int64 // by the stamp; 0: its step is being retried
+
+	ErrorType string // of a pause: the class of its exception, or else its reason
+	Blamed    bool   // its step probably kills its worker
+}
+
+// Digest names texts without holding them, so an erasure need not reach it.
+type Digest [8]byte
+
+func DigestOf(texts ...string) Digest {
+	sum := sha256.Sum256([]byte(strings.Join(texts, "\x00")))
+	return Digest(sum[:8])
+}
+
+func (d Digest) String() string { return hex.EncodeToString(d[:]) }
+
+// Cause is the same for errors that differ only in ids and numbers.
+func (u *Unresolved) Cause() Digest {
+	text := gist.Of(u.Error)
+	if u.Blamed {
+		text = "blamed " + text
+	}
+	return DigestOf(u.ErrorType, text[:min(len(text), maxGistBytes)])
+}
+
+// LacksRight reports whether the error quotes the cluster's refusal for a missing right. SDKs and parents wrap
+// that refusal in errors of many types, so only its words identify it.
+func (u *Unresolved) LacksRight() bool { return strings.Contains(u.Error, " lacks the right {may: ") }
+
+// Group returns the id of the failures with the same workflow, state, cause and unfinished work.
+func (u *Unresolved) Group() string {
+	return DigestOf(u.Workflow, string(u.State), u.Cause().String()+u.Unfinished).String()
+}
+
+// MayFail returns the prefixes of the index that have all runs with unresolved failures.
+func MayFail() (prefixes [][]byte) {
+	for _, s := range [...]rows.Status{rows.StatusRunning, rows.StatusFailed, rows.StatusTimedOut} {
+		prefixes = append(prefixes, rows.IndexPrefix(rows.FieldStatus, s.String()))
+	}
+	return append(prefixes, rows.IndexPrefix(fieldUnfinished, true))
+}
+
+// FailureState returns how a run fails; empty: it has no unresolved failure.
+func FailureState(v *core.View, r *rows.Run) (workflows.FailureState, error) {
+	switch {
+	case r.Status == rows.StatusRunning && r.Is(rows.FlagBlocked):
+		return workflows.FailurePaused, nil
+	case r.Marked(rows.MarkFailing):
+		return workflows.FailureRetrying, nil
+	}
+	return EndedState(func(key []byte) ([]byte, error) { return v.Get(rows.Table, key) }, r)
+}
+
+// UnresolvedOf returns the failure of a run, which may be forgotten.
+func UnresolvedOf(v *core.View, number uint64) (Unresolved, error) {
+	r, err := rows.IfKnown(rows.ViewRun(v, number))
+	if r == nil {
+		return Unresolved{}, err
+	}
+	state, err := FailureState(v, r)
+	if state == "" {
+		return Unresolved{}, err
+	}
+	u := Unresolved{ID: string(r.ID), Number: number, Workflow: string(r.Type), State: state, Time: r.Ended}
+	if r.Status != rows.StatusRunning {
+		left, err := rows.ParseUnfinished(v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, number)))
+		if err != nil {
+			return u, err
+		}
+		u.Unfinished = left.Summary()
+		if state == workflows.FailureUnfinished {
+			u.ErrorType, u.Error = string(state), history.CutText(u.Unfinished)
+			return u, nil
+		}
+		o, err := rows.OutcomeOf(v, number)
+		if len(o.Failure) > 0 {
+			u.ErrorType, u.Error = jsonread.TextIn(o.Failure, "type"), history.CutText(history.ErrorText(o.Failure))
+			u.Blamed = u.ErrorType == workflows.ErrorWorkerLost && hasBlame(v, r)
+		}
+		return u, err
+	}
+	if state == workflows.FailurePaused {
+		p := LastPause(v, r)
+		u.Time, u.Error = p.stamp, cmp.Or(p.Fault, p.reason)
+		u.ErrorType, _, _ = strings.Cut(u.Error, ": ")
+		if p.reason != history.PausedByStep || !r.Marked(rows.MarkFailing) {
+			return u, nil
+		}
+	}
+	f, err := FirstFailing(v, number)
+	u.Step, u.Error = f.Name, f.Error
+	u.ErrorType, _, _ = strings.Cut(f.Error, ": ")
+	u.Blamed = u.ErrorType == workflows.ErrorWorkerLost && hasBlame(v, r)
+	return u, err
+}
+
+// hasBlame reports whether one of a run's last failures blames a step for the loss of its worker. Earlier
+// releases give the same error after ordinary crashes.
+func hasBlame(v *core.View, r *rows.Run) bool {
+	const maxRead = 100
+	records := v.Journal().Read(log.Query{
+		Stream: workflows.HistoryStream(string(r.ID)), Types: []string{workflows.HistoryPrefix + workflows.KindStepFailed}, From: r.Pin, Reverse: true,
+	})
+	defer records.Close()
+	for n := 0; n < maxRead && records.Next(); n++ {
+		if e, err := event.DecodeEvent(records.Record().Event); err == nil && jsonread.TextIn(e.Data, "suspect") == "blamed" {
+			return true
+		}
+	}
+	return false
+}
+
+// PauseEvent is what a history says about a pause.
+type PauseEvent struct {
+	stamp  int64
+	reason string
+	Fault  string // of the code, such as an exception; empty: the reason says all
+	Risk   string // that a person can accept, see workflows.Divergence
+}
+
+// LastPause reads why a failure has paused a run. A damaged journal has its own alarm, and must not
+// stop the leader here.
+func LastPause(v *core.View, r *rows.Run) PauseEvent {
+	unread := PauseEvent{reason: "its history cannot be read"}
+	records := v.Journal().Read(log.Query{
+		Stream: workflows.HistoryStream(string(r.ID)), Types: []string{workflows.HistoryPrefix + workflows.KindPaused}, From: r.Pin, Reverse: true,
+	})
+	defer records.Close()
+	if !records.Next() {
+		return unread
+	}
+	e, err := event.DecodeEvent(records.Record().Event)
+	if err != nil {
+		return unread
+	}
+	p := PauseEvent{stamp: records.Record().Stamp, reason: jsonread.TextIn(e.Data, "reason")}
+	details := jsonread.Member(e.Data, "details")
+	if details.Kind != '{' {
+		return p
+	}
+	text := cmp.Or(jsonread.TextIn(details.Raw, "text"), jsonread.TextIn(details.Raw, "reason"))
+	if asked := jsonread.TextIn(details.Raw, "asked"); asked != "" {
+		text = "the code asks for " + asked + ", but the history has " + jsonread.TextIn(details.Raw, "recorded")
+	}
+	p.Risk = jsonread.TextIn(details.Raw, "risk")
+	p.Fault = history.CutText(gist.Fault(p.reason, text))
+	return p
+}
+
+// FaultOf returns the fault of its code that has paused a run, or "".
+func FaultOf(v *core.View, number uint64, note []byte) (string, error) {
+	if len(note) == 0 || string(note) == history.PausedByStep {
+		return "", nil
+	}
+	r, err := rows.IfKnown(rows.ViewRun(v, number))
+	if r == nil || r.Status != rows.StatusRunning || !r.Is(rows.FlagBlocked) {
+		return "", err
+	}
+	return LastPause(v, r).Fault, nil
+}
+
+// DismissedBy begins the note of a dismissed run.
+const DismissedBy = "dismissed by "

@@ -1,0 +1,47 @@
+package failures
+
+import (
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// EndedState is FailureState for a run that has ended. Apply counts forgotten failures by it, so a change needs a feature level.
+func EndedState(get func(key []byte) ([]byte, error), r *rows.Run) (workflows.FailureState, error) {
+	switch counts, err := ErrorCounts(get, r); {
+	case err != nil:
+		return "", err
+	case counts && r.Status == rows.StatusTimedOut:
+		return workflows.FailureTimedOut, nil
+	case counts:
+		return workflows.FailureFailed, nil
+	case r.LeftUnfinished() && !r.Marked(rows.MarkDismissed):
+		return workflows.FailureUnfinished, nil
+	}
+	return "", nil
+}
+
+// ErrorCounts reports whether a run has ended with an error that nobody has dealt with.
+func ErrorCounts(get func(key []byte) ([]byte, error), r *rows.Run) (bool, error) {
+	if !r.Status.IsFailure() || r.Next != 0 || r.Marked(rows.MarkResolved|rows.MarkExpected) {
+		return false, nil
+	}
+	if r.Marked(rows.MarkOutlives) {
+		return true, nil
+	}
+	return oldErrorCounts(get, r)
+}
+
+// KeepFailure notes what a run that has just ended leaves unresolved.
+func KeepFailure(tx *core.Tx, r *rows.Run, expected bool) {
+	if r.Status.IsFailure() && tx.Feature() >= feature.KeepFailures {
+		r.Marks |= rows.MarkOutlives
+	}
+	if r.Status == rows.StatusFailed && expected {
+		r.Marks |= rows.MarkExpected
+	}
+	if key := UnfinishedIndex(r); key != nil {
+		tx.Put(key, []byte{rows.Version})
+	}
+}

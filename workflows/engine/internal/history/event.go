@@ -1,0 +1,91 @@
+package history
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// sourcePrefix and a workflow's name are the source of a history's events.
+const sourcePrefix = "/edri/workflows/"
+
+// Fields of io.cloudevents.v1.CloudEvent, of an entry of its attributes, and of a value.
+const (
+	ceID          = 1
+	ceSource      = 2
+	ceSpecVersion = 3
+	ceType        = 4
+	ceAttributes  = 5
+	ceText        = 7
+
+	entryName  = 1
+	entryValue = 2
+
+	valueString    = 3
+	valueTimestamp = 7
+)
+
+// EncodeEvent returns the last event of a run's history, encoded as event.AppendEvent
+// does, with JSON as data and more attributes behind it. It is most of a run's cost to a node.
+func EncodeEvent(r *rows.Run, again uint64, kind string, at int64, data, attributes []byte) []byte {
+	const rest = 200 // more than the parts of fixed length
+	b := make([]byte, 0, rest+len(r.ID)+3*len(r.Type)+len(r.Correlated())+len(data)+len(attributes))
+	var space [3 * event.MaxNameBytes]byte
+	b = wire.AppendBytes(b, ceID, appendEventID(space[:0], r, again))
+	b = wire.AppendBytes(b, ceSource, AppendSource(space[:0], r.Type))
+	b = wire.AppendBytes(b, ceSpecVersion, "1.0")
+	b = wire.AppendBytes(b, ceType, append(append(space[:0], workflows.HistoryPrefix...), kind...))
+	b = AppendTextAttribute(b, event.AttrCorrelation, r.Correlated())
+	if data != nil {
+		b = AppendTextAttribute(b, "datacontenttype", []byte("application/json"))
+	}
+	b = AppendTextAttribute(b, "subject", r.ID)
+	seconds, nanos := at/1e9, at%1e9
+	t := wire.AppendUint(wire.AppendUint(space[:0], 1, uint64(seconds)), 2, uint64(nanos))
+	b = appendAttribute(b, "time", wire.AppendMessage(space[len(t):len(t)], valueTimestamp, t))
+	if data != nil {
+		b = wire.AppendMessage(b, ceText, data)
+	}
+	return append(b, attributes...)
+}
+
+func AppendTextAttribute(dst []byte, name string, value []byte) []byte {
+	var space [event.MaxNameBytes + 8]byte
+	return appendAttribute(dst, name, wire.AppendMessage(space[:0], valueString, value))
+}
+
+func appendAttribute(dst []byte, name string, value []byte) []byte {
+	var space [event.MaxNameBytes + 64]byte
+	entry := wire.AppendBytes(space[:0], entryName, name)
+	return wire.AppendMessage(dst, ceAttributes, wire.AppendMessage(entry, entryValue, value))
+}
+
+// appendEventID appends the id of the last event of a run's history: run/event, and /again
+// where that is another's.
+func appendEventID(dst []byte, r *rows.Run, again uint64) []byte {
+	dst = append(strconv.AppendUint(dst, r.Number, 10), '/')
+	dst = strconv.AppendUint(dst, r.Events, 10)
+	if again > 0 {
+		dst = strconv.AppendUint(append(dst, '/'), again, 10)
+	}
+	return dst
+}
+
+// AppendSource appends the source of the events of a workflow's runs: its name, with the
+// characters that a URI cannot have as %XX.
+func AppendSource(dst, typ []byte) []byte {
+	const upper = "0123456789ABCDEF"
+	dst = append(dst, sourcePrefix...)
+	for _, c := range typ {
+		if c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.IndexByte("-._~/:@", c) >= 0 {
+			dst = append(dst, c)
+		} else {
+			dst = append(dst, '%', upper[c>>4], upper[c&15])
+		}
+	}
+	return dst
+}

@@ -1,0 +1,55 @@
+package jsonread
+
+import (
+	"strconv"
+	"strings"
+)
+
+// Members calls f with each member of an object, and reports whether the text is an object and
+// nothing else.
+func Members(text []byte, f func(name, v Value)) bool {
+	r := Reader{Rest: text}
+	r.object(func(name Value) {
+		if v := r.Value(); v.Kind != 0 {
+			f(name, v)
+		}
+	})
+	return r.Ended()
+}
+
+// Member returns the value of a name in an object. The object is one that the machine wrote.
+func Member(object []byte, name string) Value {
+	r := Reader{Rest: object}
+	return r.at([]string{name})
+}
+
+// NumberOf returns a whole number of an object, 0 where there is none.
+func NumberOf(object []byte, name string) uint64 {
+	n, _ := strconv.ParseUint(string(Member(object, name).Raw), 10, 64)
+	return n
+}
+
+// TextIn returns a member of an object if it is a string.
+func TextIn(data []byte, name string) string {
+	if v := Member(data, name); v.Kind == '"' {
+		return v.Text()
+	}
+	return ""
+}
+
+// Pointed returns the text, number or truth value that a JSON pointer (RFC 6901) leads to.
+// Text behind the first value of the data does not matter.
+func Pointed(data []byte, pointer string) (value string, isNumber, ok bool) {
+	path := strings.Split(pointer[1:], "/")
+	for i, token := range path {
+		path[i] = strings.ReplaceAll(strings.ReplaceAll(token, "~1", "/"), "~0", "~")
+	}
+	r := Reader{Rest: data}
+	switch v := r.at(path); v.Kind {
+	case '"':
+		return v.Text(), false, true
+	case '0', 't', 'f':
+		return string(v.Raw), v.Kind == '0', true
+	}
+	return "", false, false
+}

@@ -1,0 +1,286 @@
+package listing
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/filter"
+	"github.com/edri-io/edri/workflows/engine/internal/attr"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
+	"github.com/edri-io/edri/workflows/engine/internal/queues"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// Fields that every run has, beside the attributes of its workflow.
+const (
+	fieldOfID      = "id"
+	fieldOfType    = "type"
+	fieldOfStatus  = "status"
+	fieldOfStarted = "started"
+	fieldOfEnded   = "ended"
+	fieldOfVersion = "version"
+	fieldOfPaused  = "paused"
+	// fieldOfError is the type of the error with which a run ended. Workflows may declare an
+	// attribute of that name, which wins: so it has another name within a condition.
+	fieldOfError = ".error"
+	// fieldOfFailing is true for a run with a failing step, and for a run that a failure has paused.
+	// fieldOfLastError is the text of that error, or of the error with which the run ended.
+	fieldOfFailing   = ".failing"
+	fieldOfLastError = ".last_error"
+	// fieldOfWaitsIn has each queue in which the run or one of its steps waits for a permit.
+	fieldOfWaitsIn = ".waits_in"
+	// fieldOfUnresolved is true for a run with an unresolved failure, and fieldOfGroup is the id of its group.
+	fieldOfUnresolved = ".unresolved"
+	fieldOfGroup      = ".failure_group"
+)
+
+// yielding are the fields whose words an attribute may take.
+var yielding = []string{fieldOfError, fieldOfFailing, fieldOfLastError, fieldOfUnresolved, fieldOfGroup, fieldOfWaitsIn}
+
+// pausedStatus is the status that commands print for a paused run. A filter finds such a run by
+// this status, and by "running".
+const pausedStatus = "paused"
+
+// condition is a filter of runs, or a part of one. Package filter has the syntax.
+type condition struct {
+	op    filter.Op
+	parts []*condition // of and, or, not
+
+	field string
+	// values are compared with the field: one has to hold. Of an attribute that workflows
+	// declare with more than one type, a text may stand for more than one value.
+	values []attr.Value
+}
+
+// subject is a run that is held against a filter. Fields that are not in its row are read when
+// they are asked for.
+type subject struct {
+	v    *core.View
+	run  *rows.Run
+	kept *rows.Details
+}
+
+func (s *subject) details() (*rows.Details, error) {
+	if s.kept == nil {
+		row, err := s.v.Get(rows.Table, rows.NumberKey(rows.KindDetails, s.run.Number))
+		if err != nil {
+			return nil, err
+		}
+		d, err := rows.ParseDetails(slices.Clone(row))
+		if err != nil {
+			return nil, err
+		}
+		s.kept = &d
+	}
+	return s.kept, nil
+}
+
+// errorType returns the type of the run's error, nil for none.
+func (s *subject) errorType() (attr.Value, error) {
+	if s.run.Status == rows.StatusRunning || s.run.Status == rows.StatusCompleted {
+		return nil, nil
+	}
+	row, err := s.v.Get(rows.Table, rows.NumberKey(rows.KindOutcome, s.run.Number))
+	if err != nil {
+		return nil, err
+	}
+	o, err := rows.ParseOutcome(row)
+	if err != nil || len(o.Failure) == 0 {
+		return nil, err
+	}
+	if typ := jsonread.Member(o.Failure, "type"); typ.Kind == '"' {
+		return typ.Text(), nil
+	}
+	return nil, nil
+}
+
+// lastError returns the text of the run's error, of its first failing step, or of the failure that has
+// paused it; nil for none.
+func (s *subject) lastError() (attr.Value, error) {
+	switch r := s.run; {
+	case r.Status == rows.StatusCompleted:
+	case r.Status != rows.StatusRunning:
+		o, err := rows.OutcomeOf(s.v, r.Number)
+		if err != nil || len(o.Failure) == 0 {
+			return nil, err
+		}
+		return history.ErrorText(o.Failure), nil
+	case r.Marked(rows.MarkFailing):
+		f, err := failures.FirstFailing(s.v, r.Number)
+		return f.Error, err
+	case r.Is(rows.FlagBlocked):
+		d, err := s.details()
+		if err != nil {
+			return nil, err
+		}
+		return string(d.Note), nil
+	}
+	return nil, nil
+}
+
+// field returns the value of a field, nil for none.
+func (s *subject) field(name string) (attr.Value, error) {
+	switch name {
+	case fieldOfID:
+		return string(s.run.ID), nil
+	case fieldOfType:
+		return string(s.run.Type), nil
+	case fieldOfStatus:
+		return s.run.Status.String(), nil
+	case fieldOfStarted:
+		return s.run.Started, nil
+	case fieldOfEnded:
+		if s.run.Ended == 0 {
+			return nil, nil
+		}
+		return s.run.Ended, nil
+	case fieldOfVersion:
+		return float64(s.run.Version), nil
+	case fieldOfPaused:
+		return s.run.Is(rows.FlagPaused), nil
+	case fieldOfError:
+		return s.errorType()
+	case fieldOfFailing:
+		return s.run.Status == rows.StatusRunning && (s.run.Marked(rows.MarkFailing) || s.run.Is(rows.FlagBlocked)), nil
+	case fieldOfLastError:
+		return s.lastError()
+	case fieldOfUnresolved:
+		state, err := failures.FailureState(s.v, s.run)
+		return state != "", err
+	case fieldOfGroup:
+		u, err := failures.UnresolvedOf(s.v, s.run.Number)
+		if u.State == "" {
+			return nil, err
+		}
+		return u.Group(), err
+	}
+	d, err := s.details()
+	if err != nil {
+		return nil, err
+	}
+	return d.Attributes[name], nil
+}
+
+// holds reports whether the run matches.
+func (c *condition) holds(s *subject) (bool, error) {
+	switch c.op {
+	case filter.And, filter.Or:
+		var open error
+		for _, part := range c.parts {
+			ok, err := part.holds(s)
+			if err != nil && isUndecided(err) {
+				open = err
+			} else if err != nil || ok == (c.op == filter.Or) {
+				return ok, err
+			}
+		}
+		return c.op == filter.And, open
+	case filter.Not:
+		ok, err := c.parts[0].holds(s)
+		return !ok, err
+	}
+	if c.field == fieldOfStatus && c.op == filter.Equal && s.run.Is(rows.FlagPaused) && slices.Contains(c.values, attr.Value(pausedStatus)) {
+		return true, nil
+	}
+	if c.field == fieldOfWaitsIn {
+		return c.holdsForAQueue(s)
+	}
+	have, err := s.field(c.field)
+	if err != nil {
+		return false, err
+	}
+	if c.op == filter.Exists {
+		return have != nil, nil
+	}
+	for _, want := range c.values {
+		if err := checkRounded(s.run, c.field, have, want); err != nil {
+			return false, err
+		}
+		if compares(c.op, have, want) {
+			return true, nil
+		}
+	}
+	if c.field == fieldOfLastError && s.run.Status == rows.StatusRunning && s.run.Is(rows.FlagBlocked) {
+		fault := failures.LastPause(s.v, s.run).Fault // both the reason "panic" and the exception find the run
+		return fault != "" && slices.ContainsFunc(c.values, func(want attr.Value) bool { return compares(c.op, fault, want) }), nil
+	}
+	return false, nil
+}
+
+// holdsForAQueue reports whether the run waits in a queue whose name matches.
+func (c *condition) holdsForAQueue(s *subject) (bool, error) {
+	claims, err := queues.ViewClaims(s.v, s.run)
+	for _, claim := range claims {
+		named := func(want attr.Value) bool { return compares(c.op, string(claim.Queue), want) }
+		if claim.State != queuerows.ClaimHolds && (c.op == filter.Exists || slices.ContainsFunc(c.values, named)) {
+			return true, nil
+		}
+	}
+	return false, err
+}
+
+// compares reports whether a value is to another as the operator says.
+func compares(o filter.Op, have, want attr.Value) bool {
+	var order int
+	switch have := have.(type) {
+	case string:
+		want, ok := want.(string)
+		if !ok {
+			return false
+		}
+		switch o {
+		case filter.Prefix:
+			return strings.HasPrefix(have, want)
+		case filter.Contains:
+			return strings.Contains(have, want)
+		}
+		order = cmp.Compare(have, want)
+	case float64, attr.LargeNumber:
+		var ok bool
+		order, ok = attr.CompareNumbers(have, want)
+		if !ok {
+			return false
+		}
+	case int64:
+		want, ok := want.(int64)
+		if !ok {
+			return false
+		}
+		order = cmp.Compare(have, want)
+	case bool:
+		want, ok := want.(bool)
+		return ok && o == filter.Equal && have == want
+	default:
+		return false
+	}
+	return o.Accepts(order)
+}
+
+// fieldTypes returns the types that a field's values may have, none for a field that
+// there is not.
+func fieldTypes(name string, declared map[string][]attr.Type) []attr.Type {
+	switch name {
+	case fieldOfID, fieldOfType, fieldOfStatus, fieldOfError, fieldOfLastError, fieldOfWaitsIn, fieldOfGroup:
+		return []attr.Type{attr.TypeString}
+	case fieldOfStarted, fieldOfEnded:
+		return []attr.Type{attr.TypeTime}
+	case fieldOfVersion:
+		return []attr.Type{attr.TypeNumber}
+	case fieldOfPaused, fieldOfFailing, fieldOfUnresolved:
+		return []attr.Type{attr.TypeBool}
+	}
+	return declared[name]
+}
+
+// parseTime reads a time of a filter.
+func parseTime(text string, now time.Time) (int64, bool) {
+	t, err := event.ParsePast(text, now)
+	return t.UnixNano(), err == nil && t.Year() > 1700 && t.Year() < 2200
+}

@@ -1,0 +1,161 @@
+package listing
+
+import (
+	"bytes"
+	"encoding/binary"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/workflows/engine/internal/definitions"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+const (
+	// MaxLooked is how many rows one List looks at. Where these hold fewer runs that match
+	// than were asked for, the page is short, and its cursor goes on.
+	MaxLooked = 10_000
+	// maxListed is how many bytes the details of a page may have before it is short.
+	maxListed = 1 << 20
+)
+
+// Lister finds the runs of one page. It is used once.
+type Lister struct {
+	View        *core.View
+	Now         time.Time
+	Hides       func(workflow string) bool // nil: none
+	Limit       int                        // runs to take
+	MaxRows     int                        // rows to look at
+	OldestFirst bool
+	// Take gets each matching run, and returns how many bytes the run adds to the page.
+	Take func(*rows.Run) (int, error)
+
+	where                *condition // nil: all
+	taken, looked, bytes int
+}
+
+func (l *Lister) List(filter, cursor string) (more string, err error) {
+	declared, err := definitions.DeclaredAttributes(l.View)
+	if err != nil {
+		return "", err
+	}
+	if l.where, err = ParseFilter(filter, declared, l.Now); err != nil {
+		return "", err
+	}
+	if l.OldestFirst {
+		declared = nil         // so the plan follows no attribute's order
+		filter += "\x00oldest" // a cursor is good for one order only
+	}
+	plan, err := PlanOf(l.View, l.where, declared)
+	if err != nil {
+		return "", err
+	}
+	after, err := parseListCursor(cursor, filter, plan.Span != nil)
+	if err != nil {
+		return "", err
+	}
+	if plan.Span != nil {
+		after, err = l.along(plan.Span, after)
+	} else {
+		after, err = l.merge(plan, after)
+	}
+	if err != nil || after == nil {
+		return "", err
+	}
+	return Cursor(filter, plan.Span != nil, after), nil
+}
+
+// full reports whether the page is at its end.
+func (l *Lister) full() bool {
+	return l.taken >= l.Limit || l.looked >= l.MaxRows || l.bytes >= maxListed
+}
+
+// look adds a run to the page if it matches.
+func (l *Lister) look(number uint64) error {
+	r, err := rows.ViewRun(l.View, number)
+	if err != nil {
+		return err
+	}
+	if l.Hides != nil && l.Hides(string(r.Type)) {
+		return nil // it takes no room on the page: where pages end would tell whether it matches
+	}
+	s := &subject{v: l.View, run: r}
+	if l.where != nil {
+		if ok, err := l.where.holds(s); !ok || err != nil {
+			return err
+		}
+	}
+	size, err := l.Take(r)
+	l.taken++
+	l.bytes += size
+	return err
+}
+
+// merge goes through the runs of all sources, in the order of the list, beyond the number after
+// (nil: from the begin). It returns where it has come to, nil at the end.
+func (l *Lister) merge(p *Plan, after []byte) ([]byte, error) {
+	from, below := p.from, p.below
+	if after != nil {
+		if len(after) != 8 {
+			return nil, errListCursor()
+		}
+		last := binary.BigEndian.Uint64(after)
+		if l.OldestFirst {
+			from = max(from, last+1)
+		} else {
+			below = min(below, last)
+		}
+	}
+	if below <= from {
+		return nil, nil
+	}
+	for _, s := range p.sources {
+		s.open(l.View, from, below, l.OldestFirst)
+		defer s.close()
+	}
+	for {
+		number, err := p.next(l.OldestFirst)
+		if err != nil || number == 0 {
+			return nil, err
+		}
+		if l.full() {
+			return after, nil
+		}
+		after = binary.BigEndian.AppendUint64(nil, number)
+		if err := l.look(number); err != nil {
+			return nil, err
+		}
+		for _, s := range p.sources {
+			if s.number == number {
+				s.next()
+				l.looked++
+			}
+		}
+	}
+}
+
+// along is merge for a span of an index, from its end.
+func (l *Lister) along(s *rows.Span, after []byte) ([]byte, error) {
+	hi := s.Hi
+	if after != nil {
+		if bytes.Compare(after, hi) >= 0 {
+			return nil, errListCursor()
+		}
+		if bytes.Compare(after, s.Lo) < 0 {
+			return nil, nil // the filter says how long ago, and so much time has passed since the last page
+		}
+		hi = after
+	}
+	it := l.View.Scan(rows.Table, s.Lo, hi, true)
+	defer it.Close()
+	for it.Next() {
+		if l.full() {
+			return after, nil
+		}
+		l.looked++
+		after = bytes.Clone(it.Key())
+		if err := l.look(rows.LastNumber(after)); err != nil {
+			return nil, err
+		}
+	}
+	return nil, it.Err()
+}

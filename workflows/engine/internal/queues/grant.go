@@ -1,0 +1,352 @@
+package queues
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
+)
+
+// A claim goes through these states. Operations only change claims and limits. At the end of each, GrantPermits
+// grants what has become possible, so a new leader recounts nothing.
+//
+//	ask ──▶ waits ──── its turn ───▶ holds ──▶ release
+//	         │  ▲ ◀── too late for its worker ──┘
+//	its turn,▼  │ resume
+//	paused  suspended
+
+// MaxTurns is how many turns, or keys of a sweep, one operation looks at. A timer goes on.
+const MaxTurns = 256
+
+// Runs gives the queues access to the runs of the current operation.
+type Runs interface {
+	// Run returns a run, or nil if there is none with the number.
+	Run(number uint64) (*rows.Run, error)
+	// Chain returns the last run of a chain, or nil if it is not known.
+	Chain(first uint64) (*rows.Run, error)
+	// Proceed lets workers have a run that has got its permit.
+	Proceed(r *rows.Run) error
+}
+
+// Permits changes queues and claims during one operation, which must end with GrantPermits.
+type Permits struct {
+	tx     *core.Tx
+	timers *runtimers.Timers
+	runs   Runs
+	queues []*queuerows.Queue // in the order in which they were read
+	due    *[]string
+}
+
+// New begins an operation. due outlives it: timers add the names of their queues there, and these
+// queues grant nothing until the caller has emptied the list.
+func New(tx *core.Tx, timers *runtimers.Timers, runs Runs, due *[]string) Permits {
+	return Permits{tx: tx, timers: timers, runs: runs, due: due}
+}
+
+// queue returns a queue, nil if there is none of the name. GrantPermits writes its row.
+func (p *Permits) queue(name []byte) (*queuerows.Queue, error) {
+	for _, q := range p.queues {
+		if string(q.Name) == string(name) {
+			return q, nil
+		}
+	}
+	row, err := p.tx.Get(rows.NameKey(rows.KindQueue, name))
+	if row == nil || err != nil {
+		return nil, err
+	}
+	q, err := queuerows.ParseQueue(name, row)
+	if err == nil {
+		p.queues = append(p.queues, q)
+	}
+	return q, err
+}
+
+func (p *Permits) key(q *queuerows.Queue, name []byte) (*queuerows.Key, error) {
+	row, err := p.tx.Get(q.KeyRow(name))
+	if err != nil {
+		return nil, err
+	}
+	if row == nil {
+		return p.newKey(q, name)
+	}
+	return queuerows.ParseKey(name, row)
+}
+
+// claim returns a claim, nil if there is none.
+func (p *Permits) claim(number, seq uint64) (*queuerows.Claim, error) {
+	row, err := p.tx.Get(queuerows.ClaimKey(number, seq))
+	if row == nil || err != nil {
+		return nil, err
+	}
+	return queuerows.ParseClaim(number, seq, row)
+}
+
+func (p *Permits) putClaim(c *queuerows.Claim) {
+	p.tx.Put(queuerows.ClaimKey(c.Number, c.Seq), c.Append(nil))
+}
+
+// ask makes a claim of a run.
+func (p *Permits) ask(q *queuerows.Queue, r *rows.Run, c *queuerows.Claim) error {
+	k, err := p.key(q, c.Key)
+	if err != nil {
+		return err
+	}
+	q.Serial++
+	c.Arrival, c.Since = q.Serial, uint64(rows.Now(p.tx))
+	if now := rows.Now(p.tx); q.FirstPriority() < 0 && k.Waiting() == 0 && !r.Is(rows.FlagPaused) && q.HasRoom(now) && q.HasRoomFor(k, now) {
+		k.Lines[c.Priority-1].Round = q.Orders[c.Priority-1].Round + 1 // that was its turn
+		err = p.grant(q, k, c, r)
+	} else {
+		p.lineUp(q, k, c)
+	}
+	p.putKey(q, k)
+	return err
+}
+
+// shift takes a claim out of its state, and calls then, which gives it another or deletes it.
+func (p *Permits) shift(c *queuerows.Claim, then func(*queuerows.Queue, *queuerows.Key, *queuerows.Claim)) error {
+	q, err := p.queue(c.Queue)
+	if err != nil {
+		return err
+	}
+	if q == nil {
+		return fmt.Errorf("%w: claim of queue %s, which there is not", rows.ErrCorrupt, c.Queue)
+	}
+	k, err := p.key(q, c.Key)
+	if err != nil {
+		return err
+	}
+	switch c.State {
+	case queuerows.ClaimWaits:
+		p.leaveLine(q, k, c)
+	case queuerows.ClaimHolds:
+		q.Held--
+		k.Held--
+	case queuerows.ClaimSuspended:
+		q.Suspended--
+	}
+	then(q, k, c)
+	p.putKey(q, k)
+	return nil
+}
+
+// Release ends a claim, in whatever state.
+func (p *Permits) Release(c *queuerows.Claim) error {
+	if len(c.Timer) > 0 {
+		if err := p.timers.Cancel(c.Timer); err != nil {
+			return err
+		}
+	}
+	return p.shift(c, func(*queuerows.Queue, *queuerows.Key, *queuerows.Claim) {
+		p.tx.Delete(queuerows.ClaimKey(c.Number, c.Seq))
+	})
+}
+
+// waitAgain gives a claim its old place in its line.
+func (p *Permits) waitAgain(c *queuerows.Claim) error { return p.shift(c, p.lineUp) }
+
+func (p *Permits) lineUp(q *queuerows.Queue, k *queuerows.Key, c *queuerows.Claim) {
+	l := &k.Lines[c.Priority-1]
+	if l.Waiting == 0 || c.Arrival < l.Head {
+		l.Head = c.Arrival
+	}
+	l.Waiting++
+	q.Waiting++
+	p.tx.Put(q.LineRow(k.Name, int(c.Priority-1), c.Arrival), rows.Pair(c.Number, c.Seq))
+	p.tx.Put(rows.PairKey(rows.KindOldest, q.ID, c.Arrival), rows.Pair(c.Since, 0)[:8])
+	c.State = queuerows.ClaimWaits
+	p.putClaim(c)
+}
+
+func (p *Permits) leaveLine(q *queuerows.Queue, k *queuerows.Key, c *queuerows.Claim) {
+	k.Lines[c.Priority-1].Waiting--
+	q.Waiting--
+	p.tx.Delete(q.LineRow(k.Name, int(c.Priority-1), c.Arrival))
+	p.tx.Delete(rows.PairKey(rows.KindOldest, q.ID, c.Arrival))
+}
+
+// grant gives a claim of a run its permit.
+func (p *Permits) grant(q *queuerows.Queue, k *queuerows.Key, c *queuerows.Claim, r *rows.Run) (err error) {
+	q.Held++
+	q.Granted++
+	k.Held++
+	q.Rate().Take(&q.Pace, rows.Now(p.tx))
+	q.RateOf(k).Take(&k.Pace, rows.Now(p.tx))
+	c.State = queuerows.ClaimHolds
+	if c.Seq == 0 {
+		err = p.runs.Proceed(r)
+	} else {
+		p.deliverGrant(r, c, q.Rate().Permits != 0 || q.RateOf(k).Permits != 0)
+	}
+	p.putClaim(c)
+	return err
+}
+
+// putKey writes a key's row, and keeps the rows that follow from it: turns, rank and timer.
+func (p *Permits) putKey(q *queuerows.Queue, k *queuerows.Key) {
+	now := rows.Now(p.tx)
+	room := q.HasRoomFor(k, now)
+	for i := range k.Lines {
+		switch l, order := &k.Lines[i], &q.Orders[i]; {
+		case (!room || l.Waiting == 0) && l.Serial != 0:
+			p.endTurn(q, k, i)
+		case room && l.Waiting > 0 && l.Serial == 0:
+			q.Serial++
+			l.Round, l.Serial = max(l.Round, order.Round+uint64(rows.BoolByte(order.Serial > order.Began))), q.Serial
+			order.Turns++
+			p.tx.Put(q.TurnRow(i, l.Round, l.Serial), append([]byte{rows.Version}, k.Name...))
+		}
+	}
+	if rank := k.RankNow(); rank != k.Rank {
+		if k.Rank != 0 {
+			p.tx.Delete(q.BusyRow(k.Rank, k.Name))
+		}
+		k.Rank = rank
+		if rank != 0 {
+			p.tx.Put(q.BusyRow(rank, k.Name), []byte{rows.Version})
+		}
+	}
+	next, idle := q.RateOf(k).Next(k.Pace), k.Held == 0 && k.Waiting() == 0
+	if idle && next <= now && k.Limits == [queuerows.KeyLimitCount]uint64{} {
+		p.tx.Delete(q.KeyRow(k.Name))
+		return
+	}
+	if next > now && (idle || k.Waiting() > 0) {
+		p.wake(&k.Pace, next, runtimers.Key, q, k.Name)
+	}
+	p.tx.Put(q.KeyRow(k.Name), k.Append(nil))
+}
+
+// endTurn deletes a key's turn. If the key has used it, its next is in the next round.
+func (p *Permits) endTurn(q *queuerows.Queue, k *queuerows.Key, i int) {
+	l := &k.Lines[i]
+	p.tx.Delete(q.TurnRow(i, l.Round, l.Serial))
+	q.Orders[i].Turns--
+	l.Round, l.Serial, l.Used = l.Round+min(l.Used, 1), 0, 0
+}
+
+// GrantPermits grants the permits that the loaded queues have free, and writes their rows.
+func (p *Permits) GrantPermits() error {
+	left := MaxTurns
+	for _, q := range p.queues { // a grant touches no other queue
+		if p.awaitsFired(q) {
+			p.tx.Put(rows.NameKey(rows.KindQueue, q.Name), q.Append(nil))
+			continue
+		}
+		if err := p.sweep(q); err != nil {
+			return err
+		}
+		for ; left > 0 && q.FirstPriority() >= 0 && q.HasRoom(rows.Now(p.tx)); left-- {
+			if err := p.takeTurn(q, q.FirstPriority()); err != nil {
+				return err
+			}
+		}
+		switch {
+		case len(q.Sweep) > 0:
+			p.wake(&q.Pace, rows.Now(p.tx), runtimers.Queue, q, nil)
+		case q.FirstPriority() >= 0 && !q.Paused && !queuerows.IsFull(q.Held, q.Limits[queuerows.LimitAtOnce]):
+			p.wake(&q.Pace, max(q.Rate().Next(q.Pace), rows.Now(p.tx)), runtimers.Queue, q, nil)
+		}
+		p.tx.Put(rows.NameKey(rows.KindQueue, q.Name), q.Append(nil))
+	}
+	p.queues = nil
+	return nil
+}
+
+// takeTurn grants a permit to the first key of a priority.
+func (p *Permits) takeTurn(q *queuerows.Queue, i int) error {
+	order := &q.Orders[i]
+	// Here and below the scan begins behind the deleted rows, which it would have to step over.
+	row, err := p.firstRow(q.TurnRow(i, order.Round, order.Serial), q.TurnRow(i+1, 0, 0))
+	if err != nil {
+		return err
+	}
+	k, err := p.key(q, row[1:])
+	if err != nil {
+		return err
+	}
+	defer p.putKey(q, k)
+	l := &k.Lines[i]
+	if l.Round != order.Round {
+		order.Began = q.Serial
+	}
+	order.Round, order.Serial = l.Round, l.Serial
+	if !q.HasRoomFor(k, rows.Now(p.tx)) {
+		return nil // its limit was lowered, and the sweep has not come here yet
+	}
+	c, r, err := p.firstInLine(q, k, i)
+	if err != nil {
+		return err
+	}
+	l.Head = c.Arrival
+	p.leaveLine(q, k, c)
+	if r.Is(rows.FlagPaused) {
+		c.State = queuerows.ClaimSuspended
+		q.Suspended++
+		p.putClaim(c)
+		return nil
+	}
+	l.Used++
+	if l.Used >= cmp.Or(k.Limits[queuerows.KeyWeight], 1) {
+		p.endTurn(q, k, i)
+	}
+	return p.grant(q, k, c, r)
+}
+
+// firstInLine returns the oldest claim of a key and priority, with its run.
+func (p *Permits) firstInLine(q *queuerows.Queue, k *queuerows.Key, i int) (c *queuerows.Claim, r *rows.Run, err error) {
+	row, err := p.firstRow(q.LineRow(k.Name, i, k.Lines[i].Head), q.LineRow(k.Name, i, math.MaxUint64))
+	if err != nil {
+		return nil, nil, err
+	}
+	number, seq, err := rows.ParsePair(row, "work in a queue")
+	if err != nil {
+		return nil, nil, err
+	}
+	if c, err = p.claim(number, seq); err != nil {
+		return nil, nil, err
+	}
+	if seq == 0 {
+		r, err = p.runs.Chain(number)
+	} else {
+		r, err = p.runs.Run(number)
+	}
+	if err == nil && (c == nil || r == nil || r.Status != rows.StatusRunning) {
+		err = fmt.Errorf("%w: run %d has ended, and waits in queue %s", rows.ErrCorrupt, number, q.Name)
+	}
+	return c, r, err
+}
+
+// firstRow returns a copy of the first row in [lo, hi), where there must be one.
+func (p *Permits) firstRow(lo, hi []byte) ([]byte, error) {
+	it := p.tx.Scan(lo, hi, false)
+	defer it.Close()
+	if it.Next() && len(it.Value()) > 0 {
+		return rows.Clone(it.Value()), nil
+	}
+	return nil, cmp.Or(it.Err(), fmt.Errorf("%w: a queue counts a row %q that there is not", rows.ErrCorrupt, lo[0]))
+}
+
+// sweep looks at some keys again, after the limits for keys have changed.
+func (p *Permits) sweep(q *queuerows.Queue) error {
+	if len(q.Sweep) == 0 {
+		return nil
+	}
+	keys, err := rows.KeysIn(p.tx, q.Sweep, rows.NumberKey(rows.KindQueueKey, q.ID+1), MaxTurns+1)
+	q.Sweep = nil
+	if len(keys) > MaxTurns {
+		q.Sweep, keys = keys[MaxTurns], keys[:MaxTurns]
+	}
+	for _, row := range keys {
+		k, err := p.key(q, row[len(q.KeyRow(nil)):])
+		if err != nil {
+			return err
+		}
+		p.putKey(q, k)
+	}
+	return err
+}

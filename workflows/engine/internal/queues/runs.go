@@ -1,0 +1,133 @@
+package queues
+
+import (
+	"cmp"
+	"strconv"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows/engine/internal/attr"
+	"github.com/edri-io/edri/workflows/engine/internal/check"
+	"github.com/edri-io/edri/workflows/engine/internal/definitions"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// A run of a workflow with a queue waits as a delayed run does, until its chain has a permit. The chain keeps
+// the permit until its last run ends. The key is the value that an attribute has when the run asks.
+
+// Refusal returns why a queue takes no more work of a run or of its child, as an *event.Error. It changes nothing.
+func (p *Permits) Refusal(name []byte, r *rows.Run) error {
+	for range limits.MaxAncestors {
+		if r == nil || r.Status != rows.StatusRunning {
+			break
+		}
+		c, err := p.ChainClaim(r)
+		if err != nil {
+			return err
+		}
+		if c != nil && string(c.Queue) == string(name) {
+			return check.Invalid("run %s holds a permit of queue %s, and could wait for ever for work of its own there: use another queue", r.Name(), name)
+		}
+		if r, err = p.runs.Run(r.Parent); err != nil {
+			return err
+		}
+	}
+	q, err := p.queue(name)
+	if err == nil && q != nil && q.Waiting+q.Suspended >= q.MaxWaiting() {
+		err = event.Errorf(event.CodeQuotaExceeded, "queue %s has %d runs and steps that wait, the most there may be: try later, or raise its max-waiting", name, q.Waiting+q.Suspended)
+	}
+	return err
+}
+
+// ChainClaim returns the claim of a run's chain, nil if it has none.
+func (p *Permits) ChainClaim(r *rows.Run) (*queuerows.Claim, error) {
+	if !r.Marked(rows.MarkQueued) {
+		return nil, nil
+	}
+	return p.claim(r.First, 0)
+}
+
+// BeginQueued lets a run proceed if its chain has a permit or needs none, and has it wait otherwise.
+func (p *Permits) BeginQueued(r *rows.Run) error {
+	r.Set(rows.FlagDelayed, true)
+	if r.First != r.Number { // a new chain has no claim
+		switch c, err := p.ChainClaim(r); {
+		case err != nil:
+			return err
+		case c == nil:
+		case c.State == queuerows.ClaimHolds:
+			return p.runs.Proceed(r)
+		case c.State == queuerows.ClaimSuspended: // the run before it was paused, and is reset
+			return p.waitAgain(c)
+		default:
+			return nil
+		}
+	}
+	d, _, err := definitions.Read(p.tx, r.Type)
+	if err != nil {
+		return err
+	}
+	if len(d.Queue.Name) == 0 { // any more
+		return p.runs.Proceed(r)
+	}
+	kept, err := rows.ReadDetails(p.tx, r.Number)
+	if err != nil {
+		return err
+	}
+	q, err := p.queue(d.Queue.Name)
+	if err != nil {
+		return err
+	}
+	if q == nil { // it was deleted. A run that has started is never refused
+		q = p.newQueue(&d.Queue)
+	}
+	key := KeyOf(kept.Attributes[string(d.KeyAttribute)])
+	return p.ask(q, r, &queuerows.Claim{Number: r.First, Queue: q.Name, Key: key, Priority: cmp.Or(kept.Priority, queuerows.DefaultPriority)})
+}
+
+// KeyOf returns an attribute's value as a key. Control characters, which rows and commands cannot have, become spaces.
+func KeyOf(v attr.Value) (key []byte) {
+	switch v := v.(type) {
+	case string:
+		key = []byte(v)
+		for i := range key {
+			key[i] = max(key[i], ' ')
+		}
+	case float64:
+		key = strconv.AppendFloat(nil, v, 'f', -1, 64)
+		key = key[:min(len(key), event.MaxNameBytes)]
+	case attr.LargeNumber:
+		key = []byte(v.Digits[:min(len(v.Digits), event.MaxNameBytes)])
+	case bool:
+		key = strconv.AppendBool(nil, v)
+	case int64:
+		key = time.Unix(0, v).UTC().AppendFormat(nil, time.RFC3339Nano)
+	}
+	return key
+}
+
+// ReleaseChain ends the claim of a chain whose last run has ended.
+func (p *Permits) ReleaseChain(r *rows.Run) error {
+	c, err := p.ChainClaim(r)
+	if c == nil || err != nil {
+		return err
+	}
+	return p.Release(c)
+}
+
+// ResumeClaims lets the claims of a run that was paused wait again.
+func (p *Permits) ResumeClaims(r *rows.Run) error {
+	claims, err := p.stepClaims(r)
+	if err != nil {
+		return err
+	}
+	own, err := p.ChainClaim(r)
+	for _, c := range append(claims, own) {
+		if err == nil && c != nil && c.State == queuerows.ClaimSuspended {
+			err = p.waitAgain(c)
+		}
+	}
+	return err
+}

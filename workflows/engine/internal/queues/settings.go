@@ -1,0 +1,116 @@
+package queues
+
+import (
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
+)
+
+// maxQueues keeps the list of all queues, and their metrics, small.
+const maxQueues = 1000
+
+// Declared returns a queue, and creates it with the limits of o if there is none. An *event.Error says that
+// there are too many.
+func (p *Permits) Declared(o *runop.Queue) (*queuerows.Queue, error) {
+	if q, err := p.queue(o.Name); q != nil || err != nil {
+		return q, err
+	}
+	all, err := rows.KeysIn(p.tx, []byte{rows.KindQueue}, []byte{rows.KindQueue + 1}, maxQueues)
+	if err != nil {
+		return nil, err
+	}
+	if len(all) == maxQueues {
+		return nil, event.Errorf(event.CodeQuotaExceeded, "there are %d queues, the most there may be: use keys within one queue", maxQueues)
+	}
+	return p.newQueue(o), nil
+}
+
+func (p *Permits) newQueue(o *runop.Queue) *queuerows.Queue {
+	q := &queuerows.Queue{Name: rows.Clone(o.Name), ID: p.tx.Incarnation(), Limits: o.Limits.Values}
+	p.queues = append(p.queues, q)
+	p.tx.Put(rows.NameKey(rows.KindQueue, q.Name), q.Append(nil)) // so that it is counted
+	return q
+}
+
+// existing returns the queue that an operation names.
+func (p *Permits) existing(name []byte) (*queuerows.Queue, error) {
+	q, err := p.queue(name)
+	if q == nil && err == nil {
+		err = noQueue(name)
+	}
+	p.tx.Note(note.Queue{})
+	return q, err
+}
+
+func noQueue(name []byte) error {
+	return event.Errorf(event.CodeNotFound, "there is no queue %s", name)
+}
+
+// SetQueue executes set_queue.
+func (p *Permits) SetQueue(o runop.Queue) ([]byte, error) {
+	q, err := p.Declared(&o)
+	if err != nil {
+		return nil, err
+	}
+	p.tx.Note(note.Queue{})
+	was := q.Limits
+	o.Limits.ApplyTo(q.Limits[:])
+	for _, i := range [...]int{queuerows.LimitAtOncePerKey, queuerows.LimitRatePerKey, queuerows.LimitPer} {
+		if was[i] != q.Limits[i] {
+			q.Sweep = q.KeyRow(nil)
+		}
+	}
+	if len(o.Key) == 0 {
+		return nil, nil
+	}
+	k, err := p.key(q, o.Key)
+	if err == nil {
+		o.KeyLimits.ApplyTo(k.Limits[:])
+		p.putKey(q, k)
+	}
+	return nil, err
+}
+
+// PauseQueue executes pause_queue.
+func (p *Permits) PauseQueue(o runop.PauseQueue) ([]byte, error) {
+	q, err := p.existing(o.Name)
+	if err != nil || q.Paused == o.Paused {
+		return nil, err
+	}
+	q.Paused, q.PausedBy = o.Paused, ""
+	if o.Paused {
+		q.PausedBy = p.tx.Actor()
+	}
+	return nil, nil
+}
+
+// DeleteQueue executes delete_queue.
+func (p *Permits) DeleteQueue(o runop.PauseQueue) ([]byte, error) {
+	q, err := p.existing(o.Name)
+	if err != nil {
+		return nil, err
+	}
+	if q.Held+q.Waiting+q.Suspended > 0 {
+		return nil, event.Errorf(event.CodeCheckFailed, "queue %s has work: %d with a permit, %d waiting; let it end, or cancel its runs", q.Name, q.Held, q.Waiting+q.Suspended)
+	}
+	p.queues = nil
+	p.tx.Delete(rows.NameKey(rows.KindQueue, q.Name))
+	return nil, p.DropKeys(q.ID)
+}
+
+// DropKeys deletes the keys of a queue that was deleted.
+func (p *Permits) DropKeys(id uint64) error {
+	lo, hi := rows.PairsOf(rows.KindQueueKey, id)
+	keys, err := rows.KeysIn(p.tx, lo, hi, limits.MaxClosed)
+	for _, row := range keys {
+		p.tx.Delete(row)
+	}
+	if len(keys) == limits.MaxClosed {
+		p.timers.Set(rows.Now(p.tx), runtimers.DropKeys, id, 0)
+	}
+	return err
+}

@@ -1,0 +1,114 @@
+package queues
+
+import (
+	"cmp"
+	"errors"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// A step asks for a permit by a record, and gets it as an entry. The permit ends with the attempt's result, with
+// the record that drops it, with the run's worker, or with the run.
+
+// grantTime is how long a worker may use a grant of a queue with a rate. Grants pile up while no worker is
+// there, and must not all be used at once. A worker rejects an older grant, and the step waits again.
+const grantTime = time.Second
+
+// AskPermit executes the command. A refusal is the step's failure, and not the advance's.
+func (p *Permits) AskPermit(r *rows.Run, c runop.AskPermit, data []byte) error {
+	r.Marks |= rows.MarkNewKinds
+	if err := p.DropPermit(r, c.Seq); err != nil { // of an attempt that was lost
+		return err
+	}
+	var q *queuerows.Queue
+	err := p.Refusal(c.Queue.Name, r)
+	if err == nil {
+		q, err = p.Declared(&c.Queue)
+	}
+	if refused, ok := errors.AsType[*event.Error](err); ok {
+		rows.Deliver(p.tx, r, workflows.KindPermitRefused, history.RefusalData(c.Seq, refused))
+		return nil
+	} else if err != nil {
+		return err
+	}
+	d, err := rows.ReadDetails(p.tx, r.Number)
+	if err = cmp.Or(err, r.Opens()); err != nil {
+		return err
+	}
+	priority := cmp.Or(uint64(c.Priority), d.Priority, queuerows.DefaultPriority)
+	asked := &queuerows.Claim{Number: r.Number, Seq: c.Seq, Queue: q.Name, Key: rows.Clone(c.Key), Priority: priority}
+	p.limitClaim(asked, data)
+	return p.ask(q, r, asked)
+}
+
+func (p *Permits) deliverGrant(r *rows.Run, c *queuerows.Claim, expires bool) {
+	var data jsonwrite.Object
+	data.Number("seq", c.Seq).Text("queue", c.Queue)
+	if expires {
+		data.Number("valid_ms", uint64(grantTime/time.Millisecond))
+	}
+	rows.Deliver(p.tx, r, workflows.KindPermitGranted, data.Done())
+	c.Entry = r.Last
+}
+
+// RejectGrant has a step wait again whose grant, the entry that was read last, came too late.
+func (p *Permits) RejectGrant(r *rows.Run, e *rows.Entry) error {
+	c, err := p.claim(r.Number, jsonread.NumberOf(e.Data, "seq"))
+	if c == nil || err != nil || c.State != queuerows.ClaimHolds || c.Entry != r.Read {
+		return err
+	}
+	if c.IsOverdue() {
+		return p.refuseOverdue(r, c)
+	}
+	return p.waitAgain(c)
+}
+
+// DropPermit ends a step's claim, if it has one.
+func (p *Permits) DropPermit(r *rows.Run, seq uint64) error {
+	if !r.Marked(rows.MarkNewKinds) || seq == 0 {
+		return nil
+	}
+	c, err := p.claim(r.Number, seq)
+	if c == nil || err != nil {
+		return err
+	}
+	r.Open--
+	return p.Release(c)
+}
+
+// LosePermits releases the permits of the steps that a lost worker had under way. The next worker uses the
+// grants that are still in the inbox.
+func (p *Permits) LosePermits(r *rows.Run) error {
+	claims, err := p.stepClaims(r)
+	for _, c := range claims {
+		if err == nil && c.State == queuerows.ClaimHolds && c.Entry <= r.Read {
+			err = p.DropPermit(r, c.Seq)
+		}
+	}
+	return err
+}
+
+func (p *Permits) stepClaims(r *rows.Run) (claims []*queuerows.Claim, _ error) {
+	if !r.Marked(rows.MarkNewKinds) {
+		return nil, nil
+	}
+	lo, hi := rows.PairsOf(rows.KindStepClaim, r.Number)
+	it := p.tx.Scan(lo, hi, false)
+	defer it.Close()
+	for it.Next() {
+		c, err := queuerows.ParseClaim(r.Number, rows.LastNumber(it.Key()), it.Value())
+		if err != nil {
+			return nil, err
+		}
+		claims = append(claims, c)
+	}
+	return claims, it.Err()
+}

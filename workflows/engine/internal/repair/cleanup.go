@@ -1,0 +1,123 @@
+package repair
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// A history does not say what the work after a failure meant: a fallback, a refund, or only a cleanup.
+// So a person decides about it.
+
+// confirm adds a risk unless the person has named the work. The work is undecided until the risk is accepted.
+func (p *planner) confirm(kind workflows.Risks, r *rows.Run, name, why string) {
+	if !slices.Contains(p.ask.Repeat, name) && p.need(kind, r, "%s", why) != nil {
+		p.mustName(name, why)
+	}
+}
+
+// mustName leaves work undecided unless the person has named it.
+func (p *planner) mustName(name, why string) {
+	if !slices.Contains(p.ask.Repeat, name) {
+		p.plan.Undecided = append(p.plan.Undecided, Undecided{Name: name, Why: why, RepeatOnly: true})
+	}
+}
+
+// noteFallback notes a parent that may have replaced the work of a child that did not complete.
+func (p *planner) noteFallback(child, parent *rows.Run) error {
+	if p.wentOn != nil || child.Status == rows.StatusRunning || child.Status == rows.StatusCompleted || child.Status == rows.StatusContinued {
+		return nil
+	}
+	if parent.Status == rows.StatusRunning {
+		p.wentOn = parent
+		return nil
+	}
+	n, err := p.ending(parent, 0)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(n.failures, func(f failedWork) bool { return f.seq == child.Seq })
+	handedOn := parent.Status == rows.StatusContinued || parent.Status == rows.StatusCompleted && parent.Parent != 0
+	gaveUp := n.canceled[child.Seq] && parent.Status != rows.StatusFailed
+	if gaveUp || i >= 0 && (i < n.quiet || handedOn) {
+		p.wentOn = parent
+	}
+	return nil
+}
+
+func (p *planner) whyReplaced(r *rows.Run) string {
+	return fmt.Sprintf("run %s works for %s, which has gone on after the failure and may do this work another way", r.Name(), p.wentOn.Name())
+}
+
+// cleanup is the steps that a run began after its last failure, as in a finally block.
+type cleanup struct {
+	steps []string
+	once  map[string]bool // whether a step runs at most once
+	asked uint64          // they have higher numbers
+}
+
+// leaveOut removes the steps from the open work. The code asks for them again later, under other numbers.
+func (c *cleanup) leaveOut(open *openWork) {
+	if len(c.steps) == 0 {
+		return
+	}
+	maps.DeleteFunc(open.ops, func(seq uint64, _ *operation) bool { return seq > c.asked })
+	open.later = slices.DeleteFunc(open.later, func(e rows.Entry) bool { return jsonread.NumberOf(e.Data, "seq") > c.asked })
+}
+
+// chooseOrCutCleanup is choose. If that finds no cut, it cuts before a cleanup whose steps the person must name.
+func (p *planner) chooseOrCutCleanup(r *rows.Run, n *ending, step string) (causes []failedWork, cut event.Revision, err error) {
+	causes, cut = p.choose(r, n, step)
+	doubtful, _ := n.causes(step)
+	if cut != 0 || n.compensated || len(doubtful) == 0 {
+		return causes, cut, nil
+	}
+	last := doubtful[len(doubtful)-1]
+	n.cleanup, err = p.cleanupAfter(r, &last)
+	unnamed := func(name string) bool { return !slices.Contains(p.ask.Repeat, name) }
+	// A child may start again instead, and a worker may find that the steps belong to another branch.
+	hasOtherWay := string(r.ID) != p.ask.Run || p.verdicts[r.Number].unheard
+	if err != nil || len(n.cleanup.steps) == 0 || hasOtherWay && slices.ContainsFunc(n.cleanup.steps, unnamed) {
+		return nil, 0, err
+	}
+	for _, name := range n.cleanup.steps {
+		why := fmt.Sprintf("run %s did more than end after its step had failed: %s; if step %s undid work that the run needs, reset it to an earlier point", r.Name(), n.more, name)
+		if n.cleanup.once[name] {
+			p.mustName(name, why)
+		} else {
+			p.confirm(workflows.RiskUndone, r, name, why)
+		}
+		p.repeats("step %s when the code comes to it again, with the same effect id if its input is the same", name)
+	}
+	return slices.DeleteFunc(slices.Clone(n.failures), func(f failedWork) bool { return f.revision < last.revision }), last.revision, nil
+}
+
+// cleanupAfter returns the steps that followed a failure. It returns none if other work followed too.
+func (p *planner) cleanupAfter(r *rows.Run, f *failedWork) (cleanup, error) {
+	once, other := map[string]bool{}, false
+	err := history.EachEvent(p.v, r, func(at event.Revision, e *event.Event) error {
+		switch kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix); {
+		case at <= f.revision:
+		case kind == workflows.KindReset, kind == workflows.KindUpdateCompleted:
+			other = true
+		case jsonread.NumberOf(e.Data, "seq") <= f.asked:
+		case kind == workflows.KindStepStarted, kind == workflows.KindStepCompleted, kind == workflows.KindStepFailed, kind == workflows.KindStepResolved:
+			name := jsonread.TextIn(e.Data, "name")
+			once[name] = once[name] || kind == workflows.KindStepStarted
+		case openings[kind] != "" && openings[kind] != sortStep && openings[kind] != sortTimer:
+			other = true
+		}
+		return nil
+	})
+	if other {
+		return cleanup{}, err
+	}
+	return cleanup{steps: slices.Sorted(maps.Keys(once)), once: once, asked: f.asked}, err
+}

@@ -1,0 +1,235 @@
+package repair
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+)
+
+// ending reads a history, and finds the failures that a retry can forget and the point at which it cuts.
+// The cut leaves out the code's reaction: it gave up other operations, set attributes, and ended.
+//
+//	step.failed 2  step.completed 3  │  [timer.canceled 1]  step.completed 4  [failed]
+//	forgotten      kept             cut                     delivered again
+type ending struct {
+	failures  []failedWork            // that count, oldest first
+	quiet     int                     // failures[quiet:] have no new work after them
+	forgotten map[event.Revision]bool // by earlier retries
+	canceled  map[uint64]bool         // children that the code has asked to end
+	names     map[uint64]string       // of requests, children, and steps that asked for a permit
+	cuts      []event.Revision        // the events before reactions
+
+	last, input event.Revision // the last event that a replay reads, and the last input
+	work        event.Revision // the last event that no cut may leave out
+	answer      event.Revision // of an update, in the current call
+	highest     uint64         // the highest number of an operation with an event
+	more        string         // the last new work that followed a failure
+	err         string         // the type of the run's error
+
+	begun, compensated bool
+	// stopping: since the last failure, the run has begun to stop its branches.
+	stopping bool
+
+	cleanup    cleanup
+	cancel     cancellation
+	uncanceled bool // the retry takes the cancel back
+}
+
+// failedWork is the last attempt at an operation.
+type failedWork struct {
+	revision        event.Revision
+	time            time.Time // zero if asked is exact
+	kind, name, err string
+	seq             uint64
+	asked           uint64 // how many operations the code had asked for, at least
+}
+
+// ofStep reports whether it is the failure of a step's attempt. Released workers can forget only those.
+func (f *failedWork) ofStep() bool {
+	return f.kind == workflows.KindStepFailed || f.kind == workflows.KindStepResolved || f.kind == workflows.KindWorkerLost
+}
+
+func (f *failedWork) wasCanceled() bool {
+	return f.kind == workflows.KindStepFailed && f.err == workflows.ErrorCanceled
+}
+
+func (n *ending) add(revision event.Revision, e *event.Event) error {
+	n.cancel.add(n.last, e)
+	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
+	switch kind {
+	case workflows.KindStarted:
+		n.begun = jsonread.Member(e.Data, "continues").Kind != 0
+		n.input = revision
+	case workflows.KindReset:
+		n.addReset(revision, history.ReadRecord(e.Data).Failures)
+	case workflows.KindFailed:
+		n.err = history.ReadRecord(e.Data).ErrorType
+		n.compensated = jsonread.Member(e.Data, "compensated").Kind != 0
+		n.cuts = append(n.cuts, n.last)
+	case workflows.KindChildCanceled:
+		n.canceled[jsonread.NumberOf(e.Data, "seq")] = true
+		n.cuts = append(n.cuts, n.last)
+	case workflows.KindUpdateCompleted:
+		n.answer = revision
+		n.cuts = append(n.cuts, n.last)
+	case workflows.KindTimerCanceled, workflows.KindRequestDropped, workflows.KindEventDropped, workflows.KindPermitDropped,
+		workflows.KindAttributesSet, workflows.KindVersionMarked:
+		n.stopping = n.stopping || kind == workflows.KindVersionMarked && jsonread.TextIn(e.Data, "change") == replayrules.ChangeCleanup
+		n.cuts = append(n.cuts, n.last)
+	case workflows.KindCalled, workflows.KindIDsRecorded:
+	case workflows.KindSignal, workflows.KindUpdate, workflows.KindCancelRequested, workflows.KindRetryRequested,
+		workflows.KindWorkerLost, workflows.KindStepHeartbeat, workflows.KindPermitGranted:
+		n.addInput(revision, kind, e)
+	default:
+		switch {
+		case outcomes[kind]:
+			n.addInput(revision, kind, e)
+		case openings[kind] != "":
+			r := n.addOperation(revision, kind, e)
+			n.names[r.Seq] = cmp.Or(r.Name, jsonread.TextIn(e.Data, "type"), n.names[r.Seq])
+		default:
+			return nil // a note
+		}
+	}
+	n.begun = n.begun || kind != workflows.KindStarted && kind != workflows.KindReset
+	n.last = revision
+	return nil
+}
+
+func (n *ending) addReset(revision event.Revision, forgotten []uint64) {
+	for _, f := range forgotten {
+		n.forgotten[event.Revision(f)] = true
+	}
+	n.remove(func(f failedWork) bool { return n.forgotten[f.revision] })
+	n.follow(workflows.KindReset, func(f *failedWork) bool { return n.cutAfter(f.revision) != 0 })
+	n.input, n.work = revision, revision
+}
+
+func (n *ending) addInput(revision event.Revision, kind string, e *event.Event) {
+	if n.answer != 0 { // not by the run's end, so its caller has a real answer
+		n.follow(workflows.KindUpdateCompleted, func(*failedWork) bool { return true })
+		n.work, n.answer = max(n.work, n.answer), 0
+	}
+	n.input = revision
+	r := n.addOperation(revision, kind, e)
+	if kind != workflows.KindWorkerLost && !isFailure(kind, &r, e.Data) || n.canceled[r.Seq] {
+		return
+	}
+	f := failedWork{revision: revision, kind: kind, name: cmp.Or(r.Name, n.names[r.Seq]), err: r.ErrorType, seq: r.Seq, asked: max(n.highest, r.Asked)}
+	if r.Asked == 0 {
+		f.time = e.Time
+	}
+	n.failures = append(n.failures, f)
+	n.stopping = n.stopping && f.wasCanceled()
+}
+
+// addOperation takes an event about an operation, for which the code may have asked after a failure.
+func (n *ending) addOperation(revision event.Revision, kind string, e *event.Event) history.Record {
+	r := history.ReadRecord(e.Data)
+	if n.stopping && kind == workflows.KindStepFailed && r.ErrorType == workflows.ErrorCanceled {
+		return r // the run's end has cut it off
+	}
+	if r.Seq <= n.highest {
+		if kind == workflows.KindTimerSet { // a request's next attempt follows
+			n.remove(func(f failedWork) bool { return f.seq == r.Seq })
+		}
+		return r
+	}
+	n.highest, n.work = r.Seq, revision
+	n.follow(strings.TrimSpace(fmt.Sprintf("%s %d %s", kind, r.Seq, r.Name)), func(f *failedWork) bool {
+		begunBefore := !r.Started.IsZero() && r.Started.Before(f.time)
+		return r.Seq > f.asked && !begunBefore
+	})
+	return r
+}
+
+// follow notes that new work came after some failures, and so after all before them.
+func (n *ending) follow(what string, after func(*failedWork) bool) {
+	for i := n.quiet; i < len(n.failures); i++ {
+		if f := &n.failures[i]; after(f) {
+			n.quiet = i + 1
+			if f.kind != workflows.KindWorkerLost {
+				n.more = what
+			}
+		}
+	}
+}
+
+func (n *ending) remove(gone func(failedWork) bool) {
+	for _, f := range n.failures[:n.quiet] {
+		if gone(f) {
+			n.quiet--
+		}
+	}
+	n.failures = slices.DeleteFunc(n.failures, gone)
+}
+
+// cutAfter returns the event before the first reaction that follows a revision; 0: there is none.
+func (n *ending) cutAfter(revision event.Revision) event.Revision {
+	if i, _ := slices.BinarySearch(n.cuts, revision); i < len(n.cuts) {
+		return n.cuts[i]
+	}
+	return 0
+}
+
+// causes returns the failures that may have ended the run, only those of one step unless step is empty.
+// New work has followed the doubtful ones: only the code knows whether that was a reaction.
+func (n *ending) causes(step string) (doubtful, sure []failedWork) {
+	lost := n.err == workflows.ErrorWorkerLost || n.err == workflows.ErrorUnknown
+	// The code may have wrapped the error in one of its own.
+	passedOn := lost || slices.ContainsFunc(n.failures, func(f failedWork) bool { return f.err == n.err })
+	for i, f := range n.failures {
+		switch {
+		case f.wasCanceled():
+		case f.kind == workflows.KindWorkerLost && !lost: // it ended no step for good
+		case step != "" && f.kind != workflows.KindWorkerLost && f.name != step:
+		case i >= n.quiet:
+			sure = append(sure, f)
+		case f.err == n.err || f.err == "" || !passedOn:
+			doubtful = append(doubtful, f)
+		}
+	}
+	return doubtful, sure
+}
+
+// apply.canceledBy returns the steps that were canceled after a failure, with no new work after them.
+func (n *ending) canceledBy(failure event.Revision) (list []failedWork) {
+	for _, f := range n.failures[n.quiet:] {
+		if f.wasCanceled() && f.revision > failure {
+			list = append(list, f)
+		}
+	}
+	return list
+}
+
+// isFailure reports whether an event ends an operation, or the attempt of a request, by an error.
+func isFailure(kind string, r *history.Record, data []byte) bool {
+	switch kind {
+	case workflows.KindStepFailed, workflows.KindPermitRefused:
+		return !r.Retries && !r.Blocks
+	case workflows.KindStepResolved:
+		return r.ErrorType != ""
+	case workflows.KindResponse:
+		return strings.HasPrefix(jsonread.TextIn(jsonread.Member(data, "response").Raw, "datacontenttype"), "application/problem+json")
+	}
+	return kind == workflows.KindRequestExpired || kind == workflows.KindChildFailed || kind == workflows.KindSendFailed
+}
+
+// notRetried says why no failure of a run can be forgotten. more is the work that followed one.
+func notRetried(run, step, more string) error {
+	switch {
+	case more != "":
+		return event.Errorf(event.CodeCheckFailed, "run %s did more than end after its step had failed: %s; reset it to an earlier point", run, more)
+	case step != "":
+		return event.Errorf(event.CodeCheckFailed, "run %s did not end by a failure of step %s", run, step)
+	}
+	return event.Errorf(event.CodeCheckFailed, "run %s did not end by the failure of a step: reset it to an earlier point", run)
+}

@@ -1,0 +1,261 @@
+package repair
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// Sorts of operations, as people read them.
+const (
+	sortStep    = "step"
+	sortTimer   = "timer"
+	sortRequest = "request"
+	sortWait    = "wait"
+	sortChild   = "child"
+	sortSpawn   = "spawned run"
+)
+
+// openings has the sort of operation that each kind of record opens.
+var openings = map[string]string{
+	workflows.KindStepStarted: sortStep, workflows.KindPermitAsked: sortStep, workflows.KindTimerSet: sortTimer,
+	workflows.KindRequestSent: sortRequest, workflows.KindEventAwaited: sortWait, workflows.KindChildStarted: sortChild,
+	workflows.KindRunStarted: sortSpawn, workflows.KindSignalSent: "signal", workflows.KindEventDelayed: "delayed event",
+}
+
+// outcomes are the kinds of events that end an operation or an attempt.
+var outcomes = map[string]bool{
+	workflows.KindStepCompleted: true, workflows.KindStepFailed: true, workflows.KindStepResolved: true,
+	workflows.KindPermitRefused: true, workflows.KindTimerFired: true, workflows.KindResponse: true,
+	workflows.KindRequestExpired: true, workflows.KindEvent: true, workflows.KindChildCompleted: true,
+	workflows.KindChildFailed: true, workflows.KindSendCompleted: true, workflows.KindSendFailed: true,
+}
+
+// operation is what a history says of one step, timer, request, wait, child or send.
+type operation struct {
+	seq        uint64
+	sort, name string
+	// The record that opened it. A retry keeps these, and a reset makes position 0.
+	data     []byte
+	position event.Position
+	time     time.Time
+
+	closed   bool   // it ended before the cut
+	settled  bool   // it ended after the cut
+	failed   bool   // it has a failure that is forgotten,
+	err      string // of this type
+	once     bool   // a step that runs at most once,
+	running  bool   // whose attempt has begun,
+	unknown  bool   // and may have taken effect
+	canceled bool   // a child that was asked to end before the cut
+	givenUp  bool   // or after it
+
+	succeeded bool
+	refused   bool           // a child that could not be started
+	cancelAt  event.Position // where the code first asked a child to end
+	run       uint64         // the number of a spawned run
+}
+
+func (o *operation) String() string { return o.sort + " " + o.name }
+
+// takesEffect reports whether the operation may change something outside its run.
+func (o *operation) takesEffect() bool { return o.sort != sortTimer && o.sort != sortWait }
+
+// openWork reads a history, and finds the state of its operations at a cut.
+type openWork struct {
+	cut       event.Revision
+	forgotten map[event.Revision]bool
+	ops       map[uint64]*operation
+	later     []rows.Entry // outcomes, updates and a cancel after the cut
+	canceling bool
+	continues uint64 // the run before it in its chain
+	// attributes has all values at the cut. changed has these values only for the attributes that were set later.
+	attributes, changed map[string][]byte
+}
+
+func readOpenWork(v *core.View, r *rows.Run, cut event.Revision, forgotten map[event.Revision]bool) (*openWork, error) {
+	w := &openWork{cut: cut, forgotten: forgotten, ops: map[uint64]*operation{}, attributes: map[string][]byte{}, changed: map[string][]byte{}}
+	return w, history.EachRecord(v, r, func(at *log.Record, e *event.Event) error {
+		w.add(at, strings.TrimPrefix(e.Type, workflows.HistoryPrefix), e.Data)
+		return nil
+	})
+}
+
+func (w *openWork) sorted() []*operation {
+	return slices.SortedFunc(maps.Values(w.ops), func(a, b *operation) int { return cmp.Compare(a.seq, b.seq) })
+}
+
+// open returns the operations that had not ended at the cut, in order.
+func (w *openWork) open() []*operation {
+	return slices.DeleteFunc(w.sorted(), func(o *operation) bool { return o.closed })
+}
+
+// forgets reports whether the retry forgets a child's failure with this type of error.
+func (w *openWork) forgets(errorType string) bool {
+	for _, o := range w.ops {
+		if o.sort == sortChild && o.failed && o.err == errorType {
+			return true
+		}
+	}
+	return false
+}
+
+func (w *openWork) add(at *log.Record, kind string, data []byte) {
+	kept := at.Revision <= w.cut
+	switch kind {
+	case workflows.KindStarted:
+		w.setAttributes(jsonread.Member(data, "attributes").Raw, true)
+		w.continues, _ = strconv.ParseUint(jsonread.TextIn(data, "continues"), 10, 64) // 0 if absent
+	case workflows.KindAttributesSet:
+		w.setAttributes(data, kept)
+	case workflows.KindUnhandled:
+		if kind := jsonread.TextIn(data, "kind"); outcomes[kind] {
+			w.addOutcome(at, kind, jsonread.Member(data, "data").Raw)
+		}
+	case workflows.KindReset:
+		if jsonread.Member(data, "retry").Kind == 0 && kept {
+			for _, o := range w.ops {
+				if !o.failed { // else the reset has kept its failure, and has not repeated it
+					o.position, o.unknown = 0, false
+				}
+			}
+		}
+	case workflows.KindUpdate, workflows.KindCancelRequested:
+		w.canceling = w.canceling || kind == workflows.KindCancelRequested
+		if !kept {
+			w.deliver(at.Stamp, kind, data)
+		}
+	case workflows.KindWorkerLost:
+		for _, o := range w.ops {
+			if o.running && !o.closed {
+				o.running, o.failed = false, w.forgotten[at.Revision]
+				o.closed = kept && !o.failed
+			}
+		}
+	case workflows.KindTimerCanceled, workflows.KindRequestDropped, workflows.KindEventDropped:
+		if o := w.ops[jsonread.NumberOf(data, "seq")]; o != nil && kept && !o.failed {
+			o.closed = true
+		}
+	case workflows.KindChildCanceled:
+		if o := w.ops[jsonread.NumberOf(data, "seq")]; o != nil {
+			o.canceled, o.givenUp = o.canceled || kept, !kept
+			o.cancelAt = cmp.Or(o.cancelAt, at.Position)
+		}
+	default:
+		if outcomes[kind] {
+			w.addOutcome(at, kind, data)
+		} else if openings[kind] != "" {
+			w.addOpening(at, kind, data)
+		}
+	}
+}
+
+func (w *openWork) operation(sort string, data []byte) *operation {
+	seq := jsonread.NumberOf(data, "seq")
+	if w.ops[seq] == nil {
+		w.ops[seq] = &operation{seq: seq, sort: sort, name: cmp.Or(jsonread.TextIn(data, "name"), jsonread.TextIn(data, "id"), jsonread.TextIn(data, "type"))}
+	}
+	return w.ops[seq]
+}
+
+func (w *openWork) addOpening(at *log.Record, kind string, data []byte) {
+	o := w.operation(openings[kind], data)
+	if o.position == 0 {
+		o.data, o.position, o.time = rows.Clone(data), at.Position, time.Unix(0, at.Stamp)
+	}
+	o.closed, o.failed = false, false
+	if kind == workflows.KindStepStarted {
+		o.once, o.running, o.unknown = true, true, true
+	}
+}
+
+func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
+	r := history.ReadRecord(data)
+	o := w.operation(sortStep, data) // all others have a record before
+	if kind == workflows.KindStepResolved && r.Seq == 0 {
+		delete(w.ops, 0)
+		if i := slices.IndexFunc(w.open(), func(o *operation) bool { return o.sort == sortStep && o.name == r.Name }); i >= 0 {
+			o = w.open()[i]
+		}
+	}
+	o.running = false
+	o.succeeded = o.succeeded || kind == workflows.KindStepCompleted || kind == workflows.KindStepResolved && r.ErrorType == ""
+	o.refused = kind == workflows.KindChildFailed && slices.Contains(refusalsOfStart, r.ErrorType)
+	if o.sort == sortSpawn {
+		o.run = jsonread.NumberOf(data, "run")
+	}
+	o.unknown = o.unknown && kind == workflows.KindStepFailed && leavesDoubt(r.ErrorType)
+	switch {
+	case o.closed, o.settled:
+	case r.Retries, r.Blocks, kind == workflows.KindTimerFired && o.sort != sortTimer: // another attempt follows
+	case w.forgotten[at.Revision]:
+		o.failed, o.err = true, r.ErrorType
+	case at.Revision <= w.cut:
+		o.closed = true
+	case kind == workflows.KindStepCompleted, kind == workflows.KindStepFailed:
+		var kept jsonwrite.Object
+		kept.Number("seq", o.seq).String("name", o.name).JSON("result", jsonread.Member(data, "result").Raw).JSON("error", jsonread.Member(data, "error").Raw)
+		w.settle(o, at.Stamp, workflows.KindStepResolved, kept.JSON("kept", []byte("true")).Done())
+	case isFailure(kind, &r, data) && (o.givenUp || o.sort == sortRequest || kind == workflows.KindPermitRefused):
+		// It is asked for again.
+	default:
+		w.settle(o, at.Stamp, kind, data)
+	}
+}
+
+var refusalsOfStart = []string{workflows.ErrorExists, workflows.ErrorNotFound, workflows.ErrorQuota, workflows.ErrorInvalid}
+
+// leavesDoubt reports whether an attempt that failed with this type of error may have done its work.
+func leavesDoubt(typ string) bool {
+	switch typ {
+	case workflows.ErrorUnknown, workflows.ErrorTimeout, workflows.ErrorCanceled, workflows.ErrorWorkerLost: // it was cut off
+		return true
+	case workflows.ErrorInvalid, workflows.ErrorTooLarge, workflows.ErrorRefused: // its result or effects may be at fault
+		return true
+	}
+	return false
+}
+
+// settle ends an operation by an entry for the new run.
+func (w *openWork) settle(o *operation, at int64, kind string, data []byte) {
+	o.settled = true
+	w.deliver(at, kind, data)
+}
+
+func (w *openWork) deliver(at int64, kind string, data []byte) {
+	w.later = append(w.later, rows.Entry{Time: at, Kind: []byte(kind), Data: rows.Clone(data)})
+}
+
+func (w *openWork) setAttributes(data []byte, kept bool) {
+	jsonread.Members(data, func(name, v jsonread.Value) {
+		if kept {
+			w.attributes[name.Text()] = rows.Clone(v.Raw)
+		} else {
+			w.changed[name.Text()] = w.attributes[name.Text()]
+		}
+	})
+}
+
+// restored returns ResetRun.attributes.
+func (w *openWork) restored() []byte {
+	if len(w.changed) == 0 {
+		return nil
+	}
+	var all jsonwrite.Object
+	for _, name := range slices.Sorted(maps.Keys(w.changed)) {
+		all.JSON(name, []byte(cmp.Or(string(w.changed[name]), "null")))
+	}
+	return all.Done()
+}

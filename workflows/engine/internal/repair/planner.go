@@ -1,0 +1,246 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// Apply cannot read histories. So a node plans a retry or a reset, and proposes the plan as one operation.
+
+// Plan is a retry or a reset that is ready to be proposed.
+type Plan struct {
+	// Repeats describes the work that is done again, for people.
+	Repeats []string
+	// Undecided is the work that a retry must name first.
+	Undecided []Undecided
+	// Warnings says what a retry cannot make up for.
+	Warnings []string
+	// Risks has all that could go wrong, and Unaccepted those of them that the person has not accepted.
+	Risks, Unaccepted []workflows.Risk
+
+	Op      *runop.Reset
+	Refusal error // for a risk that is not accepted
+}
+
+// Undecided is a step or a child that may have taken effect.
+type Undecided struct {
+	Name string // RUN#SEQ
+	Why  string
+	// RepeatOnly says that it takes no result. Name is then a step's name or a run's id.
+	RepeatOnly bool
+}
+
+// Retry asks for the retry of a failed run, as edri.v1.RetryRun does.
+type Retry struct {
+	Run        string
+	Number     uint64 // 0: the last of the id
+	Step, Note string
+	Repeat     []string
+	Results    map[string]string
+	// Preview says that the plan is only shown, which spares the search for awaited events.
+	Preview bool
+	// Accept has the risks that the person takes. With Strict, any other risk refuses the retry.
+	Accept workflows.Risks
+	Strict bool
+}
+
+// trialPatience is how long a plan waits for workers to replay histories.
+const trialPatience = 5 * time.Second
+
+// Query sends a query to a worker that has the code of a run.
+type Query func(ctx context.Context, id string, number uint64, name string, input []byte) ([]byte, *workflows.Error, error)
+
+// PlanRetry plans the retry of a failed or paused run, on the leader. It is check_failed if the run cannot be retried.
+func PlanRetry(ctx context.Context, view func() *core.View, query Query, ask Retry) (Plan, error) {
+	ctx, cancel := context.WithTimeout(ctx, trialPatience)
+	defer cancel()
+	verdicts := map[uint64]verdict{}
+	for {
+		p := planner{v: view(), ask: ask, verdicts: verdicts, counts: map[string]int{}}
+		err := p.planRetry()
+		p.v.Close()
+		if len(p.trials) == 0 {
+			return p.done(), err
+		}
+		for _, t := range p.trials { // without a view, which must not wait for the network
+			answer, refusal, err := query(ctx, t.id, t.number, replayrules.TrialQuery, t.input)
+			verdicts[t.number] = verdict{fit: jsonread.NumberOf(answer, "fit"), unheard: err != nil || refusal != nil}
+		}
+	}
+}
+
+// trial asks a worker which failures of a run its code can do without: see replayrules.TrialQuery.
+type trial struct {
+	id     string
+	number uint64
+	input  []byte
+}
+
+// verdict is the answer to a trial.
+type verdict struct {
+	fit     uint64 // how many of the last doubtful failures can be forgotten
+	unheard bool   // no worker has answered
+}
+
+// planner makes a Plan from one view.
+type planner struct {
+	v        *core.View
+	ask      Retry
+	verdicts map[uint64]verdict // by run
+	trials   []trial            // if there are any, the plan is void
+	counts   map[string]int     // of equal lines of plan.Repeats
+	resolved []string           // the names in ask.Results that the plan uses
+	depth    int
+	older    bool      // the run's id has had later runs
+	wentOn   *rows.Run // an ancestor that has gone on without the run; nil: none
+	plan     Plan
+}
+
+// repeats adds a line for people.
+func (p *planner) repeats(format string, args ...any) {
+	line := fmt.Sprintf(format, args...)
+	if p.counts[line] == 0 {
+		p.plan.Repeats = append(p.plan.Repeats, line)
+	}
+	p.counts[line]++
+}
+
+func (p *planner) done() Plan {
+	const most = 200
+	for i, line := range p.plan.Repeats {
+		if n := p.counts[line]; n > 1 {
+			p.plan.Repeats[i] = fmt.Sprintf("%s (%d times)", line, n)
+		}
+	}
+	if more := len(p.plan.Repeats) - most; more > 0 {
+		p.plan.Repeats = append(p.plan.Repeats[:most], fmt.Sprintf("and %d more", more))
+	}
+	p.plan.Unaccepted, _ = p.ask.Accept.Left(p.plan.Risks)
+	if p.ask.Strict || p.plan.Refusal != nil {
+		p.plan.Refusal = p.ask.Accept.Check(p.plan.Risks)
+	}
+	return p.plan
+}
+
+// Reset asks for the reset of a run, as edri.v1.ResetRun does.
+type Reset struct {
+	Run         string
+	Number      uint64 // 0: the last of the id
+	Revision    event.Revision
+	DropSignals bool
+	Reason      string
+	// Accept and Strict are as in Retry. A reset always accepts workflows.RiskRepeat.
+	Accept workflows.Risks
+	Strict bool
+}
+
+// PlanReset plans the reset. Its errors are those of ResetInfoOf.
+func PlanReset(v *core.View, ask Reset) (Plan, error) {
+	p := planner{v: v, ask: Retry{Note: ask.Reason, Accept: ask.Accept | workflows.RiskRepeat, Strict: ask.Strict}, counts: map[string]int{}}
+	r, err := rows.FindRun(v, rows.Target{ID: []byte(ask.Run), Number: ask.Number})
+	if err != nil {
+		return Plan{}, err
+	}
+	if err := p.planReset(r, ask.Revision, ask.DropSignals, nil); err != nil {
+		return Plan{}, err
+	}
+	if r.Parent != 0 && r.Status == rows.StatusCompleted {
+		p.plan.Warnings = append(p.plan.Warnings, fmt.Sprintf("the parent of run %s keeps its first result, even if the new run fails or undoes that work", r.ID))
+	}
+	switch err := p.checkStillWanted(r, r); {
+	case event.CodeOf(err) == event.CodeCheckFailed:
+		p.risk(workflows.RiskReplaced, r, "%s", event.AsError(err).Message)
+	case err != nil:
+		return Plan{}, err
+	case p.wentOn != nil:
+		p.risk(workflows.RiskReplaced, r, "%s", p.whyReplaced(r))
+	}
+	return p.done(), nil
+}
+
+// planReset also plans a retry below feature.RetryContinues, which is a reset that forgets failures.
+func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bool, failures []uint64) error {
+	n, err := p.ending(r, revision)
+	if err != nil {
+		return err
+	}
+	for _, f := range failures {
+		n.forgotten[event.Revision(f)] = true
+	}
+	o, open, err := p.cut(r, revision, dropSignals, n.forgotten)
+	if err != nil {
+		return err
+	}
+	if o.Spawns, err = p.cutSpawns(r, revision); err != nil {
+		return err
+	}
+	o.Failures, p.plan.Op = failures, o
+	for _, work := range open.open() {
+		ended := func(child []byte) bool { return jsonread.NumberOf(child, "seq") == work.seq }
+		if !work.takesEffect() || slices.ContainsFunc(o.Children, ended) {
+			continue
+		}
+		state := "had not finished"
+		if work.settled || work.failed {
+			state = "had ended"
+		}
+		if work.sort == sortSpawn && len(o.Spawns) > 0 {
+			state = "is left as it is; a new spawn that finds this id taken gets that run"
+		}
+		if work.once {
+			state += " and is meant to run at most once"
+		}
+		p.repeats("%s %s, which %s", work.sort, work.name, state)
+	}
+	if r.Is(rows.FlagBusy) || r.Status != rows.StatusRunning && r.Status != rows.StatusCompleted {
+		p.repeats("any step that was under way and has no result yet")
+	}
+	return p.checkRisks(r, o, open, nil)
+}
+
+// ending reads a history up to a revision; 0: to its end.
+func (p *planner) ending(r *rows.Run, through event.Revision) (*ending, error) {
+	n := &ending{forgotten: map[event.Revision]bool{}, canceled: map[uint64]bool{}, names: map[uint64]string{}}
+	return n, history.EachEvent(p.v, r, func(at event.Revision, e *event.Event) error {
+		if at > cmp.Or(through, at) {
+			return nil
+		}
+		return n.add(at, e)
+	})
+}
+
+// cut returns the reset of a run to a revision, and the work that is open there.
+func (p *planner) cut(r *rows.Run, revision event.Revision, dropSignals bool, forgotten map[event.Revision]bool) (*runop.Reset, *openWork, error) {
+	info, err := ResetInfoOf(p.v, string(r.ID), r.Number, revision, dropSignals)
+	if err != nil {
+		return nil, nil, err
+	}
+	o := &runop.Reset{
+		Target: rows.Target{ID: rows.Clone(r.ID), Number: r.Number}, Revision: uint64(revision), Reason: []byte(p.ask.Note),
+		Drop: dropSignals, Through: uint64(info.Through),
+	}
+	for _, s := range info.Signals {
+		o.Signals = append(o.Signals, runop.Signal{Name: []byte(s.Name), Input: s.Input})
+	}
+	for _, child := range info.Children {
+		o.Children = append(o.Children, []byte(child))
+	}
+	open, err := readOpenWork(p.v, r, revision, forgotten)
+	if p.v.Feature >= feature.RetryContinues {
+		o.Attributes = open.restored()
+	}
+	return o, open, err
+}

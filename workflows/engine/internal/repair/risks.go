@@ -1,0 +1,293 @@
+package repair
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/unfinished"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/history"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// The planner finds a way to go on. This file judges the finished plan of each run, and does not trust the
+// planner: every event that the plan cuts off or forgets is carried over, is harmless, or is a risk.
+
+// harmless has the kinds of events that say nothing about the world outside, or that the code makes again.
+var harmless = map[string]bool{
+	workflows.KindStarted: true, workflows.KindCalled: true, workflows.KindIDsRecorded: true, workflows.KindInputChanged: true,
+	workflows.KindVersionMarked: true, workflows.KindAttributesSet: true, workflows.KindMoved: true, workflows.KindReset: true,
+	workflows.KindPaused: true, workflows.KindResumed: true, workflows.KindRetryRequested: true, workflows.KindWorkerLost: true,
+	workflows.KindTimerSet: true, workflows.KindTimerFired: true, workflows.KindTimerCanceled: true,
+	workflows.KindEventAwaited: true, workflows.KindEventDropped: true, workflows.KindRequestDropped: true,
+	workflows.KindPermitAsked: true, workflows.KindPermitGranted: true, workflows.KindPermitRefused: true, workflows.KindPermitDropped: true,
+	workflows.KindStepHeartbeat: true, workflows.KindChildCanceled: true, workflows.KindUnhandled: true,
+	workflows.KindCompleted: true, workflows.KindFailed: true, workflows.KindCanceled: true, workflows.KindContinued: true, workflows.KindTimedOut: true,
+
+	// Every plan carries the signals, unless a person drops them.
+	workflows.KindSignal: true,
+	// checkDecisions judges these by the run's rows, which also know a cancel that the code has not seen.
+	workflows.KindCancelRequested: true, workflows.KindTerminated: true,
+}
+
+// maxRisks bounds the risks of one kind in a plan.
+const maxRisks = 50
+
+// risk adds a risk. It refuses only a strict repair.
+func (p *planner) risk(kind workflows.Risks, r *rows.Run, format string, args ...any) workflows.Risk {
+	risk := workflows.Risk{Kind: kind, Run: string(r.ID), Why: fmt.Sprintf(format, args...)}
+	if alike, _ := (^kind).Left(p.plan.Risks); len(alike) < maxRisks && !slices.Contains(alike, risk) {
+		p.plan.Risks = append(p.plan.Risks, risk)
+	}
+	return risk
+}
+
+// need adds a risk, and returns a refusal unless the person has accepted it.
+func (p *planner) need(kind workflows.Risks, r *rows.Run, format string, args ...any) error {
+	return p.ask.Accept.Check([]workflows.Risk{p.risk(kind, r, format, args...)})
+}
+
+// cutCheck judges the plan of one run.
+type cutCheck struct {
+	*planner
+	r       *rows.Run
+	op      *runop.Reset
+	open    *openWork
+	cleanup []string        // steps that the planner has asked about
+	carried map[uint64]bool // operations that a retry goes on with
+
+	retried  []string // steps and requests whose failures the plan forgets
+	updates  []acceptedUpdate
+	finished string // the last work that the plan keeps as done
+	// stop is the first failure or cancel that is cut off. asked counts the operations before it.
+	stop     string
+	asked    uint64
+	reaction bool // new work has followed the stop
+	// The errors of the failures that the plan keeps, and whether it keeps a cancel.
+	keptErrors []string
+	keptCancel bool
+	cutCancel  bool
+	end        []byte // the data of the run's last event, if its code has ended it
+}
+
+type acceptedUpdate struct {
+	id, name           string
+	kept, answerIsKept bool
+}
+
+// checkRisks adds the risks of one run's retry or reset. It also tells apply which decisions it has seen.
+func (p *planner) checkRisks(r *rows.Run, op *runop.Reset, open *openWork, cleanup []string) error {
+	c := cutCheck{planner: p, r: r, op: op, open: open, cleanup: cleanup, carried: map[uint64]bool{}}
+	if op.Retry != nil {
+		for _, k := range op.Retry.Work {
+			c.carried[k.Seq] = true
+		}
+		for _, e := range op.Retry.Entries {
+			c.carried[jsonread.NumberOf(e.Data, "seq")] = true
+		}
+	}
+	for _, child := range op.Children {
+		c.carried[jsonread.NumberOf(child, "seq")] = true
+	}
+	if err := history.EachEvent(p.v, r, c.add); err != nil {
+		return err
+	}
+	seen := c.checkUpdates()
+	seen.Dismissed, seen.Canceling = r.Marked(rows.MarkDismissed), r.Is(rows.FlagCanceling)
+	seen.Older = p.older && p.depth == 0
+	if p.v.Feature >= feature.RepairRisks {
+		op.Decisions = seen
+	}
+	if op.Retry == nil {
+		if err := cmp.Or(c.checkUndone(), c.checkRepeats()); err != nil {
+			return err
+		}
+	}
+	if p.depth > 0 {
+		return nil // only the parent knows who has canceled its child
+	}
+	carriesCancel := c.keptCancel || op.Retry != nil && op.Retry.Flags&runop.PlanCanceling != 0
+	if c.cutCancel && !carriesCancel { // after an earlier reset, only the history knows the cancel
+		p.riskCancel(r)
+	}
+	return p.checkDecisions(r, carriesCancel)
+}
+
+func (c *cutCheck) add(at event.Revision, e *event.Event) error {
+	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
+	kept := uint64(at) <= c.op.Revision && !slices.Contains(c.op.Failures, uint64(at))
+	switch {
+	case ends[kind]:
+		c.end = rows.Clone(e.Data)
+	case kind == workflows.KindCancelRequested && kept:
+		c.keptCancel = true
+	case kind == workflows.KindCancelRequested:
+		c.stop = cmp.Or(c.stop, "its cancel")
+		c.cutCancel = true
+	case kind == workflows.KindReset && kept && jsonread.Member(e.Data, "retry").Kind == 0:
+		for _, work := range c.retried {
+			c.risk(workflows.RiskRepeat, c.r, "the %s has failed before a reset, and would run again with a new idempotency key", work)
+		}
+	case kind == workflows.KindUpdate:
+		c.updates = append(c.updates, acceptedUpdate{id: jsonread.TextIn(e.Data, "id"), name: jsonread.TextIn(e.Data, "name"), kept: kept})
+	case kind == workflows.KindUpdateCompleted:
+		id := jsonread.TextIn(e.Data, "id")
+		for i := range c.updates {
+			c.updates[i].answerIsKept = c.updates[i].answerIsKept || kept && c.updates[i].id == id
+		}
+	case harmless[kind]:
+	case outcomes[kind], openings[kind] != "":
+		c.addWork(at, kind, e.Data, kept)
+	case !kept:
+		c.risk(workflows.RiskUnknown, c.r, "the history of run %s would lose an event of the unknown kind %s", c.r.ID, kind)
+	}
+	for call := range ids.CallsOf(e) { // a step under way has no other trace
+		c.addCall(call.Seq)
+	}
+	return nil
+}
+
+func (c *cutCheck) addCall(seq uint64) {
+	if c.stop == "" {
+		c.asked = max(c.asked, seq)
+	}
+	c.reaction = c.reaction || seq > c.asked
+}
+
+// addWork takes an event that begins or ends a step, a request, a child, a send or a wait.
+func (c *cutCheck) addWork(at event.Revision, kind string, data []byte, kept bool) {
+	record := history.ReadRecord(data)
+	work := "step " + record.Name // the open work lacks the steps of a cleanup
+	if o := c.open.ops[record.Seq]; o != nil {
+		work = o.String()
+	}
+	if kind != workflows.KindChildFailed && slices.Contains(c.op.Failures, uint64(at)) {
+		c.retried = append(c.retried, work)
+	}
+	c.addCall(max(record.Seq, record.Asked))
+	failed := isFailure(kind, &record, data) && !(kept && c.open.forgotten[at])
+	done := outcomes[kind] && kind != workflows.KindStepFailed && !isFailure(kind, &record, data)
+	switch {
+	case kept && failed:
+		c.keptErrors = append(c.keptErrors, jsonread.TextIn(jsonread.Member(data, "error").Raw, "message"))
+	case kept && done && kind != workflows.KindEvent:
+		c.finished = work
+	case kept:
+	case kind == workflows.KindStepResolved && jsonread.Member(data, "kept").Kind == 0 && !c.carried[record.Seq]:
+		c.risk(workflows.RiskDecided, c.r, "a person has completed the %s of run %s, and it would run again", work, c.r.ID)
+	case done && c.op.Retry != nil && !c.carried[record.Seq] && !slices.Contains(c.cleanup, record.Name):
+		c.risk(workflows.RiskUndone, c.r, "run %s would forget its finished %s, which may have undone earlier work", c.r.ID, work)
+	}
+	if failed && !kept && !c.open.forgotten[at] {
+		c.stop = cmp.Or(c.stop, "the failure of the "+work)
+	}
+}
+
+// checkUpdates finds the updates whose callers have an answer that the new run does not stand by. The end of
+// a run answers all its open updates with an error.
+func (c *cutCheck) checkUpdates() *runop.Decisions {
+	seen := new(runop.Decisions)
+	for _, u := range c.updates {
+		switch {
+		case u.answerIsKept:
+		case u.kept || c.op.Retry != nil:
+			seen.Reopened = append(seen.Reopened, u.id)
+			c.risk(workflows.RiskDecided, c.r, "the update %s of run %s would be carried out, although its caller has an answer already, perhaps an error", u.name, c.r.ID)
+		default:
+			seen.Dropped = append(seen.Dropped, u.id)
+			c.risk(workflows.RiskDecided, c.r, "run %s would forget the update %s, although its caller has an answer already", c.r.ID, u.name)
+		}
+	}
+	return seen
+}
+
+// checkUndone finds a reset that keeps finished work, and cuts off the work that may have undone it.
+func (c *cutCheck) checkUndone() error {
+	if c.finished == "" || c.keptCancel { // a canceled run only compensates again
+		return nil
+	}
+	const why = "run %s would keep its work up to the %s as done, although %s may have undone it"
+	compensated := jsonread.Member(c.end, "compensated").Kind != 0
+	// If the reset keeps the error with which the run has ended, the run will probably end so again.
+	message := jsonread.TextIn(jsonread.Member(c.end, "error").Raw, "message")
+	endsAgain := !c.reaction && slices.ContainsFunc(c.keptErrors, func(kept string) bool { return kept != "" && strings.Contains(message, kept) })
+	// Only the end that the code makes records a compensation. Until then, the worker's report tells of it.
+	owed, err := rows.ParseUnfinished(c.v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, c.r.Number)))
+	switch {
+	case compensated && !endsAgain:
+		c.plan.Refusal = c.need(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "a compensation")
+	case c.reaction:
+		c.risk(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "the work after "+c.stop)
+	case compensated, len(owed.Only(unfinished.Compensating)) > 0:
+		c.risk(workflows.RiskUndone, c.r, why, c.r.ID, c.finished, "a compensation")
+	}
+	return err
+}
+
+// checkRepeats lists the work that a reset begins again.
+func (c *cutCheck) checkRepeats() error {
+	for _, o := range c.open.open() {
+		if c.carried[o.seq] || !o.takesEffect() {
+			continue
+		}
+		c.risk(workflows.RiskRepeat, c.r, "the %s would run again with a new idempotency key", o)
+		if err := c.readStarted(c.r, o, new(begunWork)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkDecisions adds a risk if a person has ended a run or its failure. cancelIsFine says that a cancel is
+// carried over, or was only the parent's.
+func (p *planner) checkDecisions(r *rows.Run, cancelIsFine bool) error {
+	dismissed, err := failures.IsDismissed(p.v, r)
+	if err != nil {
+		return err
+	}
+	end, err := rows.OutcomeOf(p.v, r.Number)
+	reason := jsonread.TextIn(end.Failure, "message")
+	switch {
+	case dismissed:
+		p.risk(workflows.RiskDecided, r, "a person has dismissed run %s, and its work would be done nevertheless", r.ID)
+	case r.Status == rows.StatusTerminated && reason != history.ParentEnded && r.Next == 0:
+		p.risk(workflows.RiskDecided, r, "run %s was terminated, and its work would be done nevertheless", r.ID)
+	case (r.Is(rows.FlagCanceling) || r.Status == rows.StatusCanceled) && !cancelIsFine:
+		p.riskCancel(r)
+	}
+	return err
+}
+
+func (p *planner) riskCancel(r *rows.Run) {
+	p.risk(workflows.RiskDecided, r, "run %s was canceled, and its work would be done nevertheless", r.ID)
+}
+
+// checkChildDecisions is checkDecisions for a child that its parent's repair revives.
+func (p *planner) checkChildDecisions(o *operation, child *rows.Run) error {
+	var cancel *log.Record
+	reason := ""
+	err := history.EachRecord(p.v, child, func(at *log.Record, e *event.Event) error {
+		if cancel == nil && e.Type == workflows.HistoryPrefix+workflows.KindCancelRequested {
+			cancel, reason = at, jsonread.TextIn(e.Data, "reason")
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	byPolicy := reason == history.ParentEnded || reason == history.ParentReset || cancel == nil && closePolicyOf(o) == runop.CloseCancel
+	byCode := o.cancelAt != 0 && (cancel == nil || o.cancelAt < cancel.Position)
+	if cancel != nil && !byPolicy && !byCode {
+		p.riskCancel(child)
+	}
+	return p.checkDecisions(child, byPolicy || byCode)
+}

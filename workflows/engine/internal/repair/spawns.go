@@ -1,0 +1,58 @@
+package repair
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// cutSpawns returns the spawns that took place, and that a history lacks up to a revision. It also reads the
+// parts of the stream that earlier resets have cut off.
+func (p *planner) cutSpawns(r *rows.Run, through event.Revision) ([]byte, error) {
+	if p.v.Feature < feature.RetryContinues {
+		return nil, nil
+	}
+	asked, unanswered, cutOff := map[uint64]string{}, map[uint64]bool{}, map[string]bool{}
+	records := p.v.Journal().Read(log.Query{Stream: workflows.HistoryStream(string(r.ID)), From: r.Pin})
+	defer records.Close()
+	for records.Next() {
+		rec := records.Record()
+		if rec.Revision > r.History[len(r.History)-1].To {
+			break // later runs of the id follow
+		}
+		h, err := event.ScanHeader(rec.Event)
+		if err != nil {
+			return nil, err
+		}
+		kind, data := strings.TrimPrefix(string(h.Type), workflows.HistoryPrefix), h.Data
+		if kind == workflows.KindUnhandled {
+			kind, data = jsonread.TextIn(data, "kind"), jsonread.Member(data, "data").Raw
+		}
+		switch seq := jsonread.NumberOf(data, "seq"); {
+		case kind == workflows.KindRunStarted:
+			asked[seq] = runop.SpawnOf(jsonread.TextIn(data, "type"), jsonread.TextIn(data, "id"))
+			unanswered[seq] = true
+		case openings[kind] != "", kind == workflows.KindSendFailed:
+			delete(asked, seq)
+		case kind == workflows.KindSendCompleted && asked[seq] != "":
+			has := func(h workflows.Range) bool { return h.From <= rec.Revision && rec.Revision <= min(h.To, through) }
+			cutOff[asked[seq]] = !slices.ContainsFunc(r.History, has)
+			delete(unanswered, seq)
+		}
+	}
+	for seq := range unanswered { // the answer is still in the inbox
+		cutOff[asked[seq]] = r.Status == rows.StatusRunning
+	}
+	maps.DeleteFunc(cutOff, func(spawn string, is bool) bool { return !is || spawn == "" })
+	list := slices.Sorted(maps.Keys(cutOff))
+	return []byte(strings.Join(list[:min(len(list), limits.MaxEvents)], "")), records.Err()
+}

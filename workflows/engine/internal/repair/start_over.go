@@ -1,0 +1,158 @@
+package repair
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// A run that starts over repeats all its work under new ids, and so do the runs that it has started. A history
+// does not say what a compensation has undone, so all of that work is at risk.
+
+// startOver plans the retry of a run that has reacted to its failure, and so cannot go on from there.
+func (p *planner) startOver(r *rows.Run, refusal error) error {
+	work := &begunWork{forRetry: true}
+	if _, err := p.readBegun(r, work); err != nil {
+		return err
+	}
+	if err := p.need(workflows.RiskRepeat, r, "run %s can only start over, so %s", r.ID, work); err != nil {
+		return event.Errorf(event.CodeCheckFailed, "%s. In a retry, %s", event.AsError(refusal).Message, event.AsError(err).Message)
+	}
+	for _, name := range work.once {
+		p.mustName(name, fmt.Sprintf("run %s would start over, but its step %s runs at most once, and may have taken effect", r.ID, name))
+	}
+	return p.planReset(r, r.History[0].From, false, nil)
+}
+
+// restartChild plans that a child starts afresh. The person decides if that may repeat an at-most-once step.
+func (p *planner) restartChild(parent *rows.Run, open *openWork, o *operation, child *rows.Run, because string) (runop.KeptWork, error) {
+	work := begunWork{forRetry: true}
+	if err := p.readChild(parent, o, &work); err != nil {
+		return runop.KeptWork{}, err
+	}
+	if len(work.once) > 0 {
+		why := fmt.Sprintf("%s and would start again, but its step %s runs at most once, and may have taken effect", because, work.once[0])
+		return p.decideChild(parent, open, o, why), nil
+	}
+	if !p.names(parent, o) {
+		p.risk(workflows.RiskRepeat, child, "the child %s %s and would start over, so %s", o.name, because, &work)
+	}
+	return p.afresh(o, because), nil
+}
+
+// begunWork is what a run and its descendants have begun.
+type begunWork struct {
+	steps []string        // the first few
+	once  []string        // at-most-once steps that the person has not named
+	read  map[uint64]bool // runs
+	// forRetry is false in a reset, which is meant to repeat work.
+	forRetry bool
+}
+
+func (w *begunWork) add(o *operation, named []string) {
+	const most = 5
+	if o.sort == sortStep && len(w.steps) < most && !slices.Contains(w.steps, o.name) {
+		w.steps = append(w.steps, o.name)
+	}
+	if (o.unknown || o.once && o.succeeded) && !slices.Contains(named, o.name) && !slices.Contains(w.once, o.name) {
+		w.once = append(w.once, o.name)
+	}
+}
+
+func (w *begunWork) String() string {
+	switch len(w.steps) {
+	case 0:
+		return "its work would run again with new idempotency keys"
+	case 1:
+		return "the step " + w.steps[0] + " would run again with a new idempotency key"
+	}
+	return "steps such as " + strings.Join(w.steps, ", ") + " could run again with new idempotency keys"
+}
+
+// readBegun adds the work of a run and its descendants, and returns the number of the run that it continues.
+func (p *planner) readBegun(r *rows.Run, work *begunWork) (before uint64, _ error) {
+	all, err := readOpenWork(p.v, r, r.History[len(r.History)-1].To, nil)
+	if err != nil {
+		return 0, err
+	}
+	for _, o := range all.sorted() {
+		work.add(o, p.ask.Repeat)
+		if err := p.readStarted(r, o, work); err != nil {
+			return 0, err
+		}
+	}
+	return all.continues, nil
+}
+
+// readStarted adds the work of the run that an operation has started, if there is one.
+func (p *planner) readStarted(r *rows.Run, o *operation, work *begunWork) error {
+	switch o.sort {
+	case sortChild:
+		return p.readChild(r, o, work)
+	case sortSpawn:
+		return p.readSpawn(r, o, work)
+	}
+	return nil
+}
+
+// readChild adds the work of a child that starts over, and the risks of overruling decisions about it.
+func (p *planner) readChild(parent *rows.Run, o *operation, work *begunWork) error {
+	child, err := p.childOf(parent, o)
+	if err != nil || child == nil {
+		if !o.refused {
+			p.risk(workflows.RiskUnknown, parent, "the child %s is forgotten, and would repeat work that is no longer known", o.name)
+		}
+		return err
+	}
+	if err := p.checkChildDecisions(o, child); err != nil {
+		return err
+	}
+	return p.readChain(parent, child.Number, work)
+}
+
+// readSpawn is readChild for a spawned run, which may have continued as new or been repaired since.
+func (p *planner) readSpawn(maker *rows.Run, o *operation, work *begunWork) error {
+	last := o.run
+	r, err := rows.IfKnown(rows.ViewRun(p.v, last))
+	for r != nil && r.Next != 0 {
+		last = r.Next
+		r, err = rows.IfKnown(rows.ViewRun(p.v, last))
+	}
+	if r != nil {
+		err = p.checkDecisions(r, false)
+	}
+	return cmp.Or(err, p.readChain(maker, last, work))
+}
+
+// readChain adds the work of a run that maker has started, and of the runs that it continues.
+func (p *planner) readChain(maker *rows.Run, number uint64, work *begunWork) error {
+	for number != 0 && !work.read[number] {
+		if work.read == nil {
+			work.read = map[uint64]bool{}
+		}
+		work.read[number] = true
+		r, err := rows.IfKnown(rows.ViewRun(p.v, number))
+		if r == nil {
+			p.risk(workflows.RiskUnknown, maker, "run %s has started a run that is forgotten, and would repeat work that is no longer known", maker.ID)
+			return err
+		}
+		if r.Status == rows.StatusRunning && maker.Status != rows.StatusRunning && !r.Is(rows.FlagCanceling) && work.forRetry {
+			p.risk(workflows.RiskReplaced, r, "run %s still runs, and its remaining work could be done twice", r.ID)
+		}
+		if r.Status == rows.StatusContinued { // it passes a cancel on, but not a dismissal
+			if err := p.checkDecisions(r, true); err != nil {
+				return err
+			}
+		}
+		if number, err = p.readBegun(r, work); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,61 @@
+package retention
+
+import (
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/log"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/waits"
+)
+
+// Losses implements core.StateMachine.Losses. Rules and retention wait for runs, so the first run in their
+// way stands for all. A purge cannot take a history (purge.go), but it can take an earlier event that a run
+// waits for. That wait fails (../../lead_lookback.go).
+func Losses(s *core.Search) ([]core.Loss, error) {
+	if s.By == core.ByPurge {
+		return lostWaits(s)
+	}
+	for p, err := range s.View.Pins(rows.Table, core.Pin{Position: s.From}, s.To+1) {
+		if err != nil {
+			return nil, err
+		}
+		from, err := PinNeeds(s.View, p, s.Query())
+		if err != nil {
+			return nil, err
+		}
+		if from != 0 {
+			return appendLoss(nil, s, rows.LastNumber(p.Name), log.Query{From: from}, func(*log.Record) (bool, error) { return true, nil })
+		}
+	}
+	return nil, nil
+}
+
+func lostWaits(s *core.Search) (list []core.Loss, _ error) {
+	it := s.View.Scan(rows.Table, []byte{rows.KindLook}, []byte{rows.KindLook + 1}, false)
+	defer it.Close()
+	for it.Next() {
+		after, through, err := waits.ParseLook(it.Value())
+		if err != nil {
+			return nil, err
+		}
+		wait := waits.Finding{Number: rows.LastNumber(it.Key()[:9]), Seq: rows.LastNumber(it.Key()), Through: through}
+		query, selects, err := wait.Search(s.View, event.Position(after))
+		if err != nil {
+			return nil, err
+		}
+		if list, err = appendLoss(list, s, wait.Number, query, selects); err != nil {
+			return nil, err
+		}
+	}
+	return list, it.Err()
+}
+
+// appendLoss appends the loss of a run, if it has one.
+func appendLoss(list []core.Loss, s *core.Search, number uint64, q log.Query, needs func(*log.Record) (bool, error)) (_ []core.Loss, err error) {
+	var l core.Loss
+	if err := s.Count(&l, q, needs); err != nil || l.Events == 0 {
+		return list, err
+	}
+	l.Owner, err = PinOwner(s.View, core.Pin{Name: rows.NumberKey(rows.KindRun, number)})
+	return append(list, l), err
+}

@@ -1,0 +1,263 @@
+package rights
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// On returns the right to do something to the runs of a workflow.
+func On(verb core.Verb, typ []byte) []core.Right {
+	return []core.Right{{Verb: verb, Object: core.Workflows, Name: string(typ)}}
+}
+
+// OnRun is on for an operation that names a run.
+func OnRun(verb core.Verb, v *core.View, t rows.Target) ([]core.Right, error) {
+	r, err := rows.FindRun(v, t)
+	if err != nil {
+		return nil, err
+	}
+	right := ToRun(verb, string(r.Type), string(t.ID), t.Number)
+	if t.Number != 0 {
+		return []core.Right{right}, nil
+	}
+	return core.Found(right), nil
+}
+
+// SignalsStarted returns the rights to signal a run that an earlier operation of the commit starts; nil: that
+// operation does not. If apply finds a run of another workflow, apply.byID refuses it.
+func SignalsStarted[T interface{ Named() rows.Target }](v *core.View, o T, earlier uint32, body []byte) []core.Right {
+	t := o.Named()
+	if earlier != ops.StartRun || t.Number != 0 || !v.DefersRights() {
+		return nil
+	}
+	start, err := runop.DecodeStart(body)
+	if err != nil || string(start.ID) != string(t.ID) {
+		return nil
+	}
+	return core.Found(On(core.Signal, start.Type)[0])
+}
+
+// verbTo returns what a start does to the last run of its id. To use that run, to be refused because
+// of it, or to take its id, a caller must be allowed to start runs of its workflow.
+func verbTo(o *runop.Start, running, child bool) core.Verb {
+	switch {
+	case running && o.Conflict == runop.ConflictTerminate:
+		return core.Control
+	case running && o.Conflict == runop.ConflictUse && o.Signal != nil && !child:
+		return core.Signal
+	}
+	return core.Start
+}
+
+// ToStart returns the rights of a start. Those to the last run of its id are deferred, see MayMeet: the
+// node may be behind, and a repeated commit meets the run that it started itself.
+func ToStart(v *core.View, o *runop.Start, child bool) ([]core.Right, error) {
+	rights := append(On(core.Start, o.Type), meeting(o, o.Type, "", child)...)
+	if v == nil || len(o.ID) == 0 {
+		return rights, nil
+	}
+	other, err := rows.FindRun(v, rows.Target{ID: o.ID})
+	if event.CodeOf(err) == event.CodeNotFound {
+		return rights, nil
+	} else if err != nil {
+		return rights, err
+	}
+	of := "run " + string(o.ID)
+	// A child that cannot start fails by itself. That is no reason to refuse its parent's advance.
+	if verb := verbTo(o, other.Status == rows.StatusRunning, child); !v.DefersRights() && (!child || verb != core.Start) {
+		rights = append(rights, core.Right{Verb: verb, Object: core.Workflows, Name: string(other.Type), Of: of})
+	}
+	if string(other.Type) != string(o.Type) {
+		rights = append(rights, meeting(o, other.Type, of, child)...)
+	}
+	return rights, nil
+}
+
+// meeting returns the rights for which apply may ask if the start meets a run of a workflow.
+func meeting(o *runop.Start, typ []byte, of string, child bool) []core.Right {
+	r := core.Right{Verb: core.Start, Object: core.Workflows, Name: string(typ), Of: of, Deferred: true}
+	rights := []core.Right{r}
+	if r.Verb = verbTo(o, true, child); r.Verb != core.Start {
+		rights = append(rights, r)
+	}
+	return rights
+}
+
+// MayMeet refuses a start whose caller lacks the right to the last run of its id. The error tells nothing
+// about a run of another workflow.
+func MayMeet(o *runop.Start, granted core.Granted, child bool, other *rows.Run) error {
+	verb := verbTo(o, other.Status == rows.StatusRunning, child)
+	switch {
+	case granted.Allows(verb, core.Workflows, string(other.Type)):
+		return nil
+	case string(other.Type) != string(o.Type):
+		return event.Errorf(event.CodeExists, "the id %s belongs to a run of another workflow; use another id", o.ID)
+	}
+	return event.Errorf(event.CodeDenied, "run %s is under way, and the start lacks the right {may: [%s], workflows: [%q]}", other.Name(), verb, o.Type)
+}
+
+// ToRun returns the right to do something to a run of a workflow, which the caller has named by its
+// id, and its number or 0.
+func ToRun(verb core.Verb, workflow, id string, number uint64) core.Right {
+	return core.Right{Verb: verb, Object: core.Workflows, Name: workflow, Of: "run " + id, Missing: rows.NoRun(rows.Target{ID: []byte(id), Number: number})}
+}
+
+func ToControl(v *core.View, o runop.WithNote) ([]core.Right, error) {
+	return OnRun(core.Control, v, o.Target)
+}
+
+// ToAdvance returns the rights of a worker: to work on the run, and to do what its code asks for.
+// It must be allowed to read all streams of which the code awaits events.
+func ToAdvance(delayer *core.StateMachine, v *core.View, o runop.Advance) ([]core.Right, error) {
+	// The events are known, and checked, where the run is not.
+	rights, err := OnRun(core.Work, v, o.Target)
+	signals := false
+	for i := range o.Records {
+		switch r := &o.Records[i]; r.Do {
+		case runop.DoSendRequest:
+			if c, err := runop.DecodeSendRequest(r.Command); err == nil {
+				rights = append(rights, core.Appends(c.Stream, c.Event)...)
+			}
+		case runop.DoAwaitEvent:
+			if c, err := runop.DecodeAwaitEvent(r.Command); err == nil {
+				rights = append(rights, core.Selects("", string(c.Prefix), strings.HasPrefix(string(c.Type), event.OwnTypePrefix)))
+				// A retry looks for the events that the history names.
+				if typ, prefix := jsonread.TextIn(r.Data, "type"), jsonread.TextIn(r.Data, "stream_prefix"); typ != "" && (typ != string(c.Type) || prefix != string(c.Prefix)) {
+					rights = append(rights, core.Selects("", prefix, strings.HasPrefix(typ, event.OwnTypePrefix)))
+				}
+			}
+		case runop.DoAskPermit:
+			if c, err := runop.DecodeAskPermit(r.Command); err == nil {
+				rights = append(rights, OnQueue(core.Use, c.Queue.Name)...)
+			}
+		case runop.DoSend:
+			if c, err := runop.DecodeSending(r.Command); err == nil {
+				signals = signals || c.Op == ops.SignalRun
+				more, err := rightsToSend(delayer, v, &c)
+				rights = append(rights, more...)
+				if err != nil {
+					return rights, err
+				}
+			}
+		case runop.DoStartChild:
+			if c, err := runop.DecodeStartChild(r.Command); err == nil {
+				more, err := ToStart(v, &c.Start, true)
+				rights = append(rights, more...)
+				if err != nil {
+					return rights, err
+				}
+			}
+		}
+	}
+	if signals {
+		rights = append(rights, signalsToNewRuns(o.Records)...)
+	}
+	return rights, err
+}
+
+// ToDefine returns the rights of a definition.
+func ToDefine(d runop.Definition) []core.Right {
+	if len(d.Queue.Name) == 0 {
+		return On(core.Define, d.Name)
+	}
+	return append(On(core.Define, d.Name), OnQueue(core.Use, d.Queue.Name)...)
+}
+
+func OnQueue(verb core.Verb, name []byte) []core.Right {
+	return []core.Right{{Verb: verb, Object: core.Queues, Name: string(name)}}
+}
+
+// ToReset returns the right to control a run, and the rights to continue its children.
+func ToReset(v *core.View, o runop.Reset) ([]core.Right, error) {
+	rights, err := OnRun(core.Control, v, o.Target)
+	if o.Retry == nil || err != nil {
+		return rights, err
+	}
+	more, err := rightsToContinue(v, &o)
+	return append(rights, more...), err
+}
+
+// rightsToContinue returns the rights to the ended children of a retry. Who controls a run may let its children
+// go on, since a reset would even repeat them. But any caller can write a plan. So one that gives a child
+// data needs the right to control that child.
+func rightsToContinue(v *core.View, o *runop.Reset) (rights []core.Right, err error) {
+	for _, k := range o.Retry.Work {
+		if k.Retry == nil {
+			continue
+		}
+		child, err := rows.FindRun(v, k.Retry.Target)
+		if err != nil {
+			return rights, err
+		}
+		right := ToRun(core.Control, string(child.Type), string(k.Retry.ID), k.Child)
+		switch {
+		case child.Parent == 0 || child.Parent != o.Number:
+			rights = append(rights, right)
+		case givesData(k.Retry):
+			right.Missing = nil // the parent's history names it
+			rights = append(rights, right)
+		}
+		more, err := rightsToContinue(v, k.Retry)
+		rights = append(rights, more...)
+		if err != nil {
+			return rights, err
+		}
+	}
+	return rights, nil
+}
+
+// givesData reports whether a retry gives its run results, events, signals or attributes.
+func givesData(o *runop.Reset) bool {
+	hasData := func(e rows.Entry) bool { return string(e.Kind) != workflows.KindTimerFired }
+	return len(o.Signals)+len(o.Children)+len(o.Attributes) > 0 || slices.ContainsFunc(o.Retry.Entries, hasData)
+}
+
+// rightsToSend returns the rights of a worker whose run sends something. Apply decides about a signal: a run that
+// is missing, or of a forbidden workflow, fails only that signal.
+func rightsToSend(delayer *core.StateMachine, v *core.View, c *runop.Sending) ([]core.Right, error) {
+	switch c.Op {
+	case ops.StartRun:
+		o, err := runop.DecodeStart(c.Body)
+		rights, unknown := ToStart(v, &o, false)
+		return rights, cmp.Or(err, unknown)
+	case ops.SignalRun:
+		o, err := runop.DecodeSignalRun(c.Body)
+		if other, missing := rows.FindRun(v, o.Target); missing == nil {
+			return []core.Right{maySignal(other.Type)}, err
+		}
+		all := maySignal([]byte("*"))
+		all.Unseen = true
+		return []core.Right{all}, err
+	}
+	return delayer.Rights(v, c.Op, c.Body)
+}
+
+func maySignal(typ []byte) core.Right {
+	return core.Right{Verb: core.Signal, Object: core.Workflows, Name: string(typ), Deferred: true}
+}
+
+// signalsToNewRuns returns the rights to signal the children and other runs that records start.
+func signalsToNewRuns(records []runop.Record) (rights []core.Right) {
+	for i := range records { // check has decoded them
+		switch r := &records[i]; r.Do {
+		case runop.DoStartChild:
+			c, _ := runop.DecodeStartChild(r.Command)
+			rights = append(rights, maySignal(c.Start.Type))
+		case runop.DoSend:
+			if c, _ := runop.DecodeSending(r.Command); c.Op == ops.StartRun {
+				o, _ := runop.DecodeStart(c.Body)
+				rights = append(rights, maySignal(o.Type))
+			}
+		}
+	}
+	return rights
+}

@@ -1,0 +1,108 @@
+package rows
+
+import "encoding/binary"
+
+const Table = "workflows"
+
+// Kinds of rows, see ../../doc.go.
+const (
+	KindDefinition = 'd'
+	KindNewRuns    = 'n'
+	KindID         = 'i'
+	KindOlder      = 'h'
+	KindRun        = 'r'
+	KindChain      = 'f'
+	KindDetails    = 'm'
+	KindOutcome    = 'o'
+	KindReady      = 'b'
+	KindEntry      = 'e'
+	KindUnread     = 'S'
+	KindKeptStart  = 'G'
+	KindCarry      = 's'
+	KindTimer      = 't'
+	KindFailing    = 'F'
+	KindRequest    = 'q'
+	KindCall       = 'C'
+	KindPosition   = 'p'
+	KindChild      = 'c'
+	KindKept       = 'g'
+	KindLateWait   = 'L'
+	KindNextWait   = 'J'
+	KindCutSpawn   = 'N'
+	KindNextChild  = 'a'
+	KindUpdate     = 'u'
+	KindAnswered   = 'U'
+	KindOldChain   = 'I'
+	KindAwait      = 'v'
+	KindWaiter     = 'w'
+	KindWanted     = 'k'
+	KindWants      = 'W'
+	KindLate       = 'l'
+	KindLook       = 'j'
+	KindBacklog    = 'H'
+	KindBulk       = 'X'
+	KindIndex      = 'x'
+	KindEnded      = 'z'
+	KindEndedCount = 'y'
+	KindQueue      = 'Q'
+	KindQueueKey   = 'K'
+	KindLine       = 'A'
+	KindOldest     = 'O'
+	KindTurn       = 'T'
+	KindBusy       = 'B'
+	KindRunClaim   = 'R'
+	KindStepClaim  = 'P'
+
+	KindUnfinished  = 'D'
+	KindCompensated = 'E'
+	KindForgotten   = 'Y'
+)
+
+func NameKey(kind byte, name []byte) []byte { return append([]byte{kind}, name...) }
+
+func NumberKey(kind byte, number uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 9), kind), number)
+}
+
+func PairKey(kind byte, number, second uint64) []byte {
+	key := binary.BigEndian.AppendUint64(append(make([]byte, 0, 17), kind), number)
+	return binary.BigEndian.AppendUint64(key, second)
+}
+
+// PairsOf returns the bounds of the rows of a kind and a number.
+func PairsOf(kind byte, number uint64) (lo, hi []byte) {
+	return NumberKey(kind, number), NumberKey(kind, number+1)
+}
+
+func UpdateKey(number uint64, id []byte) []byte {
+	return append(NumberKey(KindUpdate, number), id...)
+}
+
+// TextKey is a key of a kind, a text, and a number behind it.
+func TextKey(kind byte, text []byte, number uint64) []byte {
+	key := append(append(make([]byte, 0, len(text)+10), kind), text...)
+	return binary.BigEndian.AppendUint64(append(key, 0), number)
+}
+
+// TextEnd is beyond every TextKey of a text.
+func TextEnd(kind byte, text []byte) []byte {
+	return append(append([]byte{kind}, text...), 1)
+}
+
+// PrefixEnd returns the first key after all that begin with prefix.
+func PrefixEnd(prefix []byte) []byte {
+	end := Clone(prefix)
+	for len(end) > 0 && end[len(end)-1] == 0xff {
+		end = end[:len(end)-1]
+	}
+	if len(end) == 0 {
+		return nil
+	}
+	end[len(end)-1]++
+	return end
+}
+
+// EndedKey is the row by which the run that ended first is found.
+func EndedKey(r *Run) []byte {
+	return append(append(NameKey(KindEnded, r.Type), 0), Pair(uint64(r.Ended), r.Number)...)
+}

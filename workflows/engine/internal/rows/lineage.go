@@ -1,0 +1,41 @@
+package rows
+
+import (
+	"encoding/binary"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows"
+)
+
+// Lineage tells readers which output of earlier runs belongs to a run. It is zero until the first retry or reset,
+// and passes on to all successors, so it outlives the earlier runs.
+//
+//	uvarint original | uvarint count | count times: uvarint from, uvarint to
+type Lineage struct {
+	// Original is the run that began the work, before any continue-as-new, retry or reset.
+	Original uint64
+	// Undone has the revisions that a reset or retry has discarded, or that belong to another use of the id.
+	Undone []workflows.Range
+}
+
+func (l Lineage) append(dst []byte) []byte {
+	dst = binary.AppendUvarint(binary.AppendUvarint(dst, l.Original), uint64(len(l.Undone)))
+	for _, r := range l.Undone {
+		dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(r.From)), uint64(r.To))
+	}
+	return dst
+}
+
+func readLineage(b *wire.Row) Lineage {
+	l := Lineage{Original: b.Uvarint()}
+	for range b.Uvarint() {
+		r := workflows.Range{From: event.Revision(b.Uvarint()), To: event.Revision(b.Uvarint())}
+		if r.From == 0 { // also at the end of a damaged row
+			b.Fail()
+			break
+		}
+		l.Undone = append(l.Undone, r)
+	}
+	return l
+}

@@ -1,0 +1,160 @@
+package rows
+
+import (
+	"encoding/binary"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows/engine/internal/attr"
+)
+
+// Details are the fields of a run that seldom change:
+//
+//	version | uvarint timeout | texts: memo, note, parent | from version 2 on uvarint root |
+//	from version 3 on uvarint scheduled | from version 4 on uvarint priority |
+//	from version 5 on texts: pausedBy, canceledBy | in version 6 lineage | attributes
+type Details struct {
+	Timeout    int64
+	Memo       []byte         // JSON
+	Note       []byte         // why it is paused, or was ended from outside
+	Parent     []byte         // ID/number
+	Root       event.Position // of the first event of the parent's history; 0: not known
+	Scheduled  int64          // the time for which a schedule started it; 0: none did
+	Priority   uint64         // in queues; 0: the default
+	Attributes map[string]attr.Value
+	// PausedBy and apply.canceledBy are principals; empty: nobody with a name.
+	PausedBy, CanceledBy string
+	Lineage              Lineage
+}
+
+func (d *Details) Append(dst []byte) []byte {
+	layout := byte(Version)
+	switch {
+	case d.Lineage.Original != 0:
+		layout = lineageVersion
+	case d.PausedBy != "" || d.CanceledBy != "":
+		layout = actorsVersion
+	case d.Priority != 0:
+		layout = rankedVersion
+	case d.Scheduled != 0:
+		layout = scheduledVersion
+	case d.Root != 0:
+		layout = rootedVersion
+	}
+	dst = binary.AppendUvarint(append(dst, layout), uint64(d.Timeout))
+	for _, text := range [...][]byte{d.Memo, d.Note, d.Parent} {
+		dst = wire.AppendText(dst, text)
+	}
+	if layout != Version {
+		dst = binary.AppendUvarint(dst, uint64(d.Root))
+	}
+	if layout >= scheduledVersion {
+		dst = binary.AppendUvarint(dst, uint64(d.Scheduled))
+	}
+	if layout >= rankedVersion {
+		dst = binary.AppendUvarint(dst, d.Priority)
+	}
+	if layout >= actorsVersion {
+		dst = wire.AppendText(wire.AppendText(dst, d.PausedBy), d.CanceledBy)
+	}
+	if layout == lineageVersion {
+		dst = d.Lineage.append(dst)
+	}
+	return AppendValues(dst, d.Attributes)
+}
+
+func ParseDetails(row []byte) (Details, error) {
+	if row == nil {
+		return Details{}, nil // nothing was said
+	}
+	b := wire.ReadRow(row)
+	layout := b.Byte()
+	d := Details{Timeout: int64(b.Uvarint()), Memo: b.Text(), Note: b.Text(), Parent: b.Text()}
+	switch layout {
+	case Version:
+	case rootedVersion:
+		d.Root = event.Position(b.Uvarint())
+	case scheduledVersion:
+		d.Root, d.Scheduled = event.Position(b.Uvarint()), int64(b.Uvarint())
+	case rankedVersion, actorsVersion, lineageVersion:
+		d.Root, d.Scheduled, d.Priority = event.Position(b.Uvarint()), int64(b.Uvarint()), b.Uvarint()
+	default:
+		b.Fail()
+	}
+	if layout >= actorsVersion {
+		d.PausedBy, d.CanceledBy = string(b.Text()), string(b.Text())
+	}
+	if layout == lineageVersion {
+		d.Lineage = readLineage(&b)
+	}
+	d.Attributes = readValues(&b)
+	return d, b.Done(ErrCorrupt, "details of a run")
+}
+
+// Outcome is how a run ended: version | texts: result, error, both JSON.
+type Outcome struct{ Result, Failure []byte }
+
+func (o Outcome) Size() uint64 { return uint64(len(o.Result) + len(o.Failure)) }
+
+func (o Outcome) Append(dst []byte) []byte {
+	return wire.AppendText(wire.AppendText(append(dst, Version), o.Result), o.Failure)
+}
+
+func ParseOutcome(row []byte) (Outcome, error) {
+	if row == nil {
+		return Outcome{}, nil
+	}
+	b := wire.ReadRow(row)
+	b.Version(Version)
+	o := Outcome{Result: b.Text(), Failure: b.Text()}
+	return o, b.Done(ErrCorrupt, "outcome of a run")
+}
+
+// Entry is a row of a run's inbox: version | flags | BE8 time | texts: kind, data.
+type Entry struct {
+	Mail       bool // a signal or an update
+	Carried    bool // a signal, from the run before, see ../apply/carry.go: not counted as mail
+	Time       int64
+	Kind, Data []byte
+	Actor      string // who has sent it; stands before the row, see wire.AppendActor
+}
+
+func (e *Entry) Append(dst []byte) []byte {
+	dst = append(wire.AppendActor(dst, []byte(e.Actor)), Version, BoolByte(e.Mail)|BoolByte(e.Carried)<<1)
+	dst = binary.BigEndian.AppendUint64(dst, uint64(e.Time))
+	return wire.AppendText(wire.AppendText(dst, e.Kind), e.Data)
+}
+
+func ParseEntry(row []byte) (Entry, error) {
+	actor, row := wire.CutActor(row)
+	b := wire.ReadRow(row)
+	b.Version(Version)
+	flags := b.Byte()
+	e := Entry{Mail: flags&1 != 0, Carried: flags&2 != 0, Time: int64(b.BE8()), Kind: b.Text(), Data: b.Text(), Actor: string(actor)}
+	return e, b.Done(ErrCorrupt, "entry of a run")
+}
+
+// Update is the row of an update: version | state | texts: result, error, both JSON.
+type Update struct {
+	Done bool
+	Outcome
+}
+
+func (u *Update) Append(dst []byte) []byte {
+	dst = append(dst, Version, BoolByte(u.Done))
+	return wire.AppendText(wire.AppendText(dst, u.Result), u.Failure)
+}
+
+func ParseUpdate(row []byte) (Update, error) {
+	b := wire.ReadRow(row)
+	b.Version(Version)
+	u := Update{Done: b.Byte() != 0, Outcome: Outcome{Result: b.Text(), Failure: b.Text()}}
+	return u, b.Done(ErrCorrupt, "update of a run")
+}
+
+// timer is the row of a timer: BE8 due, BE8 number in the table of timers.
+func ParseTimer(row []byte) (due int64, number uint64, err error) {
+	b := wire.ReadRow(row)
+	due, number = int64(b.BE8()), b.BE8()
+	return due, number, b.Done(ErrCorrupt, "timer of a run")
+}

@@ -1,0 +1,90 @@
+package rows
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+
+	"github.com/edri-io/edri/core"
+)
+
+// Now is the time of the entry, as that of an event.
+func Now(tx *core.Tx) int64 { return max(tx.Now(), 0) }
+
+// LatestRun returns the number of the last run of an id, 0 if there is none.
+func LatestRun(tx *core.Tx, id []byte) (uint64, error) {
+	return ReadNumber(tx, NameKey(KindID, id))
+}
+
+// ReadNumber returns the number that a row consists of, 0 if there is no such row.
+func ReadNumber(tx *core.Tx, key []byte) (uint64, error) {
+	row, err := tx.Get(key)
+	if row == nil || err != nil {
+		return 0, err
+	}
+	if len(row) != 8 {
+		return 0, fmt.Errorf("%w: number of %d bytes", ErrCorrupt, len(row))
+	}
+	return LastNumber(row), nil
+}
+
+// KeysIn returns the first keys in [lo, hi), to be changed while no iterator is open.
+func KeysIn(tx *core.Tx, lo, hi []byte, limit int) ([][]byte, error) {
+	it := tx.Scan(lo, hi, false)
+	defer it.Close()
+	var keys [][]byte
+	for len(keys) < limit && it.Next() {
+		keys = append(keys, bytes.Clone(it.Key()))
+	}
+	return keys, it.Err()
+}
+
+func ReadDetails(tx *core.Tx, number uint64) (Details, error) {
+	row, err := tx.Get(NumberKey(KindDetails, number))
+	if err != nil {
+		return Details{}, err
+	}
+	return ParseDetails(append([]byte(nil), row...))
+}
+
+// ReadEntry returns a copy of an entry.
+func ReadEntry(tx *core.Tx, key []byte) (Entry, error) {
+	row, err := tx.Get(key)
+	if err != nil {
+		return Entry{}, err
+	}
+	return ParseEntry(Clone(row))
+}
+
+// Deliver puts an entry into a run's inbox.
+func Deliver(tx *core.Tx, r *Run, kind string, data []byte) {
+	Enter(tx, r, Entry{Kind: []byte(kind), Data: data})
+}
+
+// DeliverFrom is deliver for an entry that somebody has asked for.
+func DeliverFrom(tx *core.Tx, actor string, r *Run, kind string, data []byte) {
+	Enter(tx, r, Entry{Actor: actor, Kind: []byte(kind), Data: data})
+}
+
+func Enter(tx *core.Tx, r *Run, e Entry) {
+	r.Dirty = true
+	r.Last++
+	e.Time = Now(tx)
+	tx.Put(PairKey(KindEntry, r.Number, r.Last), e.Append(nil))
+}
+
+// RemoveEntry deletes an entry that was read.
+func RemoveEntry(tx *core.Tx, r *Run, key []byte, e *Entry) {
+	tx.Delete(key)
+	if e.Mail && !e.Carried {
+		r.Mail--
+		r.MailBytes -= uint64(len(e.Data))
+	}
+}
+
+// Audit appends an audit event about a run or a workflow.
+func Audit(tx *core.Tx, done, kind, name string) error {
+	return tx.AuditAct(core.Act{Done: done, Kind: kind, Name: name})
+}
+
+func PrincipalOf(tx *core.Tx) string { return cmp.Or(tx.Principal(), "anonymous") }

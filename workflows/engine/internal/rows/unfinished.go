@@ -1,0 +1,43 @@
+package rows
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows"
+)
+
+// UnfinishedWork is the row of a run with MarkUnfinished. Each advance replaces it, so that apply knows the
+// work also if the run ends without a worker:
+//
+//	version | uvarint number of items | for each: texts kind, name, uvarint count
+type UnfinishedWork []workflows.Unfinished
+
+// Only returns the items of one kind.
+func (list UnfinishedWork) Only(kind string) UnfinishedWork {
+	return slices.DeleteFunc(slices.Clone(list), func(u workflows.Unfinished) bool { return u.Kind != kind })
+}
+
+// Summary describes the work without its counts.
+func (list UnfinishedWork) Summary() string {
+	texts := make([]string, len(list))
+	for i, u := range list {
+		u.Count = 1
+		texts[i] = u.String()
+	}
+	return strings.Join(texts, "; ")
+}
+
+// ParseUnfinished takes the results of a Get.
+func ParseUnfinished(row []byte, err error) (list UnfinishedWork, _ error) {
+	if row == nil || err != nil {
+		return nil, err
+	}
+	b := wire.ReadRow(row)
+	b.Version(Version)
+	for range min(b.Uvarint(), uint64(len(row))) {
+		list = append(list, workflows.Unfinished{Kind: string(b.Text()), Name: string(b.Text()), Count: b.Uvarint()})
+	}
+	return list, b.Done(ErrCorrupt, "unfinished work")
+}

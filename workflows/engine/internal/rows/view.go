@@ -1,0 +1,97 @@
+package rows
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+)
+
+func ViewRun(v *core.View, number uint64) (*Run, error) {
+	row, err := v.Get(Table, NumberKey(KindRun, number))
+	if err != nil {
+		return nil, err
+	}
+	if row == nil {
+		return nil, event.Errorf(event.CodeNotFound, "there is no run %d", number)
+	}
+	return ParseRun(number, bytes.Clone(row))
+}
+
+// FindRun returns the run that is meant: the last one of the id, without a number.
+func FindRun(v *core.View, t Target) (*Run, error) {
+	number := t.Number
+	if number == 0 {
+		row, err := v.Get(Table, NameKey(KindID, t.ID))
+		if err != nil {
+			return nil, err
+		}
+		if len(row) != 8 {
+			return nil, NoRun(t)
+		}
+		number = LastNumber(row)
+	}
+	r, err := ViewRun(v, number)
+	if event.CodeOf(err) == event.CodeNotFound || err == nil && string(r.ID) != string(t.ID) {
+		return nil, NoRun(t)
+	}
+	return r, err
+}
+
+// IfKnown returns nil for a run that is not found.
+func IfKnown(r *Run, err error) (*Run, error) {
+	if event.CodeOf(err) == event.CodeNotFound {
+		return nil, nil
+	}
+	return r, err
+}
+
+func OutcomeOf(v *core.View, number uint64) (Outcome, error) {
+	row, err := v.Get(Table, NumberKey(KindOutcome, number))
+	if err != nil {
+		return Outcome{}, err
+	}
+	return ParseOutcome(bytes.Clone(row))
+}
+
+// maxEntries and maxEntriesBytes are about how many entries a worker is sent at once. The
+// others follow as it consumes them.
+const (
+	maxEntries      = 2000
+	maxEntriesBytes = 4 << 20
+)
+
+// EntriesOf returns the entries of a run from one on, as many as a worker is sent at once.
+func EntriesOf(v *core.View, number, from uint64) ([]workflows.Entry, error) {
+	_, hi := PairsOf(KindEntry, number)
+	it := v.Scan(Table, PairKey(KindEntry, number, from), hi, false)
+	defer it.Close()
+	var list []workflows.Entry
+	for size := 0; len(list) < maxEntries && size < maxEntriesBytes && it.Next(); size += len(it.Value()) {
+		e, err := ParseEntry(it.Value())
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, workflows.Entry{
+			Number: LastNumber(it.Key()), Kind: string(e.Kind), Time: time.Unix(0, e.Time).UTC(), Data: bytes.Clone(e.Data),
+		})
+	}
+	return list, it.Err()
+}
+
+// StartedFrom returns the first run that has a number or a higher one, or the last of
+// these, and when it started; 0 for none.
+func StartedFrom(v *core.View, number uint64, last bool) (uint64, int64, error) {
+	it := v.Scan(Table, NumberKey(KindRun, number), []byte{KindRun + 1}, last)
+	defer it.Close()
+	if !it.Next() {
+		return 0, 0, it.Err()
+	}
+	r, err := ParseRun(LastNumber(it.Key()), it.Value())
+	if err != nil {
+		return 0, 0, err
+	}
+	return r.Number, r.Started, nil
+}

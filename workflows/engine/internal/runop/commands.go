@@ -1,0 +1,325 @@
+package runop
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows/engine/internal/check"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// The commands that the records of an advance carry.
+
+// SetTimer is an edri.v1.SetRunTimer.
+type SetTimer struct {
+	Seq   uint64
+	After int64
+}
+
+func DecodeSetTimer(b []byte) (SetTimer, error) {
+	var c SetTimer
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetUint64(&c.Seq)
+		case 2:
+			f.SetInt64(&c.After)
+		default:
+			f.Unknown()
+		}
+	}
+	return c, f.Err()
+}
+
+// SendRequest is an edri.v1.SendRunRequest.
+type SendRequest struct {
+	Seq     uint64
+	Stream  []byte
+	Event   []byte
+	Timeout int64
+	Call    ids.Hash // zero: the run has counted ids
+}
+
+func DecodeSendRequest(b []byte) (SendRequest, error) {
+	var c SendRequest
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetUint64(&c.Seq)
+		case 2:
+			f.SetBytes(&c.Stream)
+		case 3:
+			f.SetBytes(&c.Event)
+		case 4:
+			f.SetInt64(&c.Timeout)
+		case 5:
+			var call []byte
+			f.SetBytes(&call)
+			copy(c.Call[:], call)
+			if len(call) != len(c.Call) || c.Call.IsZero() {
+				f.Failf("call: is no hash")
+			}
+		default:
+			f.Unknown()
+		}
+	}
+	return c, f.Err()
+}
+
+// AwaitEvent is an edri.v1.AwaitRunEvent.
+type AwaitEvent struct {
+	Seq                 uint64
+	Type, Filter, Match []byte
+	After               uint64
+	Prefix              []byte // of streams
+}
+
+func DecodeAwaitEvent(b []byte) (AwaitEvent, error) {
+	var c AwaitEvent
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetUint64(&c.Seq)
+		case 2:
+			f.SetBytes(&c.Type)
+		case 3:
+			f.SetBytes(&c.Filter)
+		case 4:
+			f.SetBytes(&c.Match)
+		case 5:
+			f.SetUint64(&c.After)
+		case 6:
+			f.SetBytes(&c.Prefix)
+		default:
+			f.Unknown()
+		}
+	}
+	return c, f.Err()
+}
+
+// The close policies of children, with their numbers in the schema.
+const (
+	CloseTerminate = 0
+	CloseCancel    = 1
+	CloseAbandon   = 2
+)
+
+// StartChild is an edri.v1.StartChildRun.
+type StartChild struct {
+	Seq     uint64
+	Start   Start
+	OnClose uint32
+}
+
+func DecodeStartChild(b []byte) (StartChild, error) {
+	var c StartChild
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetUint64(&c.Seq)
+		case 2:
+			var m []byte
+			f.SetBytes(&m)
+			if f.Err() == nil {
+				var err error
+				c.Start, err = DecodeStart(m)
+				f.Fail(err)
+			}
+		case 3:
+			f.SetUint32(&c.OnClose)
+		default:
+			f.Unknown()
+		}
+	}
+	return c, f.Err()
+}
+
+// CancelChild is an edri.v1.CancelChildRun.
+type CancelChild struct {
+	Seq    uint64
+	Reason []byte
+}
+
+func DecodeCancelChild(b []byte) (CancelChild, error) {
+	var c CancelChild
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetUint64(&c.Seq)
+		case 2:
+			f.SetBytes(&c.Reason)
+		default:
+			f.Unknown()
+		}
+	}
+	return c, f.Err()
+}
+
+// FinishUpdate is an edri.v1.FinishUpdate.
+type FinishUpdate struct{ ID, Result, Failure []byte }
+
+func DecodeFinishUpdate(b []byte) (FinishUpdate, error) {
+	var c FinishUpdate
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetBytes(&c.ID)
+		case 2:
+			f.SetBytes(&c.Result)
+		case 3:
+			f.SetBytes(&c.Failure)
+		default:
+			f.Unknown()
+		}
+	}
+	return c, f.Err()
+}
+
+// EndRun is an edri.v1.EndRun.
+type EndRun struct {
+	Status   rows.Status
+	Outcome  rows.Outcome
+	Next     *Start
+	Signals  []Signal
+	Insist   bool
+	Expected bool
+	Carried  uint64 // signals that went ahead, see ../apply/carry.go
+	// Not of the message. kind is that of the event which says so, where that is not in the
+	// history already, with the reason; reset: another run takes over.
+	Kind, Reason string
+	Reset        bool
+}
+
+func DecodeEnd(b []byte) (EndRun, error) {
+	var c EndRun
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			if f.Within(uint64(len(rows.Statuses) - 1)) {
+				c.Status = rows.Status(f.Value)
+			}
+		case 2:
+			f.SetBytes(&c.Outcome.Result)
+		case 3:
+			f.SetBytes(&c.Outcome.Failure)
+		case 4:
+			var m []byte
+			f.SetBytes(&m)
+			if f.Err() == nil {
+				next, err := DecodeStart(m)
+				f.Fail(err)
+				c.Next = &next
+			}
+		case 5:
+			if f.WantBytes() {
+				s, err := decodeSignal(f.Bytes)
+				f.Fail(err)
+				c.Signals = append(c.Signals, s)
+			}
+		case 6:
+			f.SetBool(&c.Insist)
+		case 7:
+			f.SetUint64(&c.Carried)
+		case 8:
+			f.SetBool(&c.Expected)
+		default:
+			f.Unknown()
+		}
+	}
+	return c, f.Err()
+}
+
+// AskPermit is an edri.v1.AskPermit.
+type AskPermit struct {
+	Seq      uint64
+	Queue    Queue
+	Key      []byte
+	Priority uint32
+}
+
+func DecodeAskPermit(b []byte) (AskPermit, error) {
+	var c AskPermit
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetUint64(&c.Seq)
+		case 2:
+			c.Queue.declare(&f)
+		case 3:
+			f.SetBytes(&c.Key)
+		case 4:
+			f.SetUint32(&c.Priority)
+		default:
+			f.Unknown()
+		}
+	}
+	return c, f.Err()
+}
+
+// Sending is an edri.v1.RunSend.
+type Sending struct {
+	Seq  uint64
+	Op   uint32 // ops.StartRun, SignalRun or AppendLater
+	Body []byte
+}
+
+func DecodeSending(b []byte) (Sending, error) {
+	var c Sending
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case f.Number == 1:
+			f.SetUint64(&c.Seq)
+		case c.Op == 0 && (f.Number == ops.StartRun || f.Number == ops.SignalRun || f.Number == ops.AppendLater):
+			c.Op = f.Number
+			f.SetBytes(&c.Body)
+		default:
+			f.Unknown()
+		}
+	}
+	return c, f.Err()
+}
+
+// ParseMatch reads the values that an event must have, a JSON object of texts. The first in the
+// order of names is the one by which the run is found.
+func ParseMatch(text []byte) (match map[string]string, name, want string, err error) {
+	if noMatch(text) {
+		return nil, "", "", nil
+	}
+	match, ok := map[string]string{}, true
+	object := jsonread.Members(text, func(name, v jsonread.Value) {
+		switch v.Kind {
+		case '"':
+			match[name.Text()] = v.Text()
+		case 'n':
+			match[name.Text()] = ""
+		default:
+			ok = false
+		}
+	})
+	if !object || !ok {
+		return nil, "", "", check.Invalid("match: is no JSON object of texts")
+	}
+	for _, name := range slices.Sorted(maps.Keys(match)) {
+		return match, name, match[name], nil
+	}
+	return nil, "", "", nil
+}
+
+// noMatch reports whether an event may have any values.
+func noMatch(text []byte) bool {
+	r := jsonread.Reader{Rest: text}
+	return len(text) == 0 || r.Value().Kind == 'n' && r.Ended()
+}

@@ -1,0 +1,70 @@
+package runop
+
+import (
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// Decisions says what the plan of a retry or a reset knew of people's decisions and of updates. Apply refuses
+// the plan if a decision has come since. It is ResetRun.decisions, in protobuf:
+//
+//	1 always true | 2 dismissed | 3 canceling | 4 repeated reopened | 5 repeated dropped | 6 older
+type Decisions struct {
+	Dismissed, Canceling bool
+	Older                bool     // the person accepts that the id has had later runs
+	Reopened             []string // ids of updates that the new run answers again
+	Dropped              []string // ids of updates that the new run does not have
+}
+
+func (d *Decisions) encode() []byte {
+	if d == nil {
+		return nil
+	}
+	b := wire.AppendBool(wire.AppendBool(wire.AppendBool(nil, 1, true), 2, d.Dismissed), 3, d.Canceling)
+	for _, id := range d.Reopened {
+		b = wire.AppendBytes(b, 4, id)
+	}
+	for _, id := range d.Dropped {
+		b = wire.AppendBytes(b, 5, id)
+	}
+	return wire.AppendBool(b, 6, d.Older)
+}
+
+// Check refuses a plan that is out of date. The node then plans again.
+func (d *Decisions) Check(r *rows.Run) error {
+	if d != nil && (d.Dismissed != r.Marked(rows.MarkDismissed) || d.Canceling != r.Is(rows.FlagCanceling)) {
+		return event.Errorf(event.CodeRevisionConflict, "run %s was dismissed or canceled since its repair was planned", r.Name())
+	}
+	return nil
+}
+
+func decodeDecisions(field *wire.Fields) *Decisions {
+	var b []byte
+	field.SetBytes(&b)
+	d := new(Decisions)
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case f.Number == 1:
+		case f.Number == 2:
+			f.SetBool(&d.Dismissed)
+		case f.Number == 3:
+			f.SetBool(&d.Canceling)
+		case f.Number == 4 && f.WantBytes():
+			d.Reopened = append(d.Reopened, string(f.Bytes))
+		case f.Number == 5 && f.WantBytes():
+			d.Dropped = append(d.Dropped, string(f.Bytes))
+		case f.Number == 6:
+			f.SetBool(&d.Older)
+		default:
+			f.Unknown()
+		}
+	}
+	if len(d.Reopened)+len(d.Dropped) > limits.MaxEvents {
+		f.Failf("decisions: has more updates than a run can have")
+	}
+	field.Fail(f.Err())
+	return d
+}

@@ -1,0 +1,139 @@
+package runop
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows/engine/internal/attr"
+	"github.com/edri-io/edri/workflows/engine/internal/check"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+const DefaultRetention = 7 * 24 * time.Hour
+
+// Definition is an edri.v1.DefineWorkflow, and the row of a workflow: version, then the
+// message as it came.
+type Definition struct {
+	Name           []byte
+	Version        uint32
+	description    []byte
+	Attributes     []Attribute
+	retentionAge   int64
+	RetentionCount uint64
+	Queue          Queue // without a name: none
+	KeyAttribute   []byte
+
+	QueueField []byte // the message of queue; nil: it is absent
+	Wire       []byte
+}
+
+// ParseAttributes reads the attributes that a caller gave, a JSON object, and checks them
+// against the workflow's declaration. A nil value removes an attribute. Without exact, numbers are rounded.
+func (d *Definition) ParseAttributes(text []byte, exact bool) (map[string]attr.Value, error) {
+	if len(text) == 0 {
+		return nil, nil
+	}
+	given := map[string]jsonread.Value{} // of a name that comes twice the last counts
+	if !jsonread.Members(text, func(name, v jsonread.Value) { given[name.Text()] = v }) {
+		return nil, check.Invalid("attributes: is no JSON object")
+	}
+	values := make(map[string]attr.Value, len(given))
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		typ, ok := d.Attribute(name)
+		if !ok {
+			// %+q, since the characters that %q takes for printable differ by version of
+			// Unicode.
+			return nil, check.Invalid("attributes: workflow %s declares no attribute %+q", d.Name, name)
+		}
+		v, err := typ.Convert(name, given[name], exact)
+		if err != nil {
+			return nil, err
+		}
+		values[name] = v
+	}
+	return values, nil
+}
+
+// Attribute returns the type of an attribute, false if the workflow has none of the name.
+func (d *Definition) Attribute(name string) (attr.Type, bool) {
+	for _, a := range d.Attributes {
+		if string(a.Name) == name {
+			return a.Type, true
+		}
+	}
+	return 0, false
+}
+
+// Keep is how long an ended run is known.
+func (d *Definition) Keep() int64 { return cmp.Or(d.retentionAge, int64(DefaultRetention)) }
+
+// KeepQueue adds the queue of the definition before to d's message. It also adds the key's attribute, because
+// a start with an undeclared attribute is refused.
+func (d *Definition) KeepQueue(before *Definition) {
+	key := before.KeyAttribute
+	d.Wire = wire.AppendBytes(wire.AppendMessage(rows.Clone(d.Wire), 7, before.QueueField), 8, key)
+	if _, declared := d.Attribute(string(key)); len(key) > 0 && !declared {
+		typ, _ := before.Attribute(string(key))
+		d.Wire = wire.AppendMessage(d.Wire, 4, wire.AppendUint(wire.AppendBytes(nil, 1, key), 2, uint64(typ)))
+	}
+}
+
+type Attribute struct {
+	Name []byte
+	Type attr.Type
+}
+
+func DecodeDefinition(b []byte) (Definition, error) {
+	d := Definition{Wire: b}
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetBytes(&d.Name)
+		case 2:
+			f.SetUint32(&d.Version)
+		case 3:
+			f.SetBytes(&d.description)
+		case 4:
+			if f.WantBytes() {
+				a, err := decodeAttribute(f.Bytes)
+				f.Fail(err)
+				d.Attributes = append(d.Attributes, a)
+			}
+		case 5:
+			f.SetInt64(&d.retentionAge)
+		case 6:
+			f.SetUint64(&d.RetentionCount)
+		case 7:
+			d.Queue.declare(&f)
+			d.QueueField = append([]byte{}, f.Bytes...)
+		case 8:
+			f.SetBytes(&d.KeyAttribute)
+		default:
+			f.Unknown()
+		}
+	}
+	return d, f.Err()
+}
+
+func decodeAttribute(b []byte) (Attribute, error) {
+	var a Attribute
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetBytes(&a.Name)
+		case 2:
+			if f.Within(uint64(attr.TypeTime)) {
+				a.Type = attr.Type(f.Value)
+			}
+		default:
+			f.Unknown()
+		}
+	}
+	return a, f.Err()
+}

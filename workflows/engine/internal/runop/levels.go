@@ -1,0 +1,124 @@
+package runop
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/workflows"
+)
+
+func LevelOfDefinition(d Definition) uint32 {
+	if d.QueueField != nil {
+		return feature.Queues
+	}
+	return feature.First
+}
+
+func LevelOfStart(o Start) uint32 {
+	if o.Kept != nil {
+		return feature.UnreadSignals
+	}
+	if o.Cause != nil {
+		return feature.RunKeys
+	}
+	if o.Trace.Given() {
+		return feature.Traces
+	}
+	if o.Priority != 0 {
+		return feature.Queues
+	}
+	return feature.First
+}
+
+func LevelOfAdvance(o Advance) uint32 {
+	level := uint32(feature.First)
+	switch {
+	case len(o.Unfinished) > 0:
+		level = feature.KeepFailures
+	case len(o.Unread) > 0:
+		level = feature.UnreadSignals
+	case o.Rules == replayrules.HashedIDs:
+		level = feature.RunKeys
+	case o.Trace.Given():
+		level = feature.Traces
+	case len(o.Signals) > 0 || o.Rules != 0 || o.Strict:
+		level = max(feature.AwaitedSignals, feature.ReplayRules)
+	}
+	for i := range o.Records {
+		level = max(level, levelOfRecord(&o.Records[i]))
+	}
+	return level
+}
+
+// levelOfRecord ignores errors of decoding, since check refuses such a record.
+func levelOfRecord(r *Record) uint32 {
+	var end EndRun
+	if r.Do == DoEnd {
+		end, _ = DecodeEnd(r.Command)
+	}
+	if end.Expected {
+		return feature.KeepFailures
+	}
+	if bytes.Contains(r.Calls, []byte(ids.ValuePrefix)) {
+		return feature.ProtectedCalls
+	}
+	if r.Calls != nil || string(r.Kind) == workflows.KindIDsRecorded || string(r.Kind) == workflows.KindInputChanged {
+		return feature.RunKeys
+	}
+	switch r.Do {
+	case DoAskPermit, DoDropPermit:
+		return feature.Queues
+	case DoSend:
+		if c, _ := DecodeSending(r.Command); c.Op == ops.StartRun {
+			o, _ := DecodeStart(c.Body)
+			return max(feature.RunsSend, LevelOfStart(o))
+		}
+		return feature.RunsSend
+	case DoSendRequest:
+		if c, _ := DecodeSendRequest(r.Command); !c.Call.IsZero() {
+			return feature.RunKeys
+		}
+	case DoStartChild:
+		c, _ := DecodeStartChild(r.Command)
+		return LevelOfStart(c.Start)
+	case DoEnd:
+		if end.Next != nil {
+			return LevelOfStart(*end.Next)
+		}
+	case DoAwaitEvent:
+		switch c, _ := DecodeAwaitEvent(r.Command); {
+		case len(c.Prefix) > 0:
+			return feature.AwaitStreamPrefix
+		case c.After > 0:
+			return feature.AwaitAfter
+		}
+	}
+	return feature.First
+}
+
+func LevelOfReset(o Reset) uint32 {
+	if o.hasDecisions() {
+		return feature.RepairRisks
+	}
+	if o.Retry != nil || len(o.Attributes)+len(o.Spawns) > 0 {
+		return feature.RetryContinues
+	}
+	if o.Repairs() {
+		return feature.RepairRuns
+	}
+	return feature.First
+}
+
+// Repairs reports whether only workers that know rules 3 can replay the run that takes over.
+func (o *Reset) Repairs() bool {
+	return len(o.Failures) > 0 || len(o.Children) > 0 || o.Retry != nil && len(o.Retry.Entries) > 0
+}
+
+// hasDecisions looks at the children too, since any caller can write a plan.
+func (o *Reset) hasDecisions() bool {
+	return o.Decisions != nil || o.Retry != nil && slices.ContainsFunc(o.Retry.Work, func(k KeptWork) bool { return k.Retry != nil && k.Retry.hasDecisions() })
+}

@@ -1,0 +1,56 @@
+package runop
+
+import (
+	"cmp"
+
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/jsonwrite"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows"
+)
+
+// RetryPaused is an edri.v1.RetryRun.
+type RetryPaused struct {
+	WithNote
+	accept []string
+}
+
+func DecodeRetryPaused(b []byte) (RetryPaused, error) {
+	var o RetryPaused
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case o.Field(&f):
+		case f.Number == 3:
+			f.SetBytes(&o.Note)
+		case f.Number == 7:
+			f.WantBytes()
+			o.accept = append(o.accept, string(f.Bytes))
+		default:
+			f.Unknown()
+		}
+	}
+	return o, f.Err()
+}
+
+func CheckRetryPaused(o RetryPaused) error {
+	_, err := workflows.ParseRisks(o.accept...)
+	return cmp.Or(CheckReason(o.WithNote), err)
+}
+
+func LevelOfRetryPaused(o RetryPaused) uint32 {
+	if len(o.accept) > 0 {
+		return feature.ProtectedCalls
+	}
+	return feature.First
+}
+
+// Details returns those of the event that ends the pause. A replay reads the accepted risks there.
+func (o RetryPaused) Details() []byte {
+	risks, _ := workflows.ParseRisks(o.accept...) // they were checked
+	if risks == 0 {
+		return nil
+	}
+	var details jsonwrite.Object
+	return details.String("accept", risks.String()).Done()
+}

@@ -1,0 +1,186 @@
+package runop
+
+import (
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/ids"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/check"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/limits"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// RetryPlan makes a reset a retry: it says how the open work goes on. It is ResetRun.retry, in protobuf:
+//
+//	1 flags | 2 repeated work: 1 seq, 2 mode, 3 value, 4 child, 5 close policy, 6 ResetRun of the child, 7 selector |
+//	3 repeated entry: 1 kind, 2 data
+type RetryPlan struct {
+	Flags   uint64
+	Work    []KeptWork
+	Entries []rows.Entry // what has happened since the cut, oldest first
+}
+
+const (
+	planIsRetry   = 1 << iota // always set, so that no plan is empty
+	PlanNewRules              // it forgets a failure that is not of a step's attempt
+	PlanCanceling             // the kept history has a cancel
+)
+
+// KeptWork is an operation that was open at the cut.
+type KeptWork struct {
+	Seq, Mode, Value uint64
+	// Of a wait whose event has come: see waits.SelectorOf. It was for events after the position value.
+	Selector uint64
+	// Of a child that goes on: its number, and its own retry if it has ended.
+	Child, OnClose uint64
+	Retry          *Reset
+}
+
+// Modes say what happens when the code asks for the operation again.
+const (
+	KeptAsIs    = iota + 1 // nothing: its end is in the inbox, or it is a child that goes on
+	KeptTimer              // it is due at value
+	KeptWait               // it is for events after the position value
+	KeptUnbegun            // the child begins when its delay has passed since value
+	KeptAfresh             // the child starts with a fresh key, unless the earlier one completes
+)
+
+// carriedKinds are the entries that a plan may have.
+var carriedKinds = map[string]bool{
+	workflows.KindStepResolved: true, workflows.KindTimerFired: true, workflows.KindResponse: true, workflows.KindEvent: true,
+	workflows.KindChildCompleted: true, workflows.KindChildFailed: true, workflows.KindSendCompleted: true,
+	workflows.KindSendFailed: true, workflows.KindUpdate: true, workflows.KindCancelRequested: true,
+}
+
+// Encode returns the edri.v1.ResetRun.
+func (o *Reset) Encode() []byte {
+	b := wire.AppendUint(wire.AppendBytes(nil, 1, o.ID), 2, o.Number)
+	b = wire.AppendBool(wire.AppendBytes(wire.AppendUint(b, 3, o.Revision), 4, o.Reason), 5, o.Drop)
+	for _, s := range o.Signals {
+		b = wire.AppendMessage(b, 6, wire.AppendBytes(wire.AppendBytes(nil, 1, s.Name), 2, s.Input))
+	}
+	b = wire.AppendUint(b, 7, o.Through)
+	for _, revision := range o.Failures {
+		b = wire.AppendUint(b, 8, revision)
+	}
+	for _, child := range o.Children {
+		b = wire.AppendBytes(b, 9, child)
+	}
+	b = wire.AppendBytes(b, 10, o.Attributes)
+	if o.Retry != nil {
+		b = wire.AppendBytes(b, 11, o.Retry.encode())
+	}
+	return wire.AppendBytes(wire.AppendBytes(b, 12, o.Spawns), 13, o.Decisions.encode())
+}
+
+func (p *RetryPlan) encode() []byte {
+	b := wire.AppendUint(nil, 1, p.Flags|planIsRetry)
+	for _, k := range p.Work {
+		var m []byte
+		for i, v := range [...]uint64{k.Seq, k.Mode, k.Value, k.Child, k.OnClose} {
+			m = wire.AppendUint(m, uint32(i+1), v)
+		}
+		if k.Retry != nil {
+			m = wire.AppendBytes(m, 6, k.Retry.Encode())
+		}
+		b = wire.AppendMessage(b, 2, wire.AppendUint(m, 7, k.Selector))
+	}
+	for _, e := range p.Entries {
+		b = wire.AppendMessage(b, 3, wire.AppendBytes(wire.AppendBytes(nil, 1, e.Kind), 2, e.Data))
+	}
+	return b
+}
+
+// decodePlan reads the plan in a field. depth counts the plans around it.
+func decodePlan(field *wire.Fields, depth int) *RetryPlan {
+	var b []byte
+	field.SetBytes(&b)
+	if depth > limits.MaxAncestors {
+		field.Failf("retry: has more than %d levels of children", limits.MaxAncestors)
+		return nil
+	}
+	if len(b) == 0 {
+		return nil
+	}
+	p := new(RetryPlan)
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case f.Number == 1:
+			f.SetUint64(&p.Flags)
+		case f.Number == 2 && f.WantBytes():
+			k, err := decodeKept(f.Bytes, depth)
+			f.Fail(err)
+			p.Work = append(p.Work, k)
+		case f.Number == 3 && f.WantBytes():
+			pair, err := decodeSignal(f.Bytes) // which has the same two fields
+			f.Fail(err)
+			p.Entries = append(p.Entries, rows.Entry{Kind: pair.Name, Data: pair.Input})
+		default:
+			f.Unknown()
+		}
+	}
+	field.Fail(f.Err())
+	return p
+}
+
+func decodeKept(b []byte, depth int) (KeptWork, error) {
+	var k KeptWork
+	numbers := [...]*uint64{&k.Seq, &k.Mode, &k.Value, &k.Child, &k.OnClose}
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case f.Number >= 1 && int(f.Number) <= len(numbers):
+			f.SetUint64(numbers[f.Number-1])
+		case f.Number == 6 && f.WantBytes():
+			child, err := decodeResetAt(f.Bytes, depth+1)
+			f.Fail(err)
+			k.Retry = &child
+		case f.Number == 7:
+			f.SetUint64(&k.Selector)
+		default:
+			f.Unknown()
+		}
+	}
+	return k, f.Err()
+}
+
+func checkPlan(p *RetryPlan) error {
+	if p == nil {
+		return nil
+	}
+	if len(p.Work) > limits.MaxOpen || len(p.Entries) > limits.MaxEvents {
+		return check.Invalid("retry: has more work than a run can have")
+	}
+	last := uint64(0)
+	for _, k := range p.Work {
+		if k.Seq <= last || k.Mode < KeptAsIs || k.Mode > KeptAfresh || k.OnClose > CloseAbandon || int64(k.Value) < 0 {
+			return check.Invalid("retry: operation %d is not valid", k.Seq)
+		}
+		last = k.Seq
+		if k.Retry == nil {
+			continue
+		}
+		if k.Retry.Retry == nil || k.Child == 0 || k.Retry.Number != k.Child {
+			return check.Invalid("retry: operation %d does not retry its child", k.Seq)
+		}
+		if err := CheckReset(*k.Retry); err != nil {
+			return err
+		}
+	}
+	for _, e := range p.Entries {
+		if !carriedKinds[string(e.Kind)] || len(e.Data) > event.MaxDataBytes || !jsonread.Members(e.Data, func(_, _ jsonread.Value) {}) {
+			return check.Invalid("retry: an entry of kind %+q is not valid", e.Kind)
+		}
+	}
+	return nil
+}
+
+const SpawnBytes = 8
+
+// SpawnOf names a spawn by its workflow and id.
+func SpawnOf(typ, id string) string {
+	sum := ids.Sum("spawn", event.Epoch{}, []byte(typ), []byte(id))
+	return string(sum[:SpawnBytes])
+}

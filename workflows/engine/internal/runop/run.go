@@ -1,0 +1,310 @@
+package runop
+
+import (
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// Policies of a start, with their numbers in the schema.
+const (
+	reuseAlways   = 0
+	ReuseIfFailed = 1
+	ReuseNever    = 2
+
+	conflictFail      = 0
+	ConflictUse       = 1
+	ConflictTerminate = 2
+)
+
+// Start is an edri.v1.StartRun. Here and below, bytes alias the message.
+type Start struct {
+	ID, Type                []byte
+	Version                 uint32
+	Input, Attributes, Memo []byte // JSON
+	Reuse, Conflict         uint32
+	Delay, Timeout          int64
+	Correlation, Cause      []byte
+	Signal                  *Signal
+	Priority                uint32
+	Kept                    []byte // the whole message, if it has pass_signal
+	Trace                   Trace
+}
+
+// Signal is an edri.v1.RunSignal.
+type Signal struct {
+	Name, Input []byte
+	Actor       string // of a signal that a reset takes from an inbox
+}
+
+// WithNote is one of the operations with a run and a text: cancel, terminate, retry, delete.
+type WithNote struct {
+	rows.Target
+	Note []byte
+}
+
+// SignalRun is an edri.v1.SignalRun.
+type SignalRun struct {
+	rows.Target
+	Signal *Signal
+}
+
+// Update is an edri.v1.UpdateRun.
+type Update struct {
+	rows.Target
+	UpdateID, Name, Input []byte
+}
+
+// Pause is an edri.v1.PauseRun.
+type Pause struct {
+	rows.Target
+	Paused bool
+	Note   []byte
+}
+
+// Reset is an edri.v1.ResetRun.
+type Reset struct {
+	rows.Target
+	Revision   uint64
+	Reason     []byte
+	Drop       bool
+	Signals    []Signal   // that were received after revision
+	Through    uint64     // the history's end when they were collected
+	Failures   []uint64   // revisions of failures that count no more
+	Children   [][]byte   // data of the ends of children that are not started again
+	Attributes []byte     // that changed after revision, with their values there
+	Spawns     []byte     // that are cut off; see ../apply/spawn.go
+	Retry      *RetryPlan // nil: it is a reset
+	Decisions  *Decisions // nil below feature.RepairRisks
+}
+
+func DecodeStart(b []byte) (Start, error) {
+	var o Start
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetBytes(&o.ID)
+		case 2:
+			f.SetBytes(&o.Type)
+		case 3:
+			f.SetUint32(&o.Version)
+		case 4:
+			f.SetBytes(&o.Input)
+		case 5:
+			f.SetUint32(&o.Reuse)
+		case 6:
+			f.SetUint32(&o.Conflict)
+		case 7:
+			f.SetInt64(&o.Delay)
+		case 8:
+			f.SetInt64(&o.Timeout)
+		case 9:
+			f.SetBytes(&o.Attributes)
+		case 10:
+			f.SetBytes(&o.Memo)
+		case 11:
+			f.SetBytes(&o.Correlation)
+		case 12:
+			var s []byte
+			f.SetBytes(&s)
+			if f.Err() == nil {
+				decoded, err := decodeSignal(s)
+				f.Fail(err)
+				o.Signal = &decoded
+			}
+		case 13:
+			f.SetUint32(&o.Priority)
+		case 14:
+			f.SetBytes(&o.Trace.Parent)
+		case 15:
+			f.SetBytes(&o.Trace.State)
+		case 16:
+			f.SetBytes(&o.Cause)
+		case 30:
+			var pass bool
+			f.SetBool(&pass)
+			if !pass {
+				f.Failf("pass_signal: is given as false")
+			}
+			o.Kept = b
+		default:
+			f.Unknown()
+		}
+	}
+	return o, f.Err()
+}
+
+func decodeSignal(b []byte) (Signal, error) {
+	var s Signal
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetBytes(&s.Name)
+		case 2:
+			f.SetBytes(&s.Input)
+		default:
+			f.Unknown()
+		}
+	}
+	return s, f.Err()
+}
+
+func DecodeSignalRun(b []byte) (SignalRun, error) {
+	var o SignalRun
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case o.Field(&f):
+		case f.Number == 3:
+			var s []byte
+			f.SetBytes(&s)
+			if f.Err() == nil {
+				decoded, err := decodeSignal(s)
+				f.Fail(err)
+				o.Signal = &decoded
+			}
+		default:
+			f.Unknown()
+		}
+	}
+	return o, f.Err()
+}
+
+func DecodeUpdate(b []byte) (Update, error) {
+	var o Update
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case o.Field(&f):
+		case f.Number == 3:
+			f.SetBytes(&o.UpdateID)
+		case f.Number == 4:
+			f.SetBytes(&o.Name)
+		case f.Number == 5:
+			f.SetBytes(&o.Input)
+		default:
+			f.Unknown()
+		}
+	}
+	return o, f.Err()
+}
+
+// DecodeNote reads an edri.v1.CancelRun, TerminateRun, RetryRun or DeleteRun.
+func DecodeNote(b []byte) (WithNote, error) {
+	var o WithNote
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case o.Field(&f):
+		case f.Number == 3:
+			f.SetBytes(&o.Note)
+		default:
+			f.Unknown()
+		}
+	}
+	return o, f.Err()
+}
+
+func DecodePause(b []byte) (Pause, error) {
+	var o Pause
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case o.Field(&f):
+		case f.Number == 3:
+			f.SetBool(&o.Paused)
+		case f.Number == 4:
+			f.SetBytes(&o.Note)
+		default:
+			f.Unknown()
+		}
+	}
+	return o, f.Err()
+}
+
+func DecodeReset(b []byte) (Reset, error) { return decodeResetAt(b, 0) }
+
+func decodeResetAt(b []byte, depth int) (Reset, error) {
+	var o Reset
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case o.Field(&f):
+		case f.Number == 3:
+			f.SetUint64(&o.Revision)
+		case f.Number == 4:
+			f.SetBytes(&o.Reason)
+		case f.Number == 5:
+			f.SetBool(&o.Drop)
+		case f.Number == 6 && f.WantBytes():
+			s, err := decodeSignal(f.Bytes)
+			f.Fail(err)
+			o.Signals = append(o.Signals, s)
+		case f.Number == 7:
+			f.SetUint64(&o.Through)
+		case f.Number == 8:
+			f.Each(func(revision uint64) error {
+				o.Failures = append(o.Failures, revision)
+				return nil
+			})
+		case f.Number == 9 && f.WantBytes():
+			o.Children = append(o.Children, f.Bytes)
+		case f.Number == 10:
+			f.SetBytes(&o.Attributes)
+		case f.Number == 11:
+			o.Retry = decodePlan(&f, depth)
+		case f.Number == 12:
+			f.SetBytes(&o.Spawns)
+		case f.Number == 13:
+			o.Decisions = decodeDecisions(&f)
+		default:
+			f.Unknown()
+		}
+	}
+	return o, f.Err()
+}
+
+// Lost names a run whose worker is gone, as it was then.
+type Lost struct{ Number, Advance uint64 }
+
+// EncodeLose makes the body of the leader's operation: field 1, repeated, a message each.
+func EncodeLose(list []Lost) []byte {
+	var b []byte
+	for _, l := range list {
+		b = wire.AppendMessage(b, 1, wire.AppendUint(wire.AppendUint(nil, 1, l.Number), 2, l.Advance))
+	}
+	return b
+}
+
+func DecodeLose(b []byte) ([]Lost, error) {
+	var list []Lost
+	f := wire.Walk(b)
+	for f.Next() {
+		if f.Number != 1 || !f.WantBytes() {
+			f.Unknown()
+			break
+		}
+		var l Lost
+		g := wire.Walk(f.Bytes)
+		for g.Next() {
+			switch g.Number {
+			case 1:
+				g.SetUint64(&l.Number)
+			case 2:
+				g.SetUint64(&l.Advance)
+			default:
+				g.Unknown()
+			}
+		}
+		f.Fail(g.Err())
+		list = append(list, l)
+	}
+	return list, f.Err()
+}
+
+// Trace is the trace of a start or an advance. Apply only copies it into the first event of a history, where
+// workers read it. It makes no span.
+type Trace struct{ Parent, State []byte }
+
+func (t Trace) Given() bool { return len(t.Parent)+len(t.State) > 0 }

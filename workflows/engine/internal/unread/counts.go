@@ -1,0 +1,127 @@
+package unread
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// A signal enters the history before the code reads it, and apply cannot read the history. So each
+// advance counts the unread signals by name. Code reads the signals of a name in order, so the unread
+// signals are the last of their name. The end of the run names them.
+
+// Counts is the row of a run that has unread signals:
+//
+//	version | uvarints: list, number of names | for each: text name, uvarints inHistory, kept
+type Counts struct {
+	List  uint64 // names the rows of the kept starts, see starts.go; 0: there are none
+	Names []runop.UnreadName
+}
+
+// of returns the counts of a name, which it adds if necessary.
+func (u *Counts) of(name []byte) *runop.UnreadName {
+	i := slices.IndexFunc(u.Names, func(n runop.UnreadName) bool { return string(n.Name) == string(name) })
+	if i < 0 {
+		i = len(u.Names)
+		u.Names = append(u.Names, runop.UnreadName{Name: name})
+	}
+	return &u.Names[i]
+}
+
+func Of(tx *core.Tx, r *rows.Run) (Counts, error) {
+	return Parse(tx.Get(rows.NumberKey(rows.KindUnread, r.Number)))
+}
+
+// ByName counts the signals in a run's history that its code has not read, by name.
+func ByName(v *core.View, number uint64) (map[string]uint64, error) {
+	u, err := Parse(v.Get(rows.Table, rows.NumberKey(rows.KindUnread, number)))
+	counts := map[string]uint64{}
+	for _, n := range u.Names {
+		if n.InHistory > 0 {
+			counts[string(n.Name)] = n.InHistory
+		}
+	}
+	return counts, err
+}
+
+// Parse takes the results of a Get.
+func Parse(row []byte, err error) (u Counts, _ error) {
+	if row == nil || err != nil {
+		return u, err
+	}
+	b := wire.ReadRow(rows.Clone(row))
+	b.Version(rows.Version)
+	u.List = b.Uvarint()
+	for range min(b.Uvarint(), uint64(len(row))) {
+		u.Names = append(u.Names, runop.UnreadName{Name: b.Text(), InHistory: b.Uvarint(), Kept: b.Uvarint()})
+	}
+	return u, b.Done(rows.ErrCorrupt, "unread signals")
+}
+
+func putUnread(tx *core.Tx, r *rows.Run, u Counts) {
+	names := slices.DeleteFunc(u.Names, func(n runop.UnreadName) bool { return n.InHistory+n.Kept == 0 })
+	if len(names) == 0 {
+		tx.Delete(rows.NumberKey(rows.KindUnread, r.Number))
+		return
+	}
+	row := binary.AppendUvarint(binary.AppendUvarint([]byte{rows.Version}, u.List), uint64(len(names)))
+	for _, n := range names {
+		row = binary.AppendUvarint(binary.AppendUvarint(wire.AppendText(row, n.Name), n.InHistory), n.Kept)
+	}
+	tx.Put(rows.NumberKey(rows.KindUnread, r.Number), row)
+}
+
+// Count takes the counts of an advance, before its records are executed.
+func Count(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
+	if r.Unreceived+o.Unreceived == 0 && !r.Unread() && r.Advance > 0 || tx.Feature() < feature.UnreadSignals {
+		return nil
+	}
+	if o.Block != nil && len(o.Records) == 0 {
+		return nil // its counts come from a refused advance, or from half a replay
+	}
+	u, err := Of(tx, r)
+	if err != nil || len(u.Names)+len(o.Unread) == 0 {
+		return err
+	}
+	for i := range u.Names {
+		u.Names[i].InHistory = 0
+	}
+	for _, n := range o.Unread {
+		u.of(n.Name).InHistory = n.InHistory
+	}
+	if err := dropReadStarts(tx, r, &u, o.FirstUnconsumed(r)); err != nil {
+		return err
+	}
+	putUnread(tx, r, u)
+	return nil
+}
+
+// Move gives the row to the run that goes on in the place of r.
+func Move(tx *core.Tx, r, next *rows.Run) error {
+	u, err := Of(tx, r)
+	if len(u.Names) > 0 {
+		putUnread(tx, next, u)
+		putUnread(tx, r, Counts{})
+	}
+	return err
+}
+
+// Forget deletes the row and the kept starts.
+func Forget(tx *core.Tx, r *rows.Run) error {
+	u, err := Of(tx, r)
+	if err != nil || len(u.Names) == 0 {
+		return err
+	}
+	for i := range u.Names {
+		if err := trimStarts(tx, u.List, &u.Names[i], 0); err != nil {
+			return err
+		}
+	}
+	putUnread(tx, r, Counts{})
+	return nil
+}

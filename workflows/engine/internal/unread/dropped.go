@@ -1,0 +1,60 @@
+package unread
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/unfinished"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// WatchFirstSignal gives the signal that starts a run a KeptStart row without a start, so the signal is never passed on.
+// The row's order is also the number of its list, which distinguishes it from the row of a plain signal.
+// Code need not read a signal that only repeats the run's input, as the signal of a subscription does.
+func WatchFirstSignal(tx *core.Tx, r *rows.Run, o *runop.Start) {
+	if o.Kept != nil && !bytes.Equal(o.Input, o.Signal.Input) && tx.Feature() >= feature.DroppedSignals {
+		putKeptStart(tx, r, Counts{}, o.Signal.Name, nil)
+	}
+}
+
+// ReportDroppedSignals adds the signals with pass_signal that no run will read to the unfinished work of an ending run.
+func ReportDroppedSignals(tx *core.Tx, r *rows.Run, end rows.Status) error {
+	if end == rows.StatusFailed || tx.Feature() < feature.DroppedSignals { // a retry reads the signals
+		return nil
+	}
+	count, err := countDroppedSignals(tx, r, end)
+	if count == 0 || err != nil {
+		return err
+	}
+	list, err := failures.UnfinishedOf(tx, r)
+	if err != nil {
+		return err
+	}
+	// A reset may have brought an earlier report of the same signals.
+	list = slices.DeleteFunc(list, func(u workflows.Unfinished) bool { return u.Kind == unfinished.SignalDropped })
+	failures.PutUnfinished(tx, r, append(list, workflows.Unfinished{Kind: unfinished.SignalDropped, Count: count}))
+	return nil
+}
+
+func countDroppedSignals(tx *core.Tx, r *rows.Run, end rows.Status) (count uint64, _ error) {
+	u, err := Of(tx, r)
+	if u.List == 0 || err != nil {
+		return 0, err
+	}
+	lo, hi := rows.PairsOf(rows.KindKeptStart, u.List)
+	it := tx.Scan(lo, hi, false)
+	defer it.Close()
+	for it.Next() {
+		hasStart := len(it.Value()) > 1
+		startedRun := !hasStart && rows.LastNumber(it.Key()) == u.List
+		if startedRun || hasStart && end == rows.StatusTerminated {
+			count++
+		}
+	}
+	return count, it.Err()
+}

@@ -1,0 +1,136 @@
+package unread
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// A subscription that starts and signals runs acknowledges an event when its signal is in the inbox.
+// If the run ends without reading the signal, the event belongs to the next run. So the state keeps
+// the event's start until the code has read the signal, and the end of the run executes it again.
+//
+// The start that makes a run is not kept, because its data is the run's input too. So each run uses
+// at least one event, even if its code reads no signal. dropped.go reports the signals that no run gets.
+
+// KeptStart is a row: version | edri.v1.StartRun. A plain signal behind a kept start of the same name
+// has a row without a start, so that the rows stand for the last signals of the name.
+type KeptStart struct {
+	order uint64
+	Start runop.Start
+}
+
+func KeptPrefix(list uint64, name []byte) []byte {
+	return append(binary.BigEndian.AppendUint64(nil, list), name...)
+}
+
+// KeepInherited writes the correlation and the priority of a spawn into its kept message. The sender may
+// no longer exist when the start is executed again.
+func KeepInherited(tx *core.Tx, sender *rows.Run, o *runop.Start) error {
+	const correlationField, priorityField = 11, 13
+	d, err := rows.ReadDetails(tx, sender.Number)
+	if err != nil {
+		return err
+	}
+	kept := wire.AppendBytes(nil, correlationField, o.Correlation)
+	kept = wire.AppendUint(kept, priorityField, cmp.Or(uint64(o.Priority), d.Priority))
+	f := wire.Walk(o.Kept)
+	for f.Next() {
+		switch {
+		case f.Number == correlationField, f.Number == priorityField: // no field may appear twice
+		case f.Varint:
+			kept = wire.AppendUint(kept, f.Number, f.Value)
+		default:
+			kept = wire.AppendMessage(kept, f.Number, f.Bytes)
+		}
+	}
+	o.Kept = kept
+	return f.Err()
+}
+
+// KeepStart notes a signal that has entered the inbox. start is nil for a plain signal.
+func KeepStart(tx *core.Tx, r *rows.Run, name, start []byte) error {
+	u, err := Of(tx, r)
+	if err != nil || start == nil && u.of(name).Kept == 0 {
+		return err
+	}
+	putKeptStart(tx, r, u, name, start)
+	return nil
+}
+
+func putKeptStart(tx *core.Tx, r *rows.Run, u Counts, name, start []byte) {
+	order := tx.Incarnation()
+	u.List = cmp.Or(u.List, order)
+	u.of(name).Kept++
+	tx.Put(rows.TextKey(rows.KindKeptStart, KeptPrefix(u.List, name), order), append([]byte{rows.Version}, start...))
+	putUnread(tx, r, u)
+}
+
+// dropReadStarts deletes the starts whose signals the code has read. The inbox begins at entry from.
+func dropReadStarts(tx *core.Tx, r *rows.Run, u *Counts, from uint64) error {
+	if u.List == 0 {
+		return nil
+	}
+	inInbox := map[string]uint64{}
+	for number := from; number <= r.Last; number++ {
+		e, err := rows.ReadEntry(tx, rows.PairKey(rows.KindEntry, r.Number, number))
+		if err != nil {
+			return err
+		}
+		if string(e.Kind) == workflows.KindSignal {
+			inInbox[jsonread.Member(e.Data, "name").Text()]++
+		}
+	}
+	for i := range u.Names {
+		n := &u.Names[i]
+		if err := trimStarts(tx, u.List, n, n.InHistory+inInbox[string(n.Name)]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// trimStarts deletes all but the last rows of a name.
+func trimStarts(tx *core.Tx, list uint64, n *runop.UnreadName, last uint64) error {
+	if n.Kept <= last {
+		return nil
+	}
+	prefix := KeptPrefix(list, n.Name)
+	keys, err := rows.KeysIn(tx, rows.TextKey(rows.KindKeptStart, prefix, 0), rows.TextEnd(rows.KindKeptStart, prefix), int(n.Kept-last))
+	for _, key := range keys {
+		tx.Delete(key)
+	}
+	n.Kept = last
+	return err
+}
+
+// KeptStarts returns the starts whose signals a run has not read, in the order of their arrival.
+func KeptStarts(tx *core.Tx, r *rows.Run) (starts []KeptStart, err error) {
+	u, err := Of(tx, r)
+	if err != nil || u.List == 0 {
+		return nil, err
+	}
+	lo, hi := rows.PairsOf(rows.KindKeptStart, u.List)
+	it := tx.Scan(lo, hi, false)
+	defer it.Close()
+	for it.Next() {
+		if len(it.Value()) <= 1 {
+			continue
+		}
+		o, err := runop.DecodeStart(rows.Clone(it.Value()[1:]))
+		if err != nil {
+			return nil, fmt.Errorf("%w: kept start: %v", rows.ErrCorrupt, err)
+		}
+		starts = append(starts, KeptStart{rows.LastNumber(it.Key()), o})
+	}
+	slices.SortFunc(starts, func(a, b KeptStart) int { return cmp.Compare(a.order, b.order) })
+	return starts, it.Err()
+}

@@ -1,0 +1,195 @@
+package waits
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows/engine/internal/attr"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// Runs that wait for an event are found by its type and one of the values that they want
+// it to have: so an event costs only the waits that it matches, however many runs wait.
+//
+//	'W'                                         how many runs wait for any event
+//	'k' text(type) name                         how many wait for the type and, by this
+//	                                            name, for a value
+//	'w' text(type) text(name) text(value)       a wait: filter, match
+//	    BE8 number BE8 seq
+//	'v' BE8 number BE8 seq                      the key of its 'w'
+//	'j' BE8 number BE8 seq                      that it is for events from before, see lookback.go
+//	'l' type, name, value as in 'w'             BE8 positions of the events that have not
+//	                                            reached all who wait so, each with a timer
+//
+// A text is as in the index, so that none is the beginning of another.
+
+// backVersion is that of a wait for which the leader looks at events from before, from
+// feature level 2 on.
+const backVersion = 2
+
+// prefixVersion and prefixBackVersion are those of the same two kinds of waits, for events of
+// streams that begin with a prefix, from feature level 3 on.
+const (
+	prefixVersion     = 3
+	prefixBackVersion = 4
+)
+
+// Awaited is the row of a wait: version | uvarint position | texts: filter, match, both
+// JSON, and from version 3 on the prefix of streams. It is for events behind the position.
+type Awaited struct {
+	Back          bool // and for some before it, see lookback.go
+	behind        event.Position
+	Filter, Match []byte
+	Prefix        []byte // empty: all streams
+}
+
+func (a *Awaited) append(dst []byte) []byte {
+	layout := byte(rows.Version)
+	switch {
+	case len(a.Prefix) > 0 && a.Back:
+		layout = prefixBackVersion
+	case len(a.Prefix) > 0:
+		layout = prefixVersion
+	case a.Back:
+		layout = backVersion
+	}
+	dst = binary.AppendUvarint(append(dst, layout), uint64(a.behind))
+	dst = wire.AppendText(wire.AppendText(dst, a.Filter), a.Match)
+	if len(a.Prefix) > 0 {
+		dst = wire.AppendText(dst, a.Prefix)
+	}
+	return dst
+}
+
+func ParseAwaited(row []byte) (Awaited, error) {
+	b := wire.ReadRow(row)
+	layout := b.Byte()
+	if layout < rows.Version || layout > prefixBackVersion {
+		b.Fail()
+	}
+	a := Awaited{
+		Back:   layout == backVersion || layout == prefixBackVersion,
+		behind: event.Position(b.Uvarint()), Filter: b.Text(), Match: b.Text(),
+	}
+	if layout >= prefixVersion {
+		a.Prefix = b.Text()
+	}
+	return a, b.Done(rows.ErrCorrupt, "wait for an event")
+}
+
+func WantedKey(typ []byte, name string) []byte {
+	return append(attr.AppendOrdered([]byte{rows.KindWanted}, string(typ)), name...)
+}
+
+func WaiterPrefix(typ []byte, name, want string) []byte {
+	return attr.AppendOrdered(attr.AppendOrdered(attr.AppendOrdered([]byte{rows.KindWaiter}, string(typ)), name), want)
+}
+
+// Open lets a run wait for an event.
+func Open(tx *core.Tx, r *rows.Run, c runop.AwaitEvent) error {
+	_, name, want, err := runop.ParseMatch(c.Match)
+	if err != nil {
+		return err
+	}
+	own := rows.PairKey(rows.KindAwait, r.Number, c.Seq)
+	if row, err := tx.Get(own); err != nil {
+		return err
+	} else if row != nil {
+		return event.Errorf(event.CodeInvalid, "await_event: run %s waits by sequence number %d", r.Name(), c.Seq)
+	}
+	key := append(WaiterPrefix(c.Type, name, want), rows.Pair(r.Number, c.Seq)...)
+	a := Awaited{behind: tx.Position(), Filter: c.Filter, Match: c.Match, Prefix: c.Prefix}
+	switch after := event.Position(c.After); {
+	case after > a.behind:
+		a.behind = after
+	case after > 0 && after < a.behind:
+		a.Back = true
+		lookBack(tx, r, c.Seq, after, a.behind)
+	}
+	tx.Put(key, a.append(nil))
+	tx.Put(own, key)
+	if err := addToCount(tx, WantedKey(c.Type, name), 1); err != nil {
+		return err
+	}
+	tx.React()
+	if err := addToCount(tx, []byte{rows.KindWants}, 1); err != nil {
+		return err
+	}
+	return r.Opens()
+}
+
+// Drop ends a wait, unless it has ended.
+func Drop(tx *core.Tx, r *rows.Run, seq uint64) error {
+	key, err := tx.Get(rows.PairKey(rows.KindAwait, r.Number, seq))
+	if key == nil || err != nil {
+		return err
+	}
+	r.Dirty = true
+	r.Open--
+	key = rows.Clone(key)
+	if err := noteRead(tx, r, seq, key, 0); err != nil {
+		return err
+	}
+	return removeAwait(tx, r.Number, seq, key)
+}
+
+func removeAwait(tx *core.Tx, number, seq uint64, key []byte) error {
+	typ, name, _, ok := SplitWaiter(key)
+	if !ok {
+		return fmt.Errorf("%w: wait for an event, key %x", rows.ErrCorrupt, key)
+	}
+	tx.Delete(key)
+	tx.Delete(rows.PairKey(rows.KindAwait, number, seq))
+	look := rows.PairKey(rows.KindLook, number, seq)
+	if row, err := tx.Get(look); err != nil {
+		return err
+	} else if row != nil {
+		tx.Delete(look)
+	}
+	if err := addToCount(tx, WantedKey([]byte(typ), name), -1); err != nil {
+		return err
+	}
+	return addToCount(tx, []byte{rows.KindWants}, -1)
+}
+
+// SplitWaiter takes the texts of a 'w' key apart.
+func SplitWaiter(key []byte) (typ, name, want string, ok bool) {
+	if len(key) < 17 {
+		return "", "", "", false
+	}
+	rest := key[1 : len(key)-16]
+	for _, dst := range []*string{&typ, &name, &want} {
+		text, after, found := attr.SplitText(rest)
+		if !found {
+			return "", "", "", false
+		}
+		*dst, rest = text, after
+	}
+	return typ, name, want, len(rest) == 0
+}
+
+// addToCount changes a row that is a number, and is not there when it is 0.
+func addToCount(tx *core.Tx, key []byte, by int64) error {
+	row, err := tx.Get(key)
+	if err != nil {
+		return err
+	}
+	n := uint64(by)
+	if row != nil {
+		b := wire.ReadRow(row)
+		n += b.BE8()
+		if err := b.Done(rows.ErrCorrupt, "number of waits"); err != nil {
+			return err
+		}
+	}
+	if n == 0 {
+		tx.Delete(key)
+	} else {
+		tx.Put(key, binary.BigEndian.AppendUint64(nil, n))
+	}
+	return nil
+}

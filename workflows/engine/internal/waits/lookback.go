@@ -1,0 +1,154 @@
+package waits
+
+import (
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows/engine/internal/note"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+// A run may wait for an event from an earlier position on (AwaitRunEvent.after). Apply does
+// not read the journal. So the leader looks there for the first event that is meant, and
+// proposes its finding. Until then the wait has a row 'j': the positions behind which and up to
+// which the leader looks.
+//
+//	await_event, after A, journal ends at N      'j' A … N
+//	an event that is meant is appended, at M     'j' A … M: it has to wait for its turn
+//	looked: there is none up to T                'j' T … M, or, where T is M, a wait as any other
+//	looked: there is one                         entry of the inbox, the wait is over
+//
+// A finding is a fact of the journal. It holds whoever proposes it, and however often. So a lost
+// leader costs only its search since the last proposal.
+
+// Finding is the leader's finding for a wait: the data of an event, why the wait fails, both as
+// an entry has them, or that there is nothing up to a position.
+type Finding struct {
+	Number, Seq  uint64 // of the wait
+	Through      uint64
+	position     uint64 // of the event
+	revision     uint64 // of the event; 0 below feature.AwaitedStamps
+	Stamp        int64  // of the event; it is proposed only with a revision
+	stream       []byte
+	Data, Failed []byte // JSON
+}
+
+func (o *Finding) Encode() []byte {
+	b := wire.AppendUint(wire.AppendUint(wire.AppendUint(nil, 1, o.Number), 2, o.Seq), 3, o.Through)
+	b = wire.AppendBytes(wire.AppendUint(b, 4, o.position), 5, o.stream)
+	b = wire.AppendBytes(wire.AppendBytes(b, 6, o.Data), 7, o.Failed)
+	if o.revision != 0 {
+		b = wire.AppendUint(wire.AppendUint(b, 8, o.revision), 9, uint64(o.Stamp))
+	}
+	return b
+}
+
+func LevelOfFinding(o Finding) uint32 {
+	if o.revision != 0 {
+		return feature.AwaitedStamps
+	}
+	return feature.AwaitAfter
+}
+
+// Appended returns the event that was found, without its bytes.
+func (o *Finding) Appended() *core.Appended {
+	return &core.Appended{Stream: string(o.stream), Position: event.Position(o.position), Revision: event.Revision(o.revision), Stamp: o.Stamp}
+}
+
+func DecodeFinding(b []byte) (Finding, error) {
+	var o Finding
+	f := wire.Walk(b)
+	for f.Next() {
+		switch f.Number {
+		case 1:
+			f.SetUint64(&o.Number)
+		case 2:
+			f.SetUint64(&o.Seq)
+		case 3:
+			f.SetUint64(&o.Through)
+		case 4:
+			f.SetUint64(&o.position)
+		case 5:
+			f.SetBytes(&o.stream)
+		case 6:
+			f.SetBytes(&o.Data)
+		case 7:
+			f.SetBytes(&o.Failed)
+		case 8:
+			f.SetUint64(&o.revision)
+		case 9:
+			f.SetInt64(&o.Stamp)
+		default:
+			f.Unknown()
+		}
+	}
+	return o, f.Err()
+}
+
+// lookBack has the leader look for events that a wait of a run is for, those behind a position.
+func lookBack(tx *core.Tx, r *rows.Run, seq uint64, after, through event.Position) {
+	tx.Put(rows.PairKey(rows.KindLook, r.Number, seq), rows.Pair(uint64(after), uint64(through)))
+	tx.Note(note.Look{})
+}
+
+// lookFurther is called when an event is appended that such a wait is for.
+func lookFurther(tx *core.Tx, number, seq uint64, through event.Position) error {
+	key := rows.PairKey(rows.KindLook, number, seq)
+	row, err := tx.Get(key)
+	if err != nil {
+		return err
+	}
+	after, _, err := ParseLook(row)
+	if err == nil {
+		tx.Put(key, rows.Pair(after, uint64(through)))
+	}
+	return err
+}
+
+func ParseLook(row []byte) (after, through uint64, err error) {
+	return rows.ParsePair(row, "wait for an event from before")
+}
+
+// TakeFinding takes the leader's finding, unless the wait is over.
+func (m *Matcher) TakeFinding(o Finding) ([]byte, error) {
+	key := rows.PairKey(rows.KindLook, o.Number, o.Seq)
+	row, err := m.tx.Get(key)
+	if row == nil || err != nil {
+		return nil, err
+	}
+	after, through, err := ParseLook(row)
+	if err != nil {
+		return nil, err
+	}
+	waiter, err := m.tx.Get(rows.PairKey(rows.KindAwait, o.Number, o.Seq))
+	if err != nil {
+		return nil, err
+	}
+	waiter = rows.Clone(waiter)
+	switch {
+	case len(o.Data) > 0 || len(o.Failed) > 0:
+		r, err := m.runs.Run(o.Number)
+		if err != nil {
+			return nil, err
+		}
+		return nil, receive(m.tx, r, o.Seq, waiter, o.Appended(), o.Data, o.Failed)
+	case o.Through < through:
+		m.tx.Put(key, rows.Pair(max(after, o.Through), through))
+		return nil, nil
+	}
+	m.tx.Delete(key)
+	if err := catchUp(m.tx, o.Number, o.Seq); err != nil {
+		return nil, err
+	}
+	if row, err = m.tx.Get(waiter); err != nil {
+		return nil, err
+	}
+	a, err := ParseAwaited(rows.Clone(row))
+	if err != nil {
+		return nil, err
+	}
+	a.Back, a.behind = false, event.Position(through)
+	m.tx.Put(waiter, a.append(nil))
+	return nil, nil
+}

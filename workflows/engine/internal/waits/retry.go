@@ -1,0 +1,144 @@
+package waits
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// A retried run is late for the events that came while it was failed. If its next wait began now, it would
+// miss all but the first. So a wait without a position begins after a late event, and is late itself, if:
+//
+//   - the advance that consumes the event opens it, or
+//   - it selects the same events as the wait before. If the code took some time between the two, the wait
+//     begins that long after the event, as it would have without the failure.
+//
+// This ends when a late wait finds no event in the journal. A history does not say to which branch any other
+// wait belongs. Such a wait begins now, and the plan warns of it.
+
+// LateWait is the row 'L'.
+type LateWait struct {
+	Selector uint64
+	After    uint64 // a position; 0: the wait is not late
+	pause    int64  // nanoseconds from that event to the beginning of the wait
+}
+
+func parseLateWait(row []byte, err error) (LateWait, error) {
+	if row == nil || err != nil {
+		return LateWait{}, err
+	}
+	b := wire.ReadRow(row)
+	l := LateWait{Selector: b.BE8(), After: b.BE8(), pause: int64(b.BE8())}
+	return l, b.Done(rows.ErrCorrupt, "late wait for an event")
+}
+
+// SelectorOf is equal for the records of waits that select the same events.
+func SelectorOf(data []byte) uint64 {
+	var b []byte
+	for _, part := range [...]string{"type", "filter", "match", "stream_prefix"} {
+		b = wire.AppendText(b, string(jsonread.Member(data, part).Raw))
+	}
+	sum := sha256.Sum256(b)
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+// AwaitNext executes await_event. data is that of its record.
+func (m *Matcher) AwaitNext(r *rows.Run, c runop.AwaitEvent, data []byte) error {
+	if !r.Marked(rows.MarkRetried) || c.After != 0 {
+		return Open(m.tx, r, c)
+	}
+	l := LateWait{Selector: SelectorOf(data), After: m.lateEvent}
+	row, err := m.tx.Get(rows.PairKey(rows.KindNextWait, r.Number, l.Selector))
+	if err != nil {
+		return err
+	}
+	if row != nil {
+		since, after, err := rows.ParsePair(row, "next wait for an event")
+		if err != nil {
+			return err
+		}
+		l.After = after
+		l.pause = max(rows.Now(m.tx)-int64(since), 0)
+	}
+	PutLateWait(m.tx, r, c.Seq, l)
+	c.After = l.After
+	return Open(m.tx, r, c)
+}
+
+func PutLateWait(tx *core.Tx, r *rows.Run, seq uint64, l LateWait) {
+	if l.After != 0 {
+		tx.Put(rows.PairKey(rows.KindLateWait, r.Number, seq), binary.BigEndian.AppendUint64(rows.Pair(l.Selector, l.After), uint64(l.pause)))
+	}
+}
+
+func putNextWait(tx *core.Tx, r *rows.Run, selector, after uint64, since int64) {
+	tx.Put(rows.PairKey(rows.KindNextWait, r.Number, selector), rows.Pair(uint64(since), after))
+}
+
+// PassLateEvent is called before an entry is consumed, which may be the event of a late wait.
+func (m *Matcher) PassLateEvent(r *rows.Run, number uint64) error {
+	if !r.Marked(rows.MarkRetried) {
+		return nil
+	}
+	row, err := m.tx.Get(rows.PairKey(rows.KindEntry, r.Number, number))
+	if row == nil || err != nil {
+		return err
+	}
+	e, err := rows.ParseEntry(row)
+	if err != nil || string(e.Kind) != workflows.KindEvent {
+		return err
+	}
+	position := jsonread.NumberOf(e.Data, "position")
+	l, err := parseLateWait(m.tx.Get(rows.PairKey(rows.KindLateWait, r.Number, jsonread.NumberOf(e.Data, "seq"))))
+	if l.After != 0 {
+		m.lateEvent = position
+		putNextWait(m.tx, r, l.Selector, position, rows.Now(m.tx))
+	}
+	return err
+}
+
+// DropLateWait leaves the events of a late wait, which the code has given up, to the next wait.
+func DropLateWait(tx *core.Tx, r *rows.Run, seq uint64) error {
+	if !r.Marked(rows.MarkRetried) {
+		return nil
+	}
+	l, err := parseLateWait(tx.Get(rows.PairKey(rows.KindLateWait, r.Number, seq)))
+	if l.After != 0 {
+		tx.Delete(rows.PairKey(rows.KindLateWait, r.Number, seq))
+		putNextWait(tx, r, l.Selector, l.After, rows.Now(tx)-l.pause)
+	}
+	return err
+}
+
+// catchUp is called when the journal has no event for a wait.
+func catchUp(tx *core.Tx, number, seq uint64) error {
+	l, err := parseLateWait(tx.Get(rows.PairKey(rows.KindLateWait, number, seq)))
+	if l.After != 0 {
+		tx.Delete(rows.PairKey(rows.KindLateWait, number, seq))
+		tx.Delete(rows.PairKey(rows.KindNextWait, number, l.Selector))
+	}
+	return err
+}
+
+// beginning returns the stamp before which a late wait takes no events; 0: there is none.
+func (o *Finding) beginning(v *core.View) (int64, error) {
+	l, err := parseLateWait(v.Get(rows.Table, rows.PairKey(rows.KindLateWait, o.Number, o.Seq)))
+	if l.pause == 0 || err != nil {
+		return 0, err
+	}
+	rec, err := v.Journal().WithPurged().Get(event.Position(l.After))
+	if event.CodeOf(err) == event.CodeCompacted {
+		return 0, nil
+	}
+	return rows.Later(rec.Stamp, l.pause), err
+}
+
+// ForgetLateEvent keeps the next wait from beginning at the late event that was consumed last.
+func (m *Matcher) ForgetLateEvent() { m.lateEvent = 0 }

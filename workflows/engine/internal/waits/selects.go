@@ -1,0 +1,63 @@
+package waits
+
+import (
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/format/feature"
+	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+	"github.com/edri-io/edri/workflows/engine/internal/runop"
+)
+
+// wants reports whether an event is the awaited one, at a feature level.
+func (a *Awaited) wants(e *core.Appended, h *event.Header, level uint32) (bool, error) {
+	if e.Position <= a.behind {
+		return false, nil
+	}
+	return a.selects(e, h, level)
+}
+
+// selects is wants wherever the event stands.
+func (a *Awaited) selects(e *core.Appended, h *event.Header, level uint32) (bool, error) {
+	if !strings.HasPrefix(e.Stream, string(a.Prefix)) {
+		return false, nil
+	}
+	match, _, _, err := runop.ParseMatch(a.Match)
+	if err != nil {
+		return false, rows.ErrCorrupt
+	}
+	for name, want := range match {
+		if got, plain, ok := valueOf(e, h, name, level); !ok || want != got && want != plain {
+			return false, nil
+		}
+	}
+	if len(a.Filter) == 0 {
+		return true, nil
+	}
+	f, err := event.ParseFilter(a.Filter)
+	if err != nil {
+		return false, rows.ErrCorrupt
+	}
+	return f.Matches(h), nil
+}
+
+// valueOf returns the value of a name in an event: "subject", "source", "id", "stream", an
+// extension, or a JSON pointer into the data.
+// plain differs from it only for a number in the data, see PlainNumber.
+func valueOf(e *core.Appended, h *event.Header, name string, level uint32) (value, plain string, ok bool) {
+	isNumber := false
+	switch {
+	case name == "stream":
+		value, ok = e.Stream, true
+	case strings.HasPrefix(name, "/"):
+		value, isNumber, ok = jsonread.Pointed(h.Data, name)
+	default:
+		value, ok = h.Attribute(name)
+	}
+	if isNumber && level >= feature.PlainNumbers {
+		return value, PlainNumber(value), true
+	}
+	return value, value, ok
+}

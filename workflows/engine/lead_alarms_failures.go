@@ -1,0 +1,134 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/gist"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+)
+
+const (
+	// failedMany is how many runs must have ended by one cause for an alarm. A few failures are part of business.
+	failedMany = 5
+	// maxCausesOfType is how many small causes one type of error may have, and how many large ones. With more,
+	// its messages probably quote names, and they count as one cause.
+	maxCausesOfType   = 3
+	maxWorkflowsNamed = 3
+)
+
+// incident has the failure groups of one cause, in all workflows and states. It makes one alarm.
+type incident []*failureGroup
+
+// incidents returns the incidents by their causes.
+func (x *failureIndex) incidents() map[failures.Digest]incident {
+	byCause := map[failures.Digest]incident{}
+	for _, g := range x.groups {
+		byCause[g.cause] = append(byCause[g.cause], g)
+	}
+	type class struct {
+		errorType failures.Digest
+		large     bool // so that a few rare errors do not hide an outage
+	}
+	classes := map[class][]failures.Digest{}
+	for cause, in := range byCause {
+		c := class{in[0].errorType, in.runs() >= failedMany}
+		classes[c] = append(classes[c], cause)
+	}
+	for c, causes := range classes {
+		if len(causes) <= maxCausesOfType {
+			continue
+		}
+		for _, cause := range causes {
+			byCause[c.errorType] = append(byCause[c.errorType], byCause[cause]...)
+			delete(byCause, cause)
+		}
+	}
+	return byCause
+}
+
+// runs counts the runs in some states, or in all.
+func (in incident) runs(states ...workflows.FailureState) (n int) {
+	for _, g := range in {
+		if len(states) == 0 || slices.Contains(states, g.state) {
+			n += len(g.runs)
+		}
+	}
+	return n
+}
+
+// failureTroubles adds the incidents that need a person.
+func (d *dispatcher) failureTroubles(v *core.View, now int64, add adder) error {
+	lasting := d.lastingFailures(now)
+	for cause, in := range d.troubles.index.incidents() {
+		alarmed := in.runs(workflows.FailurePaused) > 0 || in.runs(workflows.FailureFailed, workflows.FailureTimedOut, workflows.FailureUnfinished) >= failedMany ||
+			slices.ContainsFunc(in, func(g *failureGroup) bool { return lasting[g] || g.blamed || g.lacksRight })
+		for _, g := range in {
+			g.alarmed = alarmed
+		}
+		if !alarmed {
+			continue
+		}
+		oldest := slices.MinFunc(in, func(a, b *failureGroup) int { return cmp.Compare(a.runs[0].number, b.runs[0].number) }).runs[0]
+		example, err := failures.UnresolvedOf(v, oldest.number)
+		if err != nil {
+			return err
+		}
+		add(troubleAlarm+"failures "+cause.String(), oldest.number, in.runs(), func(run string) core.PrivateAlarm { return in.alarm(run, example) })
+	}
+	return nil
+}
+
+// lastingFailures returns the groups with a step whose failure lasts.
+func (d *dispatcher) lastingFailures(now int64) map[*failureGroup]bool {
+	lasting := map[*failureGroup]bool{}
+	for number, steps := range d.troubles.failing {
+		for _, f := range steps {
+			if f.lasts(now) {
+				lasting[d.troubles.index.groupOf[number]] = true
+			} else {
+				d.troubles.judging.at(f.since+int64(failedLong), judgeEvery)
+			}
+		}
+	}
+	return lasting
+}
+
+func (in incident) alarm(run string, example failures.Unresolved) core.PrivateAlarm {
+	var counts []string
+	for _, state := range workflows.FailureStates() {
+		if n := in.runs(state); n > 0 {
+			counts = append(counts, state.Describe(uint64(n)))
+		}
+	}
+	affected := map[string]bool{}
+	for _, g := range in {
+		affected[g.workflow] = true
+	}
+	names := slices.Sorted(maps.Keys(affected))
+	a := core.PrivateAlarm{Object: core.Workflows, Name: names[0], Public: "workflow " + names[0]}
+	if len(names) > 1 {
+		a.Name, a.Public = "*", "workflows "+strings.Join(names[:min(len(names), maxWorkflowsNamed)], ", ")
+	}
+	if more := len(names) - maxWorkflowsNamed; more > 0 {
+		a.Public += " and " + event.FormatCount(more, "other")
+	}
+	a.Public += ": " + strings.Join(counts, " and ")
+	if slices.ContainsFunc(in, func(g *failureGroup) bool { return g.lacksRight }) {
+		a.Public += " (missing permission)"
+	}
+	if example.Step != "" {
+		run += ", in step " + example.Step
+	}
+	a.Text = fmt.Sprintf("%s. The first is %s, with the error: %s", a.Public, run, gist.Error(example.Error))
+	if example.Blamed {
+		a.Text += ". The step probably kills its worker, for example by using up its memory"
+	}
+	return a
+}

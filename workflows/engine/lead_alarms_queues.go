@@ -1,0 +1,82 @@
+package engine
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/queuerows"
+	"github.com/edri-io/edri/workflows/engine/internal/queues"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+const (
+	queueAlarm = "queue " // and its name
+	// stuckAfter is how long a queue may grant nothing while work waits, beyond the span of its rates.
+	stuckAfter = 5 * time.Minute
+)
+
+// lastGrant is a queue's count of permits, and since when the leader has seen work wait at that count.
+type lastGrant struct {
+	granted uint64
+	since   int64
+}
+
+// noteGrants notes the progress of the queues that should make some.
+func (t *troubles) noteGrants(list []workflows.QueueStatus, now int64) {
+	before := t.grants
+	t.grants = map[string]lastGrant{}
+	for _, q := range list {
+		if q.Waiting == 0 || q.Paused {
+			continue
+		}
+		last, ok := before[q.Name]
+		if !ok || last.granted != q.Granted {
+			last = lastGrant{q.Granted, now}
+		}
+		t.grants[q.Name] = last
+	}
+}
+
+// stuckAt returns when a queue is stuck, unless it grants a permit. A raised alarm_after says that its work is slow.
+func (t *troubles) stuckAt(q workflows.QueueStatus) int64 {
+	last, ok := t.grants[q.Name]
+	if !ok || int64(q.Limits.AlarmAfter) > queuerows.DefaultAlarmAfter {
+		return math.MaxInt64
+	}
+	return rows.Later(last.since, int64(stuckAfter+q.Limits.Per))
+}
+
+// judgeQueues raises an alarm for each queue whose work has waited too long, or that is stuck or nearly full.
+// It reads two rows of each queue, whatever its backlog.
+func (d *dispatcher) judgeQueues(now int64) error {
+	v := d.node.View()
+	defer v.Close()
+	list, err := queues.List(v)
+	d.troubles.noteGrants(list, now)
+	var told []string
+	for _, q := range list {
+		var what string
+		stuck := d.troubles.stuckAt(q)
+		switch due := rows.Later(q.Oldest.UnixNano(), int64(q.Limits.AlarmAfter)); {
+		case q.Waiting == 0 || len(told) == maxTroublesTold:
+			continue
+		case (q.Waiting+q.Suspended)*10 >= uint64(q.Limits.MaxWaiting)*9:
+			what = fmt.Sprintf("and it refuses work from %d on", q.Limits.MaxWaiting)
+		case now >= due:
+			what = fmt.Sprintf("the oldest for more than %v", q.Limits.AlarmAfter)
+		case now >= stuck:
+			what = fmt.Sprintf("and none has got a permit for more than %v", stuckAfter)
+		default:
+			d.troubles.judging.at(min(due, stuck), judgeEvery)
+			continue
+		}
+		told = append(told, queueAlarm+q.Name)
+		d.node.Alarm(queueAlarm+q.Name, fmt.Sprintf("queue %s: %s, %s; edri queues show names its limits and busiest keys",
+			q.Name, event.FormatCount(q.Waiting, "run or step waits", "runs and steps wait"), what))
+	}
+	d.node.ClearAlarms(queueAlarm, told)
+	return err
+}

@@ -1,0 +1,102 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/cron"
+	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/base/shell"
+	"github.com/edri-io/edri/workflows/engine/internal/rows"
+)
+
+const (
+	// maxHeld is how many paused runs of schedules are looked at each time.
+	maxHeld = 1000
+	// heldAgain is after how long a run is looked at again whose schedule has no time before.
+	heldAgain = time.Minute
+)
+
+// heldBy is what of a paused run says which schedule it holds up.
+type heldBy struct {
+	known     bool
+	chain     uint64
+	scheduled int64 // the time for which a schedule started it, or about that; 0: none did
+}
+
+// heldTroubles finds the schedules that do not fire because a run of theirs is paused, also if a person
+// has paused it: who did may have forgotten it.
+func (d *dispatcher) heldTroubles(v *core.View, now int64, add adder) error {
+	runs, err := d.pausedOfSchedules(v)
+	if err != nil {
+		return err
+	}
+	for _, number := range runs {
+		p := d.troubles.paused[number]
+		held, err := cron.HeldBy(v, p.held.chain, p.held.scheduled)
+		if err != nil {
+			return err
+		}
+		if held.Schedule == "" {
+			continue
+		}
+		// This machine is not told of the schedule's times, nor that somebody changes it.
+		again := now + int64(heldAgain)
+		if held.Fires || held.Next != 0 {
+			again = min(again, max(held.Next, now+int64(judgeEvery)))
+		}
+		d.troubles.judging.at(again, judgeEvery)
+		if !held.Fires {
+			continue
+		}
+		add(troubleAlarm+p.of.Type+": schedule "+held.Schedule, number, 1, func(run string) core.PrivateAlarm {
+			what := "schedule " + held.Schedule + " does not fire as long as its run"
+			return core.PrivateAlarm{
+				Text:   fmt.Sprintf("%s %s is paused: %s says why; resume or terminate the run", what, run, shell.Edri("workflow show", run)),
+				Object: core.Workflows, Name: p.of.Type, Public: what + " is paused",
+			}
+		})
+	}
+	return nil
+}
+
+// pausedOfSchedules returns the paused runs that schedules have started, the first started first.
+func (d *dispatcher) pausedOfSchedules(v *core.View) (runs []uint64, err error) {
+	looked := 0
+	for number, p := range d.troubles.paused {
+		if !p.held.known {
+			looked++
+			if looked > maxSurveyed {
+				d.troubles.judging.changed(judgeEvery)
+				continue
+			}
+			if p.held, err = heldByRun(v, number); err != nil {
+				return nil, err
+			}
+			d.troubles.paused[number] = p
+		}
+		if p.held.scheduled != 0 {
+			runs = append(runs, number)
+		}
+	}
+	slices.Sort(runs)
+	return runs[:min(len(runs), maxHeld)], nil
+}
+
+func heldByRun(v *core.View, number uint64) (heldBy, error) {
+	r, err := rows.ViewRun(v, number)
+	if event.CodeOf(err) == event.CodeNotFound {
+		return heldBy{known: true}, nil // its note is on its way
+	}
+	if err != nil {
+		return heldBy{}, err
+	}
+	if is, err := cron.IsOfSchedule(v, r.First); !is || err != nil {
+		return heldBy{known: true}, err
+	}
+	details, err := DetailsOf(v, number, false)
+	return heldBy{known: true, chain: r.First, scheduled: cmp.Or(details.Scheduled, r.Started)}, err
+}

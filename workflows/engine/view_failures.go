@@ -1,0 +1,54 @@
+package engine
+
+import (
+	"github.com/edri-io/edri/core"
+	"github.com/edri-io/edri/workflows"
+	"github.com/edri-io/edri/workflows/engine/internal/failures"
+)
+
+// FailingStep is a step whose last attempt has failed, and that is retried or blocks its run. Lists
+// show it without reading the history.
+type FailingStep struct {
+	Seq      uint64
+	Name     string
+	Attempts uint64
+	Error    string
+}
+
+// FailingSteps returns the first failing steps of a run.
+func FailingSteps(v *core.View, number uint64, limit int) (list []FailingStep, _ error) {
+	steps, err := failures.ViewFailing(v, number, limit)
+	for _, s := range steps {
+		list = append(list, FailingStep(s))
+	}
+	return list, err
+}
+
+// Unresolved is a run's failure that nobody has dealt with. The zero value is none.
+type Unresolved struct {
+	ID       string
+	Number   uint64
+	Workflow string
+	State    workflows.FailureState
+	Error    string // cut after 300 bytes
+	Step     string // that fails, in a run that has not ended
+	// Unfinished describes the work that an ended run has left undone.
+	Unfinished string
+	Time       int64 // by the stamp; 0: its step is being retried
+
+	errorType string // of a pause: the class of its exception, or else its reason
+	blamed    bool   // its step probably kills its worker
+}
+
+// Group returns the id of the failures with the same workflow, state, cause and unfinished work.
+func (u *Unresolved) Group() string {
+	f := failures.Unresolved{Workflow: u.Workflow, State: u.State, Error: u.Error, Unfinished: u.Unfinished, ErrorType: u.errorType, Blamed: u.blamed}
+	return f.Group()
+}
+
+func publicFailure(f failures.Unresolved) Unresolved {
+	return Unresolved{
+		ID: f.ID, Number: f.Number, Workflow: f.Workflow, State: f.State, Error: f.Error, Step: f.Step,
+		Unfinished: f.Unfinished, Time: f.Time, errorType: f.ErrorType, blamed: f.Blamed,
+	}
+}
