@@ -26,6 +26,15 @@ var groups = map[string]string{
 	"SDK":      "event schema managers workflows client",
 	"COMMAND":  "FORMATS SDK internal/ui/... cmd/internal/cli cmd/edri/internal/app cmd/edri/internal/flagvalue cmd/edri/internal/output cmd/edri/internal/payload cmd/edri/internal/complete",
 	"PROTO":    "api/edriv1/...",
+
+	"ENGINE_FORMATS":  "STATE workflows " + inEngine("limits jsonread check attr rows queuerows note history runop"),
+	"ENGINE_FEATURES": "ENGINE_FORMATS timers router " + inEngine("definitions rights runtimers queues waits calls failures unread bulk retention"),
+}
+
+// inEngine returns the folders of some packages of the workflow engine.
+func inEngine(names string) string {
+	const folder = "workflows/engine/internal/"
+	return folder + strings.ReplaceAll(names, " ", " "+folder)
 }
 
 // layers says which folders of this module the code of a folder may import. A
@@ -75,7 +84,19 @@ var layers = map[string]string{
 	"router/tunnels":   "STATE schema timers router",
 	"managers/kv":      "STATE timers",
 	"cron":             "STATE timers router managers/kv",
-	"workflows/engine": "STATE timers router managers managers/kv cron workflows internal/worker/foreign",
+	"workflows/engine": "STATE timers router managers managers/kv cron workflows internal/worker/foreign workflows/engine/internal/...",
+
+	// Only workflows/engine itself may import apply, listing and repair.
+	"workflows/engine/internal/...":       "ENGINE_FEATURES",
+	"workflows/engine/internal/limits":    "ENGINE_FORMATS",
+	"workflows/engine/internal/jsonread":  "ENGINE_FORMATS",
+	"workflows/engine/internal/check":     "ENGINE_FORMATS",
+	"workflows/engine/internal/attr":      "ENGINE_FORMATS",
+	"workflows/engine/internal/rows":      "ENGINE_FORMATS",
+	"workflows/engine/internal/queuerows": "ENGINE_FORMATS",
+	"workflows/engine/internal/note":      "ENGINE_FORMATS",
+	"workflows/engine/internal/history":   "ENGINE_FORMATS",
+	"workflows/engine/internal/runop":     "ENGINE_FORMATS",
 
 	// What users' programs link.
 	".":              "SDK",
@@ -216,6 +237,9 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{dir: "internal/format/ops", imports: []string{module + "/core"}},
 		{dir: "internal/ui/console", imports: []string{module + "/consensus"}},
 		{dir: "server", imports: []string{module + "/internal/ui/console/consoletest"}},
+		{dir: "workflows/engine/internal/apply", imports: []string{module + "/workflows/engine/internal/repair"}},
+		{dir: "workflows/engine/internal/listing", imports: []string{module + "/workflows/engine/internal/apply"}},
+		{dir: "workflows/engine/internal/runop", imports: []string{module + "/workflows/engine/internal/runtimers"}},
 		{dir: "internal/nofloor"},
 		{dir: "core", imports: []string{module}},
 		{dir: "newfolder"},

@@ -15,7 +15,7 @@ var (
 	// holdsLevel matches the variables, fields and methods that hold a feature level or replay rules.
 	holdsLevel = regexp.MustCompile(`^(?i:feature|featureLevel|rules|level)$`)
 	// returnsLevel matches the functions that return one.
-	returnsLevel = regexp.MustCompile(`^(levelOf.*|.*Level|level|rules|needs)$`)
+	returnsLevel = regexp.MustCompile(`^([lL]evelOf.*|.*Level|level|[rR]ules|[nN]eeds)$`)
 )
 
 func TestLevelsAndRulesAreNamed(t *testing.T) {
@@ -45,6 +45,7 @@ func TestBareLevelsAreFound(t *testing.T) {
 		"var _ = Meta{Feature: 1}":                      1,
 		"func f() { level = 2 }":                        1,
 		"func levelOfSend() uint32 { return 3 }":        1,
+		"func LevelOfSend() uint32 { return 3 }":        1,
 		"var _ = v.Feature < feature.Audit":             0,
 		"var _ = r.rules() == 0 && len(rules) >= 100":   0,
 		"func count() int { return 3 }":                 0,

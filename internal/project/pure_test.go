@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"go/types"
 	"log/slog"
+	"os"
 	"path"
 	"reflect"
 	"slices"
@@ -108,6 +109,17 @@ func TestImpureCodeIsFound(t *testing.T) {
 		"log/bad_call.go":                  clock + "func XOuter() { xInner() }; func xInner() { time.Sleep(1) }",
 		"log/bad_interface.go":             clock + "type xClock struct{}; func (xClock) XTick() { time.Sleep(1) }",
 		"log/x_unreached.go":               clock + "func XUnreached() { time.Sleep(1) }",
+	}
+	// The rules reach every package of the workflow engine but the planner of repairs, whatever a file's name.
+	const engine = "workflows/engine/internal"
+	parts, err := os.ReadDir(engine)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, part := range parts {
+		if part.Name() != "repair" {
+			added[path.Join(engine, part.Name(), "lead_bad.go")] = clock + "var _ = time.Now()"
+		}
 	}
 	found := strings.Join(impurities(t, added), "\n")
 	for name := range added {

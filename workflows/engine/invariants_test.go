@@ -17,7 +17,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// census has the machine's rows, to check them against doc.go.
+// census has the machine's rows, to check them against internal/rows/doc.go.
 type census struct {
 	failer
 	view *core.View
@@ -31,7 +31,7 @@ type census struct {
 	timers map[string][]byte
 }
 
-// invariants checks all that doc.go says of the rows, and that none is left over.
+// invariants checks all that internal/apply/doc.go says of the rows, and that none is left over.
 func invariants(t failer, v *core.View) {
 	t.Helper()
 	c := &census{failer: t, view: v, rows: map[string][]byte{}, runs: map[uint64]*rows.Run{}, byRun: map[string][]string{}, want: map[string]bool{}, timers: map[string][]byte{}}

@@ -27,7 +27,11 @@ func TestEngineDoesNotImportEncodingJSON(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}
-	for _, name := range files {
+	inner, err := filepath.Glob("internal/*/*.go")
+	if err != nil || len(inner) == 0 {
+		t.Fatal(inner, err)
+	}
+	for _, name := range append(files, inner...) {
 		f, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ImportsOnly)
 		if err != nil {
 			t.Fatal(err)

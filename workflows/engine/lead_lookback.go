@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// waits.lookBack looks for the events from before that runs wait for, until ctx ends. It does so at
+// lookBack looks for the events from before that runs wait for, until ctx ends. It does so at
 // most half of the time: the journal may be long, and others need the leader too.
 func (d *dispatcher) lookBack(ctx context.Context) error {
 	var next []byte // key of the wait whose turn it is
@@ -38,7 +38,7 @@ func (d *dispatcher) lookBack(ctx context.Context) error {
 	return nil
 }
 
-// LookBack is a step of waits.lookBack where operations are executed before the next step: it looks for
+// LookBack is a step of lookBack where operations are executed before the next step: it looks for
 // some of the waits, and reports whether there may be more.
 func (l *Leader) LookBack() (more bool, err error) {
 	select {

@@ -19,7 +19,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// At every step the runs are as the model says and the rows as doc.go says. When all are
+// At every step the runs are as the model says and the rows as internal/apply/doc.go says. When all are
 // terminated and deleted nothing is left but definitions.
 func TestMachineDoesWhatTheModelSays(t *testing.T) {
 	slow.Test(t)

@@ -12,7 +12,7 @@
 // A missing value, or a value of another type, is neither equal, less nor greater. a != b means
 // not (a = b). A time is a text that event.ParsePast reads.
 //
-// Parse reads this syntax. Package workflows/engine gives it the fields of runs, and ParseWhere the fields of events:
+// Parse reads this syntax. Package workflows/engine/internal/listing gives it the fields of runs, and ParseWhere the fields of events:
 //
 //	data.a.b, data.a[0], data["odd name"]   a value in the data
 //	data.a[*].b                             the comparison holds for any element

@@ -32,7 +32,7 @@ func sendSignal(tx *core.Tx, r *rows.Run, s *runop.Signal, start []byte) error {
 	return unread.KeepStart(tx, r, s.Name, start)
 }
 
-// deliverMail is deliver for signals and updates, which it refuses from a run with too many.
+// deliverMail is rows.Deliver for signals and updates, which it refuses from a run with too many.
 func deliverMail(tx *core.Tx, actor string, r *rows.Run, kind string, data []byte) error {
 	switch events := r.Events + r.Last - r.Read; {
 	case events >= limits.MaxMailEvents && tx.Feature() >= feature.HistoryLimitsSignals && kind != workflows.KindStepResolved:

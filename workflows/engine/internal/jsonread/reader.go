@@ -13,7 +13,7 @@ import (
 // error. Apply must read it alike on all nodes, with whichever Go they were built.
 //
 // The reader takes the JSON that encoding/json of Go 1.26 took, and reads it alike, since logs
-// and rows have such JSON. ../runop/check.go refuses new JSON that other readers would read differently.
+// and rows have such JSON. Package check refuses new JSON that other readers would read differently.
 
 // maxDepth is how deep the JSON that is read may nest; that of events is anybody's.
 const maxDepth = 10_000

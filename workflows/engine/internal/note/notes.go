@@ -2,8 +2,6 @@ package note
 
 import "github.com/edri-io/edri/workflows/engine/internal/rows"
 
-// The machine's notes (core.Tx.Note), for the leader and those who wait.
-
 // Run says how a run stands after something changed it.
 type Run struct {
 	Number        uint64

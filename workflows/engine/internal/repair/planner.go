@@ -18,8 +18,6 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// Apply cannot read histories. So a node plans a retry or a reset, and proposes the plan as one operation.
-
 // Plan is a retry or a reset that is ready to be proposed.
 type Plan struct {
 	// Repeats describes the work that is done again, for people.

@@ -4,7 +4,7 @@ import "encoding/binary"
 
 const Table = "workflows"
 
-// Kinds of rows, see ../../doc.go.
+// Kinds of rows, see doc.go.
 const (
 	KindDefinition = 'd'
 	KindNewRuns    = 'n'

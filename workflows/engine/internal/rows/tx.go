@@ -61,7 +61,7 @@ func Deliver(tx *core.Tx, r *Run, kind string, data []byte) {
 	Enter(tx, r, Entry{Kind: []byte(kind), Data: data})
 }
 
-// DeliverFrom is deliver for an entry that somebody has asked for.
+// DeliverFrom is Deliver for an entry that somebody has asked for.
 func DeliverFrom(tx *core.Tx, actor string, r *Run, kind string, data []byte) {
 	Enter(tx, r, Entry{Actor: actor, Kind: []byte(kind), Data: data})
 }
