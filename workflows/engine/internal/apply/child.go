@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// runop.StartChild starts a child. That it cannot be started is how it ended.
+// startChild starts a child. That it cannot be started is how it ended.
 func (x *execution) startChild(r *rows.Run, c runop.StartChild, replaces *rows.Run) error {
 	if row, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq)); err != nil {
 		return err

@@ -72,7 +72,7 @@ func (x *execution) earlierChild(r *rows.Run, c *runop.StartChild) (*rows.Run, e
 		return nil, err
 	}
 	if taken, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq)); taken != nil || err != nil {
-		return nil, err // runop.StartChild refuses it
+		return nil, err // startChild refuses it
 	}
 	row, err := x.tx.Get(rows.PairKey(rows.KindChild, child.Parent, child.Seq))
 	if row != nil && rows.LastNumber(row) == runop.CloseTerminate && child.Status == rows.StatusRunning && !child.Is(rows.FlagCanceling) {

@@ -56,7 +56,7 @@ func prefetchStart(p core.Prefetch, o runop.Start) {
 	p.Stream([]byte(workflows.HistoryStream(string(o.ID))))
 }
 
-// runop.Start executes start_run.
+// startOp executes start_run.
 func (x *execution) startOp(o runop.Start) ([]byte, error) {
 	if err := x.startAfterFailure(&o); err != nil {
 		return nil, err

@@ -52,7 +52,7 @@ func (x *execution) complete(o runop.Complete) ([]byte, error) {
 	return changed(r), err
 }
 
-// note.Step notes the news that a record has of a step, if there is any, and keeps the rows of failing steps.
+// noteStep notes the news that a record has of a step, if there is any, and keeps the rows of failing steps.
 func (x *execution) noteStep(r *rows.Run, o *runop.Record) error {
 	n := note.Step{Number: r.Number}
 	blocks := false

@@ -200,7 +200,7 @@ func (n *ending) causes(step string) (doubtful, sure []failedWork) {
 	return doubtful, sure
 }
 
-// apply.canceledBy returns the steps that were canceled after a failure, with no new work after them.
+// canceledBy returns the steps that were canceled after a failure, with no new work after them.
 func (n *ending) canceledBy(failure event.Revision) (list []failedWork) {
 	for _, f := range n.failures[n.quiet:] {
 		if f.wasCanceled() && f.revision > failure {

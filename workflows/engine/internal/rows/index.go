@@ -103,7 +103,7 @@ func readValues(b *wire.Row) map[string]attr.Value {
 	return values
 }
 
-// storedLarge marks a attr.LargeNumber in a row, in the place of an attr.Type.
+// storedLarge marks an attr.LargeNumber in a row, in the place of an attr.Type.
 const storedLarge = 4
 
 // KeyAfter returns the first key behind all that begin with a prefix, which is not all 255.

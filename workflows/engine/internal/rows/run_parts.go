@@ -22,7 +22,7 @@ type Details struct {
 	Scheduled  int64          // the time for which a schedule started it; 0: none did
 	Priority   uint64         // in queues; 0: the default
 	Attributes map[string]attr.Value
-	// PausedBy and apply.canceledBy are principals; empty: nobody with a name.
+	// PausedBy and CanceledBy are principals; empty: nobody with a name.
 	PausedBy, CanceledBy string
 	Lineage              Lineage
 }
