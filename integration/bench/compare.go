@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	measured "github.com/edri-io/edri/bench"
@@ -25,8 +24,6 @@ type cost struct {
 type side struct {
 	name    string
 	cluster *cluster.Cluster
-	// meanwhile runs beside the measurement until its context ends; nil: nothing.
-	meanwhile func(context.Context) error
 }
 
 // compare measures appends in two ways, in turn, and prints the medians of both and
@@ -66,13 +63,6 @@ func (b *bench) measure(ctx context.Context, s side, producers int) (cost, error
 	if err != nil {
 		return cost{}, err
 	}
-	beside, end := context.WithCancel(ctx)
-	defer end()
-	var running sync.WaitGroup
-	var failed error
-	if s.meanwhile != nil {
-		running.Go(func() { failed = s.meanwhile(beside) })
-	}
 	used, err := processorTime(s.cluster.Nodes()...)
 	if err != nil {
 		return cost{}, err
@@ -84,11 +74,6 @@ func (b *bench) measure(ctx context.Context, s side, producers int) (cost, error
 	now, err := processorTime(s.cluster.Nodes()...)
 	if err != nil {
 		return cost{}, err
-	}
-	end()
-	running.Wait()
-	if failed != nil {
-		return cost{}, failed
 	}
 	after, err := lastPosition(ctx, s.cluster)
 	events := float64(after - before) // with the warm-up, as the processor time

@@ -17,7 +17,7 @@ import (
 
 // A language's program has three roles, by its arguments:
 //
-//	work                              is a worker of the workflows bench-held and $BENCH_WORKFLOW, by default bench-steps
+//	work                              is a worker of the workflow $BENCH_WORKFLOW, by default bench-steps
 //	append SECONDS                    appends with 64 calls under way, and prints the rate
 //	handle SECONDS SUBSCRIPTION MOST  handles 64 events at a time, up to MOST in all, and prints the rate
 //
@@ -26,26 +26,6 @@ type language struct {
 	name    string
 	command []string // nil: Go
 	env     []string
-}
-
-// languages compares the SDKs with Go, and measures their host.
-func (b *bench) languages(ctx context.Context) error {
-	others, err := otherLanguages(ctx)
-	if err != nil {
-		return err
-	}
-	c, err := client.New(client.Config{Servers: b.cluster.URLs()})
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	l := &languageBench{b, c, append([]language{{name: "Go"}}, others...)}
-	for _, measure := range []func(context.Context) error{l.heldRuns, l.replays, l.appends, l.deliveries} {
-		if err := measure(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // otherLanguages returns the programs of this module's SDKs.
@@ -72,27 +52,6 @@ func languagesIn(ctx context.Context, sdk string) ([]language, error) {
 type languageBench struct {
 	*bench
 	client *client.Client
-	all    []language // Go first
-}
-
-// rates measures all languages in each round, and prints the medians and their ratios to Go's.
-func (l *languageBench) rates(what string, measure func(language) (float64, error)) error {
-	rates := make([][]float64, len(l.all))
-	for range l.rounds {
-		for i, lang := range l.all {
-			rate, err := measure(lang)
-			if err != nil {
-				return fmt.Errorf("%s, %s: %w", what, lang.name, err)
-			}
-			rates[i] = append(rates[i], rate)
-		}
-	}
-	fmt.Printf("%s: Go %.0f/s;", what, middle(rates[0]))
-	for i, lang := range l.all[1:] {
-		fmt.Printf(" %s %.0f/s, %.2f of Go;", lang.name, middle(rates[i+1]), middle(rates[i+1])/middle(rates[0]))
-	}
-	fmt.Printf(" medians of %d rounds\n", l.rounds)
-	return nil
 }
 
 func (lang language) environment(servers []string) []string {
@@ -113,13 +72,6 @@ func (l *languageBench) rateOf(ctx context.Context, lang language, role string, 
 
 // withWorker calls f while a worker in a language is connected to some servers.
 func (l *languageBench) withWorker(ctx context.Context, lang language, servers []string, f func() error) error {
-	if lang.command == nil {
-		w, err := l.work(ctx, stepsInGo)
-		if err != nil {
-			return err
-		}
-		return errors.Join(f(), w.stop())
-	}
 	log := filepath.Join(l.dir, "worker.log")
 	p := cluster.NewProcess(lang.name, log, lang.command[0], lang.environment(servers), lang.command[1], "work")
 	if err := p.Start(); err != nil {

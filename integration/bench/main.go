@@ -33,11 +33,8 @@ type settings struct {
 	kills         int
 	fullEvents    int
 	steady        time.Duration
-	consoleRuns   int
 	orderEvents   int
 	tenfold       bool
-	held          int
-	replayed      int
 	backlog       int
 	spokeCount    int
 	uploadMiB     int64
@@ -59,12 +56,9 @@ func (s *settings) declare(flags *flag.FlagSet) {
 	flags.DurationVar(&s.duration, "duration", 3*time.Second, "of each measurement of append")
 	flags.StringVar(&s.producers, "producers", "1,64,256,1024", "numbers of closed-loop producers")
 	flags.IntVar(&s.kills, "kills", 20, "leader kills to measure failover by")
-	flags.IntVar(&s.fullEvents, "full", 1_000_000, "least number of events in the history for restart and memory, and of delayed events for timers; the deduplication window's size fills it")
-	flags.IntVar(&s.consoleRuns, "runs", 1_000_000, "runs for console, which adds ten times as many events; the default takes 5 GB of the disk for each node")
+	flags.IntVar(&s.fullEvents, "full", 1_000_000, "least number of events in the history for restart and memory; the deduplication window's size fills it")
 	flags.IntVar(&s.orderEvents, "orders", 1_000_000, "events of orders for history, a multiple of 1,000")
 	flags.BoolVar(&s.tenfold, "tenfold", false, "history also exports ten times -orders, to compare the memory")
-	flags.IntVar(&s.held, "held", 10_000, "runs that a host holds, for languages")
-	flags.IntVar(&s.replayed, "replayed", 10_000, "steps of the run that languages replays")
 	flags.IntVar(&s.backlog, "backlog", 5_000_000, "events that a link catches up with")
 	flags.IntVar(&s.spokeCount, "sites", 200, "idle sites that link to a switch; each is a node, with 40 MB on the disk")
 	flags.Int64Var(&s.uploadMiB, "upload", 5<<10, "MiB of the large upload of tunnels, which the disk must have room for")
@@ -159,10 +153,6 @@ var all = []struct {
 	{"elections", (*bench).elections, "elections during -steady of load by 256 producers"},
 	{"growth", (*bench).growth, "space, cold start, queries and appends at each of -sizes; the defaults need 20 GB"},
 	{"followers", (*bench).followers, "delay of a tail at a follower divided by that at the leader; beside etcd after 'make peers'"},
-	{"push", (*bench).push, "pushes divided by the deliveries of a Go handler that posts to the same receiver"},
-	{"timers", (*bench).timers, "appends and an idle leader beside -full delayed events, and beside ten"},
-	{"queues", (*bench).queues, "runs in queues, grants with -full runs waiting, and a rate"},
-	{"languages", (*bench).languages, "appends and deliveries in TypeScript and Python divided by Go's; a host's replays and memory"},
 	{"peers", (*bench).peers, "appends and deliveries beside those of NATS and etcd, after 'make peers'"},
 	{"large", (*bench).largeEvents, "appends of 16 KiB beside NATS, after 'make peers'"},
 	{"scattered", (*bench).scattered, "puts of random keys at 700,000 keys, divided by the first 100,000; beside etcd after 'make peers'"},
@@ -175,9 +165,7 @@ var all = []struct {
 	{"traces", (*bench).traces, "rates with traces divided by rates without, on one node"},
 	{"versions", (*bench).versions, "this version's rates divided by those of -old"},
 	{"tunnels", (*bench).tunnels, "rates, memory and pauses of tunnels; a gateway's memory during an upload of -upload MiB"},
-	{"types", (*bench).types, "appends of events with a registered type, divided by those without"},
 	{"gateway", (*bench).gateway, "requests and pages, each beside the simplest way to do the same"},
-	{"console", (*bench).console, "each page with -runs runs, divided by the same with a thousandth; a first visit; a long run; appends beside open consoles"},
 	{"links", (*bench).links, "a link's rate, delay and cost, and a switch's rate; beside NATS after 'make peers'"},
 	{"archive", (*bench).archive, "rate and memory during -full appends with an archive, divided by the same without; its lag; a replay"},
 	{"history", (*bench).history, "where, SQL and exports on -orders events, beside jq, PostgreSQL and DuckDB; after 'make outside'"},

@@ -95,3 +95,27 @@ func anonymous(pid int) (int64, error) {
 }
 
 func mebibytes(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }
+
+// idleFor is how long idle nodes are watched.
+const idleFor = 20 * time.Second
+
+// tellIdle tells how much of a processor an idle leader takes.
+func tellIdle(ctx context.Context, s side) error {
+	leader, err := s.cluster.Leader(ctx)
+	if err != nil {
+		return err
+	}
+	before, err := processorTime(leader)
+	if err != nil {
+		return err
+	}
+	if err := timing.Sleep(ctx, idleFor); err != nil {
+		return err
+	}
+	after, err := processorTime(leader)
+	if err != nil {
+		return err
+	}
+	fmt.Printf("%s: the idle leader takes %.2f %% of a processor\n", s.name, 100*(after-before).Seconds()/idleFor.Seconds())
+	return nil
+}

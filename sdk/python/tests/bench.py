@@ -1,4 +1,4 @@
-"""Python's side of `make bench ARGS='-only languages,steps'`. integration/bench/languages.go explains the roles."""
+"""Python's side of `make bench ARGS='-only steps,versions'`. integration/bench/languages.go explains the roles."""
 
 import asyncio
 import os
@@ -26,10 +26,6 @@ def work():
         for _ in range(count):
             n = await add(n)
         return n
-
-    @app.workflow("bench-held")
-    async def held(_):
-        return await flow.receive("end")
 
     app.run()
 

@@ -1,4 +1,4 @@
-// TypeScript's side of `make bench ARGS='-only languages,steps'`. integration/bench/languages.go explains the roles.
+// TypeScript's side of `make bench ARGS='-only steps,versions'`. integration/bench/languages.go explains the roles.
 import { argv, env } from "node:process";
 import { Client, eventType, handler, step, work, workflow } from "edri";
 
@@ -14,8 +14,7 @@ function workflows(): Promise<void> {
     for (let i = 0; i < count; i++) n = await ctx.run(add, n);
     return n;
   });
-  const held = workflow("bench-held", 1, (ctx) => ctx.receive("end"));
-  return work({ workflows: [steps, held], steps: [add], runs: 20_000 });
+  return work({ workflows: [steps], steps: [add], runs: 20_000 });
 }
 
 function order() {
