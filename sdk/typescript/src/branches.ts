@@ -1,8 +1,9 @@
 // Stops the branches that a failed or canceled function leaves. docs/host-protocol.md has the rules.
 
-import type { Copy, Waiter } from "./copy.js";
 import { Failure } from "./errors.js";
 import { canceled } from "./failures.js";
+import type { Scope, Waiter } from "./scope.js";
+import type { Message } from "./wire.js";
 
 const graceMs = 60_000;
 /** After so many refused waits, a loop that ignores failures is abandoned. */
@@ -15,6 +16,15 @@ export interface Awaited {
   canceled?: boolean;
   /** Ends the wait for a child that is left to its close policy. */
   release?: () => void;
+}
+
+/** The members of a Copy that its branches use. */
+interface BranchOwner {
+  readonly root: Scope;
+  readonly waiters: Set<Waiter>;
+  readonly operations: Map<number, (news: Message) => void>;
+  begin(command: Message): number;
+  adopts(name: string): boolean;
 }
 
 export class Branches {
@@ -32,7 +42,7 @@ export class Branches {
   #earlier?: Set<Awaited>;
   #grace?: number;
 
-  constructor(private readonly copy: Copy) {}
+  constructor(private readonly copy: BranchOwner) {}
 
   /** Counts a wait that begins or ends. */
   count(change: 1 | -1): void {

@@ -12,7 +12,7 @@ import type {
   SpawnOptions,
   WaitOptions,
 } from "./context.js";
-import { accept, type Copy, Scope } from "./copy.js";
+import { accept, type Copy } from "./copy.js";
 import { type Defined, type Named, nameOf, parse, type Schema } from "./definitions.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { Failure } from "./errors.js";
@@ -21,6 +21,7 @@ import { unguarded } from "./guards.js";
 import { fromJSON } from "./json.js";
 import { encodePassSignal } from "./pass-signal.js";
 import { decode } from "./reader.js";
+import { Scope } from "./scope.js";
 import { BatchWaiter, undecodedSignal } from "./signals.js";
 import { checkMethods, ofContext } from "./signatures.js";
 import type { NewEvent, Recorded } from "./types.js";

@@ -13,6 +13,7 @@ import { fromJSON, toJSON } from "./json.js";
 import type { Link } from "./link.js";
 import { GlobalRandom, Random } from "./random.js";
 import type { Judge } from "./rules.js";
+import { Scope, type Waiter } from "./scope.js";
 import { checkSent, refusal } from "./unchanged.js";
 import { Unfinished } from "./unfinished.js";
 import type { Message } from "./wire.js";
@@ -23,13 +24,6 @@ const maxReportLength = 1000;
 const maxLineLength = 2 << 20;
 const rulesThatAdopt = 5;
 const valuesMark = "edri.values";
-
-/** A wait for a signal or a condition. */
-export interface Waiter {
-  signals?: readonly string[];
-  /** Ends the wait if it can, and reports whether it did. */
-  wake(): boolean;
-}
 
 export interface UpdateHandler {
   validate(input: unknown): unknown;
@@ -44,18 +38,6 @@ export interface Program {
   recordsInputs: boolean;
   /** Returns the command that ends the code. */
   run(copy: Copy): Promise<Message>;
-}
-
-/** The waits that are canceled together. */
-export class Scope {
-  error?: Failure;
-  readonly listeners = new Set<(error: Failure) => void>();
-
-  cancel(error: Failure): void {
-    if (this.error) return;
-    this.error = error;
-    for (const listener of [...this.listeners]) if (this.listeners.delete(listener)) listener(error);
-  }
 }
 
 /** The names of signals that could not be decoded, by their errors. */

@@ -11,10 +11,12 @@ import timers from "node:timers/promises";
 import { isOwnFrame } from "./location.js";
 import type { Random } from "./random.js";
 import { isDeno, realProcess } from "./runtime.js";
-import type { Unfinished } from "./unfinished.js";
 
 export interface Guarded {
-  readonly unfinished: Unfinished;
+  readonly unfinished: {
+    unhandled(reason: unknown, promise: object): void;
+    handled(promise: object): void;
+  };
   /** Returns the run's time in milliseconds, or undefined if the real clock applies. It never throws. */
   time(): number | undefined;
   /** Returns the run's random sequence, or undefined if real randomness applies. It never throws. */

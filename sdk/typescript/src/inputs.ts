@@ -1,6 +1,5 @@
 // Large inputs of steps stay in the worker, and the host gets their digests. docs/host-protocol.md has the rules.
 
-import type { Copy } from "./copy.js";
 import { digestOf, sizeOf } from "./digests.js";
 import { toJSON } from "./json.js";
 import type { Message } from "./wire.js";
@@ -44,11 +43,20 @@ export class InputStore {
   }
 }
 
+/** The members of a Copy that its inputs use. */
+interface InputOwner {
+  readonly host: { readonly features: ReadonlySet<string>; readonly inputs: InputStore };
+  readonly program: { readonly recordsInputs: boolean };
+  readonly versions: Map<string, number>;
+  adopts(name: string): boolean;
+  crash(text: string): void;
+}
+
 /** The inputs that one copy holds. */
 export class CopyInputs {
   #refsBySeq?: Map<number, number>;
 
-  constructor(private readonly copy: Copy) {}
+  constructor(private readonly copy: InputOwner) {}
 
   /** Notes from a turn's marks whether the run has had an input of over 1 MiB. */
   readMarks(marks: Message): void {

@@ -1,9 +1,10 @@
 // Waits for a batch of signals. Histories depend on the order of its timers, which docs/host-protocol.md describes.
 
 import type { BatchOptions, Checking } from "./context.js";
-import { badSignals, type Copy, type Waiter } from "./copy.js";
+import { badSignals, type Copy } from "./copy.js";
 import { parse } from "./definitions.js";
 import { describe } from "./errors.js";
+import type { Waiter } from "./scope.js";
 import type { Settle, Waits } from "./waits.js";
 
 const defaultMax = 1000;

@@ -3,10 +3,11 @@
 import { setMaxListeners } from "node:events";
 import type { Awaited } from "./branches.js";
 import type { Cancelable, WaitOptions } from "./context.js";
-import type { Copy, Scope, Waiter } from "./copy.js";
+import type { Copy } from "./copy.js";
 import { type Duration, milliseconds } from "./duration.js";
 import { Failure } from "./errors.js";
 import { canceled, timedOut } from "./failures.js";
+import type { Scope, Waiter } from "./scope.js";
 import { type ErrorClass, errorOf } from "./thrown.js";
 import type { Message } from "./wire.js";
 
