@@ -16,7 +16,7 @@ import (
 // changes returns the events of a bucket in short: each change with its key.
 func (s *shop) changes(bucket string) []string {
 	s.Helper()
-	v := s.core.View()
+	v := s.Core.View()
 	defer v.Close()
 	var list []string
 	for p := event.Position(1); p <= v.Mark.Last; p++ {
@@ -60,7 +60,7 @@ func wantChanges(t *testing.T, s *shop, name string, want ...string) {
 // times that have passed.
 func TestScheduleChangesKeys(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
-		s.must(bucket("b", nil))
+		s.Must(bucket("b", nil))
 		spec := &edriv1.ScheduleSpec{Every: int64(10 * time.Second), CatchUp: edriv1.ScheduleSpec_ALL, Action: transact(&edriv1.KeyTransaction{
 			Compare:   []*edriv1.CompareKey{exists("b", "on", false)},
 			Then:      []*edriv1.KeyOp{putKey("b", "on", "1"), putKey("b", "n", "2")},
@@ -69,14 +69,14 @@ func TestScheduleChangesKeys(t *testing.T) {
 		on, off := []string{"put on=1", "put n=2"}, []string{"deleted on"}
 		want := []string{"bucket.created "}
 		s.run(func() {
-			s.must(create("a", spec))
+			s.Must(create("a", spec))
 			time.Sleep(21 * time.Second)
 			want = append(append(want, on...), off...)
 			wantChanges(t, s, "b", want...)
-			if r := s.must(trigger("a")).GetScheduleFired(); r.Reason != "" || r.Position == 0 {
+			if r := s.Must(trigger("a")).GetScheduleFired(); r.Reason != "" || r.Position == 0 {
 				t.Errorf("triggered: %v", r)
 			}
-			if r := s.must(trigger("a")).GetScheduleFired(); r.Reason != reasonConditions || r.Position == 0 {
+			if r := s.Must(trigger("a")).GetScheduleFired(); r.Reason != reasonConditions || r.Position == 0 {
 				t.Errorf("triggered again: %v", r)
 			}
 			want = append(append(want, on...), off...)
@@ -86,7 +86,7 @@ func TestScheduleChangesKeys(t *testing.T) {
 		s.run(func() {
 			want = append(append(append(want, on...), off...), on...)
 			wantChanges(t, s, "b", want...)
-			s.must(backfill("a", epoch2026.Add(10*time.Second), epoch2026.Add(20*time.Second)))
+			s.Must(backfill("a", epoch2026.Add(10*time.Second), epoch2026.Add(20*time.Second)))
 			want = append(append(want, off...), on...)
 			wantChanges(t, s, "b", want...)
 		})
@@ -102,10 +102,10 @@ func TestScheduleWhoseConditionsDoNotHoldChangesNothing(t *testing.T) {
 	t.Parallel()
 	now := epoch2026.UnixNano()
 	s := newShop(t, standing(&now))
-	s.must(create("a", &edriv1.ScheduleSpec{Every: int64(time.Hour), Action: transact(&edriv1.KeyTransaction{
+	s.Must(create("a", &edriv1.ScheduleSpec{Every: int64(time.Hour), Action: transact(&edriv1.KeyTransaction{
 		Compare: []*edriv1.CompareKey{exists("default", "on", true)}, Then: []*edriv1.KeyOp{putKey("default", "a", "1")},
 	})}))
-	if r := s.must(trigger("a")).GetScheduleFired(); r.Reason != reasonConditions || r.Position != 0 {
+	if r := s.Must(trigger("a")).GetScheduleFired(); r.Reason != reasonConditions || r.Position != 0 {
 		t.Errorf("triggered: %v", r)
 	}
 	if got := s.of("a"); got.Fired != 1 || got.Failed != 0 {
@@ -131,21 +131,21 @@ func TestTransactionThatFailsMidwayLeavesNothing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubbled(t, func(t *testing.T, s *shop) {
-				s.must(bucket("b", &edriv1.BucketConfig{History: 3}))
-				s.must(bucket("small", &edriv1.BucketConfig{MaxValueBytes: 4}))
-				s.must(bucket("full", &edriv1.BucketConfig{MaxKeys: 1}))
-				s.must(bucket("large", nil))
-				s.do(&edriv1.Op{Op: &edriv1.Op_PutKey{PutKey: &edriv1.PutKey{Bucket: "full", Key: "k"}}},
+				s.Must(bucket("b", &edriv1.BucketConfig{History: 3}))
+				s.Must(bucket("small", &edriv1.BucketConfig{MaxValueBytes: 4}))
+				s.Must(bucket("full", &edriv1.BucketConfig{MaxKeys: 1}))
+				s.Must(bucket("large", nil))
+				s.Do(&edriv1.Op{Op: &edriv1.Op_PutKey{PutKey: &edriv1.PutKey{Bucket: "full", Key: "k"}}},
 					&edriv1.Op{Op: &edriv1.Op_PutKey{PutKey: &edriv1.PutKey{Bucket: "large", Key: "k", Value: make([]byte, 70<<10)}}})
 				ttl := int64(time.Minute)
 				s.run(func() {
-					s.must(create("a", &edriv1.ScheduleSpec{Every: int64(10 * time.Second), Action: transact(&edriv1.KeyTransaction{
+					s.Must(create("a", &edriv1.ScheduleSpec{Every: int64(10 * time.Second), Action: transact(&edriv1.KeyTransaction{
 						Then: []*edriv1.KeyOp{
 							{Op: &edriv1.KeyOp_Put{Put: &edriv1.PutKey{Bucket: "b", Key: "x", Ttl: &ttl}}},
 							putKey("default", "y", "makes the bucket"), c.op,
 						},
 					})}))
-					s.must(create("other", every(10*time.Second)))
+					s.Must(create("other", every(10*time.Second)))
 					time.Sleep(21 * time.Second)
 					wantChanges(t, s, "b", "bucket.created ")
 					wantChanges(t, s, "default")
@@ -161,7 +161,7 @@ func TestTransactionThatFailsMidwayLeavesNothing(t *testing.T) {
 				if got := s.of("a"); got.Failed != 14 || got.Fired != 0 {
 					t.Errorf("counters %+v", got.Counters)
 				}
-				v := s.core.View()
+				v := s.Core.View()
 				defer v.Close()
 				if _, err := kv.BucketOf(v, "default"); event.CodeOf(err) != event.CodeNotFound {
 					t.Errorf("the default bucket: %v", err)
@@ -179,7 +179,7 @@ func TestFiresOfManyChangesAreSpread(t *testing.T) {
 			puts = append(puts, putKey("default", fmt.Sprint(i), "v"))
 		}
 		for i := range 2 {
-			s.must(create(fmt.Sprint(i), &edriv1.ScheduleSpec{Cron: "* * * * * *", Action: transact(&edriv1.KeyTransaction{Then: puts})}))
+			s.Must(create(fmt.Sprint(i), &edriv1.ScheduleSpec{Cron: "* * * * * *", Action: transact(&edriv1.KeyTransaction{Then: puts})}))
 		}
 		s.run(func() { synctest.Wait() })
 		time.Sleep(5*time.Second + time.Millisecond)
@@ -195,7 +195,7 @@ func TestFiresOfManyChangesAreSpread(t *testing.T) {
 		}
 		before = s.calls
 		s.run(func() {
-			s.must(backfill("0", epoch2026.Add(time.Second), epoch2026.Add(5*time.Second)))
+			s.Must(backfill("0", epoch2026.Add(time.Second), epoch2026.Add(5*time.Second)))
 			synctest.Wait()
 			if got := s.calls - before; got < 5 {
 				t.Errorf("a backfill of 5 fires of 120 changes in %d operations", got)

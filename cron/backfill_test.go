@@ -22,13 +22,13 @@ func (s *shop) answerAll(stream string) {
 			return
 		}
 		for p := event.Position(1); p <= s.last(); p++ {
-			s.do(respond(p)) // one that is no open request is refused
+			s.Do(respond(p)) // one that is no open request is refused
 		}
 	}
 }
 
 func (s *shop) last() event.Position {
-	v := s.core.View()
+	v := s.Core.View()
 	defer v.Close()
 	return v.Mark.Last
 }
@@ -43,14 +43,14 @@ func TestBackfillLeavesOutNothing(t *testing.T) {
 	} {
 		t.Run(policy.String(), func(t *testing.T) {
 			bubbled(t, func(t *testing.T, s *shop) {
-				s.must(create("a", &edriv1.ScheduleSpec{Cron: "0 0 * * *", Overlap: policy, Action: ask("asked", 30*24*time.Hour)}))
+				s.Must(create("a", &edriv1.ScheduleSpec{Cron: "0 0 * * *", Overlap: policy, Action: ask("asked", 30*24*time.Hour)}))
 				s.run(func() {
-					s.must(backfill("a", epoch2026.Add(-7*24*time.Hour), epoch2026.Add(-time.Second)))
+					s.Must(backfill("a", epoch2026.Add(-7*24*time.Hour), epoch2026.Add(-time.Second)))
 					wantHistory(t, s, "asked", days[0])
 					time.Sleep(24 * time.Hour) // the first is still open
 					wantHistory(t, s, "asked", days[0], "2026-01-02T00:00:00")
 				})
-				s.reopen()
+				s.Reopen()
 				s.run(func() {
 					synctest.Wait()
 					s.answerAll("asked")
@@ -78,11 +78,11 @@ func TestBackfillOfFiresThatDoNotWait(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint(c.schedule, c.own), func(t *testing.T) {
 			bubbled(t, func(t *testing.T, s *shop) {
-				s.must(create("a", &edriv1.ScheduleSpec{Cron: "0 0 * * *", Overlap: c.schedule, Action: ask("asked", time.Hour)}))
+				s.Must(create("a", &edriv1.ScheduleSpec{Cron: "0 0 * * *", Overlap: c.schedule, Action: ask("asked", time.Hour)}))
 				s.run(func() {
 					b := backfill("a", epoch2026.Add(-7*24*time.Hour), epoch2026.Add(-time.Second))
 					b.GetBackfillSchedule().Overlap = c.own
-					s.must(b)
+					s.Must(b)
 					synctest.Wait()
 				})
 				if got := s.history("asked"); len(got) != c.want || s.of("a").Running != c.want {
@@ -97,13 +97,13 @@ func TestBackfillOfFiresThatDoNotWait(t *testing.T) {
 func TestBackfillBesideChanges(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
 		spec := &edriv1.ScheduleSpec{Cron: "0 0 * * *", Action: ask("asked", time.Hour)}
-		s.must(create("a", spec))
+		s.Must(create("a", spec))
 		s.run(func() {
-			s.must(backfill("a", epoch2026.Add(-3*24*time.Hour), epoch2026.Add(-time.Second)))
+			s.Must(backfill("a", epoch2026.Add(-3*24*time.Hour), epoch2026.Add(-time.Second)))
 			synctest.Wait()
-			s.must(pauseOf("a", true, ""))
+			s.Must(pauseOf("a", true, ""))
 			spec.Cron = "0 12 * * *"
-			s.must(update("a", spec))
+			s.Must(update("a", spec))
 			s.answerAll("asked")
 		})
 		want := []string{"2025-12-29T00:00:00", "2025-12-29T12:00:00", "2025-12-30T12:00:00", "12:00:00"} // of the 31st
@@ -116,13 +116,13 @@ func TestBackfillBesideChanges(t *testing.T) {
 // The times of an interval go back beyond the moment at which the schedule was made.
 func TestBackfillOfAnInterval(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
-		s.must(create("a", every(24*time.Hour)))
+		s.Must(create("a", every(24*time.Hour)))
 		bounded := every(24 * time.Hour)
 		bounded.Start, bounded.Action = epoch2026.Add(-24*time.Hour).UnixNano(), appendTo("bounded")
-		s.must(create("b", bounded))
+		s.Must(create("b", bounded))
 		s.run(func() {
 			for _, name := range []string{"a", "b"} {
-				s.must(backfill(name, epoch2026.Add(-3*24*time.Hour), epoch2026.Add(-time.Second)))
+				s.Must(backfill(name, epoch2026.Add(-3*24*time.Hour), epoch2026.Add(-time.Second)))
 			}
 			wantHistory(t, s, "ticks", "2025-12-29T00:00:00", "2025-12-30T00:00:00", "2025-12-31T00:00:00")
 			wantHistory(t, s, "bounded", "2025-12-31T00:00:00")
@@ -138,17 +138,17 @@ func TestBackfillOfAnInterval(t *testing.T) {
 // an event names the times that it leaves out.
 func TestABackfillCanBeStopped(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
-		s.must(create("a", &edriv1.ScheduleSpec{Cron: "0 0 * * *", Action: ask("asked", time.Hour)}))
+		s.Must(create("a", &edriv1.ScheduleSpec{Cron: "0 0 * * *", Action: ask("asked", time.Hour)}))
 		s.run(func() {
-			s.must(backfill("a", epoch2026.Add(-7*24*time.Hour), epoch2026.Add(-time.Second)))
+			s.Must(backfill("a", epoch2026.Add(-7*24*time.Hour), epoch2026.Add(-time.Second)))
 			synctest.Wait()
 			open := s.of("a").Backfills
 			if len(open) != 1 || open[0].Through != epoch2026.Add(-7*24*time.Hour).UnixNano() || open[0].To != epoch2026.Add(-time.Second).UnixNano() {
 				t.Fatalf("under way are %+v", open)
 			}
 			stop := &edriv1.StopBackfill{Name: "a", Batch: open[0].Batch}
-			s.must(&edriv1.Op{Op: &edriv1.Op_StopBackfill{StopBackfill: stop}})
-			if code := s.code(&edriv1.Op{Op: &edriv1.Op_StopBackfill{StopBackfill: stop}}); code != "not_found" {
+			s.Must(&edriv1.Op{Op: &edriv1.Op_StopBackfill{StopBackfill: stop}})
+			if code := s.Code(&edriv1.Op{Op: &edriv1.Op_StopBackfill{StopBackfill: stop}}); code != "not_found" {
 				t.Errorf("stopped again: %q, want not_found", code)
 			}
 			s.answerAll("asked")

@@ -26,36 +26,36 @@ func TestChangesWithinJitterLoseNothing(t *testing.T) {
 	}{
 		"none": {func(*testing.T, *shop, time.Duration) {}, []string{"00:00:03"}, nil},
 		"paused and resumed": {func(_ *testing.T, s *shop, _ time.Duration) {
-			s.must(pauseOf("a", true, ""))
+			s.Must(pauseOf("a", true, ""))
 			time.Sleep(time.Second)
-			s.must(pauseOf("a", false, ""))
-			s.must(pauseOf("a", true, ""))
-			s.must(pauseOf("a", false, "again"))
+			s.Must(pauseOf("a", false, ""))
+			s.Must(pauseOf("a", true, ""))
+			s.Must(pauseOf("a", false, "again"))
 		}, []string{"00:00:03"}, nil},
 		"paused for good": {func(_ *testing.T, s *shop, _ time.Duration) {
-			s.must(pauseOf("a", true, ""))
+			s.Must(pauseOf("a", true, ""))
 		}, nil, []string{"missed 1 00:00:03-00:00:03"}},
 		"resumed too late": {func(_ *testing.T, s *shop, due time.Duration) {
-			s.must(pauseOf("a", true, ""))
+			s.Must(pauseOf("a", true, ""))
 			time.Sleep(due + time.Second)
-			s.must(pauseOf("a", false, ""))
+			s.Must(pauseOf("a", false, ""))
 		}, nil, []string{"missed 1 00:00:03-00:00:03"}},
 		"described": {func(_ *testing.T, s *shop, _ time.Duration) {
-			s.must(update("a", jittered(&edriv1.ScheduleSpec{At: at.UnixNano(), Description: "x", Action: appendTo("ticks")})))
+			s.Must(update("a", jittered(&edriv1.ScheduleSpec{At: at.UnixNano(), Description: "x", Action: appendTo("ticks")})))
 		}, []string{"00:00:03"}, nil},
 		"put off": {func(_ *testing.T, s *shop, _ time.Duration) {
-			s.must(update("a", &edriv1.ScheduleSpec{At: at.Add(3 * time.Hour).UnixNano(), Action: appendTo("ticks")}))
+			s.Must(update("a", &edriv1.ScheduleSpec{At: at.Add(3 * time.Hour).UnixNano(), Action: appendTo("ticks")}))
 		}, []string{"00:00:03", "03:00:03"}, nil},
 		"limited": {func(_ *testing.T, s *shop, _ time.Duration) {
-			s.must(update("a", &edriv1.ScheduleSpec{At: at.Add(3 * time.Hour).UnixNano(), Limit: 1, Action: appendTo("ticks")}))
+			s.Must(update("a", &edriv1.ScheduleSpec{At: at.Add(3 * time.Hour).UnixNano(), Limit: 1, Action: appendTo("ticks")}))
 		}, []string{"00:00:03", "03:00:03"}, nil},
 		"removed": {func(_ *testing.T, s *shop, _ time.Duration) {
-			s.must(remove("a"))
+			s.Must(remove("a"))
 		}, nil, []string{"missed 1 00:00:03-00:00:03"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubbled(t, func(t *testing.T, s *shop) {
-				s.must(create("a", jittered(&edriv1.ScheduleSpec{At: at.UnixNano(), Action: appendTo("ticks")})))
+				s.Must(create("a", jittered(&edriv1.ScheduleSpec{At: at.UnixNano(), Action: appendTo("ticks")})))
 				s.run(func() {
 					time.Sleep(4 * time.Second)
 					due := time.Duration(s.of("a").Due - time.Now().UnixNano())
@@ -64,7 +64,7 @@ func TestChangesWithinJitterLoseNothing(t *testing.T) {
 					}
 					c.change(t, s, due)
 				})
-				s.reopen() // and another leader
+				s.Reopen() // and another leader
 				s.run(func() { time.Sleep(5 * time.Hour) })
 				wantHistory(t, s, "ticks", c.ticks...)
 				wantHistory(t, s, "schedule/a", c.told...)
@@ -77,7 +77,7 @@ func TestChangesWithinJitterLoseNothing(t *testing.T) {
 // wantNothingEarlier checks that no earlier spec is kept longer than it is needed.
 func (s *shop) wantNothingEarlier() {
 	s.Helper()
-	v := s.core.View()
+	v := s.Core.View()
 	defer v.Close()
 	it := v.Scan(machineName, []byte{kindEarlier}, []byte{kindEarlier + 1}, false)
 	defer it.Close()
@@ -101,10 +101,10 @@ func TestChangesAfterAnOutageLoseNothing(t *testing.T) {
 			bubbled(t, func(t *testing.T, s *shop) {
 				spec := every(time.Minute)
 				spec.CatchUp = edriv1.ScheduleSpec_ALL
-				s.must(create("a", spec))
+				s.Must(create("a", spec))
 				s.run(func() { synctest.Wait() })
 				time.Sleep(9*time.Minute + 30*time.Second)
-				s.must(c.change)
+				s.Must(c.change)
 				s.run(func() { time.Sleep(time.Hour) })
 				got := s.history("ticks")
 				if len(got) < c.ticks || got[0] != "00:01:00" || got[c.ticks-1] != "00:09:00" || !slices.Equal(got[c.ticks:], compact(c.next)) {
@@ -129,12 +129,12 @@ func TestRemovedScheduleTellsWhatItLeavesOut(t *testing.T) {
 	t.Parallel()
 	now := epoch2026.UnixNano()
 	s := newShop(t, standing(&now))
-	s.must(create("a", &edriv1.ScheduleSpec{Every: int64(time.Hour), Overlap: edriv1.ScheduleSpec_BUFFER_ALL, Action: ask("asked", time.Minute)}))
-	s.must(trigger("a"))
-	s.must(trigger("a"))
-	s.must(backfill("a", epoch2026.Add(-time.Hour), epoch2026))
-	s.must(remove("a"))
-	v := s.core.View()
+	s.Must(create("a", &edriv1.ScheduleSpec{Every: int64(time.Hour), Overlap: edriv1.ScheduleSpec_BUFFER_ALL, Action: ask("asked", time.Minute)}))
+	s.Must(trigger("a"))
+	s.Must(trigger("a"))
+	s.Must(backfill("a", epoch2026.Add(-time.Hour), epoch2026))
+	s.Must(remove("a"))
+	v := s.Core.View()
 	defer v.Close()
 	var got []string
 	for p := event.Position(1); p <= v.Mark.Last; p++ {

@@ -33,10 +33,10 @@ func (r *causeRuns) StartIn(_ *core.Tx, body []byte, _ string, _ int64) (uint64,
 func threeFires(t *testing.T, site, restored byte, level uint32, action *edriv1.ScheduleAction) (list []string) {
 	synctest.Test(t, func(t *testing.T) {
 		s := openShopIn(t, t.TempDir(), func() int64 { return time.Now().UnixNano() }, event.Epoch{site}, level)
-		defer func() { _ = s.core.Close() }()
+		defer func() { _ = s.Core.Close() }()
 		if restored != 0 {
-			s.epoch[15] = restored
-			if _, _, err := s.core.BeginLineage(core.Lineage{Epoch: s.epoch, Self: core.Member{ServerID: "n1"}}); err != nil {
+			s.Epoch[15] = restored
+			if _, _, err := s.Core.BeginLineage(core.Lineage{Epoch: s.Epoch, Self: core.Member{ServerID: "n1"}}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -46,10 +46,10 @@ func threeFires(t *testing.T, site, restored byte, level uint32, action *edriv1.
 			spec.Overlap = edriv1.ScheduleSpec_ALLOW // nobody answers
 		}
 		s.run(func() {
-			s.must(create("a", spec))
+			s.Must(create("a", spec))
 			time.Sleep(11 * time.Second)
-			s.must(trigger("a"))
-			s.must(backfill("a", time.Now().Add(-2*time.Second), time.Now()))
+			s.Must(trigger("a"))
+			s.Must(backfill("a", time.Now().Add(-2*time.Second), time.Now()))
 			time.Sleep(time.Second)
 		})
 		list = runs.causes
@@ -107,14 +107,14 @@ func TestFiresAreCountedBelowTheLevel(t *testing.T) {
 func TestTheRequestOfAFireTakesNoLateResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := openShopIn(t, t.TempDir(), func() int64 { return time.Now().UnixNano() }, event.Epoch{1}, feature.Calls)
-		defer func() { _ = s.core.Close() }()
+		defer func() { _ = s.Core.Close() }()
 		spec := every(24 * time.Hour)
 		spec.Action = ask("ticks", time.Second)
 		s.run(func() {
-			s.must(create("a", spec))
-			request := s.must(trigger("a")).GetScheduleFired().GetPosition()
+			s.Must(create("a", spec))
+			request := s.Must(trigger("a")).GetScheduleFired().GetPosition()
 			time.Sleep(2 * time.Second)
-			if got := s.must(respond(event.Position(request))).GetResponded(); got.GetCode() != string(event.CodeDeadlineExceeded) {
+			if got := s.Must(respond(event.Position(request))).GetResponded(); got.GetCode() != string(event.CodeDeadlineExceeded) {
 				t.Errorf("the late response: %v", got)
 			}
 		})

@@ -10,41 +10,24 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/proto"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/managers/kv"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/timers"
 )
 
-// failer has the common methods of *testing.T and *rapid.T.
-type failer interface {
-	Helper()
-	Errorf(string, ...any)
-	Fatalf(string, ...any)
-}
-
 var testEpoch = event.Epoch{1}
 
 // shop is a core with the machine, and the cluster of one that its leader sees.
-// Operations are built and results are read with the generated types: the hand-written
-// codec is held to them by every test.
 type shop struct {
-	failer
-	cfg       core.Config
-	dir       string
-	epoch     event.Epoch
+	*machinetest.Node
 	scheduler *Scheduler
-	clock     func() int64
 
 	mu     sync.Mutex
-	core   *core.State
-	index  uint64
 	refuse *event.Error // the answer to the next advance
 	calls  int          // of Enqueue
 	alarm  string       // "": there is none
@@ -56,117 +39,35 @@ var epoch2026 = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 func newShop(t testing.TB, clock func() int64) *shop {
 	t.Helper()
 	s := openShop(t, t.TempDir(), clock)
-	t.Cleanup(func() { _ = s.core.Close() })
+	t.Cleanup(func() { _ = s.Core.Close() })
 	return s
 }
 
-func openShop(t failer, dir string, clock func() int64) *shop {
+func openShop(t machinetest.T, dir string, clock func() int64) *shop {
 	t.Helper()
 	return openShopIn(t, dir, clock, testEpoch, core.FeatureLevel) // package consensus tests the older levels
 }
 
-func openShopIn(t failer, dir string, clock func() int64, epoch event.Epoch, level uint32) *shop {
+func openShopIn(t machinetest.T, dir string, clock func() int64, epoch event.Epoch, level uint32) *shop {
 	t.Helper()
 	table := timers.New()
 	requests := router.NewMachine(table)
 	keys := kv.New(table)
 	scheduler := New(table, requests, keys, slog.New(slog.DiscardHandler))
 	requests.Tell(scheduler)
-	mux, err := core.NewMux(table, requests, keys, scheduler)
-	if err != nil {
-		t.Fatalf("mux: %v", err)
-	}
-	s := &shop{failer: t, dir: dir, epoch: epoch, scheduler: scheduler, clock: clock, cfg: core.Config{Machines: mux, InitialMmap: 1 << 24}}
-	s.open()
-	s.raw(core.LeadCommit("n1", epoch, 0))
-	s.raw(core.FeatureCommit(level, 0))
+	s := &shop{Node: machinetest.Open(t, dir, epoch, clock, table, requests, keys, scheduler), scheduler: scheduler}
+	s.Apply(core.LeadCommit("n1", epoch, 0))
+	s.Apply(core.FeatureCommit(level, 0))
 	return s
 }
 
 // standing returns a clock that stands still until it is set.
 func standing(now *int64) func() int64 { return func() int64 { return *now } }
 
-func (s *shop) open() {
-	s.Helper()
-	state, err := core.Open(s.dir, s.cfg)
-	if err != nil {
-		s.Fatalf("open core: %v", err)
-	}
-	s.core = state
-}
-
-// reopen flushes and opens the core again.
-func (s *shop) reopen() {
-	s.Helper()
-	if f := s.core.Freeze(); f != nil {
-		if err := f.Run(); err != nil {
-			s.Fatalf("flush: %v", err)
-		}
-	}
-	if err := s.core.Close(); err != nil {
-		s.Fatalf("close core: %v", err)
-	}
-	s.open()
-}
-
-func (s *shop) raw(commit []byte) *edriv1.CommitResult {
-	s.Helper()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.index++
-	now := s.clock()
-	entry := core.EncodeEntry(core.EntryHeader{Feature: 1, Epoch: s.epoch, Now: now, Stamp: now}, [][]byte{commit})
-	outcomes, err := s.core.Apply(s.index, 1, entry)
-	if err != nil {
-		s.Fatalf("apply: %v", err)
-	}
-	s.core.Publish()
-	s.core.Notify()
-	r := &edriv1.CommitResult{}
-	if err := proto.Unmarshal(outcomes[0].Result, r); err != nil {
-		s.Fatalf("decode result: %v", err)
-	}
-	again, err := proto.MarshalOptions{Deterministic: true}.Marshal(r)
-	if err != nil || string(again) != string(outcomes[0].Result) {
-		s.Fatalf("result is %x, generated code writes %x", outcomes[0].Result, again)
-	}
-	return r
-}
-
-// do executes a commit of a client.
-func (s *shop) do(ops ...*edriv1.Op) *edriv1.CommitResult {
-	s.Helper()
-	b, err := proto.Marshal(&edriv1.Commit{Ops: ops})
-	if err != nil {
-		s.Fatalf("encode: %v", err)
-	}
-	info, err := s.cfg.Machines.CheckCommit(b, event.DefaultLimits())
-	if err != nil {
-		s.Fatalf("check commit: %v", err)
-	}
-	return s.raw(core.SealCommit(nil, b, info, 0))
-}
-
-// must is do for one operation that holds.
-func (s *shop) must(op *edriv1.Op) *edriv1.OpResult {
-	s.Helper()
-	r := s.do(op)
-	if r.Error != nil {
-		s.Fatalf("%v: %v", op, r.Error)
-	}
-	return r.Results[0]
-}
-
-// code is do for one operation, of which it returns the error's code.
-func (s *shop) code(op *edriv1.Op) string {
-	s.Helper()
-	return s.do(op).GetError().GetCode()
-}
-
 // lead executes an operation of the leader.
 func (s *shop) lead(list ...advance) {
 	s.Helper()
-	if r := s.raw(internal(ops.AdvanceSchedules, encodeAdvances(list))); r.Error != nil {
+	if r := s.Apply(machinetest.LeaderCommit(ops.AdvanceSchedules, encodeAdvances(list))); r.Error != nil {
 		s.Fatalf("advance: %v", r.Error)
 	}
 }
@@ -174,19 +75,13 @@ func (s *shop) lead(list ...advance) {
 // ring fires timers that are due.
 func (s *shop) ring() {
 	s.Helper()
-	s.raw(internal(16, []byte{8, 100}))
-}
-
-func internal(op uint32, body []byte) []byte {
-	o := protowire.AppendBytes(protowire.AppendTag(nil, protowire.Number(op), protowire.BytesType), body)
-	c := protowire.AppendBytes(protowire.AppendTag(nil, 7, protowire.BytesType), o)
-	return core.SealCommit(nil, c, core.CommitInfo{}, 0)
+	s.Apply(machinetest.LeaderCommit(16, []byte{8, 100}))
 }
 
 // Now, View and Enqueue make the shop a Node.
-func (s *shop) Now() int64 { return s.clock() }
+func (s *shop) Now() int64 { return s.Clock() }
 
-func (s *shop) View() *core.View { return s.core.View() }
+func (s *shop) View() *core.View { return s.Core.View() }
 
 func (s *shop) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 	s.mu.Lock()
@@ -195,7 +90,7 @@ func (s *shop) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 	s.refuse = nil
 	s.mu.Unlock()
 	if refuse == nil {
-		s.raw(internal(op, body))
+		s.Apply(machinetest.LeaderCommit(op, body))
 	}
 	done(refuse)
 }
@@ -231,7 +126,7 @@ func (s *shop) run(f func()) {
 // of returns how a schedule is.
 func (s *shop) of(name string) Schedule {
 	s.Helper()
-	v := s.core.View()
+	v := s.Core.View()
 	defer v.Close()
 	got, err := ScheduleOf(v, name)
 	if err != nil {
@@ -244,7 +139,7 @@ func (s *shop) of(name string) Schedule {
 // events the type and the data that matters.
 func (s *shop) history(stream string) []string {
 	s.Helper()
-	v := s.core.View()
+	v := s.Core.View()
 	defer v.Close()
 	var list []string
 	for p := event.Position(1); p <= v.Mark.Last; p++ {

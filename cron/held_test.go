@@ -28,7 +28,7 @@ func TestHeldBySaysWhichScheduleARunHoldsUp(t *testing.T) {
 		}
 		spec := startAndReplace(time.Minute)
 		spec.Overlap = edriv1.ScheduleSpec_SKIP
-		s.must(create("a", spec))
+		s.Must(create("a", spec))
 		s.run(func() {
 			time.Sleep(90 * time.Second)
 			next := epoch2026.Add(2 * time.Minute).UnixNano()
@@ -40,10 +40,10 @@ func TestHeldBySaysWhichScheduleARunHoldsUp(t *testing.T) {
 			want("a run that has ended", held(1, time.Minute), Held{})
 			time.Sleep(time.Minute)
 			want("the next run", held(2, 3*time.Minute), Held{Schedule: "a", Next: epoch2026.Add(4 * time.Minute).UnixNano()})
-			s.must(backfill("a", epoch2026.Add(-time.Hour), epoch2026.Add(-30*time.Minute)))
+			s.Must(backfill("a", epoch2026.Add(-time.Hour), epoch2026.Add(-30*time.Minute)))
 			time.Sleep(time.Second)
 			want("a run of a backfill, which waits", held(3, -time.Hour), Held{Schedule: "a", Fires: true})
-			s.must(remove("a"))
+			s.Must(remove("a"))
 			want("without the schedule", held(2, 3*time.Minute), Held{})
 		})
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/coretest"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/node/machinetest"
 )
 
 // slowRuns are runs that need time to end when they are canceled. As a state machine it has
@@ -50,17 +51,17 @@ func withRuns(t *testing.T, s *shop) *slowRuns {
 	t.Helper()
 	r := &slowRuns{scheduler: s.scheduler, ended: map[uint64]bool{}}
 	s.scheduler.Runs = r
-	mux, err := s.cfg.Machines.With(r)
+	mux, err := s.Machines.With(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.cfg.Machines = mux
-	s.reopen()
+	s.Machines = mux
+	s.Reopen()
 	return r
 }
 
 func (s *shop) endRun(number uint64) {
-	s.raw(internal(90, binary.BigEndian.AppendUint64(nil, number)))
+	s.Apply(machinetest.LeaderCommit(90, binary.BigEndian.AppendUint64(nil, number)))
 }
 
 func startAndReplace(every time.Duration) *edriv1.ScheduleSpec {
@@ -76,7 +77,7 @@ func TestFireWaitsForTheEndOfTheCanceledRun(t *testing.T) {
 		r := withRuns(t, s)
 		spec := startAndReplace(10 * time.Second)
 		spec.Limit = 3
-		s.must(create("a", spec))
+		s.Must(create("a", spec))
 		s.run(func() { time.Sleep(45 * time.Second) })
 		if want := []string{"00:00:10"}; !slices.Equal(r.started, want) {
 			t.Errorf("before the end of the first there are %q, want %q", r.started, want)
@@ -84,7 +85,7 @@ func TestFireWaitsForTheEndOfTheCanceledRun(t *testing.T) {
 		if got := s.of("a"); got.Running != 1 || got.Buffered != 1 || got.Left != 1 {
 			t.Errorf("%d run, %d wait, %d are left", got.Running, got.Buffered, got.Left)
 		}
-		s.reopen()
+		s.Reopen()
 		s.endRun(1) // no node leads
 		s.endRun(1)
 		if want := []string{"00:00:10", "00:00:40"}; !slices.Equal(r.started, want) {
@@ -111,9 +112,9 @@ func TestFireTakesThePlaceOfWhatEndsAtOnce(t *testing.T) {
 	s := newShop(t, standing(&now))
 	r := withRuns(t, s)
 	r.ended[1] = true
-	s.must(create("a", startAndReplace(time.Hour)))
+	s.Must(create("a", startAndReplace(time.Hour)))
 	for i, want := range []string{"", "", reasonBuffered} {
-		if got := s.must(trigger("a")).GetScheduleFired().Reason; got != want {
+		if got := s.Must(trigger("a")).GetScheduleFired().Reason; got != want {
 			t.Errorf("fire %d: got %q, want %q", i, got, want)
 		}
 	}
@@ -125,7 +126,7 @@ func TestFireTakesThePlaceOfWhatEndsAtOnce(t *testing.T) {
 func TestCanceledRunThatDoesNotEndIsAnAlarm(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
 		withRuns(t, s)
-		s.must(create("a", startAndReplace(time.Minute)))
+		s.Must(create("a", startAndReplace(time.Minute)))
 		want := func(when, part string) {
 			t.Helper()
 			synctest.Wait()
@@ -152,7 +153,7 @@ func TestCanceledRunThatDoesNotEndIsAnAlarm(t *testing.T) {
 			want("of a new leader", "")
 			time.Sleep(replaceLong)
 			want("when it has led for long", "its run is a/…")
-			s.must(remove("a"))
+			s.Must(remove("a"))
 			time.Sleep(judgeEvery)
 			want("without the schedule", "")
 		})
@@ -165,11 +166,11 @@ func TestFireThatWaitsForABackfillIsNoAlarm(t *testing.T) {
 		withRuns(t, s)
 		spec := startAndReplace(time.Hour)
 		spec.Action.GetStart().Id = "report"
-		s.must(create("a", spec))
-		s.must(backfill("a", epoch2026.Add(-time.Hour), epoch2026.Add(-time.Minute)))
+		s.Must(create("a", spec))
+		s.Must(backfill("a", epoch2026.Add(-time.Hour), epoch2026.Add(-time.Minute)))
 		s.run(func() {
 			time.Sleep(time.Minute)
-			if got := s.must(trigger("a")).GetScheduleFired().Reason; got != reasonBuffered {
+			if got := s.Must(trigger("a")).GetScheduleFired().Reason; got != reasonBuffered {
 				t.Fatalf("beside the backfill's run the fire is %q", got)
 			}
 			time.Sleep(2 * replaceLong)
@@ -178,7 +179,7 @@ func TestFireThatWaitsForABackfillIsNoAlarm(t *testing.T) {
 			}
 			s.endRun(1)
 			time.Sleep(judgeEvery)
-			s.must(trigger("a"))                   // cancels the run that has begun now
+			s.Must(trigger("a"))                   // cancels the run that has begun now
 			time.Sleep(replaceLong - 2*judgeEvery) // the look before the trigger may count, too
 			if got := s.alarmed(); got != "" {
 				t.Errorf("before the canceled run takes long: %s", got)

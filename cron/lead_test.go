@@ -35,9 +35,9 @@ func wantHistory(t *testing.T, s *shop, stream string, want ...string) {
 func TestSchedulesFireAtTheirTimes(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
 		s.run(func() {
-			s.must(create("every", every(20*time.Second)))
-			s.must(create("cron", &edriv1.ScheduleSpec{Cron: "*/1 * * * *", Zone: "Europe/Berlin", Action: appendTo("minutes")}))
-			s.must(create("once", &edriv1.ScheduleSpec{At: epoch2026.Add(90 * time.Second).UnixNano(), Action: appendTo("once")}))
+			s.Must(create("every", every(20*time.Second)))
+			s.Must(create("cron", &edriv1.ScheduleSpec{Cron: "*/1 * * * *", Zone: "Europe/Berlin", Action: appendTo("minutes")}))
+			s.Must(create("once", &edriv1.ScheduleSpec{At: epoch2026.Add(90 * time.Second).UnixNano(), Action: appendTo("once")}))
 			time.Sleep(2*time.Minute + time.Second)
 			wantHistory(t, s, "ticks", "00:00:20", "00:00:40", "00:01:00", "00:01:20", "00:01:40", "00:02:00")
 			wantHistory(t, s, "minutes", "00:01:00", "00:02:00")
@@ -61,9 +61,9 @@ func TestBoundsOfASchedule(t *testing.T) {
 		counted.Limit, counted.Action = 2, appendTo("counted")
 		excluded := &edriv1.ScheduleSpec{Cron: "*/10 * * * * *", ExcludeCron: []string{"20-40 * * * * *"}, Action: appendTo("excluded")}
 		s.run(func() {
-			s.must(create("bounded", bounded))
-			s.must(create("counted", counted))
-			s.must(create("excluded", excluded))
+			s.Must(create("bounded", bounded))
+			s.Must(create("counted", counted))
+			s.Must(create("excluded", excluded))
 			time.Sleep(61 * time.Second)
 			wantHistory(t, s, "ticks", "00:00:25", "00:00:35", "00:00:45")
 			wantHistory(t, s, "counted", "00:00:10", "00:00:20")
@@ -82,11 +82,11 @@ func TestJitterFollowsFromScheduleAndTime(t *testing.T) {
 		spec := every(time.Minute)
 		spec.Jitter = int64(30 * time.Second)
 		s.run(func() {
-			s.must(create("a", spec))
+			s.Must(create("a", spec))
 			time.Sleep(4*time.Minute + 30*time.Second)
 			wantHistory(t, s, "ticks", "00:01:00", "00:02:00", "00:03:00", "00:04:00")
 		})
-		v := s.core.View()
+		v := s.Core.View()
 		defer v.Close()
 		delays := map[int64]bool{}
 		for p := range v.Mark.Last {
@@ -148,7 +148,7 @@ func TestCatchUp(t *testing.T) {
 				spec := every(time.Minute)
 				c.spec(spec)
 				s.run(func() {
-					s.must(create("a", spec))
+					s.Must(create("a", spec))
 					synctest.Wait()
 				})
 				time.Sleep(9*time.Minute + 30*time.Second)
@@ -160,7 +160,7 @@ func TestCatchUp(t *testing.T) {
 				if got.Missed+got.Fired != 10 {
 					t.Errorf("counters %+v", got.Counters)
 				}
-				v := s.core.View()
+				v := s.Core.View()
 				defer v.Close()
 				stats, err := s.scheduler.Stats(v)
 				if want := map[string]Counters{"append": got.Counters}; err != nil || stats.Schedules != 1 || !maps.Equal(stats.ByAction, want) {
@@ -177,7 +177,7 @@ func TestFiresWithinGraceAreMade(t *testing.T) {
 		spec := every(2 * time.Second)
 		spec.CatchUp = edriv1.ScheduleSpec_NONE
 		s.run(func() {
-			s.must(create("a", spec))
+			s.Must(create("a", spec))
 			synctest.Wait()
 		})
 		time.Sleep(9 * time.Second)
@@ -194,7 +194,7 @@ func TestFiresWithinGraceAreMade(t *testing.T) {
 func TestTooManyMissedAreNotCounted(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
 		s.run(func() {
-			s.must(create("a", every(time.Second)))
+			s.Must(create("a", every(time.Second)))
 			synctest.Wait()
 		})
 		time.Sleep(30*24*time.Hour + time.Millisecond)
@@ -209,18 +209,18 @@ func TestTooManyMissedAreNotCounted(t *testing.T) {
 func TestPauseAndResume(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
 		s.run(func() {
-			s.must(create("a", every(10*time.Second)))
+			s.Must(create("a", every(10*time.Second)))
 			time.Sleep(15 * time.Second)
-			s.must(pauseOf("a", true, "night"))
+			s.Must(pauseOf("a", true, "night"))
 			time.Sleep(30 * time.Second)
 			if got := s.of("a"); !got.Paused || got.Note != "night" {
 				t.Errorf("paused: %+v", got)
 			}
-			r := s.must(trigger("a")).GetScheduleFired()
+			r := s.Must(trigger("a")).GetScheduleFired()
 			if r.Position == 0 || !strings.Contains(r.Id, "/trigger/") {
 				t.Errorf("triggered: %v", r)
 			}
-			s.must(pauseOf("a", false, ""))
+			s.Must(pauseOf("a", false, ""))
 			time.Sleep(10 * time.Second)
 			wantHistory(t, s, "ticks", "00:00:10", "00:00:45", "00:00:50")
 		})
@@ -230,16 +230,16 @@ func TestPauseAndResume(t *testing.T) {
 func TestUpdateHoldsFromNowOn(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
 		s.run(func() {
-			s.must(create("a", every(10*time.Second)))
+			s.Must(create("a", every(10*time.Second)))
 			time.Sleep(11 * time.Second)
-			s.must(update("a", every(7*time.Second)))
+			s.Must(update("a", every(7*time.Second)))
 			time.Sleep(11 * time.Second)
 			// Multiples of 7 s since it was made.
 			wantHistory(t, s, "ticks", "00:00:10", "00:00:14", "00:00:21")
-			s.must(remove("a"))
+			s.Must(remove("a"))
 			time.Sleep(time.Minute)
 			wantHistory(t, s, "ticks", "00:00:10", "00:00:14", "00:00:21")
-			s.must(create("a", every(10*time.Second)))
+			s.Must(create("a", every(10*time.Second)))
 			time.Sleep(11 * time.Second)
 			if got := s.history("ticks"); len(got) != 4 {
 				t.Errorf("the second life: %q", got)
@@ -250,22 +250,22 @@ func TestUpdateHoldsFromNowOn(t *testing.T) {
 
 func TestBackfillFiresForTimesThatPassed(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
-		s.must(create("a", &edriv1.ScheduleSpec{Cron: "* * * * *", Action: appendTo("ticks")}))
-		s.must(pauseOf("a", true, ""))
+		s.Must(create("a", &edriv1.ScheduleSpec{Cron: "* * * * *", Action: appendTo("ticks")}))
+		s.Must(pauseOf("a", true, ""))
 		s.run(func() {
 			time.Sleep(time.Second)
-			s.must(backfill("a", epoch2026.Add(-120*time.Minute), epoch2026))
+			s.Must(backfill("a", epoch2026.Add(-120*time.Minute), epoch2026))
 			synctest.Wait()
 			got := s.history("ticks")
 			if len(got) != 121 || got[0] != "22:00:00" || got[120] != "00:00:00" {
 				t.Errorf("%d fires: %q", len(got), got)
 			}
-			s.must(backfill("a", epoch2026.Add(-time.Minute), epoch2026))
+			s.Must(backfill("a", epoch2026.Add(-time.Minute), epoch2026))
 			synctest.Wait()
 			if got := s.history("ticks"); len(got) != 123 {
 				t.Errorf("%d fires after the second", len(got))
 			}
-			if code := s.code(backfill("a", epoch2026, epoch2026.Add(time.Hour))); code != "invalid" {
+			if code := s.Code(backfill("a", epoch2026, epoch2026.Add(time.Hour))); code != "invalid" {
 				t.Errorf("into the future: %s", code)
 			}
 		})
@@ -275,7 +275,7 @@ func TestBackfillFiresForTimesThatPassed(t *testing.T) {
 func TestAdvanceThatIsRefusedIsMadeAgain(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
 		s.run(func() {
-			s.must(create("a", every(10*time.Second)))
+			s.Must(create("a", every(10*time.Second)))
 			synctest.Wait()
 			s.mu.Lock()
 			s.refuse = event.Errorf(event.CodeOverloaded, "full")
@@ -290,7 +290,7 @@ func TestAdvanceThatIsRefusedIsMadeAgain(t *testing.T) {
 func TestLoopIsQuietWhileNothingIsDue(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
 		for i := range 500 {
-			s.must(create(fmt.Sprint(i), every(24*time.Hour)))
+			s.Must(create(fmt.Sprint(i), every(24*time.Hour)))
 		}
 		s.run(func() {
 			synctest.Wait()
@@ -307,15 +307,15 @@ func TestLoopIsQuietWhileNothingIsDue(t *testing.T) {
 func TestFireBeforeAPauseIsCountedOnce(t *testing.T) {
 	bubbled(t, func(t *testing.T, s *shop) {
 		s.run(func() {
-			s.must(create("a", every(10*time.Second)))
+			s.Must(create("a", every(10*time.Second)))
 			time.Sleep(9 * time.Second)
 			s.mu.Lock()
 			s.refuse = event.Errorf(event.CodeOverloaded, "full")
 			s.mu.Unlock()
 			time.Sleep(time.Second + time.Millisecond)
-			s.must(pauseOf("a", true, ""))
+			s.Must(pauseOf("a", true, ""))
 			wantHistory(t, s, "ticks", "00:00:10")
-			v := s.core.View()
+			v := s.Core.View()
 			defer v.Close()
 			stats, err := s.scheduler.Stats(v)
 			if got := stats.ByAction["append"]; err != nil || got != (Counters{Fired: 1}) {
@@ -336,7 +336,7 @@ func (n *busyNode) View() *core.View {
 	v := n.shop.View()
 	if op := n.op; op != nil {
 		n.op = nil
-		n.must(op)
+		n.Must(op)
 	}
 	return v
 }

@@ -100,7 +100,7 @@ func TestOperationsOnSchedules(t *testing.T) {
 	t.Parallel()
 	now := epoch2026.UnixNano()
 	s := newShop(t, standing(&now))
-	s.must(create("a", every(time.Minute)))
+	s.Must(create("a", every(time.Minute)))
 	past := with(func(s *edriv1.ScheduleSpec) { s.Cron, s.At = "", 1 })
 	for name, c := range map[string]struct {
 		op   *edriv1.Op
@@ -116,7 +116,7 @@ func TestOperationsOnSchedules(t *testing.T) {
 		"cancel what is not there":   {cancelLater("b"), "not_found"},
 		"update with the same":       {update("a", every(time.Minute)), ""},
 	} {
-		if got := s.code(c.op); got != c.want {
+		if got := s.Code(c.op); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
@@ -134,23 +134,23 @@ func TestUpdateIsHeldToItsRevision(t *testing.T) {
 	limited := func(every time.Duration, limit uint64) *edriv1.ScheduleSpec {
 		return &edriv1.ScheduleSpec{Every: int64(every), Limit: limit, Action: appendTo("ticks")}
 	}
-	s.must(create("a", limited(time.Minute, 3)))
-	s.must(trigger("a"))
+	s.Must(create("a", limited(time.Minute, 3)))
+	s.Must(trigger("a"))
 	incarnation := s.of("a").Incarnation
 	at := func(revision uint64, spec *edriv1.ScheduleSpec) *edriv1.Op {
 		op := update("a", spec)
 		op.GetUpdateSchedule().Revision = revision
 		return op
 	}
-	if c := s.must(at(1, limited(time.Hour, 3))).GetScheduleChanged(); c.Incarnation != incarnation || c.Revision != 2 {
+	if c := s.Must(at(1, limited(time.Hour, 3))).GetScheduleChanged(); c.Incarnation != incarnation || c.Revision != 2 {
 		t.Errorf("changed: %v", c)
 	}
 	for _, old := range []*edriv1.Op{at(1, limited(time.Minute, 3)), at(1, limited(time.Hour, 3)), at(3, limited(time.Minute, 3))} {
-		if got := s.do(old).GetError(); got.GetCode() != "revision_conflict" || !strings.Contains(got.GetMessage(), "is at revision 2") {
+		if got := s.Do(old).GetError(); got.GetCode() != "revision_conflict" || !strings.Contains(got.GetMessage(), "is at revision 2") {
 			t.Errorf("of another revision: %v", got)
 		}
 	}
-	s.must(at(0, limited(time.Hour, 9)))
+	s.Must(at(0, limited(time.Hour, 9)))
 	if got := s.of("a"); got.Revision != 3 || got.Fired != 1 || got.Left != 9 || got.Incarnation != incarnation {
 		t.Errorf("got %+v", got)
 	}
@@ -161,7 +161,7 @@ func TestAdvancesAreHeldAgainstTheState(t *testing.T) {
 	t.Parallel()
 	now := epoch2026.UnixNano()
 	s := newShop(t, standing(&now))
-	s.must(create("a", every(time.Minute)))
+	s.Must(create("a", every(time.Minute)))
 	minute := int64(time.Minute)
 	start := now
 	incarnation := s.of("a").Incarnation
@@ -194,7 +194,7 @@ func TestAdvancesAreHeldAgainstTheState(t *testing.T) {
 	future.fires = []int64{start + 20*minute}
 	future.through, future.next = start+20*minute, 0
 	s.lead(again, disordered, future)
-	s.must(pauseOf("a", true, ""))
+	s.Must(pauseOf("a", true, ""))
 	if got := s.history("ticks"); len(got) != 1 {
 		t.Errorf("what must not be fired: %q", got)
 	}
@@ -205,19 +205,19 @@ func TestDelayedEventsAreAppendedWhenTheyAreDue(t *testing.T) {
 	now := epoch2026.UnixNano()
 	s := newShop(t, standing(&now))
 	at := epoch2026.Add(time.Minute)
-	if r := s.must(later1("a", at)).GetAppendsLater(); r.At != at.UnixNano() || r.Duplicate {
+	if r := s.Must(later1("a", at)).GetAppendsLater(); r.At != at.UnixNano() || r.Duplicate {
 		t.Errorf("first: %v", r)
 	}
-	if r := s.must(later1("a", at)).GetAppendsLater(); !r.Duplicate {
+	if r := s.Must(later1("a", at)).GetAppendsLater(); !r.Duplicate {
 		t.Errorf("the same again: %v", r)
 	}
-	if code := s.code(later1("a", at.Add(time.Second))); code != "id_conflict" {
+	if code := s.Code(later1("a", at.Add(time.Second))); code != "id_conflict" {
 		t.Errorf("at another time: %q", code)
 	}
-	s.must(later1("b", at))
-	s.must(later1("c", epoch2026.Add(-time.Hour)))
-	s.must(cancelLater("b"))
-	s.reopen()
+	s.Must(later1("b", at))
+	s.Must(later1("c", epoch2026.Add(-time.Hour)))
+	s.Must(cancelLater("b"))
+	s.Reopen()
 	s.ring()
 	if got := s.ids("ticks"); got != "c" {
 		t.Errorf("what was due already: %s", got)
@@ -235,8 +235,8 @@ func TestDelayedEventThatConflictsIsTold(t *testing.T) {
 	t.Parallel()
 	now := epoch2026.UnixNano()
 	s := newShop(t, standing(&now))
-	s.must(later1("a", epoch2026.Add(time.Minute)))
-	s.must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Stream: "other", Event: &edriv1.CloudEvent{SpecVersion: "1.0", Id: "a", Source: "tests", Type: "another"}}}})
+	s.Must(later1("a", epoch2026.Add(time.Minute)))
+	s.Must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Stream: "other", Event: &edriv1.CloudEvent{SpecVersion: "1.0", Id: "a", Source: "tests", Type: "another"}}}})
 	now += int64(time.Hour)
 	s.ring()
 	if got := s.ids(StreamDelayed); !strings.HasPrefix(got, "delayed/") {
@@ -246,7 +246,7 @@ func TestDelayedEventThatConflictsIsTold(t *testing.T) {
 
 // ids returns the ids of a stream's events.
 func (s *shop) ids(stream string) string {
-	v := s.core.View()
+	v := s.Core.View()
 	defer v.Close()
 	var ids []string
 	for p := event.Position(1); p <= v.Mark.Last; p++ {
@@ -279,12 +279,12 @@ func TestFireThatFailsIsTold(t *testing.T) {
 	t.Parallel()
 	now := epoch2026.UnixNano()
 	s := newShop(t, standing(&now))
-	s.must(create("a", every(time.Minute)))
+	s.Must(create("a", every(time.Minute)))
 	incarnation := s.of("a").Incarnation
 	f := fire{incarnation: incarnation, nominal: now + int64(time.Minute)}
 	tick := event.Event{ID: "any", Source: defaultSource, Type: "tick"}
 	f.number = ids.FireEvent(testEpoch, ids.Fire(testEpoch, []byte("a"), f.nominal, ids.Hash{}), []byte("ticks"), tick.Fingerprint().Content)
-	s.must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Stream: "other", Event: &edriv1.CloudEvent{SpecVersion: "1.0", Id: f.id(), Source: defaultSource, Type: "mine"}}}})
+	s.Must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Stream: "other", Event: &edriv1.CloudEvent{SpecVersion: "1.0", Id: f.id(), Source: defaultSource, Type: "mine"}}}})
 	s.lead(advance{incarnation: incarnation, revision: 1, through: now, next: f.nominal, due: f.nominal})
 	now = f.nominal
 	s.lead(advance{incarnation: incarnation, revision: 1, from: f.nominal, fires: []int64{f.nominal}, through: f.nominal, ended: true})

@@ -46,11 +46,11 @@ func TestOverlap(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubbled(t, func(t *testing.T, s *shop) {
 				spec := &edriv1.ScheduleSpec{Every: int64(10 * time.Second), Overlap: c.policy, Action: ask("asked", time.Hour)}
-				s.must(create("a", spec))
+				s.Must(create("a", spec))
 				s.run(func() {
 					time.Sleep(45 * time.Second)
 					for p := event.Position(1); p < 40; p++ {
-						s.do(respond(p)) // a response to no open request is refused
+						s.Do(respond(p)) // a response to no open request is refused
 						synctest.Wait()
 					}
 					time.Sleep(6 * time.Second)
@@ -74,9 +74,9 @@ func TestBufferedFireHappensAtTheDeadlineOfTheOther(t *testing.T) {
 	t.Parallel()
 	now := epoch2026.UnixNano()
 	s := newShop(t, standing(&now))
-	s.must(create("a", &edriv1.ScheduleSpec{Every: int64(time.Hour), Overlap: edriv1.ScheduleSpec_BUFFER_ALL, Action: ask("asked", time.Minute)}))
+	s.Must(create("a", &edriv1.ScheduleSpec{Every: int64(time.Hour), Overlap: edriv1.ScheduleSpec_BUFFER_ALL, Action: ask("asked", time.Minute)}))
 	for i := range 3 {
-		r := s.must(trigger("a")).GetScheduleFired()
+		r := s.Must(trigger("a")).GetScheduleFired()
 		if i > 0 && r.Reason != reasonBuffered {
 			t.Errorf("fire %d: %v", i, r)
 		}
@@ -86,7 +86,7 @@ func TestBufferedFireHappensAtTheDeadlineOfTheOther(t *testing.T) {
 		if got := s.of("a"); got.Buffered != max(2-i, 0) {
 			t.Errorf("%d wait after %d deadlines", got.Buffered, i)
 		}
-		s.reopen()
+		s.Reopen()
 		now += int64(time.Minute)
 		s.ring()
 	}
@@ -102,11 +102,11 @@ func TestCancelledRequestTakesNoAnswer(t *testing.T) {
 	t.Parallel()
 	now := epoch2026.UnixNano()
 	s := newShop(t, standing(&now))
-	s.must(create("a", &edriv1.ScheduleSpec{Every: int64(time.Hour), Overlap: edriv1.ScheduleSpec_CANCEL_OTHER, Action: ask("asked", time.Minute)}))
-	first := s.must(trigger("a")).GetScheduleFired()
-	second := s.must(trigger("a")).GetScheduleFired()
+	s.Must(create("a", &edriv1.ScheduleSpec{Every: int64(time.Hour), Overlap: edriv1.ScheduleSpec_CANCEL_OTHER, Action: ask("asked", time.Minute)}))
+	first := s.Must(trigger("a")).GetScheduleFired()
+	second := s.Must(trigger("a")).GetScheduleFired()
 	for position, want := range map[uint64]string{first.Position: "deadline_exceeded", second.Position: ""} {
-		if got := s.must(respond(event.Position(position))).GetResponded().GetCode(); got != want {
+		if got := s.Must(respond(event.Position(position))).GetResponded().GetCode(); got != want {
 			t.Errorf("position %d: got %q, want %q", position, got, want)
 		}
 	}
@@ -116,15 +116,15 @@ func TestDeletedScheduleLeavesNothing(t *testing.T) {
 	t.Parallel()
 	now := epoch2026.UnixNano()
 	s := newShop(t, standing(&now))
-	s.must(create("a", &edriv1.ScheduleSpec{Every: int64(time.Hour), Overlap: edriv1.ScheduleSpec_BUFFER_ALL, Action: ask("asked", time.Minute)}))
-	s.must(backfill("a", epoch2026.Add(-time.Hour), epoch2026))
+	s.Must(create("a", &edriv1.ScheduleSpec{Every: int64(time.Hour), Overlap: edriv1.ScheduleSpec_BUFFER_ALL, Action: ask("asked", time.Minute)}))
+	s.Must(backfill("a", epoch2026.Add(-time.Hour), epoch2026))
 	for range 3 {
-		s.must(trigger("a"))
+		s.Must(trigger("a"))
 	}
-	s.must(remove("a"))
+	s.Must(remove("a"))
 	now += int64(time.Hour)
 	s.ring()
-	v := s.core.View()
+	v := s.Core.View()
 	defer v.Close()
 	it := v.Scan(machineName, nil, nil, false)
 	defer it.Close()
@@ -155,11 +155,11 @@ func TestRunsOfKindsAreApart(t *testing.T) {
 func TestAPauseHoldsWhatWaits(t *testing.T) {
 	slow.Test(t)
 	bubbled(t, func(t *testing.T, s *shop) {
-		s.must(create("a", &edriv1.ScheduleSpec{Cron: "0 0 * * *", Overlap: edriv1.ScheduleSpec_BUFFER_ALL, Action: ask("asked", 30*24*time.Hour)}))
+		s.Must(create("a", &edriv1.ScheduleSpec{Cron: "0 0 * * *", Overlap: edriv1.ScheduleSpec_BUFFER_ALL, Action: ask("asked", 30*24*time.Hour)}))
 		s.run(func() {
 			time.Sleep(3*24*time.Hour + time.Second) // the second and the third wait
-			s.must(trigger("a"))
-			s.must(pauseOf("a", true, ""))
+			s.Must(trigger("a"))
+			s.Must(pauseOf("a", true, ""))
 			synctest.Wait()
 			s.answerAll("asked")
 			time.Sleep(24 * time.Hour)

@@ -29,12 +29,12 @@ func TestInvariantsHoldWhateverIsDone(t *testing.T) {
 		defer os.RemoveAll(dir)
 		now := epoch2026.UnixNano()
 		s := openShop(t, dir, standing(&now))
-		defer func() { _ = s.core.Close() }()
+		defer func() { _ = s.Core.Close() }()
 		w := &world{rapidT: t, shop: s, now: &now, names: []string{"a", "b"}}
 		actions := map[string]func(*rapid.T){
 			"": func(*rapid.T) { w.check() }, "create": w.create, "update": w.update, "delete": w.delete,
 			"pause": w.pause, "trigger": w.trigger, "backfill": w.backfill, "answer": w.answer, "wrong advance": w.wrong,
-			"time": w.pass, "restart": func(*rapid.T) { s.reopen() },
+			"time": w.pass, "restart": func(*rapid.T) { s.Reopen() },
 		}
 		// A leader that does right, more often than others do anything.
 		for i := range 3 {
@@ -76,28 +76,28 @@ func (w *world) spec(t *rapid.T) *edriv1.ScheduleSpec {
 
 func (w *world) name(t *rapid.T) string { return rapid.SampledFrom(w.names).Draw(t, "name") }
 
-func (w *world) create(t *rapid.T) { w.shop.do(create(w.name(t), w.spec(t))) }
-func (w *world) update(t *rapid.T) { w.shop.do(update(w.name(t), w.spec(t))) }
+func (w *world) create(t *rapid.T) { w.shop.Do(create(w.name(t), w.spec(t))) }
+func (w *world) update(t *rapid.T) { w.shop.Do(update(w.name(t), w.spec(t))) }
 func (w *world) delete(t *rapid.T) {
 	if rapid.IntRange(0, 3).Draw(t, "really") == 0 {
-		w.shop.do(remove(w.name(t)))
+		w.shop.Do(remove(w.name(t)))
 	}
 }
 func (w *world) pause(t *rapid.T) {
-	w.shop.do(pauseOf(w.name(t), rapid.Bool().Draw(t, "paused"), ""))
+	w.shop.Do(pauseOf(w.name(t), rapid.Bool().Draw(t, "paused"), ""))
 }
-func (w *world) trigger(t *rapid.T) { w.shop.do(trigger(w.name(t))) }
+func (w *world) trigger(t *rapid.T) { w.shop.Do(trigger(w.name(t))) }
 func (w *world) backfill(t *rapid.T) {
 	to := time.Unix(0, *w.now)
-	w.shop.do(backfill(w.name(t), to.Add(-time.Duration(rapid.IntRange(0, 10).Draw(t, "seconds"))*time.Second), to))
+	w.shop.Do(backfill(w.name(t), to.Add(-time.Duration(rapid.IntRange(0, 10).Draw(t, "seconds"))*time.Second), to))
 }
 
 func (w *world) answer(t *rapid.T) {
-	v := w.shop.core.View()
+	v := w.shop.Core.View()
 	last := v.Mark.Last
 	v.Close()
 	if last > 0 {
-		w.shop.do(respond(event.Position(rapid.Uint64Range(1, uint64(last)).Draw(t, "position"))))
+		w.shop.Do(respond(event.Position(rapid.Uint64Range(1, uint64(last)).Draw(t, "position"))))
 	}
 }
 
@@ -147,7 +147,7 @@ func (w *world) wrong(t *rapid.T) {
 
 // check holds state and journal to the invariants.
 func (w *world) check() {
-	v := w.shop.core.View()
+	v := w.shop.Core.View()
 	defer v.Close()
 	last := map[string]time.Time{} // scheduled, by incarnation
 	for p := event.Position(1); p <= v.Mark.Last; p++ {

@@ -72,7 +72,7 @@ func TestSchedulesFollowTheRulesOfTheirZone(t *testing.T) {
 			bubbled(t, func(t *testing.T, s *shop) {
 				zone := "Moving" + filepath.Base(t.Name())
 				setZone(t, zone, "<X>-1")
-				s.must(create("a", &edriv1.ScheduleSpec{Cron: "0 3 * * *", Zone: zone, Action: appendTo("ticks")}))
+				s.Must(create("a", &edriv1.ScheduleSpec{Cron: "0 3 * * *", Zone: zone, Action: appendTo("ticks")}))
 				s.run(func() {
 					synctest.Wait()
 					if got := s.of("a").Next; got != epoch2026.Add(2*time.Hour).UnixNano() {

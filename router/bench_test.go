@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/node/machinetest"
 )
 
 // BenchmarkSettle measures the cost of one event in apply: its part of an advance of 100,
@@ -24,7 +25,7 @@ func BenchmarkSettle(b *testing.B) {
 	b.ReportAllocs()
 	for n := 0; n < b.N; n += batch {
 		b.StopTimer()
-		commits := [][]byte{internal(ops.Advance, encodeAdvance(g, cursor, cursor+batch, positionsUpTo(cursor, cursor+batch), nil))}
+		commits := [][]byte{machinetest.LeaderCommit(ops.Advance, encodeAdvance(g, cursor, cursor+batch, positionsUpTo(cursor, cursor+batch), nil))}
 		for i := range batch {
 			op := &edriv1.Commit{Ops: []*edriv1.Op{ack("s", g, uint64(cursor)+uint64(i)+1)}}
 			c, err := proto.Marshal(op)
@@ -35,18 +36,18 @@ func BenchmarkSettle(b *testing.B) {
 		}
 		entry := core.EncodeEntry(header, commits)
 		cursor += batch
-		h.index++
+		h.Index++
 		b.StartTimer()
-		if _, err := h.core.Apply(h.index, 1, entry); err != nil {
+		if _, err := h.Core.Apply(h.Index, 1, entry); err != nil {
 			b.Fatal(err)
 		}
-		h.core.Publish()
+		h.Core.Publish()
 		b.StopTimer()
 		h.witness.notes = nil
-		h.core.Notify()
+		h.Core.Notify()
 		h.witness.notes = nil
 		if n%(100*batch) == 0 {
-			if f := h.core.Freeze(); f != nil {
+			if f := h.Core.Freeze(); f != nil {
 				if err := f.Run(); err != nil {
 					b.Fatal(err)
 				}

@@ -16,27 +16,27 @@ import (
 
 func newCallStage(t *testing.T, links ...string) *stage {
 	s := newLinkedStage(t, links...)
-	s.raw(core.FeatureCommit(feature.Calls, 0))
+	s.Apply(core.FeatureCommit(feature.Calls, 0))
 	return s
 }
 
 // attempt brings one more attempt of a call from another cluster. All attempts have the same event.
 func (s *stage) attempt(hash ids.Hash) event.Position {
 	s.Helper()
-	v := s.core.View()
+	v := s.Core.View()
 	unique := event.Event{ID: v.Journal().Last().String()}
 	v.Close()
 	op := forwarded("q", siteC)
 	op.GetSendRequest().Once.Key = forward.Key(string(routeOf(siteC)), &unique, forward.Call(hash, callKept))
 	op.GetSendRequest().Timeout = int64(1500 * time.Millisecond)
-	p := s.must(op).GetRequestSent().GetPosition()
+	p := s.Must(op).GetRequestSent().GetPosition()
 	s.run()
 	return event.Position(p)
 }
 
 func (s *stage) request(p event.Position) Request {
 	s.Helper()
-	v := s.core.View()
+	v := s.Core.View()
 	defer v.Close()
 	r, _, err := RequestOf(v, p)
 	if err != nil {
@@ -130,27 +130,27 @@ func TestAMemberThatComputesIDsGetsOneAttemptAtATime(t *testing.T) {
 func TestARepeatedKeyGetsALateResponse(t *testing.T) {
 	t.Parallel()
 	s := newCallStage(t)
-	s.must(ask("q1", "key", "", 0))
+	s.Must(ask("q1", "key", "", 0))
 	s.pass(2 * time.Minute)
-	s.must(problem(1))
+	s.Must(problem(1))
 	s.answered(1, "expired[]")
-	s.must(response(1, "late"))
-	s.answered(event.Position(s.must(ask("q2", "key", "", 0)).GetRequestSent().Position), "answered[2]")
+	s.Must(response(1, "late"))
+	s.answered(event.Position(s.Must(ask("q2", "key", "", 0)).GetRequestSent().Position), "answered[2]")
 }
 
 func TestARepeatedKeyGetsALateRefusal(t *testing.T) {
 	t.Parallel()
 	for level, want := range map[uint32]string{feature.Calls: "expired[]", feature.LateProblems: "answered[2]"} {
 		s := newLinkedStage(t)
-		s.raw(core.FeatureCommit(level, 0))
+		s.Apply(core.FeatureCommit(level, 0))
 		s.subscribe("clerks", patientClerks())
 		clerk := s.join("clerks", "c", 1)
-		s.must(ask("q1", "key", "", 0))
+		s.Must(ask("q1", "key", "", 0))
 		s.run()
 		s.pass(2 * time.Minute)
 		clerk.settle(clerk.settlement(1, edriv1.Settle_ACK), func(string) {}, problem(1))
 		s.run()
-		s.answered(event.Position(s.must(ask("q2", "key", "", 0)).GetRequestSent().Position), want)
+		s.answered(event.Position(s.Must(ask("q2", "key", "", 0)).GetRequestSent().Position), want)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestTheHashOfAKeyedRequestDependsOnKeyAndData(t *testing.T) {
 	s := newCallStage(t)
 	hash := func(id, key, digest string) ids.Hash {
 		s.pass(2 * time.Hour) // the keys are forgotten
-		return s.request(event.Position(s.must(ask(id, key, digest, 0)).GetRequestSent().Position)).Call
+		return s.request(event.Position(s.Must(ask(id, key, digest, 0)).GetRequestSent().Position)).Call
 	}
 	first := hash("1", "key", "70")
 	if first != hash("2", "key", "70") || first == hash("3", "key", "80") || first == hash("4", "other", "70") {
@@ -189,19 +189,19 @@ func TestARepeatedKeyAsksTheClusterThatHadTheExpiredRequest(t *testing.T) {
 	t.Parallel()
 	s := newCallStage(t, shared)
 	a := s.carrierTo(shared, siteA, 10)
-	s.must(ask("q", "key", "", 0))
+	s.Must(ask("q", "key", "", 0))
 	s.run()
 	a.claims(1, "")
 	s.pass(2 * time.Minute)
 	for range 2 {
-		if p := s.must(ask("q", "key", "", 0)).GetRequestSent().Position; p != 2 {
+		if p := s.Must(ask("q", "key", "", 0)).GetRequestSent().Position; p != 2 {
 			t.Fatalf("the repeat waits for request %d, want 2", p)
 		}
 	}
 	if r := s.request(2); r.Call != s.request(1).Call || r.claims.holder != siteA {
 		t.Errorf("the new attempt is %+v", r)
 	}
-	s.must(response(2, "r"))
+	s.Must(response(2, "r"))
 	s.answered(1, "answered[3]")
 }
 
@@ -231,7 +231,7 @@ func TestALinkAndASubscriptionByPrefixTakeTurns(t *testing.T) {
 	clerk.gets("3")
 
 	// A former leader may have admitted a claim that this one would refuse.
-	s.must(&edriv1.Op{Op: &edriv1.Op_ClaimRequest{ClaimRequest: &edriv1.ClaimRequest{Subscription: shared, Request: uint64(unseen), Cluster: siteB[:]}}})
+	s.Must(&edriv1.Op{Op: &edriv1.Op_ClaimRequest{ClaimRequest: &edriv1.ClaimRequest{Subscription: shared, Request: uint64(unseen), Cluster: siteB[:]}}})
 	clerk.charges(unseen, &charged)
 	s.run()
 	if charged != 1 {
@@ -259,25 +259,25 @@ func TestAPurgeTakesOldAndFutureResponses(t *testing.T) {
 	s.pass(time.Minute)
 	s.pass(2 * time.Hour)
 	racing, late, failing := s.ask("racing", time.Minute), s.ask("late", time.Minute), s.ask("failing", time.Minute)
-	s.must(response(uint64(s.ask("kept", time.Minute)), "8"))
+	s.Must(response(uint64(s.ask("kept", time.Minute)), "8"))
 
-	v := s.core.View()
+	v := s.Core.View()
 	list, err := v.Dependents("questions", failing)
 	v.Close()
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.must(response(uint64(racing), "9"))
+	s.Must(response(uint64(racing), "9"))
 	for _, o := range list {
 		s.lead(o.Op, o.Body)
 	}
-	s.raw(core.PurgeCommit("questions", 5, failing, 0))
-	s.must(response(uint64(late), "10"))
+	s.Apply(core.PurgeCommit("questions", 5, failing, 0))
+	s.Must(response(uint64(late), "10"))
 	c.says(failing, edriv1.Settle_PARK)
 	s.pass(0)
-	s.reopen()
+	s.Reopen()
 
-	v = s.core.View()
+	v = s.Core.View()
 	defer v.Close()
 	var left []event.Position
 	for p := event.Position(1); p <= v.Journal().Last(); p++ {

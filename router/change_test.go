@@ -21,7 +21,7 @@ func TestSeekTakesAwayWhatIsOut(t *testing.T) {
 	old := *m.held[2]
 	inFlight := "none"
 	m.settle(m.settlement(1, edriv1.Settle_ACK), func(code string) { inFlight = code })
-	s.must(seekTo("s", atPosition(2)))
+	s.Must(seekTo("s", atPosition(2)))
 	s.run()
 	if inFlight != "stale_token" {
 		t.Errorf("an ack that comes after the seek: %s", inFlight)
@@ -48,7 +48,7 @@ func TestDeleteEndsMembers(t *testing.T) {
 	s.append("a")
 	m := s.join("s", "m", 4)
 	s.run()
-	s.must(remove("s"))
+	s.Must(remove("s"))
 	s.run()
 	if _, _, err := m.m.Take(nil); event.CodeOf(err) != event.CodeNotFound {
 		t.Errorf("the member ends with %v", err)
@@ -76,12 +76,12 @@ func TestPausedSubscriptionsHandNothingOut(t *testing.T) {
 	m := s.join("s", "m", 2)
 	s.run()
 	m.gets("1 2")
-	s.must(pauseOf("s", true, "for a test"))
+	s.Must(pauseOf("s", true, "for a test"))
 	m.credits(5)
 	s.append("a")
 	s.wait(20 * time.Second) // leases end, waits too
 	m.gets("")
-	s.must(pauseOf("s", false, ""))
+	s.Must(pauseOf("s", false, ""))
 	s.run()
 	m.gets("1#2 2#2 3 4")
 }
@@ -99,7 +99,7 @@ func TestClaimsOfAPausedSubscription(t *testing.T) {
 	m.credits(1)
 	s.run()
 	m.gets("3") // and 3 has none
-	s.must(pauseOf("s", true, ""))
+	s.Must(pauseOf("s", true, ""))
 	s.elect()
 	s.append("a")
 	s.wait(adoptionTime)
@@ -109,7 +109,7 @@ func TestClaimsOfAPausedSubscription(t *testing.T) {
 	m.gets("")
 	m.acks(3)
 	m.gets("")
-	s.must(pauseOf("s", false, ""))
+	s.Must(pauseOf("s", false, ""))
 	s.run()
 	m.gets("5 1#2 4") // 1 and 4 may have been out, which is committed first
 }
@@ -122,7 +122,7 @@ func TestAFilterHoldsFromWhereTheLeaderHasLooked(t *testing.T) {
 	m := s.join("s", "m", 1)
 	s.run()
 	m.gets("1")
-	s.must(update("s", of("b")))
+	s.Must(update("s", of("b")))
 	s.run()
 	m.credits(5)
 	s.run()
@@ -144,12 +144,12 @@ func TestAnEventAfterAChangeMeetsTheNewFilter(t *testing.T) {
 		m := s.join("s", "m", 5)
 		s.run()
 		if !live { // after a change, a queue reads for itself
-			s.must(update("s", of("c")))
+			s.Must(update("s", of("c")))
 			if err := s.d.note(s.d.inbox.take()); err != nil {
 				t.Fatal(err)
 			}
 		}
-		s.must(update("s", of("b")))
+		s.Must(update("s", of("b")))
 		s.append("a", "b")
 		if _, err := s.d.step(nil); err != nil {
 			t.Fatal(err)
@@ -172,7 +172,7 @@ func TestAnEventInTheEntryOfAChangeMeetsTheNewFilter(t *testing.T) {
 		}
 		s.router.observe(index, notes)
 	}
-	if _, err := s.entry([][]byte{s.seal(update("s", of("b"))), s.seal(appends("a", 1), appends("b", 2))}); err != nil {
+	if _, err := s.ApplyEntry(s.Seal(update("s", of("b"))), s.Seal(appends("a", 1), appends("b", 2))); err != nil {
 		t.Fatal(err)
 	}
 	s.witness.also = s.router.observe
@@ -201,7 +201,7 @@ func TestOlderDefinitionsLeave(t *testing.T) {
 	any := s.join("s", "of no version", 1)
 	newer := leasing()
 	newer.Version = 2
-	s.must(update("s", newer))
+	s.Must(update("s", newer))
 	s.run()
 	if _, _, err := old.Take(nil); event.CodeOf(err) != event.CodeExists {
 		t.Errorf("the older member ends with %v", err)
@@ -319,7 +319,7 @@ func TestPrioritiesSayWhoIsServedFirst(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.must(pauseOf(name, true, ""))
+		s.Must(pauseOf(name, true, ""))
 		s.run()
 		if err := m.AddCredits(1); err != nil {
 			t.Fatal(err)
@@ -328,7 +328,7 @@ func TestPrioritiesSayWhoIsServedFirst(t *testing.T) {
 	s.append("a")
 	s.run()
 	for _, name := range []string{"middle", "low", "high"} {
-		s.must(pauseOf(name, false, ""))
+		s.Must(pauseOf(name, false, ""))
 	}
 	s.step()
 	if got := fmt.Sprint(served); got != "[high middle low]" {

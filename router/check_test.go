@@ -18,6 +18,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/timers"
 )
 
@@ -138,7 +139,7 @@ func TestEffectsAreCommittedWithAnAckAlone(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = h.cfg.Machines.CheckCommit(b, event.DefaultLimits())
+		_, err = h.Machines.CheckCommit(b, event.DefaultLimits())
 		var refused *event.Error
 		if c.want == "" {
 			if err != nil {
@@ -197,7 +198,7 @@ func TestUnreadableOperationOfTheLeaderEndsTheNode(t *testing.T) {
 		h := newHall(t)
 		h.publish(5)
 		h.subscribe("s", nil)
-		if _, err := h.try(internal(c.op, []byte(c.body))); !errors.Is(err, core.ErrUndecodable) {
+		if _, err := h.ApplyEntry(machinetest.LeaderCommit(c.op, []byte(c.body))); !errors.Is(err, core.ErrUndecodable) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -216,8 +217,8 @@ func keysAreKept(t *testing.T, h *hall) {
 	h.publish(3)
 	g := h.subscribe("s", &edriv1.SubscriptionConfig{OrderingKey: "subject"})
 	h.lead(ops.Advance, encodeAdvance(g, 0, 3, []event.Position{1, 2, 3}, []uint64{1<<63 + 1, 5, 0}))
-	h.must(nak("s", g, 1, ""))
-	v := h.core.View()
+	h.Must(nak("s", g, 1, ""))
+	v := h.Core.View()
 	defer v.Close()
 	var keys []uint64
 	for p, err := range PendingOf(v, g) {
@@ -289,7 +290,7 @@ func FuzzCheck(f *testing.F) {
 		}
 		h := newHall(t)
 		h.publish(2)
-		h.raw(internal(number, body))
+		h.Apply(machinetest.LeaderCommit(number, body))
 	})
 }
 
@@ -309,7 +310,7 @@ func FuzzLeaderOperations(f *testing.F) {
 		h := newHall(t)
 		h.publish(2)
 		h.subscribe("s", nil)
-		if _, err := h.try(internal(number, body)); err != nil && !errors.Is(err, core.ErrUndecodable) {
+		if _, err := h.ApplyEntry(machinetest.LeaderCommit(number, body)); err != nil && !errors.Is(err, core.ErrUndecodable) {
 			t.Errorf("operation %d, %x: %v", number, body, err)
 		}
 	})

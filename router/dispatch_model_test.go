@@ -62,7 +62,7 @@ func TestWhateverHappensEachEventIsSettledOnce(t *testing.T) {
 		}
 		defer func() { _ = os.RemoveAll(dir) }()
 		s := stageIn(openHall(t, dir))
-		defer func() { _ = s.core.Close() }()
+		defer func() { _ = s.Core.Close() }()
 		w := &world{T: t, s: s, skipped: map[string]bool{}, handed: map[string]int{}}
 		w.begin()
 		steps := rapid.IntRange(20, 200).Draw(t, "steps")
@@ -166,11 +166,11 @@ func (w *world) step() {
 func (w *world) administer() {
 	switch n := rapid.IntRange(0, 5).Draw(w.T, "administer"); {
 	case n < 2:
-		w.s.must(pauseOf(worldName, n == 0, ""))
+		w.s.Must(pauseOf(worldName, n == 0, ""))
 	case n == 2 && w.seeks:
-		w.s.must(seekTo(worldName, atFirst()))
+		w.s.Must(seekTo(worldName, atFirst()))
 	case n == 3 && w.holds:
-		w.s.must(redriveOf(worldName))
+		w.s.Must(redriveOf(worldName))
 	}
 }
 
@@ -316,7 +316,7 @@ func (w *world) misuse(a *actor) {
 		return
 	}
 	d := a.held[rapid.SampledFrom(undecided).Draw(w.T, "token")]
-	p := event.Position(rapid.Uint64Range(1, uint64(w.s.core.Meta().Mark.Last)+1).Draw(w.T, "of another"))
+	p := event.Position(rapid.Uint64Range(1, uint64(w.s.Core.Meta().Mark.Last)+1).Draw(w.T, "of another"))
 	if p == d.Record.Position {
 		return
 	}
@@ -394,7 +394,7 @@ func (w *world) onceEach(p event.Position, f failures) {
 
 // failures looks at those of all events that are pending or dead.
 func (w *world) failures() {
-	v := w.s.core.View()
+	v := w.s.Core.View()
 	defer v.Close()
 	for kind, parse := range map[byte]func([]byte) (failures, error){
 		kindPending: func(row []byte) (failures, error) { p, err := parsePending(row); return p.failures, err },
@@ -426,7 +426,7 @@ func (w *world) count(generation uint64, p event.Position, attempts int) {
 // finish lets everything be done: members acknowledge their deliveries.
 func (w *world) finish() {
 	w.refuses = false
-	w.s.must(pauseOf(worldName, false, ""))
+	w.s.Must(pauseOf(worldName, false, ""))
 	for range 400 {
 		for _, a := range w.actors {
 			a.hear()
@@ -440,7 +440,7 @@ func (w *world) finish() {
 			w.sendAgain(a)
 		}
 		if w.holds {
-			w.s.must(redriveOf(worldName))
+			w.s.Must(redriveOf(worldName))
 		}
 		w.s.run()
 		w.check()
@@ -460,12 +460,12 @@ func (w *world) done() bool {
 			return false
 		}
 	}
-	return q != nil && len(q.open) == 0 && q.live && w.s.d.live == w.s.core.Meta().Mark.Last
+	return q != nil && len(q.open) == 0 && q.live && w.s.d.live == w.s.Core.Meta().Mark.Last
 }
 
 // judge holds the journal to the promise.
 func (w *world) judge() {
-	v := w.s.core.View()
+	v := w.s.Core.View()
 	defer v.Close()
 	sub, _, err := SubscriptionOf(v, worldName)
 	if err != nil {

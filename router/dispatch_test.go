@@ -45,7 +45,7 @@ func TestSubscriptionsSelectStreams(t *testing.T) {
 			s.events++
 			op := appends(typ, s.events)
 			op.GetAppend().Stream = stream
-			s.must(op)
+			s.Must(op)
 		}
 	}
 	add("a", "account/1", "order/1", "account/2", "account")
@@ -63,7 +63,7 @@ func TestSubscriptionsSelectStreams(t *testing.T) {
 	s.run()
 	all.gets("6 8")
 	second.gets("8")
-	s.must(create("late", category, atFirst()))
+	s.Must(create("late", category, atFirst()))
 	s.expectBacklog("late", 0, "4 match")
 }
 
@@ -126,10 +126,10 @@ func TestExpiredRequestsAreSkipped(t *testing.T) {
 	s.subscribe("s", of("test"))
 	s.append("other")
 	s.run()
-	s.must(request1("q1", time.Minute, 0))
+	s.Must(request1("q1", time.Minute, 0))
 	s.append("other")
-	s.must(request1("q2", time.Hour, 0))
-	s.must(request1("q3", time.Minute, 0))
+	s.Must(request1("q2", time.Hour, 0))
+	s.Must(request1("q3", time.Minute, 0))
 	s.pass(2 * time.Minute)
 	s.run()
 	m := s.join("s", "m", 10)
@@ -140,7 +140,7 @@ func TestExpiredRequestsAreSkipped(t *testing.T) {
 	s.expectState("s", "cursor 5;;")
 	// And where the queue is live.
 	s.append("other")
-	s.must(request1("q4", time.Minute, 0))
+	s.Must(request1("q4", time.Minute, 0))
 	s.append("test")
 	s.now += int64(2 * time.Minute)
 	s.run()
@@ -158,7 +158,7 @@ func TestNothingAppliedWhileTheLeaderBeginsIsMissed(t *testing.T) {
 	g := s.subscribe("s", of("test"))
 	s.publish(2)
 	s.advance(g, 0, 2, 1, 2)
-	s.do(nakFor("s", g, 1, time.Second))
+	s.Do(nakFor("s", g, 1, time.Second))
 	s.resign()
 	s.afterView = func() { s.pass(time.Second) } // the wait of 1 ends
 	s.elect()
@@ -172,7 +172,7 @@ func TestNothingAppliedWhileTheLeaderBeginsIsMissed(t *testing.T) {
 func TestStartBeyondTheJournal(t *testing.T) {
 	t.Parallel()
 	s := newStage(t)
-	s.must(create("s", of("a"), atPosition(4)))
+	s.Must(create("s", of("a"), atPosition(4)))
 	s.append("a")
 	s.run()
 	m := s.join("s", "m", 10)
@@ -292,7 +292,7 @@ func TestNothingIsMissingBeforeTheLeaderHasHeardOfIt(t *testing.T) {
 	if join, request := ask(); join != "not_found" || request != "no_responder" {
 		t.Errorf("without a subscription: %s, %s", join, request)
 	}
-	s.must(create("s", of("test"), atFirst()))
+	s.Must(create("s", of("test"), atFirst()))
 	if join, request := ask(); join != "unavailable" || request != "unavailable" {
 		t.Errorf("before it is heard of: %s, %s", join, request)
 	}

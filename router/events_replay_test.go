@@ -16,27 +16,27 @@ import (
 func TestEntriesOfAClosedLevelKeepTheirStateHash(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
-	h.raw(core.FeatureCommit(feature.Barriers, 0))
+	h.Apply(core.FeatureCommit(feature.Barriers, 0))
 	h.publish(8)
 	g := h.subscribe("s", &edriv1.SubscriptionConfig{MaxDeliver: 3, OrderingKey: "subject"})
 	h.lead(ops.Advance, encodeAdvance(g, 0, 4, []event.Position{1, 2, 4}, []uint64{7, 0, 1 << 63}))
 	h.advance(g, 4, 100, positionsUpTo(4, 100)...)
 	for p := range uint64(60) {
-		h.do(ack("s", g, 3*(p%40+1)), add("effect"))
+		h.Do(ack("s", g, 3*(p%40+1)), add("effect"))
 	}
-	h.must(nakFor("s", g, 1, time.Second))
-	h.must(park("s", g, 4, "no"))
+	h.Must(nakFor("s", g, 1, time.Second))
+	h.Must(park("s", g, 4, "no"))
 	h.fails(g, failLost, "lost", 2, 5, 7)
 	h.pass(time.Second)
-	h.must(redriveOf("s"))
+	h.Must(redriveOf("s"))
 	h.lead(ops.Release, encodeRelease(g, 3, maxRelease))
 	h.advance(g, 100, 20_000, 15_000)
-	h.must(ack("s", g, 7))
+	h.Must(ack("s", g, 7))
 	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, 20_000, 40_000}}))
-	h.must(seekTo("s", atFirst()))
+	h.Must(seekTo("s", atFirst()))
 	h.lead(ops.Sweep, encodeSweep(g, 5))
 	h.lead(ops.Sweep, encodeSweep(g, maxSweep))
-	if got, want := h.core.Meta().Hash, uint64(0x1075ad54a35384f7); got != want {
+	if got, want := h.Core.Meta().Hash, uint64(0x1075ad54a35384f7); got != want {
 		t.Errorf("the state's hash is %#x, want %#x", got, want)
 	}
 }

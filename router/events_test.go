@@ -15,12 +15,12 @@ import (
 )
 
 // useBlocks raises the cluster's level.
-func (h *hall) useBlocks() { h.raw(core.FeatureCommit(feature.EventBlocks, 0)) }
+func (h *hall) useBlocks() { h.Apply(core.FeatureCommit(feature.EventBlocks, 0)) }
 
 // scanned returns the positions of the pending and done events in [from, end).
 func (h *hall) scanned(generation uint64, from, end event.Position) (open, done []event.Position) {
 	h.Helper()
-	v := h.core.View()
+	v := h.Core.View()
 	defer v.Close()
 	it := viewEvents(v, generation, from, end)
 	defer it.Close()
@@ -56,17 +56,17 @@ func TestEventsShareRowsUntilAnAttemptFails(t *testing.T) {
 		cursor = to
 	}
 	expectRows(3, 0)
-	h.must(nakFor("s", g, 7, time.Second))
+	h.Must(nakFor("s", g, 7, time.Second))
 	expectRows(3, 1)
 	for p := uint64(1); p <= last; p++ {
-		if r := h.do(ack("s", g, p), add(fmt.Sprint("effect ", p))); r.Error != nil {
+		if r := h.Do(ack("s", g, p), add(fmt.Sprint("effect ", p))); r.Error != nil {
 			t.Fatalf("ack of %d: %v", p, r.Error)
 		}
 	}
 	expectRows(3, 1)
-	h.reopen()
+	h.Reopen()
 	for p := uint64(1); p <= last; p++ { // the effect of p stands at p+1
-		if got, want := code(h.do(ack("s", g, p))), fmt.Sprint("already_acked by ", p); got != want {
+		if got, want := code(h.Do(ack("s", g, p))), fmt.Sprint("already_acked by ", p); got != want {
 			t.Errorf("second ack of %d: %q, want %q", p, got, want)
 		}
 	}
@@ -86,19 +86,19 @@ func TestUnsettledEventsWithinBlocksOutliveARestart(t *testing.T) {
 	holes := []uint64{31, 32, 40, 64}
 	for p := uint64(last); p > 0; p-- {
 		if !slices.Contains(holes, p) {
-			h.must(ack("s", g, p))
+			h.Must(ack("s", g, p))
 		}
 	}
-	h.must(nak("s", g, 40, ""))
+	h.Must(nak("s", g, 40, ""))
 	h.pass(time.Hour)
-	h.reopen()
+	h.Reopen()
 	h.expectState("s", "cursor 70; 31 32 40(1) 64;")
 	for _, hole := range append(holes, last+1) {
 		h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, last, last}}))
 		if first := h.retain(last + 1); uint64(first) != hole {
 			t.Errorf("retention stops at %d, want %d", first, hole)
 		}
-		h.do(ack("s", g, hole))
+		h.Do(ack("s", g, hole))
 	}
 }
 
@@ -111,10 +111,10 @@ func TestAScanMergesRowsAndBlocksWithinItsBounds(t *testing.T) {
 	h.useBlocks()
 	h.advance(g, 5, 200, 6, 31, 32, 33, 63, 64, 130)
 	h.advance(other, 0, 200, 1, 34, 199)
-	h.must(nak("s", g, 32, ""))
-	h.must(nak("s", g, 130, "")) // its block is empty now
-	h.must(ack("s", g, 2))
-	h.must(ack("s", g, 33))
+	h.Must(nak("s", g, 32, ""))
+	h.Must(nak("s", g, 130, "")) // its block is empty now
+	h.Must(ack("s", g, 2))
+	h.Must(ack("s", g, 33))
 	bounds := []event.Position{0, 2, 3, 6, 7, 31, 32, 33, 34, 64, 65, 130, 131, noEnd}
 	for _, from := range bounds {
 		for _, end := range bounds {

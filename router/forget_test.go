@@ -13,7 +13,7 @@ func (h *hall) parkAll(g uint64, from, to event.Position) {
 	h.Helper()
 	h.advance(g, from-1, to, positionsUpTo(from-1, to)...)
 	for p := from; p <= to; p++ {
-		h.must(park("s", g, uint64(p), "no"))
+		h.Must(park("s", g, uint64(p), "no"))
 	}
 }
 
@@ -25,7 +25,7 @@ func TestForgetDeletesTheOldestDeadLettersWithoutEvents(t *testing.T) {
 	g, other := h.subscribe("s", nil), h.subscribe("other", nil)
 	h.parkAll(g, 1, 5)
 	h.advance(other, 0, 5, 1)
-	h.must(park("other", other, 1, "no"))
+	h.Must(park("other", other, 1, "no"))
 	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, 5, 5}, {other, 5, 5}}))
 	h.lead(ops.Forget, encodeForget(g, 99)) // all have their events
 	if n := h.rows(kindDead); n != 6 {
@@ -46,7 +46,7 @@ func TestForgetDeletesTheOldestDeadLettersWithoutEvents(t *testing.T) {
 	if got := h.state("other"); !strings.HasSuffix(got, "; 1(1)") {
 		t.Errorf("the other subscription has %q", got)
 	}
-	if n := h.must(redriveOf("s")).GetRedriven().GetCount(); n != 2 {
+	if n := h.Must(redriveOf("s")).GetRedriven().GetCount(); n != 2 {
 		t.Errorf("%d redriven, want those that are left", n)
 	}
 }
@@ -59,7 +59,7 @@ func TestADeadLetterThatHoldsItsKeyBackIsNotForgotten(t *testing.T) {
 	g := h.subscribe("s", keeping())
 	h.lead(ops.Advance, encodeAdvance(g, 0, 3, positionsUpTo(0, 3), []uint64{0, 7, 0}))
 	for p := range uint64(3) {
-		h.must(park("s", g, p+1, "no"))
+		h.Must(park("s", g, p+1, "no"))
 	}
 	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, 3, 3}}))
 	h.lead(ops.Release, encodeUnpin([]pinned{{g, 1}, {g, 2}, {g, 3}}))

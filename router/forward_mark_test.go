@@ -22,7 +22,7 @@ func TestAProgramMayHaveTheNameOfALinksSubscription(t *testing.T) {
 		c.claims(p, "invalid")
 		for _, ensure := range []bool{false, true} {
 			op := createLinked(name, of("other"))
-			if op.GetCreateSubscription().Ensure = ensure; code(s.do(op)) != "invalid" {
+			if op.GetCreateSubscription().Ensure = ensure; code(s.Do(op)) != "invalid" {
 				t.Errorf("a link has taken %s, with ensure %v", name, ensure)
 			}
 		}
@@ -36,12 +36,12 @@ func TestALinksSubscriptionKeepsItsMark(t *testing.T) {
 	t.Parallel()
 	s := newLinkedStage(t, shared)
 	op := create(shared, of("test"), atFirst())
-	if op.GetCreateSubscription().Ensure = true; code(s.do(op)) != "exists" {
+	if op.GetCreateSubscription().Ensure = true; code(s.Do(op)) != "exists" {
 		t.Error("a program has taken a link's subscription")
 	}
-	s.must(update(shared, of("test")))
+	s.Must(update(shared, of("test")))
 	for _, paused := range []bool{true, false} {
-		s.must(&edriv1.Op{Op: &edriv1.Op_PauseSubscription{PauseSubscription: &edriv1.PauseSubscription{Name: shared, Paused: paused}}})
+		s.Must(&edriv1.Op{Op: &edriv1.Op_PauseSubscription{PauseSubscription: &edriv1.PauseSubscription{Name: shared, Paused: paused}}})
 	}
 	s.elect()
 	program := s.join(shared, "program", 1)
@@ -59,7 +59,7 @@ func TestALinkBesideAHandlerByPrefixIsLikeASecondHandler(t *testing.T) {
 	for _, linked := range []bool{false, true} {
 		s, byPrefix := newLinkedStage(t), &edriv1.SubscriptionConfig{Filter: `{"all":[{"prefix":{"type":"te"}},{"exact":{"edrikind":"request"}}]}`}
 		if linked {
-			s.must(createLinked(shared, byPrefix))
+			s.Must(createLinked(shared, byPrefix))
 		} else {
 			s.subscribe(shared, byPrefix)
 		}
@@ -69,7 +69,7 @@ func TestALinkBesideAHandlerByPrefixIsLikeASecondHandler(t *testing.T) {
 		first.gets("1 2")
 		second.gets("1")
 		for _, p := range []uint64{uint64(both), uint64(one)} {
-			s.must(&edriv1.Op{Op: &edriv1.Op_Respond{Respond: &edriv1.Respond{Request: p, Event: wireEvent(fmt.Sprint("r", p), event.KindResponse)}}})
+			s.Must(&edriv1.Op{Op: &edriv1.Op_Respond{Respond: &edriv1.Respond{Request: p, Event: wireEvent(fmt.Sprint("r", p), event.KindResponse)}}})
 		}
 		if linked {
 			second.claims(both, "already_answered") // so the other cluster never begins it

@@ -55,7 +55,7 @@ func TestWhateverHappensARequestHasOneEffectInAllClusters(t *testing.T) {
 		}
 		defer func() { _ = os.RemoveAll(dir) }()
 		w := &switchModel{T: t, s: stageIn(openHall(t, dir)), requests: map[event.Position]event.Epoch{}}
-		defer func() { _ = w.s.core.Close() }()
+		defer func() { _ = w.s.Core.Close() }()
 		w.s.elect()
 		w.s.link(shared, forward.Ask("c"))
 		for id, subscription := range map[event.Epoch]string{siteA: shared, siteB: shared, siteC: forward.Ask("c")} {
@@ -84,7 +84,7 @@ func (w *switchModel) step() {
 			from, op = site.id, forwarded(fmt.Sprint("q", len(w.requests)), site.id)
 			op.GetSendRequest().Timeout = int64(time.Hour)
 		}
-		w.requests[event.Position(w.s.must(op).GetRequestSent().Position)] = from
+		w.requests[event.Position(w.s.Must(op).GetRequestSent().Position)] = from
 	case 2:
 		site.handles = !site.handles
 	case 3: // the site is cut off

@@ -32,9 +32,9 @@ func newLinkedStage(t testing.TB, subscriptions ...string) *stage {
 
 func (s *stage) link(subscriptions ...string) {
 	s.Helper()
-	s.raw(core.FeatureCommit(feature.ForwardedRequests, 0))
+	s.Apply(core.FeatureCommit(feature.ForwardedRequests, 0))
 	for _, name := range subscriptions {
-		s.must(createLinked(name, &edriv1.SubscriptionConfig{Filter: `{"prefix":{"type":"te"}}`, MaxDeliver: 100, AckWait: int64(2 * time.Second), Backoff: []int64{int64(time.Second)}}))
+		s.Must(createLinked(name, &edriv1.SubscriptionConfig{Filter: `{"prefix":{"type":"te"}}`, MaxDeliver: 100, AckWait: int64(2 * time.Second), Backoff: []int64{int64(time.Second)}}))
 		s.run()
 	}
 }
@@ -73,7 +73,7 @@ func withdrawal(key string) *edriv1.Op {
 
 func (s *stage) arrives(id string, route ...event.Epoch) event.Position {
 	s.Helper()
-	p := s.must(forwarded(id, route...)).GetRequestSent().GetPosition()
+	p := s.Must(forwarded(id, route...)).GetRequestSent().GetPosition()
 	s.run()
 	return event.Position(p)
 }
@@ -89,7 +89,7 @@ func (s *stage) claim(claim *edriv1.ClaimRequest, done func(string)) {
 		done(string(refused.Code))
 		return
 	}
-	s.log = append(s.log, entry{ops.ClaimRequest, s.seal(&edriv1.Op{Op: &edriv1.Op_ClaimRequest{ClaimRequest: claim}}), func(r *edriv1.CommitResult, err *event.Error) {
+	s.log = append(s.log, entry{ops.ClaimRequest, s.Seal(&edriv1.Op{Op: &edriv1.Op_ClaimRequest{ClaimRequest: claim}}), func(r *edriv1.CommitResult, err *event.Error) {
 		if err != nil {
 			done(string(err.Code))
 		} else {
@@ -132,7 +132,7 @@ func (c *seat) givesBack(p event.Position) {
 // responseType returns the type of a request's first response, else its state.
 func (s *stage) responseType(p event.Position) string {
 	s.Helper()
-	v := s.core.View()
+	v := s.Core.View()
 	defer v.Close()
 	r, _, err := RequestOf(v, p)
 	if err != nil || len(r.Responses) == 0 {
@@ -295,7 +295,7 @@ func TestARequestThatItsClusterGaveUpDoesNotWaitForOtherLinks(t *testing.T) {
 func TestOnlyASubscriptionThatHasARequestClaimsIt(t *testing.T) {
 	t.Parallel()
 	s := newLinkedStage(t, shared)
-	s.must(createLinked(forward.Answer("other"), of("other")))
+	s.Must(createLinked(forward.Answer("other"), of("other")))
 	p := s.ask("q", time.Minute)
 	s.carrierTo(forward.Answer("other"), siteA, 1).claims(p, "stale_token")
 	person := s.join(shared, "somebody", 1)
@@ -312,19 +312,19 @@ func TestAKeyStandsForTheRequestOrItsWithdrawal(t *testing.T) {
 	if r := s.by(core.Seal{Principal: "bob"}, again).Results[0].GetRequestSent(); r.Position != p || !r.Replayed {
 		t.Errorf("the same key from another principal: %v, want a replay of %d", r, p)
 	}
-	if got := s.must(withdrawal("made")).GetRequestWithdrawn().MadeAt; got != p {
+	if got := s.Must(withdrawal("made")).GetRequestWithdrawn().MadeAt; got != p {
 		t.Errorf("withdrawal says %d, want %d", got, p)
 	}
 	for range 2 {
-		if got := s.must(withdrawal("late")).GetRequestWithdrawn().MadeAt; got != 0 {
+		if got := s.Must(withdrawal("late")).GetRequestWithdrawn().MadeAt; got != 0 {
 			t.Errorf("withdrawal says %d, want 0", got)
 		}
 	}
 	s.pass(time.Hour)
-	if got := code(s.do(forwarded("late", siteA))); got != "no_responder" {
+	if got := code(s.Do(forwarded("late", siteA))); got != "no_responder" {
 		t.Errorf("a copy after the withdrawal: %q", got)
 	}
-	if r := s.must(ask("own", "late", "", 0)).GetRequestSent(); r.Replayed {
+	if r := s.Must(ask("own", "late", "", 0)).GetRequestSent(); r.Replayed {
 		t.Error("a client shares the keys of links")
 	}
 	s.pass(2 * time.Hour)

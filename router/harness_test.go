@@ -8,13 +8,13 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/timers"
 )
 
@@ -46,26 +46,12 @@ func (w *witness) observe(index uint64, notes []any) {
 	w.notes = append(w.notes, notes...)
 }
 
-// hall is a core with the machine and its timers. Operations are built and results are
-// read with the generated types: the hand-written codec is held to them by every test.
+// hall is a core with the machine and its timers.
 type hall struct {
-	failer
-	core    *core.State
+	*machinetest.Node
 	witness *witness
-	cfg     core.Config
-	dir     string
-	epoch   event.Epoch
-	index   uint64
-	term    uint64
 	now     int64
 	events  int // that were appended by publish
-}
-
-// failer has the common methods of *testing.T and *rapid.T.
-type failer interface {
-	Helper()
-	Errorf(string, ...any)
-	Fatalf(string, ...any)
 }
 
 var testEpoch = event.Epoch{1}
@@ -73,135 +59,28 @@ var testEpoch = event.Epoch{1}
 func newHall(t testing.TB) *hall {
 	t.Helper()
 	h := openHall(t, t.TempDir())
-	t.Cleanup(func() { _ = h.core.Close() })
+	t.Cleanup(func() { _ = h.Core.Close() })
 	return h
 }
 
-func openHall(t failer, dir string) *hall { t.Helper(); return openHallIn(t, dir, testEpoch) }
+func openHall(t machinetest.T, dir string) *hall { t.Helper(); return openHallIn(t, dir, testEpoch) }
 
-func openHallIn(t failer, dir string, epoch event.Epoch) *hall {
+func openHallIn(t machinetest.T, dir string, epoch event.Epoch) *hall {
 	t.Helper()
 	table := timers.New()
 	w := &witness{Machine: NewMachine(table)}
-	mux, err := core.NewMux(table, w)
-	if err != nil {
-		t.Fatalf("mux: %v", err)
-	}
-	h := &hall{failer: t, witness: w, dir: dir, epoch: epoch, term: 1, now: 1000, cfg: core.Config{Machines: mux, InitialMmap: 1 << 24}}
-	h.open()
-	h.raw(core.LeadCommit("n1", epoch, 0))
+	h := &hall{witness: w, now: 1000}
+	h.Node = machinetest.Open(t, dir, epoch, func() int64 { return h.now }, table, w)
+	h.Apply(core.LeadCommit("n1", epoch, 0))
 	return h
-}
-
-func (h *hall) open() {
-	h.Helper()
-	state, err := core.Open(h.dir, h.cfg)
-	if err != nil {
-		h.Fatalf("open core: %v", err)
-	}
-	h.core = state
-}
-
-// reopen flushes and opens the core again.
-func (h *hall) reopen() {
-	h.Helper()
-	if f := h.core.Freeze(); f != nil {
-		if err := f.Run(); err != nil {
-			h.Fatalf("flush: %v", err)
-		}
-	}
-	if err := h.core.Close(); err != nil {
-		h.Fatalf("close core: %v", err)
-	}
-	h.open()
-}
-
-func (h *hall) raw(commit []byte) *edriv1.CommitResult {
-	h.Helper()
-	r, err := h.try(commit)
-	if err != nil {
-		h.Fatalf("apply: %v", err)
-	}
-	return r
-}
-
-func (h *hall) try(commit []byte) (*edriv1.CommitResult, error) {
-	h.Helper()
-	results, err := h.entry([][]byte{commit})
-	if err != nil {
-		return nil, err
-	}
-	return results[0], nil
-}
-
-// entry executes commits as one entry.
-func (h *hall) entry(commits [][]byte) ([]*edriv1.CommitResult, error) {
-	h.Helper()
-	h.index++
-	entry := core.EncodeEntry(core.EntryHeader{Feature: 1, Epoch: h.epoch, Now: h.now, Stamp: h.now}, commits)
-	outcomes, err := h.core.Apply(h.index, h.term, entry)
-	if err != nil {
-		return nil, err
-	}
-	h.core.Publish()
-	h.core.Notify()
-	results := make([]*edriv1.CommitResult, len(outcomes))
-	for i, o := range outcomes {
-		r := &edriv1.CommitResult{}
-		if err := proto.Unmarshal(o.Result, r); err != nil {
-			h.Fatalf("decode result: %v", err)
-		}
-		again, err := proto.MarshalOptions{Deterministic: true}.Marshal(r)
-		if err != nil || string(again) != string(o.Result) {
-			h.Fatalf("result is %x, generated code writes %x", o.Result, again)
-		}
-		results[i] = r
-	}
-	return results, nil
-}
-
-// do executes a commit of a client.
-func (h *hall) do(ops ...*edriv1.Op) *edriv1.CommitResult {
-	h.Helper()
-	return h.raw(h.seal(ops...))
-}
-
-// seal makes a client's commit one that may be executed.
-func (h *hall) seal(ops ...*edriv1.Op) []byte {
-	h.Helper()
-	b, err := proto.Marshal(&edriv1.Commit{Ops: ops})
-	if err != nil {
-		h.Fatalf("encode: %v", err)
-	}
-	info, err := h.cfg.Machines.CheckCommit(b, event.DefaultLimits())
-	if err != nil {
-		h.Fatalf("check commit: %v", err)
-	}
-	return core.SealCommit(nil, b, info, 0)
-}
-
-// must is do for one operation that holds.
-func (h *hall) must(op *edriv1.Op) *edriv1.OpResult {
-	h.Helper()
-	r := h.do(op)
-	if r.Error != nil {
-		h.Fatalf("%v: %v", op, r.Error)
-	}
-	return r.Results[0]
 }
 
 // lead executes an operation of the leader.
 func (h *hall) lead(op uint32, body []byte) {
 	h.Helper()
-	if r := h.raw(internal(op, body)); r.Error != nil {
+	if r := h.Apply(machinetest.LeaderCommit(op, body)); r.Error != nil {
 		h.Fatalf("operation %d: %v", op, r.Error)
 	}
-}
-
-func internal(op uint32, body []byte) []byte {
-	o := protowire.AppendBytes(protowire.AppendTag(nil, protowire.Number(op), protowire.BytesType), body)
-	c := protowire.AppendBytes(protowire.AppendTag(nil, 7, protowire.BytesType), o)
-	return core.SealCommit(nil, c, core.CommitInfo{}, 0)
 }
 
 // pass lets time go by and fires the due timers.
@@ -218,7 +97,7 @@ func (h *hall) publish(n int) {
 	h.Helper()
 	for range n {
 		h.events++
-		h.must(add(fmt.Sprint("event ", h.events)))
+		h.Must(add(fmt.Sprint("event ", h.events)))
 	}
 }
 
@@ -305,7 +184,7 @@ func park(name string, generation, position uint64, reason string) *edriv1.Op {
 // subscribe creates a subscription from the first event on and returns its generation.
 func (h *hall) subscribe(name string, config *edriv1.SubscriptionConfig) uint64 {
 	h.Helper()
-	return h.must(create(name, config, atFirst())).GetSubscriptionChanged().GetGeneration()
+	return h.Must(create(name, config, atFirst())).GetSubscriptionChanged().GetGeneration()
 }
 
 // advance moves a cursor and lets events be pending.
@@ -332,7 +211,7 @@ func (h *hall) told() string {
 // state renders a subscription: "cursor 5; 2 3(1 fails, until 9); dead 4".
 func (h *hall) state(name string) string {
 	h.Helper()
-	v := h.core.View()
+	v := h.Core.View()
 	defer v.Close()
 	s, ok, err := SubscriptionOf(v, name)
 	if err != nil {
@@ -387,7 +266,7 @@ func code(r *edriv1.CommitResult) string {
 // data returns the data of the event at a position.
 func (h *hall) data(p event.Position) string {
 	h.Helper()
-	v := h.core.View()
+	v := h.Core.View()
 	defer v.Close()
 	r, err := v.Journal().Get(p)
 	if err != nil {
@@ -400,11 +279,10 @@ func (h *hall) data(p event.Position) string {
 	return fmt.Sprintf("%s %s %s %s", r.Stream, head.Type, head.Subject, head.Data)
 }
 
-// pins returns the positions that are pinned at or above the journal's first, by how far
-// retention comes.
+// rows counts the rows of a kind.
 func (h *hall) rows(kind byte) int {
 	h.Helper()
-	v := h.core.View()
+	v := h.Core.View()
 	defer v.Close()
 	it := v.Scan(machineName, []byte{kind}, []byte{kind + 1}, false)
 	defer it.Close()
@@ -421,7 +299,7 @@ func (h *hall) rows(kind byte) int {
 // timers returns how many timers wait.
 func (h *hall) timers() int {
 	h.Helper()
-	v := h.core.View()
+	v := h.Core.View()
 	defer v.Close()
 	it := v.Scan("timers", nil, nil, false)
 	defer it.Close()
@@ -436,8 +314,8 @@ func (h *hall) timers() int {
 // that is left.
 func (h *hall) retain(first event.Position) event.Position {
 	h.Helper()
-	h.raw(core.RetainCommit(first, 0))
-	return h.core.Meta().Mark.First
+	h.Apply(core.RetainCommit(first, 0))
+	return h.Core.Meta().Mark.First
 }
 
 func positionsUpTo(from, to event.Position) []event.Position {

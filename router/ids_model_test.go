@@ -62,12 +62,12 @@ func TestTheSameWorkHasTheSameIDAndOtherWorkAnother(t *testing.T) {
 
 func (m *idModel) play(steps int) {
 	m.stage = stageIn(openHallIn(m.t, m.t.TempDir(), event.Epoch{1, m.site}))
-	defer func() { _ = m.core.Close() }()
+	defer func() { _ = m.Core.Close() }()
 	m.history = history{causes: map[event.Position]string{}, parked: map[event.Position]work{}}
 	m.elect()
 	m.useIDs()
-	m.raw(core.SettingCommit(core.SettingWindow, 1, 0)) // so that equal events come again
-	m.keep()                                            // before the subscription exists
+	m.Apply(core.SettingCommit(core.SettingWindow, 1, 0)) // so that equal events come again
+	m.keep()                                              // before the subscription exists
 	config := of("a")
 	config.MaxDeliver = 100
 	for step := 1; step <= steps; step++ {
@@ -78,7 +78,7 @@ func (m *idModel) play(steps int) {
 		m.change(step)
 		m.run()
 	}
-	m.do(remove("s"))
+	m.Do(remove("s"))
 	m.wait(checkpointTick)
 	if n := m.rows(kindForms) + m.rows(kindRecipe); n > 0 {
 		m.Errorf("%d rows outlast the subscription", n)
@@ -95,18 +95,18 @@ func (m *idModel) change(step int) {
 	case 2:
 		m.restore()
 	case 3:
-		m.must(seekTo("s", atFirst()))
+		m.Must(seekTo("s", atFirst()))
 		m.round = step
 		clear(m.parked)
 	case 4:
-		m.must(remove("s"))
+		m.Must(remove("s"))
 		m.round = step
 		clear(m.parked)
 	case 5, 6:
-		m.must(seekTo("s", atNow()))
+		m.Must(seekTo("s", atNow()))
 		m.round = step
 	case 7, 8, 9:
-		m.must(redriveOf("s"))
+		m.Must(redriveOf("s"))
 	default:
 		m.place(step)
 	}
@@ -115,7 +115,7 @@ func (m *idModel) change(step int) {
 func (m *idModel) keep() {
 	restore, kept := m.backUp(m.t), m.clone()
 	m.restore = func() {
-		epoch := m.epoch
+		epoch := m.Epoch
 		epoch[15]++
 		restore(epoch)
 		m.history = kept.clone()
@@ -141,8 +141,8 @@ func (m *idModel) place(step int) {
 			"time": {Attr: &edriv1.CloudEvent_CloudEventAttributeValue_CeTimestamp{CeTimestamp: &timestamppb.Timestamp{Seconds: 1}}},
 		}
 	}
-	m.must(appends("b", 1000+step))
-	p := event.Position(m.must(op).GetAppended().GetPosition())
+	m.Must(appends("b", 1000+step))
+	p := event.Position(m.Must(op).GetAppended().GetPosition())
 	m.causes[p] = fmt.Sprint("variant ", variant)
 	if m.older { // counted ids take every append for other work
 		m.causes[p] = fmt.Sprint("step ", step)

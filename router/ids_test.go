@@ -18,7 +18,7 @@ import (
 
 // useIDs raises the level.
 func (s *stage) useIDs() *stage {
-	s.raw(core.FeatureCommit(feature.DeliveryIDs, 0))
+	s.Apply(core.FeatureCommit(feature.DeliveryIDs, 0))
 	s.run()
 	return s
 }
@@ -51,15 +51,15 @@ func (s *stage) backUp(t *testing.T) (restore func(event.Epoch)) {
 		}
 		return to
 	}
-	s.reopen()
-	dir, index, term := clone(s.dir), s.index, s.term
+	s.Reopen()
+	dir, index, term := clone(s.Dir), s.Index, s.Term
 	return func(epoch event.Epoch) {
-		s.dir, s.index, s.term, s.epoch = clone(dir), index, term, epoch
-		s.reopen()
-		if _, _, err := s.core.BeginLineage(core.Lineage{Epoch: epoch, Self: core.Member{ServerID: "n1"}}); err != nil {
+		s.Dir, s.Index, s.Term, s.Epoch = clone(dir), index, term, epoch
+		s.Reopen()
+		if _, _, err := s.Core.BeginLineage(core.Lineage{Epoch: epoch, Self: core.Member{ServerID: "n1"}}); err != nil {
 			t.Fatal(err)
 		}
-		s.raw(core.FeatureCommit(feature.DeliveryIDs, 0))
+		s.Apply(core.FeatureCommit(feature.DeliveryIDs, 0))
 		s.elect()
 	}
 }
@@ -67,7 +67,7 @@ func (s *stage) backUp(t *testing.T) (restore func(event.Epoch)) {
 func TestATokenFromBeforeARestoreIsStale(t *testing.T) {
 	for _, level := range []uint32{feature.EventBlocks, feature.DeliveryIDs} {
 		s := newStage(t)
-		s.raw(core.FeatureCommit(level, 0))
+		s.Apply(core.FeatureCommit(level, 0))
 		s.subscribe("s", of("a"))
 		restore := s.backUp(t)
 		ann := s.join("s", "ann", 1)
@@ -100,8 +100,8 @@ func TestAnUpgradeKeepsTheIDsAndTokensOfEarlierEvents(t *testing.T) {
 	if backlog, later := c.key(3), c.key(5); backlog != countedKey(g, 3) || later == countedKey(g, 5) { // 4 announces the dead letter
 		t.Errorf("generation %d: got the keys %s and %s", g, backlog, later)
 	}
-	s.must(seekTo("s", atNow()))
-	s.must(redriveOf("s"))
+	s.Must(seekTo("s", atNow()))
+	s.Must(redriveOf("s"))
 	if got := c.key(2); got != countedKey(g, 2) || len(s.alarms) > 0 {
 		t.Errorf("the dead letter of generation %d has the key %s; alarms: %v", g, got, s.alarms)
 	}
@@ -188,12 +188,12 @@ func TestAHashedEventAtAnOlderMemberIsAnAlarm(t *testing.T) {
 
 func TestAnEventKeepsItsIDWhenItLeavesTheWindow(t *testing.T) {
 	s := newStage(t).useIDs()
-	s.raw(core.SettingCommit(core.SettingWindow, 1, 0))
+	s.Apply(core.SettingCommit(core.SettingWindow, 1, 0))
 	s.subscribe("s", of("a"))
 	s.append("a")
 	want := s.join("s", "first", 1).key(1)
 	s.publish(1100)
-	again := event.Position(s.must(appends("a", 1)).GetAppended().GetPosition())
+	again := event.Position(s.Must(appends("a", 1)).GetAppended().GetPosition())
 	s.elect()
 	c := s.join("s", "second", 2)
 	s.wait(2 * adoptionTime)
@@ -210,7 +210,7 @@ func TestOwnEventsHaveOtherIDsInEachRestoredCopy(t *testing.T) {
 	seen := map[string]bool{}
 	for n := range byte(2) {
 		restore(event.Epoch{15: 2 + n})
-		s.must(appends("a", 1))
+		s.Must(appends("a", 1))
 		c, told := s.join("s", "c", 1), s.join("dead", "told", 1)
 		s.run()
 		c.says(1, edriv1.Settle_PARK)
@@ -231,7 +231,7 @@ func TestTheRequestsOfACallShareTheirEffectIDButNotTheIDsOfEvents(t *testing.T) 
 	s.subscribe("clerks", patientClerks())
 	c := s.join("clerks", "c", 3)
 	first := s.attempt(ids.Hash{1})
-	s.must(problem(first))
+	s.Must(problem(first))
 	second, other := s.attempt(ids.Hash{1}), s.attempt(ids.Hash{2})
 	if c.key(first) != c.key(second) || c.key(first) == c.key(other) || c.held[first].EventKey == c.held[second].EventKey {
 		t.Errorf("got %+v and %+v, and for another call %+v", c.held[first], c.held[second], c.held[other])

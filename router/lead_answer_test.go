@@ -13,7 +13,7 @@ import (
 // ask sends a request whose handlers have so long.
 func (s *stage) ask(id string, timeout time.Duration) event.Position {
 	s.Helper()
-	p := s.must(request1(id, timeout, 0)).GetRequestSent().GetPosition()
+	p := s.Must(request1(id, timeout, 0)).GetRequestSent().GetPosition()
 	s.run()
 	return event.Position(p)
 }
@@ -49,11 +49,11 @@ func TestCallerHearsThatItsRequestWasGivenUp(t *testing.T) {
 		t.Errorf("%d requests are kept as not answered", n)
 	}
 	// Brought back it has no effect: its caller was told that it has none.
-	s.must(redriveOf("clerks"))
+	s.Must(redriveOf("clerks"))
 	s.run()
 	c.gets("")
 	s.expectState("clerks", "cursor 1;;")
-	if r := s.must(response(uint64(p), "late")).GetResponded(); r.Code != "already_answered" {
+	if r := s.Must(response(uint64(p), "late")).GetResponded(); r.Code != "already_answered" {
 		t.Errorf("a later response: %v", r)
 	}
 }
@@ -85,7 +85,7 @@ func TestCallerIsNotToldOfAFailureBesideWhichItMayBeAnswered(t *testing.T) {
 		}, "answered[3]"},
 		"it is done without":        {func(_ *stage, clerk *seat, p event.Position) { clerk.acks(p) }, "answered[3]"},
 		"it gives up too":           {func(_ *stage, clerk *seat, p event.Position) { clerk.says(p, edriv1.Settle_PARK) }, "answered[4]"},
-		"its subscription is ended": {func(s *stage, _ *seat, _ event.Position) { s.must(remove("clerks")); s.wait(checkpointTick) }, "answered[3]"},
+		"its subscription is ended": {func(s *stage, _ *seat, _ event.Position) { s.Must(remove("clerks")); s.wait(checkpointTick) }, "answered[3]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -139,7 +139,7 @@ func TestRedriveTakesBackThatARequestWasGivenUp(t *testing.T) {
 	for len(s.log) == 0 { // until the answer is on its way
 		s.step()
 	}
-	s.must(redriveOf("clerks"))
+	s.Must(redriveOf("clerks"))
 	s.run()
 	s.answered(p, "open[]")
 	c.gets("1 1")
@@ -171,7 +171,7 @@ func TestGivenUpWithATakenID(t *testing.T) {
 	g := s.subscribe("clerks", of("test"))
 	c := s.join("clerks", "c", 10)
 	p := s.ask("q", time.Second)
-	s.must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Event: &edriv1.CloudEvent{
+	s.Must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Event: &edriv1.CloudEvent{
 		Id: answerID(g, g, p), Source: deadSource, SpecVersion: "1.0", Type: "x",
 	}}}})
 	c.says(p, edriv1.Settle_PARK)

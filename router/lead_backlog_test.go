@@ -12,7 +12,7 @@ import (
 
 func (s *stage) expectBacklog(name string, limit int, want string) {
 	s.Helper()
-	v := s.core.View()
+	v := s.Core.View()
 	defer v.Close()
 	b, err := s.router.BacklogOf(v, name, limit)
 	if err != nil {
@@ -56,7 +56,7 @@ func TestTheBacklogSaysWhyEventsArePending(t *testing.T) {
 	s.expectBacklog("s", 1, `0 match; 1 failed 1 "no stock" in 1m0s`)
 	s.append("b", "a", "b", "a", "a")
 
-	v := s.core.View()
+	v := s.Core.View()
 	defer v.Close()
 	of, _, err := SubscriptionOf(v, "s")
 	if err != nil {

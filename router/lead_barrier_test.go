@@ -54,12 +54,12 @@ func TestADeadLetterHoldsTheLaterEventsOfItsKeyBack(t *testing.T) {
 	m.acks(8)
 
 	// Redriven it comes first, and the others after it.
-	s.must(redriveOf("s", 1))
+	s.Must(redriveOf("s", 1))
 	s.run()
 	m.gets("1")
 	m.says(1, edriv1.Settle_NAK)
 	m.gets("")
-	s.must(redriveOf("s", 1))
+	s.Must(redriveOf("s", 1))
 	s.run()
 	m.gets("1")
 	m.acks(1)
@@ -70,10 +70,10 @@ func TestADeadLetterHoldsTheLaterEventsOfItsKeyBack(t *testing.T) {
 	// One that is dismissed lets them go.
 	m.says(4, edriv1.Settle_PARK)
 	m.gets("")
-	if n := s.must(dismissOf("s", "a \"test\"", 4, 4, 99)).GetDismissed().GetCount(); n != 1 {
+	if n := s.Must(dismissOf("s", "a \"test\"", 4, 4, 99)).GetDismissed().GetCount(); n != 1 {
 		t.Errorf("%d dismissed, want 1", n)
 	}
-	last := s.core.Meta().Mark.Last
+	last := s.Core.Meta().Mark.Last
 	if got, want := s.data(last), `dead/s edri.deadletter.dismissed s {"subscription":"s","positions":["4"],"reason":"a \"test\""}`; got != want {
 		t.Errorf("appended %s\nwant %s", got, want)
 	}
@@ -96,23 +96,23 @@ func TestToContinueLetsTheHeldEventsGo(t *testing.T) {
 	m.says(1, edriv1.Settle_NAK)
 	other := keeping()
 	other.OrderingKey = event.OrderByStream
-	if got := code(s.do(update("s", other))); got != "check_failed" {
+	if got := code(s.Do(update("s", other))); got != "check_failed" {
 		t.Errorf("another ordering key: %q, want check_failed", got)
 	}
 	config := keeping()
 	config.OnDead = ""
-	s.must(update("s", config))
+	s.Must(update("s", config))
 	s.run()
 	m.gets("2")
 	m.acks(2)
 	m.gets("3")
 	// The dead letter is there still, and holds back what comes.
-	s.must(update("s", keeping()))
+	s.Must(update("s", keeping()))
 	s.append("a/k")
 	m.acks(3)
 	m.gets("")
 	// A seek ends it with all that is pending.
-	s.must(seekTo("s", atFirst()))
+	s.Must(seekTo("s", atFirst()))
 	s.wait(time.Second)
 	m.gets("1")
 	if n := s.rows(kindBarrier); n != 0 {
@@ -143,7 +143,7 @@ func TestMuchThatIsHeldBackIsAnAlarm(t *testing.T) {
 	s.append("a/k", "a/k", "a/k", "a/k", "a/k", "a/k", "a/other")
 	s.wait(2 * checkpointTick)
 	m.gets("1") // and not the last: too much is pending
-	s.must(dismissOf("s", "old"))
+	s.Must(dismissOf("s", "old"))
 	s.wait(2 * checkpointTick)
 	if len(s.alarms) != 0 {
 		t.Errorf("alarms %q, want none", s.alarms)

@@ -20,7 +20,7 @@ type deploy struct{ *stage }
 func newDeploy(t *testing.T) deploy {
 	t.Helper()
 	s := newStage(t)
-	s.raw(core.FeatureCommit(feature.FilterLosses, 0))
+	s.Apply(core.FeatureCommit(feature.FilterLosses, 0))
 	s.subscribe("s", paidOrRefunded)
 	return deploy{s}
 }
@@ -30,7 +30,7 @@ func (s deploy) start(config *edriv1.SubscriptionConfig) {
 	s.Helper()
 	op := create("s", config, nil)
 	op.GetCreateSubscription().Ensure = true
-	s.must(op)
+	s.Must(op)
 }
 
 // program joins under a name that all instances share.
@@ -77,7 +77,7 @@ func TestAStartThatNarrowsTheFilterOfALiveMemberIsTold(t *testing.T) {
 	s.start(of("paid"))
 	s.append("refunded")
 	s.wantAlarm("skips 5 events") // two old filters select the last two
-	s.must(update("s", of("paid")))
+	s.Must(update("s", of("paid")))
 	s.append("refunded")
 	s.wantAlarm("")
 }
@@ -139,7 +139,7 @@ func TestEachKindOfFilterTellsHowManyWaitingEventsItDrops(t *testing.T) {
 			s.append("refunded", "refunded", "paid", "other", "refunded")
 			s.run()
 			m.gets("1")
-			s.must(update("s", c.config))
+			s.Must(update("s", c.config))
 			s.append("refunded", "paid") // these have never waited
 			s.wantAlarm("skips " + c.events + " event")
 			s.wantNotices(`"events":` + c.events)
@@ -157,7 +157,7 @@ func TestDroppedEventsAreToldOnceDespiteLostLeadersAndAnswers(t *testing.T) {
 	s := newDeploy(t)
 	s.append("refunded", "refunded")
 	s.start(of("paid"))
-	s.must(update("s", of("paid"))) // accepts no count that nobody has seen
+	s.Must(update("s", of("paid"))) // accepts no count that nobody has seen
 	s.elect()
 	s.step()
 	s.pass(leaseTick)
@@ -165,13 +165,13 @@ func TestDroppedEventsAreToldOnceDespiteLostLeadersAndAnswers(t *testing.T) {
 	if len(s.log) != 1 || s.log[0].op != ops.TallySkipped {
 		t.Fatalf("the log has %v, want the tally", s.log)
 	}
-	s.raw(s.log[0].commit)
+	s.Apply(s.log[0].commit)
 	s.drop()
 	s.wait(time.Second)
 	s.elect()
 	s.wantAlarm("skips 2 events")
 	s.wantNotices(`"events":2`)
-	s.must(remove("s"))
+	s.Must(remove("s"))
 	s.wantAlarm("")
 	if n := s.rows(kindOldFilter); n != 0 {
 		t.Errorf("%d old filters are left", n)
@@ -199,7 +199,7 @@ func TestALongBacklogIsToldAsOneNumber(t *testing.T) {
 			s.events++
 			batch[i] = appends("refunded", s.events)
 		}
-		s.do(batch[:]...)
+		s.Do(batch[:]...)
 	}
 	s.start(of("paid"))
 	s.wantAlarm("skips " + event.FormatCount(5000, "event"))
@@ -211,11 +211,11 @@ func TestOldFiltersNeedTheFeatureLevelAndHaveABound(t *testing.T) {
 	h := newHall(t)
 	h.subscribe("s", of("a"))
 	for i, level := range []uint32{feature.Where, feature.FilterLosses} {
-		h.raw(core.FeatureCommit(level, 0))
+		h.Apply(core.FeatureCommit(level, 0))
 		for range maxOldFilters {
-			h.must(update("s", of("b")))
+			h.Must(update("s", of("b")))
 			h.publish(1)
-			h.must(update("s", of("a")))
+			h.Must(update("s", of("a")))
 		}
 		if got := h.rows(kindOldFilter); got != i*maxOldFilters {
 			t.Errorf("level %d keeps %d old filters", level, got)
@@ -227,7 +227,7 @@ func TestAnyMemberCountsForAnHourIfTheLeaderCannotKnowItsFilter(t *testing.T) {
 	t.Parallel()
 	for name, narrow := range map[string]func(deploy){
 		"two releases start together": func(s deploy) {
-			s.must(update("s", of("paid")))
+			s.Must(update("s", of("paid")))
 			s.start(paidOrRefunded)
 			s.start(of("paid"))
 		},
@@ -261,7 +261,7 @@ func TestAnUpdateAcceptsNoFilterThatNobodyWasToldOf(t *testing.T) {
 	s.program("new")
 	s.start(of("paid"))
 	s.wantAlarm("")
-	s.must(update("s", of("paid")))
+	s.Must(update("s", of("paid")))
 	s.append("refunded")
 	s.wantAlarm("skips 1 event ")
 }

@@ -113,17 +113,17 @@ func TestAWaitForAPositionEndsWithWhatItWaitsFor(t *testing.T) {
 
 	// After a seek the subscription has to come there anew, from its first answer on.
 	w = s.awaits(t.Context(), "s", 1)
-	s.must(&edriv1.Op{Op: &edriv1.Op_SeekSubscription{SeekSubscription: &edriv1.SeekSubscription{
+	s.Must(&edriv1.Op{Op: &edriv1.Op_SeekSubscription{SeekSubscription: &edriv1.SeekSubscription{
 		Name: "s", Start: &edriv1.Start{Start: &edriv1.Start_Now{Now: true}},
 	}}})
 	w.ends("true[]")
-	s.must(&edriv1.Op{Op: &edriv1.Op_SeekSubscription{SeekSubscription: &edriv1.SeekSubscription{
+	s.Must(&edriv1.Op{Op: &edriv1.Op_SeekSubscription{SeekSubscription: &edriv1.SeekSubscription{
 		Name: "s", Start: &edriv1.Start{Start: &edriv1.Start_First{First: true}},
 	}}})
 	w = s.awaits(t.Context(), "s", 1) // before the dispatcher has heard of it
 	w.waits()
 
-	s.must(&edriv1.Op{Op: &edriv1.Op_DeleteSubscription{DeleteSubscription: &edriv1.DeleteSubscription{Name: "s"}}})
+	s.Must(&edriv1.Op{Op: &edriv1.Op_DeleteSubscription{DeleteSubscription: &edriv1.DeleteSubscription{Name: "s"}}})
 	w.ends("false[]not_found")
 
 	s.subscribe("s", of("b"))

@@ -68,7 +68,7 @@ func TestLagKeepsAnAgeIfItsOldestEventIsPurged(t *testing.T) {
 	s.subscribe("s", of("a"))
 	s.append("a", "a")
 	s.run()
-	s.raw(core.PurgeCommit("tests", 2, 1, 0))
+	s.Apply(core.PurgeCommit("tests", 2, 1, 0))
 	s.pass(time.Second)
 	s.expectLags(Lag{Name: "s", Oldest: 1, Positions: 2, Age: time.Second})
 }

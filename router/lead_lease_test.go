@@ -60,7 +60,7 @@ func TestLeasesEndInTheirOwnTime(t *testing.T) {
 	s.run()
 	short := leasing()
 	short.AckWait = int64(time.Second)
-	s.must(update("s", short))
+	s.Must(update("s", short))
 	s.run()
 	s.append("a")
 	s.run()
@@ -177,7 +177,7 @@ func TestNakWaitsForTheBackoff(t *testing.T) {
 	s.wait(time.Minute)
 	m.gets("2#2")                              // its lease was over
 	s.expectState("s", "cursor 3; 2(2); 1(3)") // 3 is the dead letter's event
-	s.must(redriveOf("s"))
+	s.Must(redriveOf("s"))
 	m.credits(1)
 	s.run()
 	m.gets("1")
@@ -285,7 +285,7 @@ func TestATokenSettlesItsOwnEventAlone(t *testing.T) {
 	m, other := s.join("s", "m", 3), s.join("s", "other", 0)
 	s.run()
 	m.gets("2 4 5")
-	last := s.core.Meta().Mark.Last
+	last := s.Core.Meta().Mark.Last
 	if got := m.says(4, edriv1.Settle_NAK); got != "" {
 		t.Fatal(got)
 	}
@@ -313,7 +313,7 @@ func TestATokenSettlesItsOwnEventAlone(t *testing.T) {
 	s.rejoin(&seat{stage: s, name: "thief", held: map[event.Position]*Delivery{3: m.held[2], 6: m.held[5]}}, "s", 0).loses("3 6")
 	s.run()
 	m.acks(2, 5)
-	if got := s.core.Meta().Mark.Last; got != last {
+	if got := s.Core.Meta().Mark.Last; got != last {
 		t.Errorf("the journal ends at %d, want %d: effects were committed", got, last)
 	}
 }
@@ -329,7 +329,7 @@ func TestATokenWithoutAnEventIsStale(t *testing.T) {
 	m.gets("1")
 	d := m.held[1]
 	d.Token = binary.BigEndian.AppendUint64(nil, d.Generation)
-	d.Token = binary.BigEndian.AppendUint64(d.Token, s.term)
+	d.Token = binary.BigEndian.AppendUint64(d.Token, s.Term)
 	d.Token = binary.BigEndian.AppendUint64(d.Token, 1)
 	m.refused(1, "stale_token")
 	s.elect()
@@ -426,12 +426,12 @@ func TestANakCountsOnceWhoeverLeads(t *testing.T) {
 	s.expectState("s", "cursor 2; 1(1);")
 	// Apply holds it to the attempt too, whatever a leader lets pass.
 	again := opOf(&edriv1.Settle{Subscription: "s", Position: 1, Verb: edriv1.Settle_NAK, Token: first.Token})
-	if got := code(s.do(again)); got != "stale_token" {
+	if got := code(s.Do(again)); got != "stale_token" {
 		t.Errorf("applied again: %q", got)
 	}
-	second := token{g, 2, 1, s.term, 1}
+	second := token{g, 2, 1, s.Term, 1}
 	again.GetSettle().Token = second.appendTo(nil)
-	s.must(again)
+	s.Must(again)
 	s.expectState("s", "cursor 2; 1(2);")
 }
 

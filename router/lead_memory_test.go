@@ -45,9 +45,9 @@ func TestEachEndOfALeaseFreesItsMemory(t *testing.T) {
 		"timeout":   func(s *stage, _ *seat) { s.wait(11 * time.Second) },
 		"leave":     func(_ *stage, m *seat) { m.m.Leave(true) },
 		"crash":     func(_ *stage, m *seat) { m.m.Leave(false) },
-		"seek":      func(s *stage, _ *seat) { s.must(seekTo("s", atFirst())) },
+		"seek":      func(s *stage, _ *seat) { s.Must(seekTo("s", atFirst())) },
 		"delete": func(s *stage, m *seat) {
-			s.must(remove("s"))
+			s.Must(remove("s"))
 			s.run()
 			m.m.Leave(false)
 		},

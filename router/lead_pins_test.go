@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/node/machinetest"
 )
 
 // desk is a dispatcher over a hall, driven by hand: its proposals are applied, and it is told,
@@ -31,7 +32,7 @@ var _ Node = (*desk)(nil)
 
 func (k *desk) Now() int64               { return k.now }
 func (k *desk) Applied() <-chan struct{} { return nil }
-func (k *desk) View() *core.View         { return k.core.View() }
+func (k *desk) View() *core.View         { return k.Core.View() }
 
 func (k *desk) Alarm(_, _ string)                {}
 func (k *desk) ClearAlarms(_ string, _ []string) {}
@@ -43,7 +44,7 @@ func (k *desk) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 // lead makes the hall's leader. Retention keeps one second.
 func lead(h *hall) *desk {
 	h.Helper()
-	h.raw(core.SettingCommit(core.SettingRetentionAge, uint64(time.Second), 0))
+	h.Apply(core.SettingCommit(core.SettingRetentionAge, uint64(time.Second), 0))
 	k := &desk{hall: h}
 	k.d = newDispatcher(k, slog.New(slog.DiscardHandler), &counts{}, new(atomic.Bool))
 	h.witness.notes = nil
@@ -57,7 +58,7 @@ func lead(h *hall) *desk {
 func (k *desk) settle() {
 	k.Helper()
 	for range 1000 {
-		k.d.inbox.put(k.index, k.witness.notes)
+		k.d.inbox.put(k.Index, k.witness.notes)
 		k.witness.notes = nil
 		busy, err := k.d.step(k.d.inbox.take())
 		if err != nil {
@@ -66,12 +67,12 @@ func (k *desk) settle() {
 		proposed := k.queue
 		k.queue = nil
 		for _, p := range proposed {
-			r := k.raw(internal(p.op, p.body))
+			r := k.Apply(machinetest.LeaderCommit(p.op, p.body))
 			var failed *event.Error
 			if r.Error != nil {
 				failed = event.Errorf(event.Code(r.Error.Code), "%s", r.Error.Message)
 			}
-			k.d.inbox.put(k.index, k.witness.notes)
+			k.d.inbox.put(k.Index, k.witness.notes)
 			k.witness.notes = nil
 			p.done(failed)
 		}
@@ -94,7 +95,7 @@ func (k *desk) wait(d time.Duration) {
 // ended applies retention and returns the first position that it leaves.
 func (k *desk) ended() event.Position {
 	k.Helper()
-	v := k.core.View()
+	v := k.Core.View()
 	wanted, err := v.Wanted(k.now)
 	v.Close()
 	if err != nil {
@@ -107,7 +108,7 @@ func (k *desk) ended() event.Position {
 func (k *desk) losses() []string {
 	k.Helper()
 	var list []string
-	for p := k.core.Meta().Mark.First; p <= k.core.Meta().Mark.Last; p++ {
+	for p := k.Core.Meta().Mark.First; p <= k.Core.Meta().Mark.Last; p++ {
 		if text, ok := strings.CutPrefix(k.data(p), "dead/s "+lostType+" s "); ok {
 			list = append(list, text)
 		}
@@ -159,7 +160,7 @@ func TestPausedSubscriptionHoldsRetentionBackForAWhile(t *testing.T) {
 	h := newHall(t)
 	h.publish(4)
 	h.subscribe("s", holding())
-	h.must(pauseOf("s", true, ""))
+	h.Must(pauseOf("s", true, ""))
 	k := lead(h)
 	k.wait(holdFor / 2)
 	if first := k.ended(); first != 1 || len(k.losses()) != 0 {
@@ -170,14 +171,14 @@ func TestPausedSubscriptionHoldsRetentionBackForAWhile(t *testing.T) {
 	if first, got := k.ended(), k.losses(); first != 5 || len(got) != 1 || !strings.Contains(got[0], `"from":"1","to":"4","cursor":"0","pending":0`) {
 		t.Fatalf("the first is %d, lost %v", first, got)
 	}
-	h.must(pauseOf("s", false, ""))
+	h.Must(pauseOf("s", false, ""))
 	m := k.join("s", 10)
 	k.settle()
 	if got := m.taken(); got != "5 6" {
 		t.Errorf("delivered %q", got)
 	}
 	k.wait(0)
-	h.must(ack("s", k.d.queues["s"].Generation, 5))
+	h.Must(ack("s", k.d.queues["s"].Generation, 5))
 	h.publish(1)
 	k.settle()
 	if got := m.taken(); got != "8" { // 7 announces the lost events
@@ -193,7 +194,7 @@ func TestPausedSubscriptionLosesOnlyWhatMatches(t *testing.T) {
 	c := holding()
 	c.Filter = `{"exact":{"type":"another"}}`
 	h.subscribe("s", c)
-	h.must(pauseOf("s", true, ""))
+	h.Must(pauseOf("s", true, ""))
 	k := lead(h)
 	k.wait(2 * holdFor)
 	if first := k.ended(); first != 5 || len(k.losses()) != 0 {
@@ -207,9 +208,9 @@ func TestNothingIsLostThatRetentionLeaves(t *testing.T) {
 	h := newHall(t)
 	h.publish(2)
 	h.subscribe("s", holding())
-	h.must(pauseOf("s", true, ""))
+	h.Must(pauseOf("s", true, ""))
 	k := lead(h)
-	h.raw(core.SettingCommit(core.SettingRetentionAge, uint64(10*holdFor), 0))
+	h.Apply(core.SettingCommit(core.SettingRetentionAge, uint64(10*holdFor), 0))
 	k.wait(7 * holdFor)
 	h.publish(2)
 	k.wait(4 * holdFor)
@@ -226,19 +227,19 @@ func TestPausedSubscriptionLooksOnAfterALoss(t *testing.T) {
 	c := holding()
 	c.Filter = `{"exact":{"type":"test"}}`
 	h.subscribe("s", c)
-	h.must(pauseOf("s", true, ""))
+	h.Must(pauseOf("s", true, ""))
 	k := lead(h)
 	for n := range 3 {
 		op := add(fmt.Sprint("other ", n))
 		op.GetAppend().Event.Type = "other"
 		k.wait(holdFor)
-		h.must(op)
+		h.Must(op)
 	}
 	k.wait(holdFor)
-	if first, got := k.ended(), k.losses(); first != k.core.Meta().Mark.Last+1 || len(got) != 0 {
-		t.Errorf("the first is %d, the last %d, lost %v", first, k.core.Meta().Mark.Last, got)
+	if first, got := k.ended(), k.losses(); first != k.Core.Meta().Mark.Last+1 || len(got) != 0 {
+		t.Errorf("the first is %d, the last %d, lost %v", first, k.Core.Meta().Mark.Last, got)
 	}
-	if last := k.core.Meta().Mark.Last; last != 6 { // one announces the lost events
+	if last := k.Core.Meta().Mark.Last; last != 6 { // one announces the lost events
 		t.Errorf("the last is %d", last)
 	}
 }
@@ -269,10 +270,10 @@ func TestWhatIsLostLeavesTheLeadersMemory(t *testing.T) {
 	if got := m.taken(); got != "7 lost 1" {
 		t.Errorf("after the loss: %q", got)
 	}
-	if got := code(h.do(ack("s", g, 1))); got != "already_acked by 10" {
+	if got := code(h.Do(ack("s", g, 1))); got != "already_acked by 10" {
 		t.Errorf("ack of what is lost: %q", got)
 	}
-	if got := code(h.do(ack("s", g, 7))); got != "" {
+	if got := code(h.Do(ack("s", g, 7))); got != "" {
 		t.Errorf("ack of what came behind it: %q", got)
 	}
 	k.settle()
@@ -298,8 +299,8 @@ func TestRedriveWithoutTheEventStallsNothing(t *testing.T) {
 	h.publish(3)
 	g := h.subscribe("s", holding())
 	h.advance(g, 0, 3, 1, 2)
-	h.must(park("s", g, 1, "no"))
-	h.must(ack("s", g, 2))
+	h.Must(park("s", g, 1, "no"))
+	h.Must(ack("s", g, 2))
 	k := lead(h)
 	k.wait(holdFor / 2)
 	if first := k.ended(); first != 1 {
@@ -311,7 +312,7 @@ func TestRedriveWithoutTheEventStallsNothing(t *testing.T) {
 	}
 	h.expectState("s", "cursor 4;; 1(1)")
 	m := k.join("s", 10)
-	if n := h.must(redriveOf("s")).GetRedriven().GetCount(); n != 1 {
+	if n := h.Must(redriveOf("s")).GetRedriven().GetCount(); n != 1 {
 		t.Fatalf("%d redriven", n)
 	}
 	h.publish(1)
@@ -330,7 +331,7 @@ func TestLossesAreSaidInSteps(t *testing.T) {
 	c := holding()
 	c.MaxHoldAge = int64(1000 * time.Second)
 	h.subscribe("s", c)
-	h.must(pauseOf("s", true, ""))
+	h.Must(pauseOf("s", true, ""))
 	k := lead(h)
 	for range 400 { // five seconds each
 		h.publish(1)

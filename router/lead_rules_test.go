@@ -14,15 +14,15 @@ import (
 func ruled(h *hall) *desk {
 	h.Helper()
 	k := lead(h)
-	h.raw(core.SettingCommit(core.SettingRetentionAge, 0, 0))
-	h.raw(core.SetRuleCommit(core.Rule{TypePrefix: "log", Age: time.Second}, 0))
+	h.Apply(core.SettingCommit(core.SettingRetentionAge, 0, 0))
+	h.Apply(core.SetRuleCommit(core.Rule{TypePrefix: "log", Age: time.Second}, 0))
 	return k
 }
 
 // passRules applies the rule, as far as it may go, and returns how far that is.
 func (k *desk) passRules() (through event.Position) {
 	k.Helper()
-	v := k.core.View()
+	v := k.Core.View()
 	defer v.Close()
 	due, err := v.DueRules(k.now, func(*core.Rule) bool { return true })
 	if err != nil {
@@ -35,17 +35,17 @@ func (k *desk) passRules() (through event.Position) {
 	if err != nil {
 		k.Fatalf("plan rules: %v", err)
 	}
-	k.raw(plan.Commit(0))
-	k.raw(plan.Commit(0)) // a leader may propose a step again
+	k.Apply(plan.Commit(0))
+	k.Apply(plan.Commit(0)) // a leader may propose a step again
 	return through
 }
 
 func (h *hall) publishTypes(types ...string) {
 	h.Helper()
 	for i, typ := range types {
-		op := add(fmt.Sprint(h.index, ".", i))
+		op := add(fmt.Sprint(h.Index, ".", i))
 		op.GetAppend().Event.Type = typ
-		h.must(op)
+		h.Must(op)
 	}
 }
 
@@ -56,18 +56,18 @@ func TestARuleWaitsForASubscriptionAndSparesItsOtherEvents(t *testing.T) {
 	h := newTellingHall(t)
 	h.publishTypes("order", "log", "order", "log")
 	h.subscribe("s", holding())
-	h.must(pauseOf("s", true, ""))
+	h.Must(pauseOf("s", true, ""))
 	k := ruled(h)
 	k.wait(holdFor / 2)
 	if through := k.passRules(); through != 1 { // up to the first event of the rule
 		t.Fatalf("the rule went to %d", through)
 	}
 	k.wait(holdFor / 2)
-	if through := k.passRules(); through != 4 || k.core.Meta().Mark.Last != 5 {
-		t.Fatalf("the rule went to %d of %d", through, k.core.Meta().Mark.Last)
+	if through := k.passRules(); through != 4 || k.Core.Meta().Mark.Last != 5 {
+		t.Fatalf("the rule went to %d of %d", through, k.Core.Meta().Mark.Last)
 	}
 	h.wantNotices(`"from":"2" "to":"4" "events":2 "by":"rule" "typePrefix":"log"`)
-	h.must(pauseOf("s", false, ""))
+	h.Must(pauseOf("s", false, ""))
 	m := k.join("s", 10)
 	k.settle()
 	if got := m.taken(); got != "1 3" {
@@ -85,9 +85,9 @@ func TestARuleWaitsForDeadLetters(t *testing.T) {
 	h.publishTypes("order", "log", "log")
 	g := h.subscribe("s", holding())
 	h.advance(g, 0, 3, 1, 2, 3)
-	h.must(park("s", g, 1, "no"))
-	h.must(park("s", g, 2, "no"))
-	h.must(ack("s", g, 3))
+	h.Must(park("s", g, 1, "no"))
+	h.Must(park("s", g, 2, "no"))
+	h.Must(ack("s", g, 3))
 	k := ruled(h)
 	k.wait(holdFor / 2)
 	if through := k.passRules(); through != 1 { // up to the first event of the rule
@@ -98,7 +98,7 @@ func TestARuleWaitsForDeadLetters(t *testing.T) {
 		t.Fatalf("the rule went to %d", through)
 	}
 	m := k.join("s", 10)
-	if n := h.must(redriveOf("s")).GetRedriven().GetCount(); n != 2 {
+	if n := h.Must(redriveOf("s")).GetRedriven().GetCount(); n != 2 {
 		t.Fatalf("%d redriven", n)
 	}
 	k.settle()

@@ -76,14 +76,14 @@ func TestWhatIsPurgedWhileItWaitsIsSkipped(t *testing.T) {
 	e.Attributes = map[string]*edriv1.CloudEvent_CloudEventAttributeValue{
 		event.AttrPartitionKey: {Attr: &edriv1.CloudEvent_CloudEventAttributeValue_CeString{CeString: "k"}},
 	}
-	s.must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Stream: "kept", Event: e}}})
+	s.Must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Stream: "kept", Event: e}}})
 	m := s.join("s", "m", 10)
 	s.run()
 	m.gets("1 3")
 	if got := m.says(1, edriv1.Settle_NAK); got != "" {
 		t.Fatal(got)
 	}
-	s.raw(core.PurgeCommit("tests", 4, 3, 0))
+	s.Apply(core.PurgeCommit("tests", 4, 3, 0))
 	m.acks(3)
 	s.wait(2 * time.Second)
 	m.gets("4") // 1 and 2 are passed

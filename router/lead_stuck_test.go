@@ -45,7 +45,7 @@ func TestABacklogWithoutMembersIsAnAlarm(t *testing.T) {
 	s.subscribe("s", patient("a"))
 	s.subscribe("paused", patient("a"))
 	s.subscribe("idle", patient("b"))
-	s.must(pauseOf("paused", true, ""))
+	s.Must(pauseOf("paused", true, ""))
 	s.wait(stuckAfter)
 	s.append("a", "a")
 	s.wait(stuckAfter - checkpointTick)
@@ -90,7 +90,7 @@ func TestAStuckKeyIsNamedAndAnAlarmEndsWithSteadyProgress(t *testing.T) {
 		last++
 		e := wireEvent(fmt.Sprint("other ", last), "")
 		e.Type = "a"
-		s.must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Stream: fmt.Sprint(last), Event: e}}})
+		s.Must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Stream: fmt.Sprint(last), Event: e}}})
 		s.run()
 		m.acks(last)
 	}
@@ -112,7 +112,7 @@ func TestAStuckKeyIsNamedAndAnAlarmEndsWithSteadyProgress(t *testing.T) {
 	s.expectAlarm("s")
 	s.wait(stuckAfter + 2*checkpointTick)
 	s.expectAlarm("s", "the oldest at position 1", "no members")
-	s.must(remove("s"))
+	s.Must(remove("s"))
 	s.wait(checkpointTick)
 	s.expectAlarm("s")
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/internal/node/machinetest"
 )
 
 // post is a node whose operations a goroutine of its own applies, as they come: Lead and
@@ -48,7 +49,7 @@ func newPost(t *testing.T) *post {
 }
 
 func (p *post) Now() int64                       { return time.Now().UnixNano() }
-func (p *post) View() *core.View                 { return p.core.View() }
+func (p *post) View() *core.View                 { return p.Core.View() }
 func (p *post) Alarm(_, _ string)                {}
 func (p *post) ClearAlarms(_ string, _ []string) {}
 
@@ -59,8 +60,8 @@ func (p *post) Applied() <-chan struct{} {
 }
 
 func (p *post) Enqueue(op uint32, body []byte, done func(*event.Error)) {
-	commit := internal(op, body)
-	p.do(func() { done(errorOf(p.raw(commit))) })
+	commit := machinetest.LeaderCommit(op, body)
+	p.do(func() { done(errorOf(p.Apply(commit))) })
 }
 
 func errorOf(r *edriv1.CommitResult) *event.Error {
@@ -115,7 +116,7 @@ func (p *post) apply(stop <-chan struct{}) {
 
 // lead leads in a new term until stop is called.
 func (p *post) lead(t *testing.T) (stop func()) {
-	p.await(func() { p.term++; p.raw(core.LeadCommit("n1", testEpoch, 0)) })
+	p.await(func() { p.Term++; p.Apply(core.LeadCommit("n1", testEpoch, 0)) })
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- p.router.Lead(ctx, p) }()
@@ -162,9 +163,9 @@ func (g *guest) settle(position event.Position, verb edriv1.Settle_Verb) string 
 	if refused := g.router.admit(ops.Settle, body); refused != nil {
 		return string(refused.Code)
 	}
-	commit := g.seal(opOf(settle))
+	commit := g.Seal(opOf(settle))
 	result := ""
-	g.await(func() { result = code(g.raw(commit)) })
+	g.await(func() { result = code(g.Apply(commit)) })
 	return result
 }
 
@@ -292,7 +293,7 @@ func TestMembersComeAndGoBesideTheLeader(t *testing.T) {
 	})
 	for n := range events {
 		add := appends(fmt.Sprintf("a/%d", n%7), n)
-		p.await(func() { p.must(add) })
+		p.await(func() { p.Must(add) })
 		if n == events/2 {
 			resign()
 			resign = p.lead(t)

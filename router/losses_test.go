@@ -12,14 +12,14 @@ import (
 
 func newTellingHall(t *testing.T) *hall {
 	h := newHall(t)
-	h.raw(core.FeatureCommit(feature.TellLosses, 0))
+	h.Apply(core.FeatureCommit(feature.TellLosses, 0))
 	return h
 }
 
 // planPurge plans the purge of a stream up to its event at a position.
 func (h *hall) planPurge(through event.Position) core.Plan {
 	h.Helper()
-	v := h.core.View()
+	v := h.Core.View()
 	defer v.Close()
 	last, err := v.Journal().Get(through)
 	if err != nil {
@@ -35,7 +35,7 @@ func (h *hall) planPurge(through event.Position) core.Plan {
 // wantNotices checks that there is one event of a loss for each pattern, with all words of the pattern.
 func (h *hall) wantNotices(patterns ...string) {
 	h.Helper()
-	v := h.core.View()
+	v := h.Core.View()
 	defer v.Close()
 	var got []string
 	for r := v.Journal().Read(log.Query{Types: []string{lostType}, From: v.Journal().First()}); r.Next(); {
@@ -60,14 +60,14 @@ func TestAPurgeTellsASubscriptionOnceWhatItStillNeeded(t *testing.T) {
 	h.publishTypes("done", "dead", "pending", "ahead", "stays")
 	g := h.subscribe("s", holding())
 	h.advance(g, 0, 3, 1, 2, 3)
-	h.must(ack("s", g, 1))
-	h.must(park("s", g, 2, "no"))
+	h.Must(ack("s", g, 1))
+	h.Must(park("s", g, 2, "no"))
 	if plan := h.planPurge(1); len(plan.Losses) > 0 {
 		t.Errorf("a handled event is lost: %+v", plan.Losses)
 	}
 	plan := h.planPurge(4)
-	h.raw(plan.Commit(0))
-	h.raw(plan.Commit(0))
+	h.Apply(plan.Commit(0))
+	h.Apply(plan.Commit(0))
 	h.wantNotices(`"from":"3" "to":"4" "pending":1 "events":2 "by":"purge"`, `"from":"2" "to":"2" "dead":1`)
 }
 
@@ -81,8 +81,8 @@ func TestNoLossIsToldThatHasEndedBeforeTheCommit(t *testing.T) {
 		t.Fatalf("the losses are %+v", plan.Losses)
 	}
 	h.advance(g, 0, 1, 1)
-	h.must(ack("s", g, 1))
-	h.raw(plan.Commit(0))
+	h.Must(ack("s", g, 1))
+	h.Apply(plan.Commit(0))
 	h.wantNotices()
 }
 
@@ -92,15 +92,15 @@ func TestRetentionTellsOfDeadLettersThatLoseTheirEvents(t *testing.T) {
 	h.publishTypes("order")
 	g := h.subscribe("s", holding())
 	h.advance(g, 0, 1, 1)
-	h.must(park("s", g, 1, "no"))
+	h.Must(park("s", g, 1, "no"))
 	retain := func() {
-		v := h.core.View()
+		v := h.Core.View()
 		defer v.Close()
 		plan, err := v.PlanRetain(2)
 		if err != nil {
 			t.Fatal(err)
 		}
-		h.raw(plan.Commit(0))
+		h.Apply(plan.Commit(0))
 	}
 	retain()
 	h.wantNotices() // its pin has stopped the commit
@@ -118,6 +118,6 @@ func TestOlderNodesGetAPurgeWithoutLosses(t *testing.T) {
 	if len(plan.Losses) != 1 {
 		t.Errorf("the losses are %+v", plan.Losses)
 	}
-	h.raw(plan.Commit(0))
+	h.Apply(plan.Commit(0))
 	h.wantNotices()
 }

@@ -33,11 +33,11 @@ func (h *hall) by(seal core.Seal, ops ...*edriv1.Op) *edriv1.CommitResult {
 	if err != nil {
 		h.Fatalf("encode: %v", err)
 	}
-	info, err := h.cfg.Machines.CheckCommit(b, event.DefaultLimits())
+	info, err := h.Machines.CheckCommit(b, event.DefaultLimits())
 	if err != nil {
 		h.Fatalf("check commit: %v", err)
 	}
-	return h.raw(seal.Append(nil, b, info))
+	return h.Apply(seal.Append(nil, b, info))
 }
 
 func TestACommitTakesEffectOncePerKey(t *testing.T) {
@@ -50,39 +50,39 @@ func TestACommitTakesEffectOncePerKey(t *testing.T) {
 		}
 	}
 	h.publish(1)
-	want("a commit that fails", h.do(onceOf("k", "d"), add("a"), ack("none", 1, 1)), "check_failed")
-	want("the first", h.do(onceOf("k", "d"), add("a"), add("b")), "")
-	want("a repeat", h.do(onceOf("k", "d"), add("c"), ack("none", 1, 1)), "exists by 2")
-	want("other data", h.do(onceOf("k", "e"), add("c")), "id_conflict by 2")
+	want("a commit that fails", h.Do(onceOf("k", "d"), add("a"), ack("none", 1, 1)), "check_failed")
+	want("the first", h.Do(onceOf("k", "d"), add("a"), add("b")), "")
+	want("a repeat", h.Do(onceOf("k", "d"), add("c"), ack("none", 1, 1)), "exists by 2")
+	want("other data", h.Do(onceOf("k", "e"), add("c")), "id_conflict by 2")
 	want("another principal", h.by(core.Seal{Principal: "token/ann"}, onceOf("k", "e"), add("c")), "")
-	want("an event that is there", h.do(onceOf("l", ""), add("b")), "")
-	h.reopen()
-	want("a repeat of that", h.do(onceOf("l", ""), add("d")), "exists by 3")
-	if last := h.core.Meta().Mark.Last; last != 4 {
+	want("an event that is there", h.Do(onceOf("l", ""), add("b")), "")
+	h.Reopen()
+	want("a repeat of that", h.Do(onceOf("l", ""), add("d")), "exists by 3")
+	if last := h.Core.Meta().Mark.Last; last != 4 {
 		t.Errorf("%d events, want 4", last)
 	}
 	want("a node", h.by(core.Seal{Principal: "node/n1"}, onceOf("k", "d"), add("e")), "")
 	want("another node", h.by(core.Seal{Principal: "node/n2"}, onceOf("k", "d"), add("f")), "exists by 5")
 	h.pass(time.Hour - 1)
-	want("within the hour", h.do(onceOf("k", "d"), add("d")), "exists by 2")
+	want("within the hour", h.Do(onceOf("k", "d"), add("d")), "exists by 2")
 	h.pass(1)
 	if h.rows(kindUsed)+h.timers() != 0 {
 		t.Errorf("after the hour %d keys and %d timers are left", h.rows(kindUsed), h.timers())
 	}
-	want("after the hour", h.do(onceOf("k", "e"), add("d")), "")
+	want("after the hour", h.Do(onceOf("k", "e"), add("d")), "")
 }
 
 func TestARequestIsMadeOncePerKey(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
-	first := h.must(ask("q", "k", "", 0)).GetRequestSent()
-	again := h.must(ask("r", "k", "", 0)).GetRequestSent()
+	first := h.Must(ask("q", "k", "", 0)).GetRequestSent()
+	again := h.Must(ask("r", "k", "", 0)).GetRequestSent()
 	if first.Position != 1 || first.Replayed || again.Position != 1 || !again.Replayed {
 		t.Errorf("sent %v, then %v", first, again)
 	}
 	other := ask("r", "k", "", 0)
 	other.GetSendRequest().Event.Data = &edriv1.CloudEvent_TextData{TextData: "other"}
-	if got := code(h.do(other)); got != "id_conflict by 1" {
+	if got := code(h.Do(other)); got != "id_conflict by 1" {
 		t.Errorf("other data: %q", got)
 	}
 	encoded, err := proto.Marshal(other.GetSendRequest().Event)
@@ -96,7 +96,7 @@ func TestARequestIsMadeOncePerKey(t *testing.T) {
 	if got := code(h.by(stricter, ask("r", "l", "", 0))); got != "invalid" {
 		t.Errorf("with another key after that change: %q", got)
 	}
-	v := h.core.View()
+	v := h.Core.View()
 	defer v.Close()
 	for principal, want := range map[string]event.Position{"": 1, "token/ann": 0} {
 		_, body := bodyOf(t, ask("s", "k", "", 0))
@@ -119,7 +119,7 @@ func TestAKeyStandsBeforeOtherOperations(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := h.cfg.Machines.CheckCommit(b, event.DefaultLimits()); err == nil || !strings.Contains(err.Error(), "once must stand first") {
+		if _, err := h.Machines.CheckCommit(b, event.DefaultLimits()); err == nil || !strings.Contains(err.Error(), "once must stand first") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -130,8 +130,8 @@ func TestAKeyKeepsTheOutcome(t *testing.T) {
 	t.Parallel()
 	for keep, lasts := range map[time.Duration]time.Duration{0: time.Hour + time.Minute, 24 * time.Hour: 24 * time.Hour} {
 		h := newHall(t)
-		h.must(ask("q", "k", "", keep))
-		h.must(response(1, "a"))
+		h.Must(ask("q", "k", "", keep))
+		h.Must(response(1, "a"))
 		h.pass(time.Minute)
 		h.pass(lasts - time.Minute - 1)
 		if got := h.outcome(1); got != "answered[2] until 60000001000" || h.rows(kindUsed) != 1 {
@@ -148,18 +148,18 @@ func TestKeysAreLimited(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
 	h.witness.maxUsed = 2
-	h.do(onceOf("a", ""), add("a"))
-	h.must(ask("b", "b", "", 0))
-	for name, r := range map[string]*edriv1.CommitResult{"commit": h.do(onceOf("c", ""), add("c")), "request": h.do(ask("c", "c", "", 0))} {
+	h.Do(onceOf("a", ""), add("a"))
+	h.Must(ask("b", "b", "", 0))
+	for name, r := range map[string]*edriv1.CommitResult{"commit": h.Do(onceOf("c", ""), add("c")), "request": h.Do(ask("c", "c", "", 0))} {
 		if got := code(r); got != "quota_exceeded" {
 			t.Errorf("%s with a third key: %q", name, got)
 		}
 	}
-	if got := code(h.do(onceOf("a", ""), add("c"))); got != "exists by 1" {
+	if got := code(h.Do(onceOf("a", ""), add("c"))); got != "exists by 1" {
 		t.Errorf("a repeat: %q", got)
 	}
 	h.pass(time.Hour)
-	if got := code(h.do(onceOf("c", ""), add("c"))); got != "" {
+	if got := code(h.Do(onceOf("c", ""), add("c"))); got != "" {
 		t.Errorf("once a key is over: %q", got)
 	}
 }
@@ -179,7 +179,7 @@ func TestKeysDoAsTheModelSays(t *testing.T) {
 		}
 		defer func() { _ = os.RemoveAll(dir) }()
 		h := openHall(t, dir)
-		defer func() { _ = h.core.Close() }()
+		defer func() { _ = h.Core.Close() }()
 		uses, last := map[string]use{}, uint64(0)
 		for i := range rapid.IntRange(1, 40).Draw(t, "steps") {
 			if rapid.IntRange(0, 5).Draw(t, "step") == 0 {
@@ -192,7 +192,7 @@ func TestKeysDoAsTheModelSays(t *testing.T) {
 			if fails {
 				list = append(list, ack("none", 1, 1))
 			}
-			got, want := code(h.do(list...)), ""
+			got, want := code(h.Do(list...)), ""
 			switch u := uses[key]; {
 			case u.until > h.now && u.digest == digest:
 				want = fmt.Sprint("exists by ", u.at)

@@ -45,7 +45,7 @@ func TestEventsOfAKeyComeOneAfterTheOther(t *testing.T) {
 	m.acks(5)
 	m.gets("7")
 	// A redriven event is outside the order.
-	s.must(redriveOf("s"))
+	s.Must(redriveOf("s"))
 	s.append("a/x")
 	s.run()
 	m.gets("2")
@@ -131,14 +131,14 @@ func TestTheOrderingKeyChanges(t *testing.T) {
 	m.acks(1)
 	m.gets("2")
 	free := leasing()
-	if got := code(s.do(update("s", free))); got != string(event.CodeCheckFailed) {
+	if got := code(s.Do(update("s", free))); got != string(event.CodeCheckFailed) {
 		t.Errorf("change with something pending: %s", got)
 	}
 	m.acks(2, 3)
 	s.append("a/x", "a/x")
 	s.run()
 	m.gets("4")
-	s.must(update("s", free))
+	s.Must(update("s", free))
 	s.append("a/x")
 	s.run()
 	m.gets("6")

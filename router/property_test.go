@@ -40,7 +40,7 @@ func TestMachineDoesWhatTheModelSays(t *testing.T) {
 		}
 		defer func() { _ = os.RemoveAll(dir) }()
 		h := openHall(t, dir)
-		defer func() { _ = h.core.Close() }()
+		defer func() { _ = h.Core.Close() }()
 		p := &play{T: t, h: h, m: newModel(h.now)}
 		p.publish()
 		steps := rapid.IntRange(20, 120).Draw(t, "steps")
@@ -97,7 +97,7 @@ func (p *play) step() {
 	case 2:
 		p.seek(s)
 	case 3:
-		p.h.must(remove(name))
+		p.h.Must(remove(name))
 		delete(p.m.subs, name)
 	case 4:
 		p.redrive(s)
@@ -112,7 +112,7 @@ func (p *play) step() {
 		p.h.pass(time.Duration(d))
 		p.m.pass(d)
 	case 9:
-		p.h.reopen()
+		p.h.Reopen()
 	case 25:
 		p.release(s)
 	case 26:
@@ -157,7 +157,7 @@ func (p *play) create(name string) {
 	op := create(name, config, start)
 	old := p.m.subs[name]
 	op.GetCreateSubscription().Ensure = old != nil && rapid.Bool().Draw(p.T, "ensure")
-	r := p.h.do(op)
+	r := p.h.Do(op)
 	switch {
 	case old != nil && !op.GetCreateSubscription().Ensure:
 		if code(r) != "exists" {
@@ -184,12 +184,12 @@ func (p *play) began(s *modelSub, generation uint64, cursor event.Position) {
 
 func (p *play) seek(s *modelSub) {
 	start, cursor := p.start()
-	p.began(s, p.h.must(seekTo(s.name, start)).GetSubscriptionChanged().GetGeneration(), cursor)
+	p.began(s, p.h.Must(seekTo(s.name, start)).GetSubscriptionChanged().GetGeneration(), cursor)
 }
 
 func (p *play) update(s *modelSub) {
 	config, other := p.config()
-	p.h.must(update(s.name, config))
+	p.h.Must(update(s.name, config))
 	s.maxDeliver, s.backoff = other.maxDeliver, other.backoff
 }
 
@@ -245,7 +245,7 @@ func (p *play) settle(s *modelSub) {
 			return nak(s.name, generation, uint64(at), "no")
 		},
 	}[verb]()
-	r := p.h.do(op)
+	r := p.h.Do(op)
 	want := p.m.settle(s.name, generation, at, verb, delay)
 	got := code(r)
 	if want == "already_acked, long ago" && strings.HasPrefix(got, "already_acked") {
@@ -281,7 +281,7 @@ func (p *play) redrive(s *modelSub) {
 			positions = append(positions, uint64(p.position(s)))
 		}
 	}
-	got := p.h.must(redriveOf(s.name, positions...)).GetRedriven().GetCount()
+	got := p.h.Must(redriveOf(s.name, positions...)).GetRedriven().GetCount()
 	if want := p.m.redrive(s, positions); int(got) != want {
 		p.Fatalf("%d redriven, want %d", got, want)
 	}
@@ -347,7 +347,7 @@ func (p *play) finish() {
 
 // checkTrimmed checks that rows below trimmed are of pending events.
 func (p *play) checkTrimmed() {
-	v := p.h.core.View()
+	v := p.h.Core.View()
 	defer v.Close()
 	for _, s := range p.m.subs {
 		row, err := v.Get(machineName, numberKey(kindProgress, s.generation))
@@ -381,7 +381,7 @@ func (p *play) finishSubscription(s *modelSub) {
 		if got := p.fate(s, at); got != want {
 			p.Fatalf("%d of %s is %s, want %s", at, s.name, got, want)
 		}
-		if got := code(p.h.do(ack(s.name, s.generation, uint64(at)))); (got == "") != (want == "pending") {
+		if got := code(p.h.Do(ack(s.name, s.generation, uint64(at)))); (got == "") != (want == "pending") {
 			p.Fatalf("ack of %d, which is %s: %q", at, want, got)
 		}
 	}
@@ -389,7 +389,7 @@ func (p *play) finishSubscription(s *modelSub) {
 
 // fate returns the state of an event that matched, by its rows.
 func (p *play) fate(s *modelSub, at event.Position) string {
-	v := p.h.core.View()
+	v := p.h.Core.View()
 	defer v.Close()
 	e, stored, err := viewPending(v, s.generation, at)
 	dead, failed := v.Get(machineName, eventKey(kindDead, s.id, at))

@@ -26,7 +26,7 @@ func TestAPurgeReachesOrNamesOldResponses(t *testing.T) {
 	s.pass(2 * time.Hour)
 	expect := func(want string) {
 		t.Helper()
-		v := s.core.View()
+		v := s.Core.View()
 		defer v.Close()
 		if reach, err := v.PurgeReach("questions", 2); err != nil || v.Mark.First == 1 && reach != 1 {
 			t.Errorf("a purge of the first request reaches position %d, %v", reach, err)
@@ -49,9 +49,9 @@ func TestAPurgeReachesOrNamesOldResponses(t *testing.T) {
 		}
 	}
 	expect("[2], 1 requests at 3")
-	s.raw(core.PurgeCommit("questions", 2, 1, 0)) // without its response
+	s.Apply(core.PurgeCommit("questions", 2, 1, 0)) // without its response
 	expect("[2], 1 requests at 3")
 	s.wait(2 * checkpointTick) // the subscription lets go
-	s.raw(core.RetainCommit(2, 0))
+	s.Apply(core.RetainCommit(2, 0))
 	expect("[], 1 requests at 3, 1 responses at 2")
 }

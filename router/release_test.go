@@ -37,16 +37,16 @@ func TestReleaseLosesWhatStandsInRetentionsWay(t *testing.T) {
 			h.publish(11)
 			g := h.subscribe("s", nil)
 			h.advance(g, 0, 8, 2, 3, 5, 7)
-			h.must(ack("s", g, 3))
-			h.must(nakFor("s", g, 5, time.Hour))
+			h.Must(ack("s", g, 3))
+			h.Must(nakFor("s", g, 5, time.Hour))
 			h.told()
 			h.lead(ops.Release, encodeRelease(g, c.before, c.limit))
 			if got := h.told(); got != c.told {
 				t.Errorf("told %q, want %q", got, c.told)
 			}
-			h.reopen()
+			h.Reopen()
 			h.expectState("s", c.state)
-			last := h.core.Meta().Mark.Last
+			last := h.Core.Meta().Mark.Last
 			switch {
 			case c.lost == "" && last != 11:
 				t.Errorf("%s is said to be lost", h.data(last))
@@ -71,17 +71,17 @@ func TestWhatIsLostIsSettled(t *testing.T) {
 	h.publish(5)
 	g := h.subscribe("s", nil)
 	h.advance(g, 0, 3, 1, 2)
-	h.must(nakFor("s", g, 1, time.Hour))
+	h.Must(nakFor("s", g, 1, time.Hour))
 	h.lead(ops.Release, encodeRelease(g, 4, 9))
 	if n := h.timers(); n != 0 {
 		t.Errorf("%d timers", n)
 	}
-	if got := code(h.do(ack("s", g, 2))); got != "already_acked by 6" {
+	if got := code(h.Do(ack("s", g, 2))); got != "already_acked by 6" {
 		t.Errorf("ack of what is lost: %q", got)
 	}
 	h.lead(ops.Release, encodeRelease(g, 4, 9))
 	h.lead(ops.Release, encodeRelease(g+90, 4, 9)) // one that is over
-	if last := h.core.Meta().Mark.Last; last != 6 {
+	if last := h.Core.Meta().Mark.Last; last != 6 {
 		t.Errorf("the last is %d: %s", last, h.data(last))
 	}
 	h.advance(g, 3, 5, 5)
@@ -97,13 +97,13 @@ func TestReleaseLosesNothingThatIsNotNeeded(t *testing.T) {
 	g := h.subscribe("s", nil)
 	h.advance(g, 0, 2500, positionsUpTo(0, 2500)...)
 	for p := range uint64(2500) {
-		h.must(ack("s", g, p+1))
+		h.Must(ack("s", g, p+1))
 	}
 	for range 4 { // a thousand rows at a time
 		h.lead(ops.Release, encodeRelease(g, 2500, maxRelease))
 	}
 	h.expectState("s", "cursor 2500;;")
-	if last := h.core.Meta().Mark.Last; last != 3000 {
+	if last := h.Core.Meta().Mark.Last; last != 3000 {
 		t.Errorf("%s is said to be lost", h.data(last))
 	}
 	if first := h.retain(2600); first != 2501 {
@@ -116,12 +116,12 @@ func TestReleaseLosesNothingThatIsNotNeeded(t *testing.T) {
 func TestReleasedDeadLettersStay(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
-	h.must(request1("q", time.Hour, 0))
+	h.Must(request1("q", time.Hour, 0))
 	h.publish(4)
 	g := h.subscribe("s", nil)
 	h.advance(g, 0, 5, 2, 3)
-	h.must(park("s", g, 2, "no"))
-	h.must(park("s", g, 3, "no"))
+	h.Must(park("s", g, 2, "no"))
+	h.Must(park("s", g, 3, "no"))
 	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{g, 5, 5}}))
 	h.lead(ops.Release, encodeUnpin([]pinned{{0, 1}, {g, 2}, {g + 7, 3}}))
 	if first := h.retain(5); first != 3 {
@@ -131,7 +131,7 @@ func TestReleasedDeadLettersStay(t *testing.T) {
 	if got := h.outcome(1); got != "open[] until 3600000001000" {
 		t.Errorf("the request is %q", got)
 	}
-	if n := h.must(redriveOf("s", 2)).GetRedriven().GetCount(); n != 1 {
+	if n := h.Must(redriveOf("s", 2)).GetRedriven().GetCount(); n != 1 {
 		t.Errorf("%d redriven", n)
 	}
 	h.lead(ops.Release, encodeUnpin([]pinned{{g, 3}}))
@@ -139,5 +139,5 @@ func TestReleasedDeadLettersStay(t *testing.T) {
 		t.Errorf("the first is %d: what is gone holds back", first)
 	}
 	h.expectState("s", "cursor 5; 2; 3(1)")
-	h.must(ack("s", g, 2))
+	h.Must(ack("s", g, 2))
 }

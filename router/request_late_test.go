@@ -28,16 +28,16 @@ func TestTheKeyOfAGatherCrossesALink(t *testing.T) {
 	s.carrierTo(shared, siteA, 10)
 	op := ask("q", "key", "", time.Hour)
 	op.GetSendRequest().Gather = 2
-	s.must(op)
+	s.Must(op)
 	s.run()
 	claim := &edriv1.ClaimRequest{Subscription: shared, Request: 1, Cluster: siteA[:]}
-	got := s.must(&edriv1.Op{Op: &edriv1.Op_ClaimRequest{ClaimRequest: claim}}).GetRequestClaimed().GetCall()
+	got := s.Must(&edriv1.Op{Op: &edriv1.Op_ClaimRequest{ClaimRequest: claim}}).GetRequestClaimed().GetCall()
 	if want := forward.Call(s.request(1).Call, time.Hour); got != want {
 		t.Errorf("the link gets the call %q, want %q", got, want)
 	}
-	s.must(response(1, "a"))
+	s.Must(response(1, "a"))
 	s.answered(1, "open[2]")
-	s.must(response(1, "b"))
+	s.Must(response(1, "b"))
 	s.answered(1, "answered[2 3]")
 	s.pass(2 * time.Hour)
 	if n := s.rows(kindCall); n != 0 {

@@ -24,7 +24,7 @@ func response(request uint64, id string) *edriv1.Op {
 // outcome renders a request.
 func (h *hall) outcome(p uint64) string {
 	h.Helper()
-	v := h.core.View()
+	v := h.Core.View()
 	defer v.Close()
 	r, ok, err := RequestOf(v, event.Position(p))
 	if err != nil {
@@ -39,31 +39,31 @@ func (h *hall) outcome(p uint64) string {
 func TestFirstResponseWins(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
-	sent := h.must(request1("q", time.Minute, 0)).GetRequestSent()
+	sent := h.Must(request1("q", time.Minute, 0)).GetRequestSent()
 	if sent.Position != 1 || sent.Duplicate {
 		t.Errorf("sent: %v", sent)
 	}
-	if again := h.must(request1("q", time.Minute, 0)).GetRequestSent(); again.Position != 1 || !again.Duplicate {
+	if again := h.Must(request1("q", time.Minute, 0)).GetRequestSent(); again.Position != 1 || !again.Duplicate {
 		t.Errorf("sent again: %v", again)
 	}
 	if got := h.outcome(1); got != "open[] until 60000001000" {
 		t.Errorf("outcome %q", got)
 	}
 	// The second loses without failing the rest of its commit.
-	if r := h.must(response(1, "a")).GetResponded(); r.Position != 2 || r.Code != "" {
+	if r := h.Must(response(1, "a")).GetResponded(); r.Position != 2 || r.Code != "" {
 		t.Errorf("responded: %v", r)
 	}
 	if got := h.told(); got != "Request{1}" {
 		t.Errorf("told %q", got)
 	}
-	r := h.do(response(1, "b"), add("with it"))
+	r := h.Do(response(1, "b"), add("with it"))
 	if got := r.Results[0].GetResponded(); got.Position != 0 || got.Code != "already_answered" || r.Results[1].GetAppended().GetPosition() != 3 {
 		t.Errorf("the second: %v", r)
 	}
-	if got := h.must(response(2, "c")).GetResponded(); got.Code != "not_found" {
+	if got := h.Must(response(2, "c")).GetResponded(); got.Code != "not_found" {
 		t.Errorf("a response to no request: %v", got)
 	}
-	h.reopen()
+	h.Reopen()
 	if got := h.outcome(1); got != "answered[2] until 60000001000" {
 		t.Errorf("outcome %q", got)
 	}
@@ -82,7 +82,7 @@ func TestFirstResponseWins(t *testing.T) {
 	if first := h.retain(4); first != 4 {
 		t.Errorf("first is %d", first)
 	}
-	if got := code(h.do(request1("q", time.Minute, 0))); got != "exists" {
+	if got := code(h.Do(request1("q", time.Minute, 0))); got != "exists" {
 		t.Errorf("a request that is over: %q", got)
 	}
 }
@@ -90,13 +90,13 @@ func TestFirstResponseWins(t *testing.T) {
 func TestRequestExpires(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
-	h.must(request1("q", time.Second, 2))
-	h.must(response(1, "a"))
-	if again := h.must(response(1, "a")).GetResponded(); again.Position != 2 {
+	h.Must(request1("q", time.Second, 2))
+	h.Must(response(1, "a"))
+	if again := h.Must(response(1, "a")).GetResponded(); again.Position != 2 {
 		t.Errorf("the same response again: %v", again)
 	}
 	h.now += int64(time.Second) // the deadline, before its timer fires
-	if r := h.must(response(1, "b")).GetResponded(); r.Code != "deadline_exceeded" || r.Position != 0 {
+	if r := h.Must(response(1, "b")).GetResponded(); r.Code != "deadline_exceeded" || r.Position != 0 {
 		t.Errorf("late: %v", r)
 	}
 	if got := h.told(); got != "" {
@@ -109,7 +109,7 @@ func TestRequestExpires(t *testing.T) {
 	if got := h.outcome(1); got != "expired[2] until 1000001000" {
 		t.Errorf("outcome %q", got)
 	}
-	if r := h.must(response(1, "b")).GetResponded(); r.Code != "deadline_exceeded" {
+	if r := h.Must(response(1, "b")).GetResponded(); r.Code != "deadline_exceeded" {
 		t.Errorf("late: %v", r)
 	}
 }
@@ -117,9 +117,9 @@ func TestRequestExpires(t *testing.T) {
 func TestResponsesAreGathered(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
-	h.must(request1("q", 0, 3))
+	h.Must(request1("q", 0, 3))
 	for _, id := range []string{"a", "b", "c"} {
-		h.must(response(1, id))
+		h.Must(response(1, id))
 	}
 	if got := h.outcome(1); got != "answered[2 3 4] until 30000001000" {
 		t.Errorf("outcome %q", got)
@@ -133,13 +133,13 @@ func TestResponsesAreGathered(t *testing.T) {
 func TestRequestIsNoEventThatIsThere(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
-	h.must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Event: wireEvent("q", event.KindRequest)}}})
-	if got := code(h.do(request1("q", 0, 0))); got != "exists" {
+	h.Must(&edriv1.Op{Op: &edriv1.Op_Append{Append: &edriv1.Append{Event: wireEvent("q", event.KindRequest)}}})
+	if got := code(h.Do(request1("q", 0, 0))); got != "exists" {
 		t.Errorf("got %q", got)
 	}
 	other := request1("q", 0, 0)
 	other.GetSendRequest().Event.Type = "another"
-	if got := code(h.do(other)); got != "id_conflict by 1" {
+	if got := code(h.Do(other)); got != "id_conflict by 1" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -21,7 +21,7 @@ func TestEventIsSettledOnce(t *testing.T) {
 	h.expectState("s", "cursor 3; 1 3;")
 	h.advance(g, 0, 4, 4) // of a leader that did not know
 	h.expectState("s", "cursor 3; 1 3;")
-	r := h.do(add("effect"), ack("s", g, 3))
+	r := h.Do(add("effect"), ack("s", g, 3))
 	if s := r.Results[1].GetSettled(); s.GetPosition() != 5 || s.GetDead() {
 		t.Errorf("settled: %v", s)
 	}
@@ -39,20 +39,20 @@ func TestEventIsSettledOnce(t *testing.T) {
 		"of no generation":                {ack("s", g+77, 1), "stale_token"},
 		"of another subscription":         {ack("t", g, 1), "stale_token"},
 	} {
-		if got := code(h.do(c.op)); got != c.want {
+		if got := code(h.Do(c.op)); got != c.want {
 			t.Errorf("%s: %q, want %q", what, got, c.want)
 		}
 	}
 	// The effects of the second go nowhere.
-	if r := h.do(add("effect 2"), ack("s", g, 3)); r.Error.GetCode() != "check_failed" || r.Error.Violations[0].Error.Position != 5 {
+	if r := h.Do(add("effect 2"), ack("s", g, 3)); r.Error.GetCode() != "check_failed" || r.Error.Violations[0].Error.Position != 5 {
 		t.Errorf("a second with effects: %v", r.Error)
 	}
-	if last := h.core.Meta().Mark.Last; last != 5 {
+	if last := h.Core.Meta().Mark.Last; last != 5 {
 		t.Errorf("the journal ends at %d", last)
 	}
-	h.reopen()
+	h.Reopen()
 	h.expectState("s", "cursor 3; 1;")
-	if got := code(h.do(opOf(settleOf("s", g, 1, edriv1.Settle_SKIP)))); got != "" {
+	if got := code(h.Do(opOf(settleOf("s", g, 1, edriv1.Settle_SKIP)))); got != "" {
 		t.Errorf("skip: %s", got)
 	}
 	h.expectState("s", "cursor 3;;")
@@ -65,9 +65,9 @@ func TestNakWaits(t *testing.T) {
 	g := h.subscribe("s", &edriv1.SubscriptionConfig{Backoff: []int64{10, 0, 30}, MaxDeliver: 6})
 	h.advance(g, 0, 3, 1, 2, 3)
 	h.told()
-	h.must(nak("s", g, 1, "no"))
+	h.Must(nak("s", g, 1, "no"))
 	h.expectState("s", "cursor 3; 1(1 until 10) 2 3;")
-	h.must(nak("s", g, 1, "counted already"))
+	h.Must(nak("s", g, 1, "counted already"))
 	h.expectState("s", "cursor 3; 1(1 until 10) 2 3;")
 	h.pass(9)
 	h.expectState("s", "cursor 3; 1(1 until 1) 2 3;")
@@ -76,18 +76,18 @@ func TestNakWaits(t *testing.T) {
 	if got := h.told(); got != "Waiting{1 1 1 1010 1} Ready{1 1 0}" {
 		t.Errorf("told %q", got)
 	}
-	h.must(nak("s", g, 1, "the second wait is none"))
+	h.Must(nak("s", g, 1, "the second wait is none"))
 	h.expectState("s", "cursor 3; 1(2) 2 3;")
-	h.must(nak("s", g, 1, "the last wait repeats"))
+	h.Must(nak("s", g, 1, "the last wait repeats"))
 	h.pass(30)
-	h.must(nak("s", g, 1, ""))
+	h.Must(nak("s", g, 1, ""))
 	h.expectState("s", "cursor 3; 1(4 until 30) 2 3;")
-	h.must(nakFor("s", g, 2, 500))
-	h.must(nakFor("s", g, 3, 0))
+	h.Must(nakFor("s", g, 2, 500))
+	h.Must(nakFor("s", g, 3, 0))
 	h.expectState("s", "cursor 3; 1(4 until 30) 2(1 until 500) 3(1);")
 	// Waiting events may be done nevertheless, and their timers go.
-	h.must(ack("s", g, 1))
-	h.must(park("s", g, 2, "poison"))
+	h.Must(ack("s", g, 1))
+	h.Must(park("s", g, 2, "poison"))
 	if n := h.timers(); n != 0 {
 		t.Errorf("%d timers are left", n)
 	}
@@ -100,7 +100,7 @@ func TestFailedAttemptsCount(t *testing.T) {
 	h.publish(5)
 	g := h.subscribe("s", &edriv1.SubscriptionConfig{Backoff: []int64{10, 20}, MaxDeliver: 3})
 	h.advance(g, 0, 4, 1, 2, 3, 4)
-	h.must(ack("s", g, 4))
+	h.Must(ack("s", g, 4))
 	h.fails(g, failLost, "gone", 1, 2, 4, 5)
 	h.expectState("s", "cursor 4; 1(1) 2(1) 3;")
 	h.fails(g, failLost, "gone again", 1)
@@ -126,8 +126,8 @@ func TestPoisonGoesToTheDeadLetters(t *testing.T) {
 	h.now = int64(time.Date(2026, 1, 2, 3, 4, 5, 600, time.UTC).UnixNano())
 	g := h.subscribe("s", &edriv1.SubscriptionConfig{MaxDeliver: 2, Backoff: []int64{0}})
 	h.advance(g, 0, 2, 1, 2)
-	h.must(nak("s", g, 2, "say \"no\"\n\x01é"))
-	r := h.must(nak("s", g, 2, strings.Repeat("é", 8<<10))).GetSettled()
+	h.Must(nak("s", g, 2, "say \"no\"\n\x01é"))
+	r := h.Must(nak("s", g, 2, strings.Repeat("é", 8<<10))).GetSettled()
 	if !r.Dead || r.Position != 3 {
 		t.Errorf("settled: %v", r)
 	}
@@ -137,12 +137,12 @@ func TestPoisonGoesToTheDeadLetters(t *testing.T) {
 	if got := h.data(3); got != want {
 		t.Errorf("the journal has %s", got)
 	}
-	if got := code(h.do(ack("s", g, 2))); got != "already_acked" {
+	if got := code(h.Do(ack("s", g, 2))); got != "already_acked" {
 		t.Errorf("ack of a dead one: %q", got)
 	}
-	h.must(redriveOf("s"))
+	h.Must(redriveOf("s"))
 	h.expectState("s", "cursor 2; 1 2;")
-	h.must(park("s", g, 2, "again"))
+	h.Must(park("s", g, 2, "again"))
 	h.expectState("s", "cursor 2; 1; 2(1)")
 	if got := h.data(4); !strings.Contains(got, `"reason":"again"`) || strings.Count(got, "stamp") != 1 {
 		t.Errorf("the journal has %s", got)
@@ -159,9 +159,9 @@ func TestDeadLetterSurvivesTakenIDs(t *testing.T) {
 	for _, id := range []string{"2", "3", "4"} {
 		o := add(id)
 		o.GetAppend().Event.Source = deadSource
-		h.must(o)
+		h.Must(o)
 	}
-	h.must(park("s", g, 1, ""))
+	h.Must(park("s", g, 1, ""))
 	h.expectState("s", "cursor 1;; 1(1)")
 }
 
@@ -197,30 +197,30 @@ func TestRowsOfWhatIsDoneAreTrimmed(t *testing.T) {
 	const last = 40_000
 	h.advance(g, 0, 10, positionsUpTo(0, 10)...)
 	for p := range uint64(9) {
-		h.must(ack("s", g, p+1))
+		h.Must(ack("s", g, p+1))
 	}
 	for p := event.Position(10); p < last; p += 100 {
 		h.advance(g, p, p+100, p+100)
 		if p > 10 {
-			h.must(ack("s", g, uint64(p)))
+			h.Must(ack("s", g, uint64(p)))
 		}
 	}
 	if n := h.rows(kindPending); n > 2+(keptDone+trimStep)/100 {
 		t.Errorf("%d rows are left", n)
 	}
 	h.expectState("s", "cursor 40010; 10 40010;")
-	if got := code(h.do(ack("s", g, 39_910))); got != "already_acked by 1" {
+	if got := code(h.Do(ack("s", g, 39_910))); got != "already_acked by 1" {
 		t.Errorf("one that is kept: %q", got)
 	}
-	if got := code(h.do(ack("s", g, 5))); got != "already_acked" {
+	if got := code(h.Do(ack("s", g, 5))); got != "already_acked" {
 		t.Errorf("one that is trimmed: %q", got)
 	}
 	rows := h.rows(kindPending)
-	h.must(ack("s", g, 10)) // below trimmed: no row stays
+	h.Must(ack("s", g, 10)) // below trimmed: no row stays
 	if got := h.rows(kindPending); got != rows-1 {
 		t.Errorf("%d rows, then %d", rows, got)
 	}
-	if got := code(h.do(ack("s", g, 10))); got != "already_acked" {
+	if got := code(h.Do(ack("s", g, 10))); got != "already_acked" {
 		t.Errorf("again: %q", got)
 	}
 }
@@ -236,7 +236,7 @@ func TestTrimmingIsSpreadOverOperations(t *testing.T) {
 	h.advance(g, 0, many, positionsUpTo(0, many)...)
 	for p := range uint64(many) {
 		if p+1 != 10 {
-			h.must(ack("s", g, p+1))
+			h.Must(ack("s", g, p+1))
 		}
 	}
 	cursor, rows := event.Position(many), many

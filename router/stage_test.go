@@ -15,6 +15,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/node/machinetest"
 )
 
 // stage is a hall with a leader's dispatcher, which does a step when the test says so.
@@ -67,7 +68,7 @@ func (s *stage) Now() int64               { return s.now }
 func (s *stage) Applied() <-chan struct{} { return nil }
 
 func (s *stage) View() *core.View {
-	v := s.core.View()
+	v := s.Core.View()
 	if after := s.afterView; after != nil {
 		s.afterView = nil
 		after()
@@ -82,7 +83,7 @@ func (s *stage) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 			return
 		}
 	}
-	s.log = append(s.log, entry{op, internal(op, body), func(r *edriv1.CommitResult, err *event.Error) {
+	s.log = append(s.log, entry{op, machinetest.LeaderCommit(op, body), func(r *edriv1.CommitResult, err *event.Error) {
 		if err == nil && r.Error != nil {
 			err = event.Errorf(event.Code(r.Error.Code), "%s", r.Error.Message)
 		}
@@ -112,8 +113,8 @@ func (s *stage) elect() {
 	if s.d != nil {
 		s.resign()
 	}
-	s.term++
-	s.raw(core.LeadCommit("n1", s.epoch, 0))
+	s.Term++
+	s.Apply(core.LeadCommit("n1", s.Epoch, 0))
 	s.d = newDispatcher(s, slog.New(slog.DiscardHandler), &counts{}, &s.router.changing)
 	s.router.leading.Store(s.d)
 	if err := s.d.load(); err != nil {
@@ -136,7 +137,7 @@ func (s *stage) commitFirst(n int) {
 	for i, e := range list {
 		commits[i] = e.commit
 	}
-	results, err := s.entry(commits)
+	results, err := s.ApplyEntry(commits...)
 	if err != nil {
 		s.Fatalf("apply: %v", err)
 	}
@@ -317,7 +318,7 @@ func (s *stage) settle(settle *edriv1.Settle, done func(string), effects ...*edr
 		done(string(refused.Code))
 		return
 	}
-	s.log = append(s.log, entry{ops.Settle, s.seal(append([]*edriv1.Op{opOf(settle)}, effects...)...), func(r *edriv1.CommitResult, err *event.Error) {
+	s.log = append(s.log, entry{ops.Settle, s.Seal(append([]*edriv1.Op{opOf(settle)}, effects...)...), func(r *edriv1.CommitResult, err *event.Error) {
 		if err != nil {
 			done(string(err.Code))
 			return
@@ -373,7 +374,7 @@ func (s *stage) append(list ...string) {
 	s.Helper()
 	for _, text := range list {
 		s.events++
-		s.must(appends(text, s.events))
+		s.Must(appends(text, s.events))
 	}
 }
 

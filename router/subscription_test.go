@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/timers"
 )
 
@@ -17,31 +18,31 @@ func TestSubscriptionIsCreatedUpdatedPausedDeleted(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
 	h.publish(3)
-	c := h.must(create("s", &edriv1.SubscriptionConfig{Priority: -3, Filter: `{"exact":{"type":"a"}}`}, nil)).GetSubscriptionChanged()
+	c := h.Must(create("s", &edriv1.SubscriptionConfig{Priority: -3, Filter: `{"exact":{"type":"a"}}`}, nil)).GetSubscriptionChanged()
 	if !c.Created || c.Generation == 0 {
 		t.Errorf("created: %v", c)
 	}
 	h.expectState("s", "cursor 3;;")
-	if got := code(h.do(create("s", nil, nil))); got != "exists" {
+	if got := code(h.Do(create("s", nil, nil))); got != "exists" {
 		t.Errorf("created twice: %q", got)
 	}
 	ensure := create("s", &edriv1.SubscriptionConfig{MaxDeliver: 4}, atFirst())
 	ensure.GetCreateSubscription().Ensure = true
-	if c := h.must(ensure).GetSubscriptionChanged(); c.Created || c.Generation != 1 {
+	if c := h.Must(ensure).GetSubscriptionChanged(); c.Created || c.Generation != 1 {
 		t.Errorf("ensured: %v", c)
 	}
 	h.told()
-	h.must(ensure) // as it is already
+	h.Must(ensure) // as it is already
 	if got := h.told(); got != "" {
 		t.Errorf("told %q of no change", got)
 	}
-	h.must(pauseOf("s", true, "night"))
-	h.must(update("s", &edriv1.SubscriptionConfig{MaxDeliver: 5, OrderingKey: "subject"}))
+	h.Must(pauseOf("s", true, "night"))
+	h.Must(update("s", &edriv1.SubscriptionConfig{MaxDeliver: 5, OrderingKey: "subject"}))
 	if got := h.told(); got != "Subscription{s 1000} Subscription{s 1000}" {
 		t.Errorf("told %q", got)
 	}
-	h.reopen()
-	v := h.core.View()
+	h.Reopen()
+	v := h.Core.View()
 	defer v.Close()
 	s, ok, err := SubscriptionOf(v, "s")
 	if err != nil || !ok || !s.Paused || s.Note != "night" || s.Config.MaxDeliver != 5 || s.Config.MaxInFlight != event.DefaultMaxInFlight || s.ID != s.Generation || s.Cursor != 3 {
@@ -51,15 +52,15 @@ func TestSubscriptionIsCreatedUpdatedPausedDeleted(t *testing.T) {
 	if err := proto.Unmarshal(s.Wire, wire); err != nil || wire.OrderingKey != "subject" {
 		t.Errorf("its config: %v, %v", wire, err)
 	}
-	h.must(remove("s"))
+	h.Must(remove("s"))
 	for what, op := range map[string]*edriv1.Op{
 		"delete": remove("s"), "pause": pauseOf("s", false, ""), "update": update("s", nil), "seek": seekTo("s", nil), "redrive": redriveOf("s"),
 	} {
-		if got := code(h.do(op)); got != "not_found" {
+		if got := code(h.Do(op)); got != "not_found" {
 			t.Errorf("%s of none: %q", what, got)
 		}
 	}
-	if c := h.must(create("s", nil, nil)).GetSubscriptionChanged(); !c.Created || c.Generation < 2 {
+	if c := h.Must(create("s", nil, nil)).GetSubscriptionChanged(); !c.Created || c.Generation < 2 {
 		t.Errorf("created again: %v", c)
 	}
 }
@@ -70,14 +71,14 @@ func TestOrderingKeyChangesOnlyWithNothingPending(t *testing.T) {
 	h.publish(2)
 	g := h.subscribe("s", nil)
 	h.advance(g, 0, 2, 1, 2)
-	h.must(ack("s", g, 1))
+	h.Must(ack("s", g, 1))
 	byStream := update("s", &edriv1.SubscriptionConfig{OrderingKey: "stream"})
-	if got := code(h.do(byStream)); got != "check_failed" {
+	if got := code(h.Do(byStream)); got != "check_failed" {
 		t.Errorf("while one is pending: %q", got)
 	}
-	h.must(update("s", &edriv1.SubscriptionConfig{MaxInFlight: 2}))
-	h.must(ack("s", g, 2))
-	h.must(byStream)
+	h.Must(update("s", &edriv1.SubscriptionConfig{MaxInFlight: 2}))
+	h.Must(ack("s", g, 2))
+	h.Must(byStream)
 }
 
 func TestSubscriptionsAreListedByName(t *testing.T) {
@@ -87,7 +88,7 @@ func TestSubscriptionsAreListedByName(t *testing.T) {
 		h.subscribe(name, nil)
 	}
 	list := func(prefix, after string, most int) string {
-		v := h.core.View()
+		v := h.Core.View()
 		defer v.Close()
 		var names []string
 		for s, err := range Subscriptions(v, prefix, after) {
@@ -120,17 +121,17 @@ func TestVersionOfASubscriptionIsLoweredByForceAlone(t *testing.T) {
 	h := newHall(t)
 	h.subscribe("s", &edriv1.SubscriptionConfig{Version: 5})
 	lower := update("s", &edriv1.SubscriptionConfig{Version: 3})
-	if got := code(h.do(lower)); got != "check_failed" {
+	if got := code(h.Do(lower)); got != "check_failed" {
 		t.Errorf("lower: %q", got)
 	}
-	if got := code(h.do(update("s", nil))); got != "check_failed" {
+	if got := code(h.Do(update("s", nil))); got != "check_failed" {
 		t.Errorf("without a version: %q", got)
 	}
-	h.must(update("s", &edriv1.SubscriptionConfig{Version: 5, MaxDeliver: 2}))
-	h.must(update("s", &edriv1.SubscriptionConfig{Version: 6}))
+	h.Must(update("s", &edriv1.SubscriptionConfig{Version: 5, MaxDeliver: 2}))
+	h.Must(update("s", &edriv1.SubscriptionConfig{Version: 6}))
 	lower.GetUpdateSubscription().Force = true
-	h.must(lower)
-	v := h.core.View()
+	h.Must(lower)
+	v := h.Core.View()
 	defer v.Close()
 	if s, _, err := SubscriptionOf(v, "s"); err != nil || s.Config.Version != 3 {
 		t.Errorf("got %+v, %v", s.Config, err)
@@ -140,20 +141,16 @@ func TestVersionOfASubscriptionIsLoweredByForceAlone(t *testing.T) {
 func TestNumberOfSubscriptionsIsBounded(t *testing.T) {
 	t.Parallel()
 	table := timers.New()
-	mux, err := core.NewMux(table, full{NewMachine(table)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	h := &hall{failer: t, epoch: testEpoch, witness: &witness{}, dir: t.TempDir(), cfg: core.Config{Machines: mux, InitialMmap: 1 << 24}}
-	h.open()
-	t.Cleanup(func() { _ = h.core.Close() })
-	h.raw(core.LeadCommit("n1", testEpoch, 0))
+	h := &hall{witness: &witness{}}
+	h.Node = machinetest.Open(t, t.TempDir(), testEpoch, func() int64 { return h.now }, table, full{NewMachine(table)})
+	t.Cleanup(func() { _ = h.Core.Close() })
+	h.Apply(core.LeadCommit("n1", testEpoch, 0))
 	h.subscribe("s", nil)
 	h.lead(opFull, nil)
-	if got := code(h.do(create("one more", nil, nil))); got != "quota_exceeded" {
+	if got := code(h.Do(create("one more", nil, nil))); got != "quota_exceeded" {
 		t.Errorf("got %q", got)
 	}
-	h.must(remove("s"))
+	h.Must(remove("s"))
 	h.subscribe("t", nil)
 }
 
@@ -179,11 +176,11 @@ func TestSeekBeginsANewGeneration(t *testing.T) {
 	h.publish(5)
 	g := h.subscribe("s", nil)
 	h.advance(g, 0, 4, 1, 2, 3, 4)
-	h.must(park("s", g, 2, ""))
-	h.must(nakFor("s", g, 3, 100))
-	h.must(ack("s", g, 4))
+	h.Must(park("s", g, 2, ""))
+	h.Must(nakFor("s", g, 3, 100))
+	h.Must(ack("s", g, 4))
 	h.told()
-	n := h.must(seekTo("s", atPosition(2))).GetSubscriptionChanged().GetGeneration()
+	n := h.Must(seekTo("s", atPosition(2))).GetSubscriptionChanged().GetGeneration()
 	if n <= g {
 		t.Errorf("generation %d after %d", n, g)
 	}
@@ -191,20 +188,20 @@ func TestSeekBeginsANewGeneration(t *testing.T) {
 		t.Errorf("told %q", got)
 	}
 	h.expectState("s", "cursor 1;; 2(1)")
-	if got := code(h.do(ack("s", g, 1))); got != "stale_token" {
+	if got := code(h.Do(ack("s", g, 1))); got != "stale_token" {
 		t.Errorf("ack of the old generation: %q", got)
 	}
 	h.advance(g, 4, 5, 5) // of the old one
 	h.fails(g, failLost, "", 1)
-	h.must(redriveOf("s", 2)) // beyond the cursor: it stays
+	h.Must(redriveOf("s", 2)) // beyond the cursor: it stays
 	h.expectState("s", "cursor 1;; 2(1)")
 	h.pass(100) // the wait of 3 ends in nothing
 	h.expectState("s", "cursor 1;; 2(1)")
 	h.advance(n, 1, 4, 2, 4) // 2 matches again: it is pending and dead no more
 	h.expectState("s", "cursor 4; 2 4;")
-	h.must(ack("s", n, 4)) // in its generation for the first time
+	h.Must(ack("s", n, 4)) // in its generation for the first time
 
-	if v := h.core.View(); v != nil {
+	if v := h.Core.View(); v != nil {
 		if number, ok, err := GarbageOf(v); number != g || !ok || err != nil {
 			t.Errorf("garbage %d, %v, %v", number, ok, err)
 		}
@@ -222,11 +219,11 @@ func TestSeekBeginsANewGeneration(t *testing.T) {
 	}
 	h.lead(ops.Sweep, encodeSweep(g, 1000)) // of another leader
 	h.expectState("s", "cursor 4; 2;")
-	if got := code(h.do(seekTo("s", atPosition(99)))); got != "" {
+	if got := code(h.Do(seekTo("s", atPosition(99)))); got != "" {
 		t.Errorf("beyond the end: %q", got)
 	}
 	h.expectState("s", "cursor 98;;")
-	h.must(seekTo("s", nil))
+	h.Must(seekTo("s", nil))
 	h.expectState("s", "cursor 6;;") // with the dead letter's event
 }
 
@@ -237,20 +234,20 @@ func TestDeadLetterBehindASeekIsRedrivenOncePassed(t *testing.T) {
 	h.publish(5)
 	g := h.subscribe("s", nil)
 	h.advance(g, 0, 5, 1, 3, 4)
-	h.must(park("s", g, 1, ""))
-	h.must(park("s", g, 3, ""))
-	h.must(park("s", g, 4, ""))
-	n := h.must(seekTo("s", atPosition(2))).GetSubscriptionChanged().GetGeneration()
+	h.Must(park("s", g, 1, ""))
+	h.Must(park("s", g, 3, ""))
+	h.Must(park("s", g, 4, ""))
+	n := h.Must(seekTo("s", atPosition(2))).GetSubscriptionChanged().GetGeneration()
 	h.advance(n, 1, 3)
-	if c := h.must(redriveOf("s")).GetRedriven().GetCount(); c != 2 {
+	if c := h.Must(redriveOf("s")).GetRedriven().GetCount(); c != 2 {
 		t.Errorf("%d redriven", c)
 	}
 	h.expectState("s", "cursor 3; 1 3; 4(1)")
 	h.lead(ops.Checkpoint, encodeCheckpoint([]move{{n, 3, 5}}))
-	h.must(redriveOf("s", 4, 4, 5))
+	h.Must(redriveOf("s", 4, 4, 5))
 	h.expectState("s", "cursor 5; 1 3 4;")
-	h.must(ack("s", n, 1))
-	if got := code(h.do(ack("s", n, 1))); got != "already_acked" {
+	h.Must(ack("s", n, 1))
+	if got := code(h.Do(ack("s", n, 1))); got != "already_acked" {
 		t.Errorf("again: %q", got)
 	}
 }
@@ -263,14 +260,14 @@ func TestDeadLettersBehindASeekGoWhenTheyMatchAgain(t *testing.T) {
 	h.publish(5)
 	g := h.subscribe("s", nil)
 	h.advance(g, 0, 5, 1, 3, 4)
-	h.must(park("s", g, 1, ""))
-	h.must(park("s", g, 3, ""))
-	h.must(park("s", g, 4, ""))
-	n := h.must(seekTo("s", atFirst())).GetSubscriptionChanged().GetGeneration()
+	h.Must(park("s", g, 1, ""))
+	h.Must(park("s", g, 3, ""))
+	h.Must(park("s", g, 4, ""))
+	n := h.Must(seekTo("s", atFirst())).GetSubscriptionChanged().GetGeneration()
 	h.advance(n, 0, 2, 1)
 	h.expectState("s", "cursor 2; 1; 3(1) 4(1)")
 	h.advance(n, 2, 3)
-	h.reopen()
+	h.Reopen()
 	h.advance(n, 3, 5, 4)
 	h.expectState("s", "cursor 5; 1 4; 3(1)")
 }
@@ -281,9 +278,9 @@ func TestDeletedSubscriptionIsSweptAndHoldsNothing(t *testing.T) {
 	h.publish(6)
 	g := h.subscribe("s", nil)
 	h.advance(g, 0, 6, 1, 2, 3)
-	h.must(park("s", g, 1, ""))
-	h.must(nak("s", g, 2, ""))
-	h.must(remove("s"))
+	h.Must(park("s", g, 1, ""))
+	h.Must(nak("s", g, 2, ""))
+	h.Must(remove("s"))
 	if first := h.retain(7); first != 1 {
 		t.Errorf("first is %d: the dead letter is not swept yet", first)
 	}
@@ -303,7 +300,7 @@ func TestRetentionKeepsWhatIsNeeded(t *testing.T) {
 	g := h.subscribe("s", nil)
 	expect := func(want event.Position) {
 		t.Helper()
-		if got := h.retain(h.core.Meta().Mark.Last + 1); got != want {
+		if got := h.retain(h.Core.Meta().Mark.Last + 1); got != want {
 			t.Errorf("first is %d, want %d", got, want)
 		}
 	}
@@ -314,27 +311,27 @@ func TestRetentionKeepsWhatIsNeeded(t *testing.T) {
 	h.advance(g, 0, 8, 2, 3, 5, 7)
 	checkpoint(8)
 	expect(2)
-	h.must(ack("s", g, 2))
-	h.must(park("s", g, 3, ""))
-	h.must(ack("s", g, 7))
+	h.Must(ack("s", g, 2))
+	h.Must(park("s", g, 3, ""))
+	h.Must(ack("s", g, 7))
 	checkpoint(8)
 	expect(3) // the dead letter
-	h.must(redriveOf("s"))
+	h.Must(redriveOf("s"))
 	expect(3)
-	h.must(ack("s", g, 3))
-	h.reopen()
+	h.Must(ack("s", g, 3))
+	h.Reopen()
 	checkpoint(8)
 	expect(5)
-	h.must(ack("s", g, 5))
+	h.Must(ack("s", g, 5))
 	checkpoint(8)
 	expect(9)
-	if got := code(h.do(seekTo("s", atPosition(8)))); got != "compacted" {
+	if got := code(h.Do(seekTo("s", atPosition(8)))); got != "compacted" {
 		t.Errorf("a seek below the first: %q", got)
 	}
-	n := h.must(seekTo("s", nil)).GetSubscriptionChanged().GetGeneration()
+	n := h.Must(seekTo("s", nil)).GetSubscriptionChanged().GetGeneration()
 	g = n
 	expect(12) // 11 is the dead letter's event
-	h.must(seekTo("s", atFirst()))
+	h.Must(seekTo("s", atFirst()))
 	h.expectState("s", "cursor 11;;")
 }
 

@@ -38,15 +38,15 @@ func TestAClientThatDoesNotKnowHeadersCanRemoveAPush(t *testing.T) {
 		h := newHall(t)
 		push := pushingTo("https://a.example")
 		push.Target.Headers = "a.headers"
-		h.must(create("s", push, atNow()))
+		h.Must(create("s", push, atNow()))
 		next := &edriv1.SubscriptionConfig{Target: &edriv1.SubscriptionTarget{StartWorkflow: workflow, Headers: "other.headers"}}
 		for _, op := range []*edriv1.Op{update("s", next), create("t", next, atNow())} {
-			if got := code(h.do(op)); got != string(event.CodeInvalid) {
+			if got := code(h.Do(op)); got != string(event.CodeInvalid) {
 				t.Errorf("%v: got %q, want invalid", op, got)
 			}
 		}
 		next.Target.Headers = push.Target.Headers
-		h.must(update("s", next))
+		h.Must(update("s", next))
 		if got := h.rows(kindTarget); got != listed {
 			t.Errorf("with the workflow %q: got %d targets, want %d", workflow, got, listed)
 		}
@@ -74,7 +74,7 @@ func TestEachChangeOfATargetIsNotedAndTheirNumberIsBounded(t *testing.T) {
 		{remove("t"), true, 0},
 	} {
 		h.witness.notes = nil
-		h.must(step.op)
+		h.Must(step.op)
 		noted := slices.ContainsFunc(h.witness.notes, func(n any) bool { _, ok := n.(noteTarget); return ok })
 		if listed := h.rows(kindTarget); noted != step.noted || listed != step.listed {
 			t.Errorf("step %d: noted %v with %d listed, want %v and %d", i, noted, listed, step.noted, step.listed)
@@ -84,34 +84,34 @@ func TestEachChangeOfATargetIsNotedAndTheirNumberIsBounded(t *testing.T) {
 	for i := range maxTargets {
 		all = append(all, create(fmt.Sprint(i), pushingTo("https://a.example"), atNow()))
 	}
-	if got := code(h.do(all...)); got != "" {
+	if got := code(h.Do(all...)); got != "" {
 		t.Fatal(got)
 	}
 	more := create("more", pushingTo("https://a.example"), atNow())
-	if got := code(h.do(more)); got != string(event.CodeQuotaExceeded) {
+	if got := code(h.Do(more)); got != string(event.CodeQuotaExceeded) {
 		t.Errorf("one more: got %q", got)
 	}
-	h.must(remove("0"))
-	h.must(more)
+	h.Must(remove("0"))
+	h.Must(more)
 }
 
 // The node that checks an update's rights may lag, and not know the target that the update keeps.
 func TestAnUpdateNeedsTheRightsToTheTargetThatApplyFinds(t *testing.T) {
 	t.Parallel()
 	h := newHall(t)
-	h.must(create("s", pushingTo("https://new.example"), atNow()))
+	h.Must(create("s", pushingTo("https://new.example"), atNow()))
 	commit, err := proto.Marshal(&edriv1.Commit{Ops: []*edriv1.Op{update("s", of("salary.paid"))}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	info, err := h.cfg.Machines.CheckCommit(commit, event.DefaultLimits())
+	info, err := h.Machines.CheckCommit(commit, event.DefaultLimits())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for checked, want := range map[string]event.Code{"https://old.example": event.CodeCheckFailed, "https://new.example": ""} {
 		var seal core.Seal
 		seal.Granted, _ = seal.Granted.Reset().With(core.Right{Verb: core.Push, Object: core.URLs, Name: checked}, func(r core.Right) bool { return r.Name == checked })
-		if got := code(h.raw(seal.Append(nil, commit, info))); got != string(want) {
+		if got := code(h.Apply(seal.Append(nil, commit, info))); got != string(want) {
 			t.Errorf("with the right to %s: got %q, want %q", checked, got, want)
 		}
 	}

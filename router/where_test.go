@@ -27,9 +27,9 @@ func TestAStoredWhereKeepsItsMeaningAndWarns(t *testing.T) {
 	t.Parallel()
 	const where = `time > "1960-01-01"`
 	s := deploy{newStage(t)}
-	s.raw(core.FeatureCommit(feature.Where, 0))
+	s.Apply(core.FeatureCommit(feature.Where, 0))
 	s.subscribe("s", &edriv1.SubscriptionConfig{Where: where})
-	s.raw(core.FeatureCommit(feature.WhereConverts, 0))
+	s.Apply(core.FeatureCommit(feature.WhereConverts, 0))
 	s.subscribe("new", &edriv1.SubscriptionConfig{Where: where})
 	stored, made := s.join("s", "m", 9), s.join("new", "m", 9)
 	s.append("paid")
@@ -51,7 +51,7 @@ func TestAStoredWhereKeepsItsMeaningAndWarns(t *testing.T) {
 	s.wantWarning("keeps its meaning")
 	stored.gets("")
 
-	s.must(seekTo("s", atNow()))
+	s.Must(seekTo("s", atNow()))
 	s.elect()
 	s.append("paid")
 	s.wantWarning("keeps its meaning")
@@ -60,7 +60,7 @@ func TestAStoredWhereKeepsItsMeaningAndWarns(t *testing.T) {
 func TestFindingsOutlastALeaderAndCountEachEventOnce(t *testing.T) {
 	t.Parallel()
 	s := deploy{newStage(t)}
-	s.raw(core.FeatureCommit(feature.WhereFindings, 0))
+	s.Apply(core.FeatureCommit(feature.WhereFindings, 0))
 	s.subscribe("s", &edriv1.SubscriptionConfig{Filter: of("paid").Filter, Where: `ext.partitionkey < "2020-01-01"`})
 	s.wantWarning("")
 	s.append("paid", "other/x")
@@ -73,7 +73,7 @@ func TestFindingsOutlastALeaderAndCountEachEventOnce(t *testing.T) {
 		s.elect()
 		s.wantWarning("in 2 events, such as at position 4")
 	}
-	s.must(seekTo("s", atNow()))
+	s.Must(seekTo("s", atNow()))
 	s.wantWarning("")
 	if n := s.rows(kindFindings); n != 0 {
 		t.Errorf("%d rows of findings are left", n)

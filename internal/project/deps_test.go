@@ -136,15 +136,16 @@ var layers = map[string]string{
 	"cmd/edri/internal/commands/...": "COMMAND internal/worker/host schema/check gateway server bench traces cmd/internal/...",
 
 	// For tests.
-	"cmd/internal/clitest":    "integration/reference",
-	"core/coretest":           "event core",
-	"managers/managerstest":   "BASE managers",
-	"workflows/workflowstest": "MACHINES PROTO internal/node/machines managers workflows workflows/wire workflows/internal/hooks",
-	"workflows/internal/...":  "event workflows workflows/engine workflows/internal/hooks",
-	"client/clienttest":       "SDK managers/managerstest workflows/workflowstest",
-	"server/servertest":       "BASE server",
-	"integration/...":         "BASE SDK internal/ui/console server bench integration/...",
-	"integration/trial":       "event managers server core consensus",
+	"cmd/internal/clitest":      "integration/reference",
+	"internal/node/machinetest": "FORMATS PROTO core",
+	"core/coretest":             "event core",
+	"managers/managerstest":     "BASE managers",
+	"workflows/workflowstest":   "MACHINES PROTO internal/node/machines managers workflows workflows/wire workflows/internal/hooks",
+	"workflows/internal/...":    "event workflows workflows/engine workflows/internal/hooks",
+	"client/clienttest":         "SDK managers/managerstest workflows/workflowstest",
+	"server/servertest":         "BASE server",
+	"integration/...":           "BASE SDK internal/ui/console server bench integration/...",
+	"integration/trial":         "event managers server core consensus",
 }
 
 // testLayers lists the imports that the tests of a folder may have beyond its own layer. Every test
@@ -168,7 +169,7 @@ var testLayers = map[string]string{
 }
 
 // testSupport are the folders that only tests may import: their code is a test's.
-var testSupport = []string{"internal/ui/console/consoletest", "core/coretest", "managers/managerstest", "client/clienttest", "workflows/workflowstest", "server/servertest", "integration/nginx", "integration/recipes", "integration/reference", "cmd/internal/clitest"}
+var testSupport = []string{"internal/ui/console/consoletest", "core/coretest", "internal/node/machinetest", "managers/managerstest", "client/clienttest", "workflows/workflowstest", "server/servertest", "integration/nginx", "integration/recipes", "integration/reference", "cmd/internal/clitest"}
 
 // external says which folders may import a third-party module, the standard
 // library aside. Other modules are open to every folder.
@@ -184,7 +185,7 @@ var external = map[string][]string{
 	"github.com/anishathalye/porcupine":      {},
 	"github.com/rogpeppe/go-internal":        {},
 	"pgregory.net/rapid":                     {},
-	"google.golang.org/protobuf":             {"router/connector", "event", "log", "core", "timers", "router", "cron", "workflows/wire", "workflows/workflowstest", "api/edriv1/...", "api", "client", "traces", "integration/collector"},
+	"google.golang.org/protobuf":             {"router/connector", "event", "log", "core", "timers", "router", "cron", "workflows/wire", "workflows/workflowstest", "internal/node/machinetest", "api/edriv1/...", "api", "client", "traces", "integration/collector"},
 	"go.opentelemetry.io":                    {"traces", "integration/collector"},
 	"filippo.io/age":                         {"internal/base/encryption"},
 	"github.com/minio/minio-go/v7":           {"internal/base/objects"},

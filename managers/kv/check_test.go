@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/timers"
 )
 
@@ -130,7 +131,7 @@ func TestTransactionsCountAsTheirParts(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = c.cfg.Machines.CheckCommit(b, event.DefaultLimits())
+		_, err = c.Machines.CheckCommit(b, event.DefaultLimits())
 		switch {
 		case commit.want == "" && err != nil:
 			t.Errorf("%s: %v", name, err)
@@ -183,9 +184,9 @@ func FuzzCheck(f *testing.F) {
 			}
 		}
 		c := newCabinet(t)
-		c.must(makeBucket("b", nil))
-		c.must(put("b", "k", "v"))
-		c.raw(internal(number, body))
+		c.Must(makeBucket("b", nil))
+		c.Must(put("b", "k", "v"))
+		c.Apply(machinetest.LeaderCommit(number, body))
 		c.pass(time.Hour)
 	})
 }
@@ -199,8 +200,8 @@ func FuzzApply(f *testing.F) {
 			return
 		}
 		c := newCabinet(t)
-		c.must(makeBucket("b", nil))
-		_, _ = c.try(internal(number, body)) // an error stops the node; a panic is none of these
+		c.Must(makeBucket("b", nil))
+		_, _ = c.ApplyEntry(machinetest.LeaderCommit(number, body)) // an error stops the node; a panic is none of these
 	})
 }
 

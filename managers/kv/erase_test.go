@@ -12,7 +12,7 @@ func TestAnErasureWaitsUntilADeletedBucketIsSwept(t *testing.T) {
 	t.Parallel()
 	c := newCabinet(t)
 	waits := func() bool {
-		v := c.core.View()
+		v := c.Core.View()
 		defer v.Close()
 		list, err := v.Leftovers(1)
 		if err != nil {
@@ -21,13 +21,13 @@ func TestAnErasureWaitsUntilADeletedBucketIsSwept(t *testing.T) {
 		return len(list) > 0
 	}
 	for _, name := range []string{"a", "b", "c"} {
-		c.must(makeBucket(name, &edriv1.BucketConfig{History: 2}))
-		c.must(put(name, "k", "v"))
+		c.Must(makeBucket(name, &edriv1.BucketConfig{History: 2}))
+		c.Must(put(name, "k", "v"))
 	}
-	c.must(remove("c", "k")) // only its history is left
+	c.Must(remove("c", "k")) // only its history is left
 	equal(t, "with all buckets", waits(), false)
 	for _, name := range []string{"b", "c"} {
-		c.must(dropBucket(name))
+		c.Must(dropBucket(name))
 		equal(t, "before the sweep of "+name, waits(), true)
 		c.pass(1)
 		equal(t, "after the sweep of "+name, waits(), false)
@@ -46,7 +46,7 @@ func TestOnlyResultsWithEntriesQuoteData(t *testing.T) {
 		{transact(&edriv1.KeyTransaction{Then: []*edriv1.KeyOp{puts, getting(DefaultBucket, "none")}}), false},
 		{transact(&edriv1.KeyTransaction{Then: []*edriv1.KeyOp{puts, getting(DefaultBucket, "k")}}), true},
 	} {
-		result, err := proto.Marshal(c.must(test.op))
+		result, err := proto.Marshal(c.Must(test.op))
 		if got := quotes(result); got != test.want || err != nil {
 			t.Errorf("%v: got %v, %v", test.op, got, err)
 		}

@@ -7,32 +7,20 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/log"
 	"github.com/edri-io/edri/timers"
 )
 
-// failer has the common methods of *testing.T and *rapid.T.
-type failer interface {
-	Helper()
-	Errorf(string, ...any)
-	Fatalf(string, ...any)
-}
-
-// cabinet is a core with the machine and its timers. Operations are built and results
-// are read with the generated types: the hand-written codec is held to them by every test.
+// cabinet is a core with the machine and its timers.
 type cabinet struct {
-	failer
-	core  *core.State
-	cfg   core.Config
-	dir   string
-	index uint64
-	now   int64
+	*machinetest.Node
+	now int64
 	// entries are all that was applied.
 	entries [][]byte
 }
@@ -42,126 +30,47 @@ var testEpoch = event.Epoch{1}
 func newCabinet(t testing.TB) *cabinet {
 	t.Helper()
 	c := openCabinet(t, t.TempDir())
-	t.Cleanup(func() { _ = c.core.Close() })
+	t.Cleanup(func() { _ = c.Core.Close() })
 	return c
 }
 
-func openCabinet(t failer, dir string) *cabinet {
+func openCabinet(t machinetest.T, dir string) *cabinet {
 	t.Helper()
-	c := &cabinet{failer: t, dir: dir, now: 1000, cfg: coreConfig(t)}
-	c.open()
-	c.raw(core.LeadCommit("n1", testEpoch, 0))
-	return c
-}
-
-func coreConfig(t failer) core.Config {
 	table := timers.New()
-	mux, err := core.NewMux(table, New(table))
-	if err != nil {
-		t.Fatalf("mux: %v", err)
-	}
-	return core.Config{Machines: mux, InitialMmap: 1 << 24}
-}
-
-func (c *cabinet) open() {
-	c.Helper()
-	state, err := core.Open(c.dir, c.cfg)
-	if err != nil {
-		c.Fatalf("open core: %v", err)
-	}
-	c.core = state
+	c := &cabinet{now: 1000}
+	c.Node = machinetest.Open(t, dir, testEpoch, func() int64 { return c.now }, table, New(table))
+	c.OnEntry = func(entry []byte) { c.entries = append(c.entries, entry) }
+	c.Apply(core.LeadCommit("n1", testEpoch, 0))
+	return c
 }
 
 // reopen opens the core again: flushed, or as after a crash, with the entries applied
 // again that were not.
 func (c *cabinet) reopen(flush bool) {
 	c.Helper()
-	if f := c.core.Freeze(); flush && f != nil {
-		if err := f.Run(); err != nil {
-			c.Fatalf("flush: %v", err)
-		}
+	if flush {
+		c.Reopen()
+		return
 	}
-	if err := c.core.Close(); err != nil {
-		c.Fatalf("close core: %v", err)
-	}
-	c.open()
-	applied, _ := c.core.AppliedIndex()
-	for i := applied; i < c.index; i++ {
-		if _, err := c.core.Apply(i+1, 1, c.entries[i]); err != nil {
+	c.Core.Freeze() // the crash comes after a flush has begun
+	c.Crash()
+	applied, _ := c.Core.AppliedIndex()
+	for i := applied; i < c.Index; i++ {
+		if _, err := c.Core.Apply(i+1, 1, c.entries[i]); err != nil {
 			c.Fatalf("apply again: %v", err)
 		}
 	}
-	c.core.Publish()
-}
-
-func (c *cabinet) raw(commit []byte) *edriv1.CommitResult {
-	c.Helper()
-	r, err := c.try(commit)
-	if err != nil {
-		c.Fatalf("apply: %v", err)
-	}
-	return r
-}
-
-func (c *cabinet) try(commit []byte) (*edriv1.CommitResult, error) {
-	c.Helper()
-	c.index++
-	entry := core.EncodeEntry(core.EntryHeader{Feature: 1, Epoch: testEpoch, Now: c.now, Stamp: c.now}, [][]byte{commit})
-	c.entries = append(c.entries, entry)
-	outcomes, err := c.core.Apply(c.index, 1, entry)
-	if err != nil {
-		return nil, err
-	}
-	c.core.Publish()
-	r := &edriv1.CommitResult{}
-	if err := proto.Unmarshal(outcomes[0].Result, r); err != nil {
-		c.Fatalf("decode result: %v", err)
-	}
-	again, err := proto.MarshalOptions{Deterministic: true}.Marshal(r)
-	if err != nil || string(again) != string(outcomes[0].Result) {
-		c.Fatalf("result is %x, generated code writes %x", outcomes[0].Result, again)
-	}
-	return r, nil
-}
-
-// do executes a commit of a client.
-func (c *cabinet) do(ops ...*edriv1.Op) *edriv1.CommitResult {
-	c.Helper()
-	b, err := proto.Marshal(&edriv1.Commit{Ops: ops})
-	if err != nil {
-		c.Fatalf("encode: %v", err)
-	}
-	info, err := c.cfg.Machines.CheckCommit(b, event.DefaultLimits())
-	if err != nil {
-		c.Fatalf("check commit: %v", err)
-	}
-	return c.raw(core.SealCommit(nil, b, info, 0))
-}
-
-// must is do for one operation that holds.
-func (c *cabinet) must(op *edriv1.Op) *edriv1.OpResult {
-	c.Helper()
-	r := c.do(op)
-	if r.Error != nil {
-		c.Fatalf("%v: %v", op, r.Error)
-	}
-	return r.Results[0]
+	c.Core.Publish()
 }
 
 // fails is do for one operation that is refused with a code.
 func (c *cabinet) fails(code event.Code, op *edriv1.Op) *edriv1.Error {
 	c.Helper()
-	r := c.do(op)
+	r := c.Do(op)
 	if r.Error.GetCode() != string(code) {
 		c.Fatalf("%v: got %v, want %s", op, r, code)
 	}
 	return r.Error
-}
-
-func internal(op uint32, body []byte) []byte {
-	o := protowire.AppendBytes(protowire.AppendTag(nil, protowire.Number(op), protowire.BytesType), body)
-	b := protowire.AppendBytes(protowire.AppendTag(nil, 7, protowire.BytesType), o)
-	return core.SealCommit(nil, b, core.CommitInfo{}, 0)
 }
 
 // pass lets time go by and fires the due timers.
@@ -169,7 +78,7 @@ func (c *cabinet) pass(d time.Duration) {
 	c.Helper()
 	c.now += int64(d)
 	for range 3 { // timers that are set while firing fire in the next entry
-		if r := c.raw(internal(16, []byte{8, 100})); r.Error != nil {
+		if r := c.Apply(machinetest.LeaderCommit(16, []byte{8, 100})); r.Error != nil {
 			c.Fatalf("fire: %v", r.Error)
 		}
 	}
@@ -247,7 +156,7 @@ func getting(bucket, key string) *edriv1.KeyOp {
 // revision executes a put and returns the key's revision.
 func (c *cabinet) revision(op *edriv1.Op) event.Position {
 	c.Helper()
-	return event.Position(c.must(op).GetKeyChanged().GetRevision())
+	return event.Position(c.Must(op).GetKeyChanged().GetRevision())
 }
 
 func render(e Entry, err error) string {
@@ -269,7 +178,7 @@ func firstOf(err error) event.Position {
 }
 
 func (c *cabinet) get(bucket, key string) string {
-	v := c.core.View()
+	v := c.Core.View()
 	defer v.Close()
 	e, err := Get(v, bucket, key)
 	c.readsTheSame(v, bucket, key, &e, err)
@@ -296,7 +205,7 @@ func (c *cabinet) readsTheSame(v *core.View, bucket, key string, want *Entry, wa
 }
 
 func (c *cabinet) getAt(bucket, key string, p event.Position) string {
-	v := c.core.View()
+	v := c.Core.View()
 	defer v.Close()
 	return render(GetAt(v, bucket, key, p))
 }
@@ -304,7 +213,7 @@ func (c *cabinet) getAt(bucket, key string, p event.Position) string {
 // history renders the kept history: "… put@1 deleted@2".
 func (c *cabinet) history(bucket, key string) string {
 	c.Helper()
-	v := c.core.View()
+	v := c.Core.View()
 	defer v.Close()
 	list, more, cut, err := History(v, bucket, key, 0, MaxHistory)
 	if err != nil || more {
@@ -322,7 +231,7 @@ func (c *cabinet) history(bucket, key string) string {
 
 func (c *cabinet) list(bucket, prefix, after string, limit int) string {
 	c.Helper()
-	v := c.core.View()
+	v := c.Core.View()
 	defer v.Close()
 	list, more, err := List(v, bucket, prefix, after, limit, true)
 	if err != nil {
@@ -340,7 +249,7 @@ func (c *cabinet) list(bucket, prefix, after string, limit int) string {
 
 func (c *cabinet) bucket(name string) Bucket {
 	c.Helper()
-	v := c.core.View()
+	v := c.Core.View()
 	defer v.Close()
 	b, err := BucketOf(v, name)
 	if err != nil {
@@ -353,7 +262,7 @@ func (c *cabinet) bucket(name string) Bucket {
 // between commits.
 func (c *cabinet) changes(w Watched) string {
 	c.Helper()
-	v := c.core.View()
+	v := c.Core.View()
 	defer v.Close()
 	r := v.Journal().Read(log.Query{Stream: w.Stream()})
 	defer r.Close()
@@ -390,7 +299,7 @@ func (c *cabinet) changes(w Watched) string {
 // rows counts the rows of a kind, or the timers for 't'.
 func (c *cabinet) rows(kind byte) int {
 	c.Helper()
-	v := c.core.View()
+	v := c.Core.View()
 	defer v.Close()
 	machine, lo, hi := machineName, []byte{kind}, []byte{kind + 1}
 	if kind == 't' {
@@ -408,7 +317,7 @@ func (c *cabinet) rows(kind byte) int {
 	return n
 }
 
-func equal[T comparable](t failer, what string, got, want T) {
+func equal[T comparable](t machinetest.T, what string, got, want T) {
 	t.Helper()
 	if got != want {
 		t.Errorf("%s is %v, want %v", what, got, want)

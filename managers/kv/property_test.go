@@ -169,7 +169,7 @@ func TestMachineDoesWhatTheModelSays(t *testing.T) {
 		}
 		defer func() { _ = os.RemoveAll(dir) }()
 		c := openCabinet(t, dir)
-		defer func() { _ = c.core.Close() }()
+		defer func() { _ = c.Core.Close() }()
 		p := &play{T: t, c: c, m: &model{now: c.now}}
 		p.make()
 		for range rapid.IntRange(10, 60).Draw(t, "steps") {
@@ -189,7 +189,7 @@ func (p *play) config() *edriv1.BucketConfig {
 }
 
 func (p *play) make() {
-	p.c.must(makeBucket("b", p.config()))
+	p.c.Must(makeBucket("b", p.config()))
 	p.m.last++
 	p.m.keys, p.m.floor = map[string]*modelKey{}, 0
 }
@@ -198,12 +198,12 @@ func (p *play) step() {
 	key := rapid.SampledFrom(playKeys).Draw(p.T, "key")
 	switch rapid.IntRange(0, 15).Draw(p.T, "step") {
 	case 0:
-		p.c.must(dropBucket("b"))
+		p.c.Must(dropBucket("b"))
 		p.m.last++
 		p.make()
 	case 1:
 		history, keep := p.m.history, p.m.keep
-		p.c.must(changeBucket("b", p.config()))
+		p.c.Must(changeBucket("b", p.config()))
 		if history != p.m.history || keep != p.m.keep {
 			p.m.last++
 		}
@@ -248,7 +248,7 @@ func (p *play) put(key string) {
 	if ttl > 0 {
 		p.m.keys[key].expires = p.m.now + ttl
 	}
-	r := p.c.must(putOf(o)).GetKeyChanged()
+	r := p.c.Must(putOf(o)).GetKeyChanged()
 	if r.Revision != uint64(p.m.last) || r.Previous != actual {
 		p.Fatalf("put is %v, want %d after %d", r, p.m.last, actual)
 	}
@@ -257,7 +257,7 @@ func (p *play) put(key string) {
 func (p *play) remove(key string, purged bool) {
 	op := remove("b", key)
 	op.GetDeleteKey().Purge = purged
-	r := p.c.must(op).GetKeyChanged()
+	r := p.c.Must(op).GetKeyChanged()
 	was, there := p.m.there(key)
 	if there != (r.Revision != 0) || there && r.Previous != uint64(was.revision) {
 		p.Fatalf("delete is %v, key there %v", r, there)
@@ -274,7 +274,7 @@ func (p *play) remove(key string, purged bool) {
 func (p *play) transact(key string) {
 	other := rapid.SampledFrom(playKeys).Draw(p.T, "other")
 	_, there := p.m.there(other)
-	done := p.c.must(transact(&edriv1.KeyTransaction{
+	done := p.c.Must(transact(&edriv1.KeyTransaction{
 		Compare:   []*edriv1.CompareKey{existing("b", other, true)},
 		Then:      []*edriv1.KeyOp{inTransaction(put("b", key, "t")), inTransaction(put("b", other, "u"))},
 		Otherwise: []*edriv1.KeyOp{inTransaction(remove("b", key))},

@@ -14,8 +14,8 @@ import (
 func TestAReaderGoesFromBucketToBucket(t *testing.T) {
 	t.Parallel()
 	c := newCabinet(t)
-	c.do(makeBucket("a", nil), makeBucket("b", nil), put("a", "k", "in a"), put("b", "k", "in b"), put("b", "l", "other"))
-	v := c.core.View()
+	c.Do(makeBucket("a", nil), makeBucket("b", nil), put("a", "k", "in a"), put("b", "k", "in b"), put("b", "l", "other"))
+	v := c.Core.View()
 	defer v.Close()
 	r := NewReader(v)
 	var dst []byte
