@@ -12,11 +12,11 @@ import (
 
 func (p *plant) mustAs(principal string, op *edriv1.Op) {
 	p.Helper()
-	b, info, err := p.check(op)
+	b, info, err := p.Check(op)
 	if err != nil {
 		p.Fatalf("check commit: %v", err)
 	}
-	if r := p.raw((&core.Seal{Principal: principal}).Append(nil, b, info)); r.Error != nil {
+	if r := p.Apply((&core.Seal{Principal: principal}).Append(nil, b, info)); r.Error != nil {
 		p.Fatalf("%v: %v", op, r.Error)
 	}
 }
@@ -44,7 +44,7 @@ func (p *plant) actors() string {
 
 func begunAt(t *testing.T, level uint32) *plant {
 	p, _ := setup(t)
-	p.raw(core.FeatureCommit(level, 0))
+	p.Apply(core.FeatureCommit(level, 0))
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	return p
 }
@@ -60,7 +60,7 @@ func TestEventsOfTheInboxNameTheirSenders(t *testing.T) {
 		p.mustAs("", signalRun("o-1", "paid", "2"))
 		p.mustAs("eve", updateRun("o-1", "u", "rename", "3"))
 		p.mustAs("bob", cancelRunOp("o-1", ""))
-		p.reopen()
+		p.Reopen()
 		equal(t, "a row has a name", p.detailsOf(p.run("o-1").Number).CanceledBy == "bob", level == feature.NamedActs)
 		p.stepAsWorker(entryRecord(1), entryRecord(2), entryRecord(3), entryRecord(4))
 		equal(t, "actors", p.actors(), want)

@@ -18,8 +18,8 @@ import (
 
 func withNumbers(t *testing.T, level uint32) *plant {
 	p, _ := setup(t)
-	p.raw(core.FeatureCommit(level, 0))
-	p.must(defineOp(&edriv1.DefineWorkflow{Name: "renew", Version: 1, Attributes: []*edriv1.WorkflowAttribute{{Name: "n", Type: edriv1.WorkflowAttribute_NUMBER}}}))
+	p.Apply(core.FeatureCommit(level, 0))
+	p.Must(defineOp(&edriv1.DefineWorkflow{Name: "renew", Version: 1, Attributes: []*edriv1.WorkflowAttribute{{Name: "n", Type: edriv1.WorkflowAttribute_NUMBER}}}))
 	return p
 }
 
@@ -68,7 +68,7 @@ func TestAFilterDoesNotGuessARoundedNumber(t *testing.T) {
 	t.Parallel()
 	p := withNumbers(t, feature.ExactNumbers-1)
 	equal(t, "stored", p.beginWithNumber("a", "1541815603606036482"), `{"n":1.5418156036060365e+18}`)
-	p.raw(core.FeatureCommit(feature.ExactNumbers, 0))
+	p.Apply(core.FeatureCommit(feature.ExactNumbers, 0))
 	p.beginWithNumber("b", "1541815603606036481")
 	for filter, want := range map[string]string{
 		"n = 1541815603606036481": "check_failed", "n != 1541815603606036481": "check_failed", "n > 1541815603606036481": "check_failed",

@@ -16,8 +16,8 @@ import (
 func setupLedger(t *testing.T, level uint32) *lookbackScene {
 	t.Helper()
 	o := setupLookbackScene(t, "a", "b", "c")
-	o.raw(core.FeatureCommit(level, 0))
-	o.raw(core.SetRuleCommit(core.Rule{StreamPrefix: "s", Age: time.Second}, 0))
+	o.Apply(core.FeatureCommit(level, 0))
+	o.Apply(core.SetRuleCommit(core.Rule{StreamPrefix: "s", Age: time.Second}, 0))
 	return o
 }
 
@@ -30,7 +30,7 @@ func (o *lookbackScene) passRule() (left int) {
 	if err != nil {
 		o.Fatalf("rules: %v", err)
 	}
-	o.raw(core.PassRulesCommit(due, 0))
+	o.Apply(core.PassRulesCommit(due, 0))
 	v = o.View()
 	defer v.Close()
 	invariants(o, v)
@@ -56,10 +56,10 @@ func TestARunThatContinuesAsNewKeepsItsBacklog(t *testing.T) {
 		equal(t, "events that are kept", o.passRule(), 3-i)
 	}
 	r := o.run("o-1")
-	o.must(resetRun("o-1", r.Number, uint64(r.History[0].From)))
+	o.Must(resetRun("o-1", r.Number, uint64(r.History[0].From)))
 	equal(t, "after a reset", o.passRule(), 1)
 	o.mustStep("o-1", completeRecord("1"))
-	o.must(deleteRun("o-1", r.Number))
+	o.Must(deleteRun("o-1", r.Number))
 	equal(t, "after the end", o.passRule(), 0)
 }
 
@@ -97,7 +97,7 @@ func TestAWaitFailsIfTheBacklogOfItsChainIsDeleted(t *testing.T) {
 		*o.now += int64(waits.BacklogKept + time.Second)
 		o.mustStep("o-1", continuesRecord())
 		if forgotten {
-			o.must(deleteRun("o-1", first))
+			o.Must(deleteRun("o-1", first))
 		}
 		equal(t, "events that are kept", o.passRule(), 0)
 		o.news("later")
@@ -112,12 +112,12 @@ func TestAWaitSkipsDeletedEventsFromBeforeAForgottenFirstRun(t *testing.T) {
 	for _, level := range []uint32{feature.TellLosses, feature.ChainBacklogs} {
 		o := setupLedger(t, level)
 		o.mustStep("o-1", completeRecord("1"))
-		o.must(deleteRun("o-1", o.run("o-1").Number))
+		o.Must(deleteRun("o-1", o.run("o-1").Number))
 		equal(t, "events that are kept", o.passRule(), 0)
 		o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 		first := o.run("o-1").Number
 		o.mustStep("o-1", continuesRecord())
-		o.must(deleteRun("o-1", first))
+		o.Must(deleteRun("o-1", first))
 		o.news("later")
 		o.mustStep("o-1", awaitAfter(1, "", o.start))
 		o.looks()

@@ -25,22 +25,22 @@ func BenchmarkRunOfThreeSteps(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			info, err := p.cfg.Machines.CheckCommit(encoded, event.DefaultLimits())
+			info, err := p.Machines.CheckCommit(encoded, event.DefaultLimits())
 			if err != nil {
 				b.Fatal(err)
 			}
 			commits[i] = core.SealCommit(nil, encoded, info, 0)
 		}
-		p.index++
+		p.Index++
 		now += 1e6
 		entry := core.EncodeEntry(core.EntryHeader{Feature: 1, Epoch: testEpoch, Now: now, Stamp: now}, commits)
 		b.StartTimer()
-		outcomes, err := p.core.Apply(p.index, 1, entry)
+		outcomes, err := p.Core.Apply(p.Index, 1, entry)
 		if err != nil {
 			b.Fatal(err)
 		}
-		p.core.Publish()
-		p.core.Notify()
+		p.Core.Publish()
+		p.Core.Notify()
 		b.StopTimer()
 		return outcomes
 	}

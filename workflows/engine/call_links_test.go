@@ -17,7 +17,7 @@ func TestACallIsGoneOnceTheLinkedClusterHasForgottenIt(t *testing.T) {
 	t.Parallel()
 	for days, gone := range map[int64]bool{29: false, 31: true} {
 		p, now := setup(t)
-		p.raw(core.FeatureCommit(feature.Calls, 0))
+		p.Apply(core.FeatureCommit(feature.Calls, 0))
 		number := p.begin(&edriv1.StartRun{Id: "o", Type: "order"})
 		attempt := func(id string) *edriv1.RunRecord {
 			return requestRecord(1, cloudEvent(id, "charge", event.KindRequest, "70"), time.Minute)
@@ -25,13 +25,13 @@ func TestACallIsGoneOnceTheLinkedClusterHasForgottenIt(t *testing.T) {
 		p.mustStep("o", attempt("1/1"))
 		bank := event.Epoch{7}
 		claim := &edriv1.ClaimRequest{Subscription: "edri.ask.l", Request: p.request(number, 1), Cluster: bank[:]}
-		p.must(&edriv1.Op{Op: &edriv1.Op_ClaimRequest{ClaimRequest: claim}})
+		p.Must(&edriv1.Op{Op: &edriv1.Op_ClaimRequest{ClaimRequest: claim}})
 		*now += days * int64(24*time.Hour)
 		p.ring()
 		p.mustStep("o", entryRecord(1), attempt("1/2"))
 		again := event.Position(p.request(number, 1))
 
-		v := p.core.View()
+		v := p.Core.View()
 		answer, err := router.CloseAttempt(v, again, *now)
 		v.Close()
 		if err != nil {

@@ -22,7 +22,7 @@ func TestTheRequestsOfAnOlderWorkerAreCallsToo(t *testing.T) {
 		return requestRecord(seq, cloudEvent(id, "charge", event.KindRequest, "70"), time.Minute)
 	}
 	hash := func(request uint64) ids.Hash {
-		v := p.core.View()
+		v := p.Core.View()
 		defer v.Close()
 		r, _, err := router.RequestOf(v, event.Position(request))
 		if err != nil {
@@ -32,7 +32,7 @@ func TestTheRequestsOfAnOlderWorkerAreCallsToo(t *testing.T) {
 	}
 	p.mustStep("o", attempt(1, "1/1"))
 	first := p.request(number, 1)
-	p.raw(core.FeatureCommit(feature.Calls, 0))
+	p.Apply(core.FeatureCommit(feature.Calls, 0))
 	*now += int64(time.Minute)
 	p.ring()
 	p.mustStep("o", entryRecord(1), attempt(1, "1/2"), attempt(2, "2/1"))
@@ -41,13 +41,13 @@ func TestTheRequestsOfAnOlderWorkerAreCallsToo(t *testing.T) {
 		t.Errorf("the attempts have the hashes %v and %v, another call has %v", hash(first), hash(again), hash(other))
 	}
 
-	p.must(respondOp(first, cloudEvent("late", "charged", event.KindResponse, "")))
+	p.Must(respondOp(first, cloudEvent("late", "charged", event.KindResponse, "")))
 	if got := p.inbox("o"); !strings.HasPrefix(got, `2 request.completed {"seq":1,`) {
 		t.Errorf("the inbox is %s", got)
 	}
-	equal(t, "second response", p.must(respondOp(again, cloudEvent("again", "charged", event.KindResponse, ""))).GetResponded().GetCode(), "already_answered")
+	equal(t, "second response", p.Must(respondOp(again, cloudEvent("again", "charged", event.KindResponse, ""))).GetResponded().GetCode(), "already_answered")
 
-	p.must(terminateRun("o", ""))
+	p.Must(terminateRun("o", ""))
 	for range 2 {
 		*now += int64(60 * 24 * time.Hour)
 		p.ring()

@@ -13,10 +13,10 @@ func TestASeenCancelAndAPauseReachTheNextRun(t *testing.T) {
 	t.Parallel()
 	continued := func(level uint32) *plant {
 		p, _ := setup(t)
-		p.raw(core.FeatureCommit(level, 0))
+		p.Apply(core.FeatureCommit(level, 0))
 		p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-		p.must(cancelRunOp("o-1", "enough"))
-		p.must(pauseRun("o-1", true, "wait"))
+		p.Must(cancelRunOp("o-1", "enough"))
+		p.Must(pauseRun("o-1", true, "wait"))
 		p.mustStep("o-1", entryRecord(1), continueRecord(&edriv1.StartRun{}))
 		return p
 	}
@@ -26,7 +26,7 @@ func TestASeenCancelAndAPauseReachTheNextRun(t *testing.T) {
 
 	p = continued(feature.CancelChains)
 	equal(t, "inbox", p.inbox("o-1"), `1 cancel.requested {"reason":"the run before it was asked to end"}`)
-	p.must(pauseRun("o-1", false, ""))
+	p.Must(pauseRun("o-1", false, ""))
 	equal(t, "history", p.history("o-1", p.run("o-1").Number), "started paused resumed")
 	p.mustStep("o-1", entryRecord(1), continueRecord(&edriv1.StartRun{}))
 	equal(t, "after the cancel was ignored again", p.run("o-1").Status, workflows.Canceled)
@@ -36,7 +36,7 @@ func TestATerminatedRunDoesNotContinue(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	p.must(terminateRun("o-1", ""))
+	p.Must(terminateRun("o-1", ""))
 	p.step("o-1", continueRecord(&edriv1.StartRun{}))
 	equal(t, "status", p.run("o-1").Status, workflows.Terminated)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -23,7 +24,7 @@ func (p *plant) ahead(id string, from uint64, names ...string) *edriv1.CommitRes
 	for _, name := range names {
 		a.Carry = append(a.Carry, &edriv1.RunSignal{Name: name})
 	}
-	return p.do(advanceRunOp(a))
+	return p.Do(advanceRunOp(a))
 }
 
 func (p *plant) mustAhead(id string, from uint64, names ...string) {
@@ -47,13 +48,13 @@ func TestSignalsGoAheadOfTheEnd(t *testing.T) {
 	p, _ := setup(t)
 	first := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	p.mustAhead("o-1", 0, "a", "b")
-	p.must(signalRun("o-1", "late", "1"))
-	p.must(updateRun("o-1", "u", "add", ""))
+	p.Must(signalRun("o-1", "late", "1"))
+	p.Must(updateRun("o-1", "u", "add", ""))
 	p.mustAhead("o-1", 2, "c")
-	p.reopen()
+	p.Reopen()
 	p.check1(t)
 	p.mustStep("o-1", carriedRecord(3))
-	p.must(signalRun("o-1", "new", ""))
+	p.Must(signalRun("o-1", "new", ""))
 	r := p.run("o-1")
 	equal(t, "the run", fmt.Sprint(r.First, r.Unread, r.Entry), fmt.Sprint(first, 6, 0))
 	equal(t, "inbox", p.inbox("o-1"), `1 signal.received {"name":"a"} | 2 signal.received {"name":"b"} | 3 signal.received {"name":"c"} | `+
@@ -62,7 +63,7 @@ func TestSignalsGoAheadOfTheEnd(t *testing.T) {
 	// And again, before they are taken.
 	p.mustStep("o-1", entryRecord(1), continueRecord(&edriv1.StartRun{}))
 	equal(t, "inbox of the third", p.inbox("o-1")[:strings.Index(p.inbox("o-1"), " | 3")], `1 signal.received {"name":"b"} | 2 signal.received {"name":"c"}`)
-	p.must(terminateRun("o-1", ""))
+	p.Must(terminateRun("o-1", ""))
 	equal(t, "unhandled", p.history("o-1", 0), "started terminated unhandled unhandled unhandled unhandled unhandled")
 }
 
@@ -72,12 +73,12 @@ func TestWhatWentAheadIsVoid(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(p *plant){
 		"completed":  func(p *plant) { p.mustStep("o-1", completeRecord("1")) },
-		"terminated": func(p *plant) { p.must(terminateRun("o-1", "")) },
+		"terminated": func(p *plant) { p.Must(terminateRun("o-1", "")) },
 		"without it": func(p *plant) { p.mustStep("o-1", continueRecord(&edriv1.StartRun{}, &edriv1.RunSignal{Name: "a"})) },
-		"reset":      func(p *plant) { p.must(resetRun("o-1", 0, 1)) },
+		"reset":      func(p *plant) { p.Must(resetRun("o-1", 0, 1)) },
 		"begun anew": func(p *plant) { p.mustAhead("o-1", 0, "x") },
 		"started": func(p *plant) {
-			p.must(startRunOp(&edriv1.StartRun{Id: "o-1", Type: "order", Conflict: edriv1.StartRun_TERMINATE}))
+			p.Must(startRunOp(&edriv1.StartRun{Id: "o-1", Type: "order", Conflict: edriv1.StartRun_TERMINATE}))
 		},
 		"its timeout": nil,
 	} {
@@ -99,7 +100,7 @@ func TestWhatWentAheadIsVoid(t *testing.T) {
 			}
 			p.check1(t)
 			for range 5 {
-				p.raw(internal(16, []byte{8, 0xe8, 7}))
+				p.Apply(machinetest.LeaderCommit(16, []byte{8, 0xe8, 7}))
 				p.check1(t)
 			}
 			want := map[string]int{"begun anew": 1}[name]
@@ -122,7 +123,7 @@ func TestCarryIsChecked(t *testing.T) {
 	// The same advance again is the same.
 	r := p.run("o-1")
 	again := advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: r.Advance, Nonce: r.Advance + 999, CarryFrom: 0, Carry: []*edriv1.RunSignal{{Name: "a"}, {Name: "b"}}})
-	p.must(again)
+	p.Must(again)
 	completed := completeRecord("1")
 	completed.GetEnd().Carried = 2
 	for name, a := range map[string]*edriv1.AdvanceRun{
@@ -132,7 +133,7 @@ func TestCarryIsChecked(t *testing.T) {
 	} {
 		equal(t, name, p.refused(advanceRunOp(a)), event.CodeInvalid)
 	}
-	equal(t, "beside an end", p.do(advanceRunOp(&edriv1.AdvanceRun{
+	equal(t, "beside an end", p.Do(advanceRunOp(&edriv1.AdvanceRun{
 		Id: "o-1", Advance: r.Advance + 1, Nonce: 7, Records: []*edriv1.RunRecord{completeRecord("1")}, Carry: []*edriv1.RunSignal{{Name: "a"}},
 	})).GetError().GetCode(), "invalid")
 	// Signals beside are before them, in the first event, if that has room.
@@ -159,24 +160,24 @@ func TestSignalsThatAreNotReceivedAreBounded(t *testing.T) {
 	p, _ := setup(t)
 	unreceived := func(signals, bytes uint64) {
 		r := p.run("o-1")
-		p.must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: r.Advance + 1, Nonce: r.Advance, Unreceived: signals, UnreceivedBytes: bytes}))
+		p.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: r.Advance + 1, Nonce: r.Advance, Unreceived: signals, UnreceivedBytes: bytes}))
 	}
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	unreceived(limits.MaxUnreceived-1, 7)
-	p.must(signalRun("o-1", "s", ""))
+	p.Must(signalRun("o-1", "s", ""))
 	for _, op := range []*edriv1.Op{signalRun("o-1", "s", ""), startRunOp(&edriv1.StartRun{Id: "o-1", Type: "order", Conflict: edriv1.StartRun_USE, Signal: &edriv1.RunSignal{Name: "s"}})} {
-		equal(t, "one more", p.code(op), "quota_exceeded")
+		equal(t, "one more", p.Code(op), "quota_exceeded")
 	}
-	p.must(updateRun("o-1", "u", "add", ""))
-	p.must(cancelRunOp("o-1", ""))
+	p.Must(updateRun("o-1", "u", "add", ""))
+	p.Must(cancelRunOp("o-1", ""))
 	size := uint64(len(`{"name":"s"}`))
 	unreceived(1, limits.MaxUnreceivedBytes-size-p.mailBytes("o-1"))
-	p.must(signalRun("o-1", "s", ""))
-	equal(t, "bytes beyond", p.code(signalRun("o-1", "s", "")), "quota_exceeded")
-	p.reopen()
-	equal(t, "after a restart", p.code(signalRun("o-1", "s", "")), "quota_exceeded")
+	p.Must(signalRun("o-1", "s", ""))
+	equal(t, "bytes beyond", p.Code(signalRun("o-1", "s", "")), "quota_exceeded")
+	p.Reopen()
+	equal(t, "after a restart", p.Code(signalRun("o-1", "s", "")), "quota_exceeded")
 	unreceived(0, 0)
-	p.must(signalRun("o-1", "s", ""))
+	p.Must(signalRun("o-1", "s", ""))
 
 	// They count in the next run from its begin, and leave room for those that have not been
 	// taken.
@@ -190,18 +191,18 @@ func TestSignalsThatAreNotReceivedAreBounded(t *testing.T) {
 	mail := int(p.run("o-1").Unread)
 	p.mustStep("o-1", carriedRecord(limits.MaxUnreceived+limits.MaxMail))
 	equal(t, "unread", p.run("o-1").Unread, uint64(limits.MaxUnreceived+limits.MaxMail+mail))
-	equal(t, "one more for the next", p.code(signalRun("o-1", "s", "")), "quota_exceeded")
-	p.must(updateRun("o-1", "another", "add", ""))
+	equal(t, "one more for the next", p.Code(signalRun("o-1", "s", "")), "quota_exceeded")
+	p.Must(updateRun("o-1", "another", "add", ""))
 	// The commit of an end that takes all of it along once more.
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
 	equal(t, "unread by the third", p.run("o-1").Unread, uint64(limits.MaxUnreceived+limits.MaxMail+mail+1))
-	p.must(terminateRun("o-1", ""))
+	p.Must(terminateRun("o-1", ""))
 }
 
 // mailBytes are those of a run's signals and updates that it has not consumed.
 func (p *plant) mailBytes(id string) uint64 {
 	p.Helper()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	r, err := rows.FindRun(v, rows.Target{ID: []byte(id)})
 	if err != nil {
@@ -219,7 +220,7 @@ func TestManyEntriesGoToTheWorkerInParts(t *testing.T) {
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Delay: int64(time.Second)})
 	text := jsonText(limits.MaxPayload)
 	for range 11 {
-		o.must(signalRun("o-1", "s", text))
+		o.Must(signalRun("o-1", "s", text))
 	}
 	*o.now += int64(time.Second)
 	o.ring()

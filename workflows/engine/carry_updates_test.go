@@ -15,12 +15,12 @@ const unhandled = `{"type":"edri.unhandled","message":"the run ended before it h
 // consumed a signal; u-3 is unread.
 func deferring(t *testing.T, level uint32) (p *plant, number uint64) {
 	p, _ = setup(t)
-	p.raw(core.FeatureCommit(level, 0))
+	p.Apply(core.FeatureCommit(level, 0))
 	number = p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	p.must(updateRun("o-1", "u-1", "add", "1"))
-	p.must(updateRun("o-1", "u-2", "add", "2"))
-	p.must(signalRun("o-1", "s", ""))
-	p.must(updateRun("o-1", "u-3", "add", "3"))
+	p.Must(updateRun("o-1", "u-1", "add", "1"))
+	p.Must(updateRun("o-1", "u-2", "add", "2"))
+	p.Must(signalRun("o-1", "s", ""))
+	p.Must(updateRun("o-1", "u-3", "add", "3"))
 	p.mustStep("o-1", entryRecord(1), rejectRecord(2, unhandled), entryRecord(3), finishRecord("u-1", "1"))
 	p.check1(t)
 	return p, number
@@ -40,9 +40,9 @@ func TestADeferredUpdateFailsIfItsRunDoesNotContinue(t *testing.T) {
 	t.Parallel()
 	p, first := deferring(t, feature.UpdatesAcrossRuns)
 	equal(t, "before the end", p.answerOf(first, "u-2"), "open")
-	p.must(terminateRun("o-1", ""))
+	p.Must(terminateRun("o-1", ""))
 	equal(t, "after the end", p.answerOf(first, "u-2"), "failed "+unhandled)
-	p.must(deleteRun("o-1", first))
+	p.Must(deleteRun("o-1", first))
 	equal(t, "rows", p.rows(), "")
 }
 
@@ -52,12 +52,12 @@ func TestAChainKnowsAnUpdateUntilItsRunIsForgotten(t *testing.T) {
 	for range 3 {
 		p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
 	}
-	p.must(updateRun("o-1", "u-1", "add", "1"))
+	p.Must(updateRun("o-1", "u-1", "add", "1"))
 	equal(t, "entries after a repeat", p.run("o-1").Unread, 2)
 	p.check1(t)
-	p.must(deleteRun("o-1", first))
+	p.Must(deleteRun("o-1", first))
 	p.check1(t)
-	p.must(updateRun("o-1", "u-1", "add", "1"))
+	p.Must(updateRun("o-1", "u-1", "add", "1"))
 	equal(t, "entries after the run was forgotten", p.run("o-1").Unread, 3)
 }
 
@@ -65,11 +65,11 @@ func TestAnotherChainOfTheIDKnowsNoUpdates(t *testing.T) {
 	t.Parallel()
 	p, _ := deferring(t, feature.UpdatesAcrossRuns)
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
-	p.must(terminateRun("o-1", ""))
-	p.must(updateRun("o-1", "u-1", "add", "1")) // a repeat, and not run_ended
+	p.Must(terminateRun("o-1", ""))
+	p.Must(updateRun("o-1", "u-1", "add", "1")) // a repeat, and not run_ended
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
-	p.must(updateRun("o-1", "u-1", "add", "1"))
+	p.Must(updateRun("o-1", "u-1", "add", "1"))
 	equal(t, "entries", p.run("o-1").Unread, 1)
 }
 
@@ -79,6 +79,6 @@ func TestUpdatesBelowTheLevelOfChains(t *testing.T) {
 	p, first := deferring(t, feature.UpdatesAcrossRuns-1)
 	equal(t, "u-2", p.answerOf(first, "u-2"), "failed "+unhandled)
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
-	p.must(updateRun("o-1", "u-1", "add", "1"))
+	p.Must(updateRun("o-1", "u-1", "add", "1"))
 	equal(t, "inbox", p.inbox("o-1"), `1 update.accepted {"id":"u-3","name":"add","input":3} | 2 update.accepted {"id":"u-1","name":"add","input":1}`)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -36,7 +37,7 @@ func TestEndsOfChildrenReachTheirParent(t *testing.T) {
 	equal(t, "parent", p.detailsOf(p.run("c1").Number).Parent, fmt.Sprint("p/", parent))
 	p.mustStep("c1", completeRecord(`{"a":1}`))
 	p.mustStep("c2", failRecord(`{"message":"no"}`))
-	p.must(terminateRun("c3", "why"))
+	p.Must(terminateRun("c3", "why"))
 	*now += 1000
 	p.ring()
 	refused := func(seq int, typ, message string) string {
@@ -81,14 +82,14 @@ func TestParentKeepsChildrenThatGoOn(t *testing.T) {
 	p.mustStep("c", continueRecord(&edriv1.StartRun{Input: "2"}))
 	p.check1(t)
 	p.mustStep("c", ownRecord(workflows.KindStepCompleted, "1"))
-	p.must(resetRun("c", 0, uint64(p.run("c").History[0].From)))
+	p.Must(resetRun("c", 0, uint64(p.run("c").History[0].From)))
 	p.check1(t)
 	equal(t, "inbox while it goes on", p.inbox("p"), "")
 	equal(t, "parent", p.detailsOf(p.run("c").Number).Parent, p.detailsOf(first).Parent)
 	p.mustStep("c", completeRecord("3"))
 	equal(t, "inbox", p.inbox("p"), `1 child.completed {"seq":1,"status":"completed","result":3}`)
 	// A child that is reset when the parent knows its end is nobody's.
-	p.must(resetRun("c", 0, uint64(p.run("c").History[0].From)))
+	p.Must(resetRun("c", 0, uint64(p.run("c").History[0].From)))
 	p.mustStep("c", completeRecord("4"))
 	equal(t, "inbox after that", p.inbox("p"), `1 child.completed {"seq":1,"status":"completed","result":3}`)
 }
@@ -97,12 +98,12 @@ func TestChildrenAreClosedAsTheirParentSaid(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	for what, end := range map[string]func(p *plant){
-		"terminated": func(p *plant) { p.must(terminateRun("p", "")) },
+		"terminated": func(p *plant) { p.Must(terminateRun("p", "")) },
 		"completed":  func(p *plant) { p.mustStep("p", completeRecord("1")) },
 		"continued":  func(p *plant) { p.mustStep("p", continueRecord(&edriv1.StartRun{})) },
 		"deleted at once": func(p *plant) {
 			number := p.run("p").Number
-			if r := p.do(terminateRun("p", ""), deleteRun("p", number)); r.Error != nil {
+			if r := p.Do(terminateRun("p", ""), deleteRun("p", number)); r.Error != nil {
 				p.Fatalf("%v", r.Error)
 			}
 		},
@@ -132,7 +133,7 @@ func TestChildrenAreClosedAsTheirParentSaid(t *testing.T) {
 // count returns how many rows of a kind there are.
 func (p *plant) count(kind byte) int {
 	p.Helper()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	it := v.Scan(rows.Table, []byte{kind}, []byte{kind + 1}, false)
 	defer it.Close()
@@ -158,15 +159,15 @@ func TestManyChildrenAreClosedOverSeveralEntries(t *testing.T) {
 	for seq := uint64(1); seq <= 3; seq++ { // these cost more
 		id := fmt.Sprint("c", seq)
 		for range 500 {
-			p.must(signalRun(id, "s", ""))
+			p.Must(signalRun(id, "s", ""))
 		}
 	}
-	p.must(terminateRun("p", ""))
-	fire := internal(16, []byte{8, 0xe8, 7})
+	p.Must(terminateRun("p", ""))
+	fire := machinetest.LeaderCommit(16, []byte{8, 0xe8, 7})
 	var left []int
 	for range 5 {
 		p.check1(t)
-		p.raw(fire)
+		p.Apply(fire)
 		left = append(left, p.count(rows.KindChild))
 	}
 	equal(t, "children after each entry", fmt.Sprint(left), "[1998 1498 498 0 0]")
@@ -182,25 +183,25 @@ func TestRequests(t *testing.T) {
 		requestRecord(3, ask("q3"), time.Minute), requestRecord(4, ask("q4"), time.Minute))
 	equal(t, "one that is there", p.step("o-1", requestRecord(5, ask("q1"), time.Minute)).GetError().GetCode(), "exists")
 	first, third, fourth := p.request(number, 1), p.request(number, 3), p.request(number, 4)
-	p.must(respondOp(first, cloudEvent("a1", "answer", event.KindResponse, `{"a":"<b>"}`)))
+	p.Must(respondOp(first, cloudEvent("a1", "answer", event.KindResponse, `{"a":"<b>"}`)))
 	equal(t, "in the same commit", p.inbox("o-1"), fmt.Sprintf(`1 request.completed {"seq":1,"position":%d,"response":{"specversion":"1.0","id":"a1","source":"tests","type":"answer","datacontenttype":"application/json","edrikind":"response","data":{"a":"<b>"}}}`, first+7))
 	drop := ownRecord(workflows.KindRequestDropped, `{"seq":3}`)
 	drop.Do = &edriv1.RunRecord_DropRequest{DropRequest: 3}
 	p.mustStep("o-1", entryRecord(1), drop)
 	p.mustStep("o-1", drop)
-	equal(t, "response to what was dropped", p.must(respondOp(third, cloudEvent("a3", "answer", event.KindResponse, ""))).GetResponded().GetCode(), "deadline_exceeded")
+	equal(t, "response to what was dropped", p.Must(respondOp(third, cloudEvent("a3", "answer", event.KindResponse, ""))).GetResponded().GetCode(), "deadline_exceeded")
 	equal(t, "open", p.run("o-1").Open, 2)
-	p.must(pauseRun("o-1", true, "")) // it comes all the same
+	p.Must(pauseRun("o-1", true, "")) // it comes all the same
 	*now += int64(time.Minute)
-	p.raw(internal(16, []byte{8, 0xe8, 7}))
+	p.Apply(machinetest.LeaderCommit(16, []byte{8, 0xe8, 7}))
 	equal(t, "inbox", p.inbox("o-1"), `2 request.expired {"seq":2} | 3 request.expired {"seq":4}`)
-	p.must(pauseRun("o-1", false, ""))
+	p.Must(pauseRun("o-1", false, ""))
 	// The number may be used again, for another attempt.
 	p.mustStep("o-1", entryRecord(2), entryRecord(3), requestRecord(4, ask("q4b"), time.Minute))
 	again := p.request(number, 4)
-	equal(t, "response to the first attempt", p.must(respondOp(fourth, cloudEvent("a4", "answer", event.KindResponse, ""))).GetResponded().GetCode(), "deadline_exceeded")
-	p.must(terminateRun("o-1", ""))
-	equal(t, "response after the end", p.must(respondOp(again, cloudEvent("a4b", "answer", event.KindResponse, ""))).GetResponded().GetCode(), "deadline_exceeded")
+	equal(t, "response to the first attempt", p.Must(respondOp(fourth, cloudEvent("a4", "answer", event.KindResponse, ""))).GetResponded().GetCode(), "deadline_exceeded")
+	p.Must(terminateRun("o-1", ""))
+	equal(t, "response after the end", p.Must(respondOp(again, cloudEvent("a4b", "answer", event.KindResponse, ""))).GetResponded().GetCode(), "deadline_exceeded")
 	*now += int64(2 * time.Hour)
 	p.ring()
 }

@@ -28,8 +28,8 @@ func TestAPersonsResultIsAnEntry(t *testing.T) {
 	p, _ := setup(t)
 	machine := p.engine.StateMachine()
 	equal(t, "feature level", machine.Level(ops.CompleteStep, nil), 3)
-	p.raw(core.FeatureCommit(3, 0))
-	equal(t, "no run", p.code(given("o-1", 1)), "not_found")
+	p.Apply(core.FeatureCommit(3, 0))
+	equal(t, "no run", p.Code(given("o-1", 1)), "not_found")
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	for name, m := range map[string]*edriv1.CompleteStep{
 		"nothing given":             {Id: "o-1", Step: "charge"},
@@ -43,16 +43,16 @@ func TestAPersonsResultIsAnEntry(t *testing.T) {
 		equal(t, name, p.refused(completeStep(m)), event.CodeInvalid)
 	}
 	stale := completeStep(&edriv1.CompleteStep{Id: "o-1", Step: "charge", Seq: 1, Result: "7", Through: 7})
-	equal(t, "the run has gone on", p.code(stale), "revision_conflict")
-	p.must(completeStep(&edriv1.CompleteStep{Id: "o-1", Step: "charge", Seq: 1, Error: `{"type":"lost"}`, Note: "they said so"}))
+	equal(t, "the run has gone on", p.Code(stale), "revision_conflict")
+	p.Must(completeStep(&edriv1.CompleteStep{Id: "o-1", Step: "charge", Seq: 1, Error: `{"type":"lost"}`, Note: "they said so"}))
 	if got := p.inbox("o-1"); !strings.Contains(got, `step.resolved {"seq":1,"name":"charge","error":{"type":"lost"},"reason":"they said so"}`) {
 		t.Errorf("inbox %s", got)
 	}
-	p.must(terminateRun("o-1", "why"))
+	p.Must(terminateRun("o-1", "why"))
 	if kind, data := p.lastOf("o-1"); kind != workflows.KindUnhandled || !strings.HasPrefix(string(data), `{"kind":"step.resolved","data":{"seq":1`) {
 		t.Errorf("the last event is %s %s", kind, data)
 	}
-	equal(t, "the run has ended", p.code(given("o-1", 1)), "run_ended")
+	equal(t, "the run has ended", p.Code(given("o-1", 1)), "run_ended")
 }
 
 // A worker's own result is late once a person has given another, also of a worker that has asked for
@@ -61,7 +61,7 @@ func TestAnAdvanceWithALateResultIsRefused(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	p, _ := setup(t)
-	p.raw(core.FeatureCommit(3, 0))
+	p.Apply(core.FeatureCommit(3, 0))
 	for name, c := range map[string]struct {
 		strict bool
 		seq    uint64 // that the person named
@@ -76,27 +76,27 @@ func TestAnAdvanceWithALateResultIsRefused(t *testing.T) {
 	} {
 		id := strings.ReplaceAll(name, " ", "-")
 		p.begin(&edriv1.StartRun{Id: id, Type: "order"})
-		p.must(given(id, c.seq))
+		p.Must(given(id, c.seq))
 		late := p.advance(id, c.record)
 		late.Strict = c.strict
-		equal(t, name, p.code(advanceRunOp(late)), c.want)
+		equal(t, name, p.Code(advanceRunOp(late)), c.want)
 		seen := p.advance(id, entryRecord(1), c.record)
 		seen.Strict = c.strict
-		equal(t, name+", behind the person's", p.code(advanceRunOp(seen)), "")
+		equal(t, name+", behind the person's", p.Code(advanceRunOp(seen)), "")
 	}
 }
 
 func TestARunGoesOnIfAPersonCompletesTheStepThatPausedIt(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
-	p.raw(core.FeatureCommit(3, 0))
+	p.Apply(core.FeatureCommit(3, 0))
 	for reason, paused := range map[string]bool{history.PausedByStep: false, "panic": true} {
 		id := strings.ReplaceAll(reason, " ", "-")
 		p.begin(&edriv1.StartRun{Id: id, Type: "order"})
 		a := p.advance(id)
 		a.Block = &edriv1.RunBlock{Reason: reason}
-		p.must(advanceRunOp(a))
-		p.must(given(id, 1))
+		p.Must(advanceRunOp(a))
+		p.Must(given(id, 1))
 		equal(t, "paused by "+reason, p.run(id).Paused, paused)
 	}
 }
@@ -139,7 +139,7 @@ func TestEntriesThatAnOlderWorkerKnows(t *testing.T) {
 func TestARunThatWaitsForAWorkerWaitsForANewerOne(t *testing.T) {
 	t.Parallel()
 	p, now := setup(t)
-	p.raw(core.FeatureCommit(3, 0))
+	p.Apply(core.FeatureCommit(3, 0))
 	l, err := p.engine.Begin(p)
 	if err != nil {
 		t.Fatal(err)
@@ -155,7 +155,7 @@ func TestARunThatWaitsForAWorkerWaitsForANewerOne(t *testing.T) {
 	step()
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	step()
-	p.must(given("o-1", 0))
+	p.Must(given("o-1", 0))
 	step()
 	for rules, want := range []int{2: 0, 3: 1} {
 		if rules < 2 {

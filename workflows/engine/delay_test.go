@@ -17,12 +17,12 @@ import (
 func TestDelayedRunIsCanceledAtOnce(t *testing.T) {
 	t.Parallel()
 	p, now := setup(t)
-	p.raw(core.FeatureCommit(2, 0))
+	p.Apply(core.FeatureCommit(2, 0))
 	delayed := &edriv1.StartRun{Id: "o-1", Type: "order", Delay: int64(time.Hour), Timeout: int64(time.Hour)}
 	number := p.begin(delayed)
-	p.must(signalRun("o-1", "s", "7"))
-	p.must(updateRun("o-1", "u", "n", ""))
-	p.must(pauseRun("o-1", true, ""))
+	p.Must(signalRun("o-1", "s", "7"))
+	p.Must(updateRun("o-1", "u", "n", ""))
+	p.Must(pauseRun("o-1", true, ""))
 	waiting := make(chan Outcome)
 	go func() {
 		o, err := p.engine.Await(context.Background(), p, "o-1", 0)
@@ -31,18 +31,18 @@ func TestDelayedRunIsCanceledAtOnce(t *testing.T) {
 		}
 		waiting <- o
 	}()
-	p.must(cancelRunOp("o-1", "enough"))
+	p.Must(cancelRunOp("o-1", "enough"))
 	equal(t, "who waits hears of", (<-waiting).Status, workflows.Canceled)
 	equal(t, "history", p.history("o-1", number), "started paused canceled unhandled unhandled")
 	equal(t, "failure", string(p.detailsOf(number).Failure), `{"type":"edri.canceled","message":"enough"}`)
 	equal(t, "its end", string(p.events("run/o-1")[2].Data), `{"error":{"type":"edri.canceled","message":"enough"}}`)
-	equal(t, "again", p.code(cancelRunOp("o-1", "")), "run_ended")
+	equal(t, "again", p.Code(cancelRunOp("o-1", "")), "run_ended")
 	again := p.begin(delayed)
 	*now += 2 * int64(time.Hour)
 	p.ring() // the timers of the first are gone
 	equal(t, "the next of the id", p.runOf("o-1", again).Status, workflows.Running)
 	// A run that has begun may have something to clean up, whether a worker has it or not.
-	p.must(cancelRunOp("o-1", ""))
+	p.Must(cancelRunOp("o-1", ""))
 	equal(t, "once it has begun", p.inbox("o-1"), `1 cancel.requested {}`)
 }
 
@@ -67,7 +67,7 @@ func TestDelayedChildIsCanceledAtOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p, _ := setup(t)
-			p.raw(core.FeatureCommit(c.level, 0))
+			p.Apply(core.FeatureCommit(c.level, 0))
 			p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 			p.mustStep("o-1", childRecord(1, &edriv1.StartRun{Id: "child", Type: "order", Delay: int64(time.Hour)}, edriv1.StartChildRun_CANCEL))
 			p.mustStep("o-1", c.records...)
@@ -85,11 +85,11 @@ func TestResetOfADelayedRunKeepsItsDelay(t *testing.T) {
 		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
 			t.Parallel()
 			p, now := setup(t)
-			p.raw(core.FeatureCommit(level, 0))
+			p.Apply(core.FeatureCommit(level, 0))
 			p.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Delay: int64(time.Hour), Timeout: int64(time.Hour)})
 			due := *now + int64(time.Hour)
 			*now += int64(time.Minute)
-			p.must(resetRun("o-1", 0, 1))
+			p.Must(resetRun("o-1", 0, 1))
 			if level == 1 {
 				due = *now + int64(time.Hour)
 			}
@@ -98,10 +98,10 @@ func TestResetOfADelayedRunKeepsItsDelay(t *testing.T) {
 			if level == 1 {
 				return
 			}
-			p.must(cancelRunOp("o-1", ""))
+			p.Must(cancelRunOp("o-1", ""))
 			equal(t, "history when that is canceled", p.history("o-1", next.Number), "started reset canceled")
 			// Who resets it then wants it to run.
-			p.must(resetRun("o-1", 0, 1))
+			p.Must(resetRun("o-1", 0, 1))
 			equal(t, "open", fmt.Sprint(p.detailsOf(p.run("o-1").Number).Open), fmt.Sprint([]Open{{Kind: OpenTimeout, Due: *now + int64(time.Hour)}}))
 		})
 	}
@@ -111,9 +111,9 @@ func TestResetOfADelayedRunKeepsItsDelay(t *testing.T) {
 func TestDelayedContinuationOfACanceledRun(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
-	p.raw(core.FeatureCommit(2, 0))
+	p.Apply(core.FeatureCommit(2, 0))
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	p.must(cancelRunOp("o-1", ""))
+	p.Must(cancelRunOp("o-1", ""))
 	next := continueRecord(&edriv1.StartRun{Delay: int64(time.Hour)})
 	next.GetEnd().Insist = true
 	p.mustStep("o-1", next)
@@ -126,13 +126,13 @@ func TestDelayedContinuationOfACanceledRun(t *testing.T) {
 func TestScheduleReplacesADelayedRun(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
-	p.raw(core.FeatureCommit(2, 0))
+	p.Apply(core.FeatureCommit(2, 0))
 	p.define("report", 1)
 	trigger := p.scheduled(edriv1.ScheduleSpec_CANCEL_OTHER, &edriv1.StartRun{Type: "report", Id: "report", Delay: int64(time.Hour)})
 	for range 3 {
 		equal(t, "reason", trigger().Reason, "")
 	}
-	p.must(cancelRunOp("report", "")) // by someone else
+	p.Must(cancelRunOp("report", "")) // by someone else
 	equal(t, "reason after another's cancel", trigger().Reason, "")
 	equal(t, "histories", len(p.events("run/report")), 4+3)
 }

@@ -24,12 +24,12 @@ func TestContinueAsNew(t *testing.T) {
 	first := p.begin(&edriv1.StartRun{
 		Id: "o-1", Type: "order", Version: 1, Memo: `"m"`, Attributes: `{"customer":"desk 1","total":1}`, Correlation: "c", Timeout: int64(time.Hour),
 	})
-	p.must(signalRun("o-1", "read", "1"))
-	p.must(signalRun("o-1", "unread", "2"))
-	p.must(updateRun("o-1", "u-1", "add", "3"))
+	p.Must(signalRun("o-1", "read", "1"))
+	p.Must(signalRun("o-1", "unread", "2"))
+	p.Must(updateRun("o-1", "u-1", "add", "3"))
 	p.mustStep("o-1", entryRecord(1), timerRecord(1, time.Minute), attributesRecord(`{"total":2}`))
 	// A new declaration does not matter to a run that has its attributes already.
-	p.must(defineOp(&edriv1.DefineWorkflow{Name: "order", Version: 2, Attributes: []*edriv1.WorkflowAttribute{{Name: "total", Type: edriv1.WorkflowAttribute_STRING}}}))
+	p.Must(defineOp(&edriv1.DefineWorkflow{Name: "order", Version: 2, Attributes: []*edriv1.WorkflowAttribute{{Name: "total", Type: edriv1.WorkflowAttribute_STRING}}}))
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{Input: `"next"`}, &edriv1.RunSignal{Name: "read", Input: "1"}))
 	second := p.run("o-1")
 	equal(t, "history of the first", p.history("o-1", first), "started signal.received timer.set attributes.set continued")
@@ -51,7 +51,7 @@ func TestContinueAsNew(t *testing.T) {
 	}
 	// Its updates go on with it.
 	equal(t, "update", p.answerOf(first, "u-1"), "open")
-	p.must(updateRun("o-1", "u-1", "add", "3"))
+	p.Must(updateRun("o-1", "u-1", "add", "3"))
 	p.check1(t)
 	p.mustStep("o-1", entryRecord(1), entryRecord(2), finishRecord("u-1", "33"))
 	equal(t, "answer", p.answerOf(first, "u-1"), "33")
@@ -91,10 +91,10 @@ func TestContinueAsAnUnknownVersion(t *testing.T) {
 	advance := advanceRunOp(&edriv1.AdvanceRun{
 		Id: "o-1", Number: r.Number, Advance: 1, Nonce: 1, Records: []*edriv1.RunRecord{continueRecord(&edriv1.StartRun{Version: 77})},
 	})
-	equal(t, "refusal", p.code(advance), "invalid")
+	equal(t, "refusal", p.Code(advance), "invalid")
 	equal(t, "status", p.run("o-1").Status, workflows.Running)
 	p.define("order", 77)
-	p.must(advance)
+	p.Must(advance)
 	equal(t, "version", p.run("o-1").Version, 77)
 }
 
@@ -103,7 +103,7 @@ func TestContinueWithManySignals(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	p.must(signalRun("o-1", "last", ""))
+	p.Must(signalRun("o-1", "last", ""))
 	var signals []*edriv1.RunSignal
 	for i := range 7 {
 		signals = append(signals, &edriv1.RunSignal{Name: fmt.Sprint(i), Input: `"` + strings.Repeat("x", 400_000) + `"`})
@@ -132,18 +132,18 @@ func TestResetTakesOverTheBeginningOfAHistory(t *testing.T) {
 	p, now := setup(t)
 	first := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Memo: `"m"`, Attributes: `{"total":1}`, Timeout: int64(time.Hour)})
 	p.mustStep("o-1", ownRecord(workflows.KindStepCompleted, "1"), timerRecord(2, time.Minute), ownRecord(workflows.KindStepCompleted, "2"))
-	p.must(signalRun("o-1", "s", "1"))
+	p.Must(signalRun("o-1", "s", "1"))
 	for _, revision := range []uint64{5, 99} {
-		equal(t, "beyond its end", p.code(resetRun("o-1", 0, revision)), "invalid")
+		equal(t, "beyond its end", p.Code(resetRun("o-1", 0, revision)), "invalid")
 	}
 	equal(t, "none", p.refused(resetRun("o-1", 0, 0)), event.CodeInvalid)
 	op := resetRun("o-1", 0, 2)
 	reset := op.GetResetRun()
 	reset.DropSignals, reset.Signals = false, []*edriv1.RunSignal{{Name: "again"}}
 	reset.Through = 3
-	equal(t, "when it has gone on since", p.code(op), "revision_conflict")
+	equal(t, "when it has gone on since", p.Code(op), "revision_conflict")
 	reset.Through = 4
-	second := p.must(op).GetRunStarted().GetNumber()
+	second := p.Must(op).GetRunStarted().GetNumber()
 	equal(t, "history of the first", p.history("o-1", first), "started step.completed timer.set step.completed terminated unhandled")
 	equal(t, "history of the second", p.history("o-1", second), "started step.completed reset")
 	equal(t, "inbox", p.inbox("o-1"), `1 signal.received {"name":"again"} | 2 signal.received {"name":"s","input":1}`)
@@ -155,25 +155,25 @@ func TestResetTakesOverTheBeginningOfAHistory(t *testing.T) {
 	// A chain: of the second, at its own part and at that of the first; of one that has ended.
 	p.mustStep("o-1", entryRecord(1), ownRecord(workflows.KindStepCompleted, "3"))
 	ranges := p.run("o-1").History
-	p.must(resetRun("o-1", 0, uint64(ranges[1].To)-1))
+	p.Must(resetRun("o-1", 0, uint64(ranges[1].To)-1))
 	third := p.run("o-1").Number
 	equal(t, "history of the third", p.history("o-1", third), "started step.completed reset signal.received reset")
-	equal(t, "within a gap", p.code(resetRun("o-1", 0, uint64(ranges[0].To)+1)), "invalid")
-	p.must(resetRun("o-1", 0, 1))
+	equal(t, "within a gap", p.Code(resetRun("o-1", 0, uint64(ranges[0].To)+1)), "invalid")
+	p.Must(resetRun("o-1", 0, 1))
 	fourth := p.run("o-1").Number
 	equal(t, "history of the fourth", p.history("o-1", fourth), "started reset")
 	p.mustStep("o-1", completeRecord("4"))
-	equal(t, "not the last", p.code(resetRun("o-1", third, 1)), "check_failed")
-	p.must(resetRun("o-1", fourth, 1))
+	equal(t, "not the last", p.Code(resetRun("o-1", third, 1)), "check_failed")
+	p.Must(resetRun("o-1", fourth, 1))
 	equal(t, "history of the fifth", p.history("o-1", 0), "started reset")
-	p.reopen()
+	p.Reopen()
 	*now += int64(time.Hour)
 	p.ring()
 	equal(t, "at its timeout", p.run("o-1").Status, workflows.TimedOut)
 
 	// All histories begin with that of the first run: it stays while one of them does.
 	for _, number := range []uint64{second, first, fourth, third} {
-		p.must(deleteRun("o-1", number))
+		p.Must(deleteRun("o-1", number))
 		p.check1(t)
 	}
 	equal(t, "what is left", p.history("o-1", 0), "started reset timed_out")
@@ -185,26 +185,26 @@ func TestDelete(t *testing.T) {
 	var numbers []uint64
 	for range 3 {
 		numbers = append(numbers, p.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Attributes: `{"customer":"desk 1"}`}))
-		equal(t, "while it runs", p.code(deleteRun("o-1", 0)), "check_failed")
-		p.must(updateRun("o-1", "u", "add", ""))
-		p.must(terminateRun("o-1", ""))
+		equal(t, "while it runs", p.Code(deleteRun("o-1", 0)), "check_failed")
+		p.Must(updateRun("o-1", "u", "add", ""))
+		p.Must(terminateRun("o-1", ""))
 	}
-	equal(t, "another's", p.code(deleteRun("o-2", numbers[0])), "not_found")
-	p.must(deleteRun("o-1", numbers[1]))
-	p.must(deleteRun("o-1", 0))
+	equal(t, "another's", p.Code(deleteRun("o-2", numbers[0])), "not_found")
+	p.Must(deleteRun("o-1", numbers[1]))
+	p.Must(deleteRun("o-1", 0))
 	equal(t, "the last that is left", p.run("o-1").Number, numbers[0])
 	p.check1(t)
 	// Earlier runs of the id still count.
-	equal(t, "never again", p.code(startRunOp(&edriv1.StartRun{Id: "o-1", Type: "order", Reuse: edriv1.StartRun_NEVER})), "exists")
-	p.must(deleteRun("o-1", 0))
+	equal(t, "never again", p.Code(startRunOp(&edriv1.StartRun{Id: "o-1", Type: "order", Reuse: edriv1.StartRun_NEVER})), "exists")
+	p.Must(deleteRun("o-1", 0))
 	equal(t, "rows", p.rows(), "")
-	equal(t, "of what is not", p.code(deleteRun("o-1", 0)), "not_found")
+	equal(t, "of what is not", p.Code(deleteRun("o-1", 0)), "not_found")
 }
 
 func TestRetentionByCount(t *testing.T) {
 	t.Parallel()
 	p, now := setup(t)
-	p.must(defineOp(&edriv1.DefineWorkflow{Name: "few", Version: 1, RetentionCount: 3}))
+	p.Must(defineOp(&edriv1.DefineWorkflow{Name: "few", Version: 1, RetentionCount: 3}))
 	p.begin(&edriv1.StartRun{Id: "long", Type: "few"})
 	for i := range 6 {
 		*now++
@@ -218,28 +218,28 @@ func TestRetentionByCount(t *testing.T) {
 	*now++
 	p.mustStep("long", completeRecord("1"))
 	for id, want := range map[string]string{"o-3": "not_found", "o-4": "run_ended", "o-5": "run_ended", "long": "run_ended"} {
-		equal(t, id, p.code(signalRun(id, "s", "")), want)
+		equal(t, id, p.Code(signalRun(id, "s", "")), want)
 	}
 	// A lower limit takes hold with the next ends; of other types nothing ends.
 	p.begin(&edriv1.StartRun{Id: "other", Type: "order"})
-	p.must(terminateRun("other", ""))
-	p.must(defineOp(&edriv1.DefineWorkflow{Name: "few", Version: 1, RetentionCount: 1}))
+	p.Must(terminateRun("other", ""))
+	p.Must(defineOp(&edriv1.DefineWorkflow{Name: "few", Version: 1, RetentionCount: 1}))
 	*now++
 	p.begin(&edriv1.StartRun{Id: "last", Type: "few"})
-	p.must(terminateRun("last", ""))
+	p.Must(terminateRun("last", ""))
 	equal(t, "rows at last", p.rows(), "i2 o2 r2 t2 x4 y2 z2")
 }
 
 func TestRetentionByAge(t *testing.T) {
 	t.Parallel()
 	p, now := setup(t)
-	p.must(defineOp(&edriv1.DefineWorkflow{Name: "short", Version: 1, RetentionAge: int64(time.Minute)}))
+	p.Must(defineOp(&edriv1.DefineWorkflow{Name: "short", Version: 1, RetentionAge: int64(time.Minute)}))
 	p.begin(&edriv1.StartRun{Id: "s", Type: "short"})
 	p.mustStep("s", continueRecord(&edriv1.StartRun{}))
 	*now += int64(time.Second)
 	p.mustStep("s", completeRecord("1"))
 	p.begin(&edriv1.StartRun{Id: "o", Type: "order"})
-	p.must(terminateRun("o", ""))
+	p.Must(terminateRun("o", ""))
 	*now += int64(time.Minute) - int64(time.Second)
 	p.ring()
 	equal(t, "runs", p.count(rows.KindRun), 2)
@@ -260,18 +260,18 @@ func TestAdvanceThatIsRepeated(t *testing.T) {
 	p, _ := setup(t)
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	end := advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Number: number, Advance: 1, Nonce: 7, Records: []*edriv1.RunRecord{completeRecord("1")}})
-	first := p.must(end).GetRunAdvanced()
+	first := p.Must(end).GetRunAdvanced()
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	if again := p.must(end).GetRunAdvanced(); again.String() != first.String() || !again.Over {
+	if again := p.Must(end).GetRunAdvanced(); again.String() != first.String() || !again.Over {
 		t.Errorf("again: %v, want %v", again, first)
 	}
 	end.GetAdvanceRun().Nonce++
-	equal(t, "another", p.code(end), "run_ended")
+	equal(t, "another", p.Code(end), "run_ended")
 	for _, advance := range []uint64{2, 3} {
 		op := advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: advance, Nonce: 1})
-		equal(t, "out of turn", p.code(op), "revision_conflict")
+		equal(t, "out of turn", p.Code(op), "revision_conflict")
 	}
-	equal(t, "stream", p.do(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: 2})).GetError().GetStream(), "run/o-1")
+	equal(t, "stream", p.Do(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: 2})).GetError().GetStream(), "run/o-1")
 }
 
 // The memo and attributes that a run takes along leave room for an input of 956 KiB.
@@ -287,7 +287,7 @@ func TestRunContinuesWithAllThatItMayTakeAlong(t *testing.T) {
 		names[i] = &edriv1.WorkflowAttribute{Name: fmt.Sprintf("%s%02d", strings.Repeat("n", 62), i)}
 		given.JSON(names[i].Name, []byte(event.AppendQuoted(nil, strings.Repeat("\x01", event.MaxNameBytes))))
 	}
-	p.must(defineOp(&edriv1.DefineWorkflow{Name: typ, Version: 1, Attributes: names}))
+	p.Must(defineOp(&edriv1.DefineWorkflow{Name: typ, Version: 1, Attributes: names}))
 	p.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
 	p.mustStep("parent", childRecord(1, &edriv1.StartRun{
 		Id: id, Type: typ, Memo: text(limits.MaxMemo), Attributes: string(given.Done()), Input: text(limits.MaxPayload - limits.MaxMemo - limits.MaxAttributeBytes), Correlation: strings.Repeat(`"`, 255),
@@ -330,7 +330,7 @@ func TestRunWithTooLargeAMemoCanContinue(t *testing.T) {
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{Input: text(500_000)}))
 	equal(t, "memo", len(p.detailsOf(p.run("o-1").Number).Memo), 500_000)
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{Input: text(900_000), Memo: `"less"`}))
-	p.must(terminateRun("o-1", ""))
+	p.Must(terminateRun("o-1", ""))
 }
 
 // By the stream of its error a worker tells the refusal of an advance from that of effects.
@@ -345,16 +345,16 @@ func TestRefusedAdvanceNamesItsHistory(t *testing.T) {
 	for what, op := range map[string]*edriv1.Op{
 		"another advance": advance(2, completeRecord("1")), "an entry that is not": advance(1, entryRecord(1)), "attributes": advance(1, attributesRecord(`{"color":1}`)),
 	} {
-		r := p.do(op, effect)
+		r := p.Do(op, effect)
 		equal(t, what, r.GetError().GetViolations()[0].GetError().GetStream(), "run/o-1")
 	}
-	_, _, err := p.check(advance(1, continueRecord(&edriv1.StartRun{Memo: `"` + strings.Repeat("x", limits.MaxMemo) + `"`})), effect)
+	_, _, err := p.Check(advance(1, continueRecord(&edriv1.StartRun{Memo: `"` + strings.Repeat("x", limits.MaxMemo) + `"`})), effect)
 	var refused *event.Error
 	if !errors.As(err, &refused) || len(refused.Violations) != 1 || refused.Violations[0].Err.Stream != "run/o-1" {
 		t.Errorf("where it enters: %+v", refused)
 	}
 	expected := appendEvent("s", cloudEvent("2", "done", "", ""))
 	expected.GetAppend().Expected = &edriv1.Append_Revision{Revision: 7}
-	r := p.do(advance(1, completeRecord("1")), expected)
+	r := p.Do(advance(1, completeRecord("1")), expected)
 	equal(t, "effects", r.GetError().GetViolations()[0].GetError().GetStream(), "s")
 }

@@ -25,7 +25,7 @@ func TestRunsAreFoundByTheirError(t *testing.T) {
 		}})
 	}
 	found := func(filter string) (ids string) {
-		v := p.core.View()
+		v := p.Core.View()
 		defer v.Close()
 		page, _, err := List(v, time.Unix(0, *now), filter, 10, "")
 		if err != nil {
@@ -43,13 +43,13 @@ func TestRunsAreFoundByTheirError(t *testing.T) {
 		t.Errorf("with exists: found %q", got)
 	}
 	// The words of the language are valid names of attributes.
-	p.must(defineOp(&edriv1.DefineWorkflow{Name: "odd", Version: 1, Attributes: []*edriv1.WorkflowAttribute{{Name: "exists"}, {Name: "null"}}}))
+	p.Must(defineOp(&edriv1.DefineWorkflow{Name: "odd", Version: 1, Attributes: []*edriv1.WorkflowAttribute{{Name: "exists"}, {Name: "null"}}}))
 	p.begin(&edriv1.StartRun{Id: "e", Type: "odd", Attributes: `{"exists":"x","null":"y"}`})
 	if got := found(`exists = "x" and exists in ("x") and exists prefix "x" and null = "y" and exists exists`); got != "e" {
 		t.Errorf("with attributes named exists and null: found %q", got)
 	}
 	// An attribute of that name wins.
-	p.must(defineOp(&edriv1.DefineWorkflow{Name: "other", Version: 1, Attributes: []*edriv1.WorkflowAttribute{{Name: "error"}}}))
+	p.Must(defineOp(&edriv1.DefineWorkflow{Name: "other", Version: 1, Attributes: []*edriv1.WorkflowAttribute{{Name: "error"}}}))
 	p.begin(&edriv1.StartRun{Id: "d", Type: "other", Attributes: `{"error":"late"}`})
 	if got := found(`error = "late"`); got != "d" {
 		t.Errorf("with a declared attribute: found %q", got)

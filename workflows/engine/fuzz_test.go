@@ -44,7 +44,7 @@ func FuzzWhatIsAcceptedIsApplied(f *testing.F) {
 		}
 		f.Add(b)
 	}
-	entrance := newPlant(f, new(int64)).cfg.Machines
+	entrance := newPlant(f, new(int64)).Machines
 	f.Fuzz(func(t *testing.T, commit []byte) {
 		info, err := entrance.CheckCommit(commit, event.DefaultLimits())
 		if err != nil {
@@ -52,15 +52,15 @@ func FuzzWhatIsAcceptedIsApplied(f *testing.F) {
 		}
 		p, now := setup(t)
 		p.begin(&edriv1.StartRun{Id: "o", Type: "order"})
-		p.must(signalRun("o", "first", ""))
+		p.Must(signalRun("o", "first", ""))
 		for range 2 {
-			p.raw(core.SealCommit(nil, commit, info, 0))
+			p.Apply(core.SealCommit(nil, commit, info, 0))
 			p.check1(t)
 		}
 		*now += int64(time.Hour)
 		p.ring()
 		p.check1(t)
-		p.reopen()
+		p.Reopen()
 		*now += int64(200 * 365 * 24 * time.Hour)
 		p.ring()
 	})

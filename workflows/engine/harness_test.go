@@ -12,9 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/proto"
-
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/coretest"
@@ -22,34 +19,19 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/router"
 	"github.com/edri-io/edri/timers"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// failer has the common methods of *testing.T and *rapid.T.
-type failer interface {
-	Helper()
-	Errorf(string, ...any)
-	Fatalf(string, ...any)
-}
-
 var testEpoch = event.Epoch{1}
 
 // plant is a core with the machine, and the cluster of one that its leader sees.
-// Operations are built and results are read with the generated types: the hand-written
-// codec is held to them by every test.
 type plant struct {
-	failer
-	cfg    core.Config
-	dir    string
+	*machinetest.Node
 	engine *Engine
-
-	mu    sync.Mutex
-	core  *core.State
-	index uint64
-	clock func() int64
 
 	alarmed sync.Mutex
 	alarms  map[string]string // texts by subject
@@ -63,118 +45,23 @@ func newPlant(t testing.TB, now *int64) *plant {
 	t.Helper()
 	*now = start2026
 	p := openPlant(t, t.TempDir(), func() int64 { return *now })
-	t.Cleanup(func() { _ = p.core.Close() })
+	t.Cleanup(func() { _ = p.Core.Close() })
 	return p
 }
 
-func openPlant(t failer, dir string, clock func() int64) *plant {
+func openPlant(t machinetest.T, dir string, clock func() int64) *plant {
 	t.Helper()
 	table := timers.New()
 	requests := router.NewMachine(table)
-	p := &plant{failer: t, dir: dir, clock: clock, engine: New(table, requests, slog.New(slog.DiscardHandler))}
+	p := &plant{engine: New(table, requests, slog.New(slog.DiscardHandler))}
 	requests.Tell(p.engine)
 	schedules := cron.NewMachine(table, requests, nil)
 	schedules.Runs = p.engine
 	p.engine.Tell(schedules)
 	p.engine.Delay(schedules)
-	mux, err := core.NewMux(table, requests, schedules, p.engine, coretest.Machine(rowWriter{}))
-	if err != nil {
-		t.Fatalf("mux: %v", err)
-	}
-	p.cfg = core.Config{Machines: mux, InitialMmap: 1 << 24}
-	p.open()
-	p.raw(core.LeadCommit("n1", testEpoch, 0))
+	p.Node = machinetest.Open(t, dir, testEpoch, clock, table, requests, schedules, p.engine, coretest.Machine(rowWriter{}))
+	p.Apply(core.LeadCommit("n1", testEpoch, 0))
 	return p
-}
-
-func (p *plant) open() {
-	p.Helper()
-	state, err := core.Open(p.dir, p.cfg)
-	if err != nil {
-		p.Fatalf("open core: %v", err)
-	}
-	p.core = state
-}
-
-// reopen flushes and opens the core again.
-func (p *plant) reopen() {
-	p.Helper()
-	if f := p.core.Freeze(); f != nil {
-		if err := f.Run(); err != nil {
-			p.Fatalf("flush: %v", err)
-		}
-	}
-	if err := p.core.Close(); err != nil {
-		p.Fatalf("close core: %v", err)
-	}
-	p.open()
-}
-
-func (p *plant) raw(commit []byte) *edriv1.CommitResult {
-	p.Helper()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.index++
-	now := p.clock()
-	entry := core.EncodeEntry(core.EntryHeader{Feature: 1, Epoch: testEpoch, Now: now, Stamp: now}, [][]byte{commit})
-	outcomes, err := p.core.Apply(p.index, 1, entry)
-	if err != nil {
-		p.Fatalf("apply: %v", err)
-	}
-	p.core.Publish()
-	p.core.Notify()
-	r := &edriv1.CommitResult{}
-	if err := proto.Unmarshal(outcomes[0].Result, r); err != nil {
-		p.Fatalf("decode result: %v", err)
-	}
-	again, err := proto.MarshalOptions{Deterministic: true}.Marshal(r)
-	if err != nil || string(again) != string(outcomes[0].Result) {
-		p.Fatalf("result is %x, generated code writes %x", outcomes[0].Result, again)
-	}
-	return r
-}
-
-// check returns a node's answer to a commit where it enters.
-func (p *plant) check(ops ...*edriv1.Op) ([]byte, core.CommitInfo, error) {
-	p.Helper()
-	b, err := proto.Marshal(&edriv1.Commit{Ops: ops})
-	if err != nil {
-		p.Fatalf("encode: %v", err)
-	}
-	info, err := p.cfg.Machines.CheckCommit(b, event.DefaultLimits())
-	return b, info, err
-}
-
-// do executes a commit of a client.
-func (p *plant) do(ops ...*edriv1.Op) *edriv1.CommitResult {
-	p.Helper()
-	b, info, err := p.check(ops...)
-	if err != nil {
-		p.Fatalf("check commit: %v", err)
-	}
-	return p.raw(core.SealCommit(nil, b, info, 0))
-}
-
-// must is do for one operation that holds.
-func (p *plant) must(op *edriv1.Op) *edriv1.OpResult {
-	p.Helper()
-	r := p.do(op)
-	if r.Error != nil {
-		p.Fatalf("%v: %v", op, r.Error)
-	}
-	return r.Results[0]
-}
-
-// code is do for one operation, of which it returns the error's code.
-func (p *plant) code(op *edriv1.Op) string {
-	p.Helper()
-	return p.do(op).GetError().GetCode()
-}
-
-func internal(op uint32, body []byte) []byte {
-	o := protowire.AppendBytes(protowire.AppendTag(nil, protowire.Number(op), protowire.BytesType), body)
-	c := protowire.AppendBytes(protowire.AppendTag(nil, 7, protowire.BytesType), o)
-	return core.SealCommit(nil, c, core.CommitInfo{}, 0)
 }
 
 // rowWriter is a state machine that puts rows of an earlier version into the table of runs.
@@ -195,21 +82,21 @@ func (rowWriter) Apply(tx *core.Tx, _ uint32, body []byte) ([]byte, error) {
 
 func (p *plant) putRow(key, row []byte) {
 	p.Helper()
-	p.raw(internal(opPutRow, append(wire.AppendText(nil, key), row...)))
+	p.Apply(machinetest.LeaderCommit(opPutRow, append(wire.AppendText(nil, key), row...)))
 }
 
 // ring fires timers that are due.
 func (p *plant) ring() {
 	p.Helper()
 	for range 3 { // timers that are set while firing fire in the next entry
-		p.raw(internal(16, []byte{8, 0xe8, 7}))
+		p.Apply(machinetest.LeaderCommit(16, []byte{8, 0xe8, 7}))
 	}
 }
 
 // Now, View and Enqueue make the plant a Node.
-func (p *plant) Now() int64 { return p.clock() }
+func (p *plant) Now() int64 { return p.Clock() }
 
-func (p *plant) View() *core.View { return p.core.View() }
+func (p *plant) View() *core.View { return p.Core.View() }
 
 func (p *plant) WhenApplied(do func()) { do() }
 
@@ -231,7 +118,7 @@ func (p *plant) ClearAlarms(kind string, keep []string) {
 }
 
 func (p *plant) Enqueue(op uint32, body []byte, done func(*event.Error)) {
-	p.raw(internal(op, body))
+	p.Apply(machinetest.LeaderCommit(op, body))
 	done(nil)
 }
 
@@ -250,7 +137,7 @@ func advanceRunOp(a *edriv1.AdvanceRun) *edriv1.Op {
 // define makes a workflow known.
 func (p *plant) define(name string, version uint32) {
 	p.Helper()
-	p.must(defineOp(&edriv1.DefineWorkflow{Name: name, Version: version, Attributes: []*edriv1.WorkflowAttribute{
+	p.Must(defineOp(&edriv1.DefineWorkflow{Name: name, Version: version, Attributes: []*edriv1.WorkflowAttribute{
 		{Name: "customer"}, {Name: "total", Type: edriv1.WorkflowAttribute_NUMBER},
 		{Name: "rush", Type: edriv1.WorkflowAttribute_BOOL}, {Name: "due", Type: edriv1.WorkflowAttribute_TIME},
 	}}))
@@ -259,7 +146,7 @@ func (p *plant) define(name string, version uint32) {
 // begin starts a run and returns its number.
 func (p *plant) begin(s *edriv1.StartRun) uint64 {
 	p.Helper()
-	return p.must(startRunOp(s)).GetRunStarted().GetNumber()
+	return p.Must(startRunOp(s)).GetRunStarted().GetNumber()
 }
 
 func entryRecord(n uint64) *edriv1.RunRecord { return &edriv1.RunRecord{Entry: n} }
@@ -284,7 +171,7 @@ func timerRecord(seq uint64, after time.Duration) *edriv1.RunRecord {
 func (p *plant) step(id string, records ...*edriv1.RunRecord) *edriv1.CommitResult {
 	p.Helper()
 	r := p.run(id)
-	return p.do(advanceRunOp(&edriv1.AdvanceRun{
+	return p.Do(advanceRunOp(&edriv1.AdvanceRun{
 		Id: id, Number: r.Number, Advance: r.Advance + 1, Nonce: r.Advance + 1000, Records: records,
 	}))
 }
@@ -298,7 +185,7 @@ func (p *plant) mustStep(id string, records ...*edriv1.RunRecord) {
 
 func (p *plant) run(id string) Run {
 	p.Helper()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	r, err := RunOf(v, id, 0)
 	if err != nil {
@@ -309,7 +196,7 @@ func (p *plant) run(id string) Run {
 
 func (p *plant) runOf(id string, number uint64) Run {
 	p.Helper()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	r, err := RunOf(v, id, number)
 	if err != nil {
@@ -320,7 +207,7 @@ func (p *plant) runOf(id string, number uint64) Run {
 
 func (p *plant) detailsOf(number uint64) Details {
 	p.Helper()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	d, err := DetailsOf(v, number, true)
 	if err != nil {
@@ -333,7 +220,7 @@ func (p *plant) detailsOf(number uint64) Details {
 func (p *plant) inbox(id string) string {
 	p.Helper()
 	r := p.run(id)
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	var entries []workflows.Entry
 	for from := r.Entry + 1; ; from = entries[len(entries)-1].Number + 1 {
@@ -378,7 +265,7 @@ func (p *plant) history(id string, number uint64) string {
 // events returns the events of a stream.
 func (p *plant) events(stream string) []event.Recorded {
 	p.Helper()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	var list []event.Recorded
 	for at := event.Position(1); at <= v.Mark.Last; at++ {
@@ -401,7 +288,7 @@ func (p *plant) events(stream string) []event.Recorded {
 // rows counts the rows of the machine by their kinds, but for those of workflows.
 func (p *plant) rows() string {
 	p.Helper()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	it := v.Scan(rows.Table, nil, nil, false)
 	defer it.Close()
@@ -418,7 +305,7 @@ func (p *plant) rows() string {
 	return strings.TrimSpace(b.String())
 }
 
-func equal[T comparable](t failer, what string, got, want T) {
+func equal[T comparable](t machinetest.T, what string, got, want T) {
 	t.Helper()
 	if got != want {
 		t.Errorf("%s is\n\t%v, want\n\t%v", what, got, want)

@@ -23,11 +23,11 @@ func TestEventsOfOthersDoNotStandInTheWayOfAHistory(t *testing.T) {
 		for _, id := range []string{fmt.Sprintf("%d/%d", number, n+2), fmt.Sprintf("%d/%d/1", number, n+2)} {
 			e := cloudEvent(id, "planted", "", "1")
 			e.Source = "/edri/workflows/order"
-			p.must(appendEvent("s", e))
+			p.Must(appendEvent("s", e))
 		}
 	}
 	p.mustStep("o-1", ownRecord(workflows.KindStepCompleted, `{"seq":1}`))
-	p.must(pauseRun("o-1", true, ""))
+	p.Must(pauseRun("o-1", true, ""))
 	*now += int64(time.Hour)
 	p.ring()
 	equal(t, "status", p.run("o-1").Status, workflows.TimedOut)
@@ -52,11 +52,11 @@ func TestNamesOfWorkflows(t *testing.T) {
 			if want != "" {
 				return
 			}
-			p.must(define)
+			p.Must(define)
 			for i, id := range []string{"a", `"quoted" \ id/ü`, strings.Repeat(`"`, 200)} {
 				number := p.begin(&edriv1.StartRun{Id: id, Type: name, Correlation: strings.Repeat(`\`, 255*i/2), Timeout: 1000})
-				p.must(signalRun(id, strings.Repeat(`"`, 255), ""))
-				p.must(updateRun(id, strings.Repeat(`"`, 255), strings.Repeat(`\`, 255), ""))
+				p.Must(signalRun(id, strings.Repeat(`"`, 255), ""))
+				p.Must(updateRun(id, strings.Repeat(`"`, 255), strings.Repeat(`\`, 255), ""))
 				p.mustStep(id, entryRecord(1))
 				*now += int64(time.Second)
 				p.ring()
@@ -78,12 +78,12 @@ func TestPayloadsAsLargeAsTheyMayBe(t *testing.T) {
 	p.mustStep("parent", childRecord(1, &edriv1.StartRun{Id: id, Type: "order", Input: text(limits.MaxPayload)}, 0))
 	over := &edriv1.StartRun{Id: "x", Type: "order", Input: text(limits.MaxPayload - 10), Memo: text(11)}
 	equal(t, "input and memo above", p.refused(startRunOp(over)), event.CodeTooLarge)
-	p.must(signalRun(id, names, text(limits.MaxPayload)))
-	p.must(updateRun(id, names, names, text(limits.MaxPayload)))
+	p.Must(signalRun(id, names, text(limits.MaxPayload)))
+	p.Must(updateRun(id, names, names, text(limits.MaxPayload)))
 	equal(t, "signal above", p.refused(signalRun(id, "s", text(limits.MaxPayload+1))), event.CodeTooLarge)
 	p.mustStep(id, entryRecord(1))
 	p.mustStep(id, entryRecord(2))
-	p.must(signalRun(id, names, text(limits.MaxPayload)))
+	p.Must(signalRun(id, names, text(limits.MaxPayload)))
 	end := completeRecord("1")
 	end.GetEnd().Result = text(limits.MaxPayload)
 	end.GetEnd().Insist = true
@@ -97,12 +97,12 @@ func TestPayloadsAsLargeAsTheyMayBe(t *testing.T) {
 	advance := func(b *edriv1.RunBlock) *edriv1.Op {
 		return advanceRunOp(&edriv1.AdvanceRun{Id: "parent", Advance: p.run("parent").Advance + 1, Nonce: 1, Block: b})
 	}
-	p.must(advance(block))
+	p.Must(advance(block))
 	equal(t, "paused", p.run("parent").Paused, true)
 	block.Details = text(limits.MaxPayload - 2*limits.MaxNote + 1)
 	equal(t, "a block above", p.refused(advance(block)), event.CodeTooLarge)
-	p.must(pauseRun("parent", false, strings.Repeat(`"`, limits.MaxNote)))
-	p.must(terminateRun("parent", strings.Repeat(`"`, limits.MaxNote)))
+	p.Must(pauseRun("parent", false, strings.Repeat(`"`, limits.MaxNote)))
+	p.Must(terminateRun("parent", strings.Repeat(`"`, limits.MaxNote)))
 }
 
 func TestPayloadsThatReadersDoNotTakeAreRefused(t *testing.T) {
@@ -208,14 +208,14 @@ func TestTerminateAlwaysWorks(t *testing.T) {
 		}
 	}
 	for i := range limits.MaxMail {
-		p.must(signalRun("o-1", fmt.Sprint(i), "1"))
+		p.Must(signalRun("o-1", fmt.Sprint(i), "1"))
 	}
-	equal(t, "one more signal", p.code(signalRun("o-1", "more", "")), "quota_exceeded")
-	equal(t, "one more update", p.code(updateRun("o-1", "more", "more", "")), "quota_exceeded")
-	p.must(cancelRunOp("o-1", "")) // for which there is always room
-	p.must(pauseRun("o-1", true, ""))
+	equal(t, "one more signal", p.Code(signalRun("o-1", "more", "")), "quota_exceeded")
+	equal(t, "one more update", p.Code(updateRun("o-1", "more", "more", "")), "quota_exceeded")
+	p.Must(cancelRunOp("o-1", "")) // for which there is always room
+	p.Must(pauseRun("o-1", true, ""))
 	p.check1(t)
-	p.must(terminateRun("o-1", "enough"))
+	p.Must(terminateRun("o-1", "enough"))
 	p.check1(t)
 	p.ring()
 	equal(t, "events", p.runOf("o-1", number).Events, 1+limits.MaxOpen+1+1+limits.MaxMail)
@@ -230,7 +230,7 @@ func TestTerminateAlwaysWorks(t *testing.T) {
 	equal(t, "canceled", inboxes[`1 cancel.requested {"reason":"the parent has ended"}`], 167)
 	*now += int64(time.Hour)
 	p.ring()
-	p.must(appendEvent("s", cloudEvent("n", "news", "", "")))
+	p.Must(appendEvent("s", cloudEvent("n", "news", "", "")))
 }
 
 func TestMailIsBoundedInBytes(t *testing.T) {
@@ -240,12 +240,12 @@ func TestMailIsBoundedInBytes(t *testing.T) {
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	text := `"` + strings.Repeat("x", limits.MaxPayload-2) + `"`
 	for range 16 {
-		p.must(signalRun("o-1", "s", text))
+		p.Must(signalRun("o-1", "s", text))
 	}
-	equal(t, "one more", p.code(signalRun("o-1", "s", text)), "quota_exceeded")
+	equal(t, "one more", p.Code(signalRun("o-1", "s", text)), "quota_exceeded")
 	p.mustStep("o-1", entryRecord(1))
-	p.must(signalRun("o-1", "s", text))
-	p.must(terminateRun("o-1", ""))
+	p.Must(signalRun("o-1", "s", text))
+	p.Must(terminateRun("o-1", ""))
 }
 
 // A history that is full ends, and nothing else.
@@ -262,12 +262,12 @@ func TestFullHistory(t *testing.T) {
 			}
 			p.mustStep(id, records...)
 		}
-		p.must(signalRun(id, "s", ""))
+		p.Must(signalRun(id, "s", ""))
 		equal(t, "a record", p.step(id, ownRecord(workflows.KindStepCompleted, `1`)).GetError().GetCode(), "quota_exceeded")
 		equal(t, "an entry", p.step(id, entryRecord(1)).GetError().GetCode(), "quota_exceeded")
-		p.must(pauseRun(id, true, ""))
+		p.Must(pauseRun(id, true, ""))
 	}
-	p.must(terminateRun("a", ""))
+	p.Must(terminateRun("a", ""))
 	p.mustStep("b", continueRecord(&edriv1.StartRun{}))
 	equal(t, "its signal", p.inbox("b"), `1 signal.received {"name":"s"}`)
 	*now += int64(time.Hour)

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -43,10 +44,10 @@ func TestUpdates(t *testing.T) {
 	p, _ := setup(t)
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	for range 2 { // the second is the first again, whatever else it says
-		p.must(updateRun("o-1", "u-1", "add", "1"))
+		p.Must(updateRun("o-1", "u-1", "add", "1"))
 	}
-	p.must(updateRun("o-1", "u-2", "add", "2"))
-	p.must(updateRun("o-1", "u-3", "add", "3"))
+	p.Must(updateRun("o-1", "u-2", "add", "2"))
+	p.Must(updateRun("o-1", "u-3", "add", "3"))
 	equal(t, "inbox", p.inbox("o-1"), `1 update.accepted {"id":"u-1","name":"add","input":1} | 2 update.accepted {"id":"u-2","name":"add","input":2} | 3 update.accepted {"id":"u-3","name":"add","input":3}`)
 	equal(t, "no such update", p.answerOf(number, "u-4"), "not_found")
 	p.mustStep("o-1", entryRecord(1), rejectRecord(2, `{"message":"no"}`))
@@ -57,15 +58,15 @@ func TestUpdates(t *testing.T) {
 	p.mustStep("o-1", finishRecord("u-1", "12"), finishRecord("never", "1"))
 	equal(t, "u-1 answered again", p.answerOf(number, "u-1"), "11")
 	equal(t, "history", p.history("o-1", number), "started update.accepted update.completed update.completed update.completed")
-	p.must(updateRun("o-1", "u-1", "add", "1"))
+	p.Must(updateRun("o-1", "u-1", "add", "1"))
 	end := completeRecord("1")
 	end.GetEnd().Insist = true
 	p.mustStep("o-1", end)
 	equal(t, "u-3", p.answerOf(number, "u-3"), `failed {"type":"edri.unhandled","message":"the run ended before it had an answer"}`)
 	// The same again is known after the end, another is refused.
-	p.must(updateRun("o-1", "u-1", "add", "1"))
-	equal(t, "another", p.code(updateRun("o-1", "u-5", "add", "1")), "run_ended")
-	p.must(deleteRun("o-1", 0))
+	p.Must(updateRun("o-1", "u-1", "add", "1"))
+	equal(t, "another", p.Code(updateRun("o-1", "u-5", "add", "1")), "run_ended")
+	p.Must(deleteRun("o-1", 0))
 	equal(t, "when it is forgotten", p.answerOf(number, "u-1"), "not_found")
 }
 
@@ -73,8 +74,8 @@ func TestEntriesAreConsumedInOrder(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	p.must(signalRun("o-1", "a", ""))
-	p.must(signalRun("o-1", "b", ""))
+	p.Must(signalRun("o-1", "a", ""))
+	p.Must(signalRun("o-1", "b", ""))
 	for what, records := range map[string][]*edriv1.RunRecord{
 		"the second first": {entryRecord(2)}, "the first twice": {entryRecord(1), entryRecord(1)},
 		"one that has not come": {entryRecord(1), entryRecord(2), entryRecord(3)}, "a signal rejected": {rejectRecord(1, "{}")},
@@ -94,46 +95,46 @@ func TestCancelIsAskedOnce(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	p.must(cancelRunOp("o-1", "first"))
-	p.must(cancelRunOp("o-1", "second"))
+	p.Must(cancelRunOp("o-1", "first"))
+	p.Must(cancelRunOp("o-1", "second"))
 	equal(t, "inbox", p.inbox("o-1"), `1 cancel.requested {"reason":"first"}`)
 	// Not consumed, it goes on to the next run, which is not asked again either.
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
-	p.must(cancelRunOp("o-1", "third"))
+	p.Must(cancelRunOp("o-1", "third"))
 	equal(t, "inbox of the next", p.inbox("o-1"), `1 cancel.requested {"reason":"first"}`)
 	p.mustStep("o-1", entryRecord(1))
 	p.mustStep("o-1", failRecord(`{"message":"canceled"}`))
-	equal(t, "of an ended run", p.code(cancelRunOp("o-1", "")), "run_ended")
+	equal(t, "of an ended run", p.Code(cancelRunOp("o-1", "")), "run_ended")
 }
 
 func TestPauseResumeAndRetry(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	equal(t, "retry of one that is not paused", p.code(retryRun("o-1")), "check_failed")
-	p.must(pauseRun("o-1", false, ""))
-	p.must(pauseRun("o-1", true, "look"))
-	p.must(pauseRun("o-1", true, "again"))
+	equal(t, "retry of one that is not paused", p.Code(retryRun("o-1")), "check_failed")
+	p.Must(pauseRun("o-1", false, ""))
+	p.Must(pauseRun("o-1", true, "look"))
+	p.Must(pauseRun("o-1", true, "again"))
 	equal(t, "note", p.detailsOf(number).Note, "look")
-	equal(t, "retry of one that was paused by request", p.code(retryRun("o-1")), "check_failed")
+	equal(t, "retry of one that was paused by request", p.Code(retryRun("o-1")), "check_failed")
 	equal(t, "paused after that", p.run("o-1").Paused, true)
-	p.must(signalRun("o-1", "s", ""))
+	p.Must(signalRun("o-1", "s", ""))
 	// A worker that has the run commits its work.
 	over := p.step("o-1", ownRecord(workflows.KindStepCompleted, "1"))
 	equal(t, "over", over.Results[0].GetRunAdvanced().GetOver(), true)
-	p.must(pauseRun("o-1", false, ""))
+	p.Must(pauseRun("o-1", false, ""))
 	equal(t, "note when it is resumed", p.detailsOf(number).Note, "")
-	p.must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: p.run("o-1").Advance + 1, Nonce: 9, Block: &edriv1.RunBlock{Reason: "divergence", Details: `{"at":3}`}}))
+	p.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: p.run("o-1").Advance + 1, Nonce: 9, Block: &edriv1.RunBlock{Reason: "divergence", Details: `{"at":3}`}}))
 	equal(t, "paused", p.run("o-1").Paused, true)
 	equal(t, "note of the block", p.detailsOf(number).Note, "divergence")
-	p.must(pauseRun("o-1", true, "look"))
+	p.Must(pauseRun("o-1", true, "look"))
 	equal(t, "note of the block when it is paused", p.detailsOf(number).Note, "divergence")
-	p.must(retryRun("o-1"))
+	p.Must(retryRun("o-1"))
 	equal(t, "inbox", p.inbox("o-1"), `1 signal.received {"name":"s"} | 2 retry.requested {}`)
 	equal(t, "history", p.history("o-1", number), "started paused step.completed resumed paused resumed")
-	p.must(terminateRun("o-1", ""))
-	equal(t, "pause of an ended run", p.code(pauseRun("o-1", true, "")), "run_ended")
-	equal(t, "retry of an ended run", p.code(retryRun("o-1")), "run_ended")
+	p.Must(terminateRun("o-1", ""))
+	equal(t, "pause of an ended run", p.Code(pauseRun("o-1", true, "")), "run_ended")
+	equal(t, "retry of an ended run", p.Code(retryRun("o-1")), "run_ended")
 }
 
 func TestLostWorkersAreNotedOfBusyRunsAlone(t *testing.T) {
@@ -141,7 +142,7 @@ func TestLostWorkersAreNotedOfBusyRunsAlone(t *testing.T) {
 	p, _ := setup(t)
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	lose := func(advance uint64) {
-		p.raw(internal(ops.LoseRuns, runop.EncodeLose([]runop.Lost{{Number: number, Advance: advance}, {Number: 99, Advance: 1}})))
+		p.Apply(machinetest.LeaderCommit(ops.LoseRuns, runop.EncodeLose([]runop.Lost{{Number: number, Advance: advance}, {Number: 99, Advance: 1}})))
 	}
 	lose(1)
 	equal(t, "another advance", p.inbox("o-1"), "")
@@ -150,7 +151,7 @@ func TestLostWorkersAreNotedOfBusyRunsAlone(t *testing.T) {
 	p.mustStep("o-1", entryRecord(1))
 	lose(1)
 	equal(t, "at rest", p.inbox("o-1"), "")
-	p.must(terminateRun("o-1", ""))
+	p.Must(terminateRun("o-1", ""))
 	lose(1)
 	equal(t, "clients lose none", event.CodeOf(checkOp(p.engine, ops.LoseRuns, nil)), event.CodeInvalid)
 }
@@ -233,10 +234,10 @@ func TestARunWithALongHistoryTakesNoMail(t *testing.T) {
 	t.Parallel()
 	for level, want := range map[uint32]string{1: "", 2: "quota_exceeded"} {
 		p, _ := setup(t)
-		p.raw(core.FeatureCommit(level, 0))
+		p.Apply(core.FeatureCommit(level, 0))
 		p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 		events := func(n uint64) { // as if it had so many
-			v := p.core.View()
+			v := p.Core.View()
 			row, err := rows.FindRun(v, rows.Target{ID: []byte("o-1")})
 			v.Close()
 			if err != nil {
@@ -246,10 +247,10 @@ func TestARunWithALongHistoryTakesNoMail(t *testing.T) {
 			p.putRow(rows.NumberKey(rows.KindRun, row.Number), row.Append(nil))
 		}
 		events(limits.MaxMailEvents - 1)
-		equal(t, "the last", p.code(signalRun("o-1", "s", "1")), "")
-		equal(t, fmt.Sprint("one more at level ", level), p.code(signalRun("o-1", "s", "1")), want)
-		equal(t, "update", p.code(updateRun("o-1", "u", "u", "1")), want)
-		equal(t, "cancel", p.code(cancelRunOp("o-1", "")), "")
+		equal(t, "the last", p.Code(signalRun("o-1", "s", "1")), "")
+		equal(t, fmt.Sprint("one more at level ", level), p.Code(signalRun("o-1", "s", "1")), want)
+		equal(t, "update", p.Code(updateRun("o-1", "u", "u", "1")), want)
+		equal(t, "cancel", p.Code(cancelRunOp("o-1", "")), "")
 		events(1)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/wire"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/apply"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -19,7 +20,7 @@ import (
 
 // census has the machine's rows, to check them against internal/rows/doc.go.
 type census struct {
-	failer
+	machinetest.T
 	view *core.View
 	rows map[string][]byte
 	runs map[uint64]*rows.Run
@@ -32,9 +33,9 @@ type census struct {
 }
 
 // invariants checks all that internal/apply/doc.go says of the rows, and that none is left over.
-func invariants(t failer, v *core.View) {
+func invariants(t machinetest.T, v *core.View) {
 	t.Helper()
-	c := &census{failer: t, view: v, rows: map[string][]byte{}, runs: map[uint64]*rows.Run{}, byRun: map[string][]string{}, want: map[string]bool{}, timers: map[string][]byte{}}
+	c := &census{T: t, view: v, rows: map[string][]byte{}, runs: map[uint64]*rows.Run{}, byRun: map[string][]string{}, want: map[string]bool{}, timers: map[string][]byte{}}
 	c.read()
 	for _, r := range c.runs {
 		c.run(r)

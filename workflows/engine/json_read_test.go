@@ -82,7 +82,7 @@ func (p *plant) enter(op *edriv1.Op) *edriv1.CommitResult {
 	if err != nil {
 		p.Fatalf("encode: %v", err)
 	}
-	return p.raw(core.SealCommit(nil, b, core.CommitInfo{}, 0))
+	return p.Apply(core.SealCommit(nil, b, core.CommitInfo{}, 0))
 }
 
 // Commands that were accepted once have the same effect for ever.
@@ -102,7 +102,7 @@ func TestJSONInTheLogIsReadAsBefore(t *testing.T) {
 		t.Fatal(r.Error)
 	}
 	equal(t, "changed", string(p.detailsOf(number).Attributes), `{"customer":"`+"\ufffd \U0001F600"+`","due":"2026-01-02T02:04:05.5Z","rush":false}`)
-	p.must(appendEvent("s", cloudEvent("1", "news", "", `{"a":"x","b":"","a":"\ud800"} what is behind it`)))
+	p.Must(appendEvent("s", cloudEvent("1", "news", "", `{"a":"x","b":"","a":"\ud800"} what is behind it`)))
 	equal(t, "entries", p.run("o-1").Unread, 2)
 }
 

@@ -16,11 +16,11 @@ func TestAPausedRunThatHoldsUpItsScheduleIsAnAlarm(t *testing.T) {
 		t.Run(overlap.String(), func(t *testing.T) {
 			t.Parallel()
 			o := setupOffice(t)
-			o.raw(core.FeatureCommit(3, 0))
+			o.Apply(core.FeatureCommit(3, 0))
 			o.join("w", 10)
 			trigger := o.scheduled(overlap, &edriv1.StartRun{Type: "order"})
 			id := "nightly/" + trigger().Id
-			o.must(pauseRun(id, true, "by a person"))
+			o.Must(pauseRun(id, true, "by a person"))
 			o.expectAlarm()
 			trigger()
 			o.pass(heldAgain)
@@ -33,15 +33,15 @@ func TestAPausedRunThatHoldsUpItsScheduleIsAnAlarm(t *testing.T) {
 			o.elect()
 			o.join("w", 10)
 			o.expectAlarm(want)
-			o.must(pauseRun(id, false, ""))
+			o.Must(pauseRun(id, false, ""))
 			o.expectAlarm()
-			o.must(pauseRun(id, true, ""))
+			o.Must(pauseRun(id, true, ""))
 			o.expectAlarm(want)
 			if overlap == edriv1.ScheduleSpec_CANCEL_OTHER {
-				o.must(&edriv1.Op{Op: &edriv1.Op_DeleteSchedule{DeleteSchedule: &edriv1.DeleteSchedule{Name: "nightly"}}})
+				o.Must(&edriv1.Op{Op: &edriv1.Op_DeleteSchedule{DeleteSchedule: &edriv1.DeleteSchedule{Name: "nightly"}}})
 				o.pass(time.Second)
 			} else {
-				o.must(terminateRun(id, ""))
+				o.Must(terminateRun(id, ""))
 			}
 			o.expectAlarm()
 		})

@@ -51,7 +51,7 @@ func (o *office) stats() string {
 func (o *office) block(id string) {
 	o.Helper()
 	r := o.run(id)
-	o.must(advanceRunOp(&edriv1.AdvanceRun{
+	o.Must(advanceRunOp(&edriv1.AdvanceRun{
 		Id: id, Number: r.Number, Advance: r.Advance + 1, Busy: true, Block: &edriv1.RunBlock{Reason: "divergence"},
 	}))
 }
@@ -63,7 +63,7 @@ func TestRunsThatAFailureHasPausedAreAnAlarm(t *testing.T) {
 	for _, id := range []string{"o-1", "o-2", "o-3", "o-4"} {
 		o.begin(&edriv1.StartRun{Id: id, Type: "order"})
 	}
-	o.must(pauseRun("o-3", true, "by a person"))
+	o.Must(pauseRun("o-3", true, "by a person"))
 	o.expectAlarm()
 	o.block("o-2")
 	o.block("o-1")
@@ -73,8 +73,8 @@ func TestRunsThatAFailureHasPausedAreAnAlarm(t *testing.T) {
 	o.join("w", 10)
 	o.expectAlarm("2 runs are paused")
 	equal(t, "stats of the next leader", o.stats(), "paused 2+1, failing 0, failed 0")
-	o.must(pauseRun("o-1", false, ""))
-	o.must(terminateRun("o-2", ""))
+	o.Must(pauseRun("o-1", false, ""))
+	o.Must(terminateRun("o-2", ""))
 	o.expectAlarm()
 	equal(t, "stats at last", o.stats(), "paused 0+1, failing 0, failed 0")
 }
@@ -91,7 +91,7 @@ func TestStepsThatFailAgainAndAgainAreAnAlarm(t *testing.T) {
 	o := setupOffice(t)
 	o.join("w", 10)
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	o.raw(core.FeatureCommit(feature.RetryNow, 0))
+	o.Apply(core.FeatureCommit(feature.RetryNow, 0))
 	entries := uint64(0)
 	fail := func(attempt int) {
 		o.mustStep("o-1", failRecordOf(1, attempt))
@@ -118,7 +118,7 @@ func TestStepsThatFailAgainAndAgainAreAnAlarm(t *testing.T) {
 	o.expectAlarm()
 	o.pass(failedLong)
 	o.expectAlarm("1 run has a failing step")
-	o.must(terminateRun("o-1", ""))
+	o.Must(terminateRun("o-1", ""))
 	o.expectAlarm()
 }
 
@@ -134,10 +134,10 @@ func TestAFailingStepWithoutARowIsAnAlarm(t *testing.T) {
 	o.pass(failedLong)
 	o.expectAlarm("workflow order: step charge has failed 1 time in run o-1/", `(2 steps affected); last error: refused: no "card"`)
 	equal(t, "alarms", len(o.alarms), 1)
-	o.raw(core.FeatureCommit(feature.RetryNow, 0))
-	o.must(terminateRun("o-1", ""))
+	o.Apply(core.FeatureCommit(feature.RetryNow, 0))
+	o.Must(terminateRun("o-1", ""))
 	o.expectAlarm("in run o-2/")
-	o.must(terminateRun("o-2", ""))
+	o.Must(terminateRun("o-2", ""))
 	o.expectAlarm()
 }
 
@@ -159,9 +159,9 @@ func TestRunsWithoutAWorkerAreAnAlarm(t *testing.T) {
 func TestTheAlarmAsksForANewerWorkerOnlyIfAnOlderOneIsThere(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)
-	o.raw(core.FeatureCommit(feature.ReplayRules, 0))
+	o.Apply(core.FeatureCommit(feature.ReplayRules, 0))
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	o.must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: 1, Rules: 2, Busy: true}))
+	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: 1, Rules: 2, Busy: true}))
 	o.expectAlarm()
 	o.pass(unattendedLong)
 	o.expectAlarm("no worker has this version")

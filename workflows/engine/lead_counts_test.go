@@ -20,9 +20,9 @@ func TestCountsAgreeWithTheRows(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		p := openPlant(rt, t.TempDir(), func() int64 { return start2026 })
-		defer p.core.Close()
+		defer p.Core.Close()
 		p.define("order", 1)
-		p.must(defineOp(&edriv1.DefineWorkflow{Name: "brief", Version: 1, RetentionCount: 1}))
+		p.Must(defineOp(&edriv1.DefineWorkflow{Name: "brief", Version: 1, RetentionCount: 1}))
 		change := func() *edriv1.Op {
 			id := fmt.Sprint("r", rapid.IntRange(0, 5).Draw(rt, "id"))
 			start := startRunOp(&edriv1.StartRun{Id: id, Type: rapid.SampledFrom([]string{"order", "brief"}).Draw(rt, "type")})
@@ -32,9 +32,9 @@ func TestCountsAgreeWithTheRows(t *testing.T) {
 			}[rapid.IntRange(0, 5).Draw(rt, "change")]
 		}
 		for range rapid.IntRange(0, 20).Draw(rt, "before") {
-			p.do(change())
+			p.Do(change())
 		}
-		if err := p.core.Announce(); err != nil {
+		if err := p.Core.Announce(); err != nil {
 			rt.Fatal(err)
 		}
 		tally, from := p.engine.counts.tally.Load(), uint64(0)
@@ -47,13 +47,13 @@ func TestCountsAgreeWithTheRows(t *testing.T) {
 			}
 		}
 		for range rapid.IntRange(0, 20).Draw(rt, "during") {
-			commit, _, _ := p.check(change())
-			p.index++
+			commit, _, _ := p.Check(change())
+			p.Index++
 			entry := core.EncodeEntry(core.EntryHeader{Feature: 1, Epoch: testEpoch, Now: start2026, Stamp: start2026}, [][]byte{commit})
-			if _, err := p.core.Apply(p.index, 1, entry); err != nil {
+			if _, err := p.Core.Apply(p.Index, 1, entry); err != nil {
 				rt.Fatal(err)
 			}
-			for _, step := range []func(){func() { p.core.Publish() }, p.core.Notify} {
+			for _, step := range []func(){func() { p.Core.Publish() }, p.Core.Notify} {
 				if step(); rapid.IntRange(0, 3).Draw(rt, "count") == 0 {
 					count()
 				}

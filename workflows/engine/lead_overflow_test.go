@@ -27,7 +27,7 @@ type crowdedOffice struct {
 func setupCrowdedOffice(t *testing.T) *crowdedOffice {
 	t.Helper()
 	o := &crowdedOffice{office: setupOffice(t)}
-	o.raw(core.FeatureCommit(feature.ReadyStamps, 0))
+	o.Apply(core.FeatureCommit(feature.ReadyStamps, 0))
 	o.elect()
 	for range 60 {
 		o.startNext(0)
@@ -85,7 +85,7 @@ func (o *crowdedOffice) serveOne(s *Session) (id string, losses int) {
 		o.pass(tick)
 		if told, ok := strings.CutPrefix(o.told(s), "assign "); ok {
 			id, _, _ = strings.Cut(told, "@")
-			o.must(terminateRun(id, ""))
+			o.Must(terminateRun(id, ""))
 			o.told(s)
 			return id, strings.Count(told, workflows.KindWorkerLost)
 		}
@@ -123,9 +123,9 @@ func TestANewLeaderNotesALossOnlyForOverflowThatAWorkerMayHaveHad(t *testing.T) 
 	o.wantWaiting(60, 1)
 	back := o.worker(1, replayrules.Newest, workflows.Held{Number: o.run("o-58").Number}, workflows.Held{Number: o.run("o-59").Number, Advance: foreign.Attach})
 	equal(t, "the worker that is back", o.told(back), "assign o-59@0 []+1")
-	o.must(terminateRun("o-58", ""))
-	o.must(terminateRun("o-59", ""))
-	o.must(signalRun("o-40", "s", ""))
+	o.Must(terminateRun("o-58", ""))
+	o.Must(terminateRun("o-59", ""))
+	o.Must(signalRun("o-40", "s", ""))
 	o.pass(time.Minute)
 	o.ring()
 	s := o.worker(1, replayrules.Newest)
@@ -183,12 +183,12 @@ func TestNoRunIsLeftInAnOverflow(t *testing.T) {
 				id, _ = o.serveOne(s)
 				ended[id] = true
 			case n < 8:
-				o.must(terminateRun(id, ""))
+				o.Must(terminateRun(id, ""))
 				ended[id] = true
 			default:
-				o.must(pauseRun(id, true, ""))
+				o.Must(pauseRun(id, true, ""))
 				o.wantWaiting(o.started-len(ended)-1, 3)
-				o.must(pauseRun(id, false, ""))
+				o.Must(pauseRun(id, false, ""))
 			}
 		}
 	}

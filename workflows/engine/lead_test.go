@@ -126,7 +126,7 @@ func (o *office) told(s *Session) string {
 func (o *office) work(id string, busy bool, records ...*edriv1.RunRecord) {
 	o.Helper()
 	r := o.run(id)
-	o.must(advanceRunOp(&edriv1.AdvanceRun{Id: id, Number: r.Number, Advance: r.Advance + 1, Nonce: r.Advance + 1, Busy: busy, Records: records}))
+	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: id, Number: r.Number, Advance: r.Advance + 1, Nonce: r.Advance + 1, Busy: busy, Records: records}))
 }
 
 func TestRunsAreGivenOutInTurn(t *testing.T) {
@@ -173,14 +173,14 @@ func TestEntriesGoToTheWorkerThatHasTheRun(t *testing.T) {
 	o := setupOffice(t)
 	a, b := o.join("a", 1), o.join("b", 9)
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	o.must(signalRun("o-1", "s", ""))
+	o.Must(signalRun("o-1", "s", ""))
 	equal(t, "given", o.told(a), "assign o-1@0 [1:signal.received]+1")
 	o.work("o-1", false, entryRecord(1))
 	equal(t, "at rest", o.told(a), "")
-	o.must(signalRun("o-1", "s", ""))
-	o.must(signalRun("o-1", "s", ""))
+	o.Must(signalRun("o-1", "s", ""))
+	o.Must(signalRun("o-1", "s", ""))
 	equal(t, "entries", o.told(a), fmt.Sprintf("entries of %d [2:signal.received 3:signal.received]", number))
-	o.must(signalRun("o-1", "s", ""))
+	o.Must(signalRun("o-1", "s", ""))
 	equal(t, "one more", o.told(a), fmt.Sprintf("entries of %d [4:signal.received]", number))
 	// Another worker gets the run that it gives back, with all unconsumed entries.
 	o.work("o-1", false, entryRecord(2))
@@ -190,7 +190,7 @@ func TestEntriesGoToTheWorkerThatHasTheRun(t *testing.T) {
 	b.Release(number) // before the loop has seen that it rests
 	equal(t, "at rest, without a worker", o.told(a)+o.told(b), "")
 	equal(t, "tasks", len(o.d.tasks), 0)
-	o.must(signalRun("o-1", "s", ""))
+	o.Must(signalRun("o-1", "s", ""))
 	equal(t, "when something comes", o.told(b), "assign o-1@3 [5:signal.received]+0")
 }
 
@@ -200,7 +200,7 @@ func TestEndOfARunReachesItsWorker(t *testing.T) {
 	a := o.join("a", 9)
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	o.told(a)
-	o.must(terminateRun("o-1", ""))
+	o.Must(terminateRun("o-1", ""))
 	equal(t, "terminated", o.told(a), fmt.Sprint("revoke ", number))
 	a.Release(number)
 	o.begin(&edriv1.StartRun{Id: "o-2", Type: "order"})
@@ -212,8 +212,8 @@ func TestEndOfARunReachesItsWorker(t *testing.T) {
 	if _, err := o.d.step(o.d.inbox.Take()); err != nil {
 		t.Fatal(err)
 	}
-	o.must(terminateRun("o-3", ""))
-	o.must(deleteRun("o-3", 0))
+	o.Must(terminateRun("o-3", ""))
+	o.Must(deleteRun("o-3", 0))
 	o.told(a)
 	equal(t, "tasks", len(o.d.tasks), 0)
 	equal(t, "held", len(a.held), 0)
@@ -226,8 +226,8 @@ func TestRunIsForgottenBeforeItIsGivenOut(t *testing.T) {
 	a := o.join("a", 9)
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	started := o.d.inbox.Take()
-	o.must(terminateRun("o-1", ""))
-	o.must(deleteRun("o-1", 0))
+	o.Must(terminateRun("o-1", ""))
+	o.Must(deleteRun("o-1", 0))
 	if _, err := o.d.step(started); err != nil {
 		t.Fatal(err)
 	}
@@ -252,7 +252,7 @@ func TestRunThatRestsIsNotGivenOut(t *testing.T) {
 	}
 	equal(t, "told", o.told(a), "")
 	equal(t, "tasks", len(o.d.tasks), 0)
-	o.must(signalRun("o-1", "s", ""))
+	o.Must(signalRun("o-1", "s", ""))
 	equal(t, "when something comes", o.told(a), "assign o-1@1 [1:signal.received]+1")
 }
 
@@ -262,24 +262,24 @@ func TestPauseDrainsAndResumeGivesOut(t *testing.T) {
 	a := o.join("a", 9)
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	o.told(a)
-	o.must(pauseRun("o-1", true, ""))
-	o.must(signalRun("o-1", "s", ""))
+	o.Must(pauseRun("o-1", true, ""))
+	o.Must(signalRun("o-1", "s", ""))
 	equal(t, "paused", o.told(a), fmt.Sprint("drain ", number))
 	o.work("o-1", true, ownRecord(workflows.KindStepCompleted, "1"))
 	a.Release(number)
 	equal(t, "given back", o.told(a), "")
-	o.must(pauseRun("o-1", false, ""))
+	o.Must(pauseRun("o-1", false, ""))
 	equal(t, "resumed", o.told(a), "assign o-1@1 [1:signal.received]+0")
 	// Resumed before it was given back.
-	o.must(pauseRun("o-1", true, ""))
-	o.must(signalRun("o-1", "s", ""))
+	o.Must(pauseRun("o-1", true, ""))
+	o.Must(signalRun("o-1", "s", ""))
 	o.settle()
-	o.must(pauseRun("o-1", false, ""))
+	o.Must(pauseRun("o-1", false, ""))
 	equal(t, "paused and resumed", o.told(a), fmt.Sprintf("drain %d, entries of %d [2:signal.received]", number, number))
 	a.Release(number)
 	equal(t, "given back and out", o.told(a), "assign o-1@1 [1:signal.received 2:signal.received]+0")
 	// Of a new leader too a paused run is nobody's.
-	o.must(pauseRun("o-1", true, ""))
+	o.Must(pauseRun("o-1", true, ""))
 	o.elect()
 	b := o.join("b", 9, workflows.Held{Number: number, Advance: 1})
 	o.pass(time.Minute / 10)
@@ -302,8 +302,8 @@ func TestLeaderAdoptsWhatWorkersHold(t *testing.T) {
 	held[1].Advance = 2 // its last advance was committed, which it does not know
 	held[2].Advance = 1
 	held[3].Advance = 4
-	o.must(terminateRun("o-4", ""))
-	o.must(signalRun("o-0", "s", ""))
+	o.Must(terminateRun("o-4", ""))
+	o.Must(signalRun("o-0", "s", ""))
 	o.elect()
 	a := o.join("a", 9, append(held[:5], workflows.Held{Number: 99})...)
 	equal(t, "told", o.told(a), fmt.Sprintf("revoke %d, revoke %d, revoke %d, revoke 99, entries of %d [1:signal.received]",
@@ -327,7 +327,7 @@ func TestRunsAtRestAreNotLost(t *testing.T) {
 	o := setupOffice(t)
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	o.work("o-1", false)
-	o.must(signalRun("o-1", "s", ""))
+	o.Must(signalRun("o-1", "s", ""))
 	o.elect()
 	o.begin(&edriv1.StartRun{Id: "o-2", Type: "order"})
 	a := o.join("a", 9)
@@ -358,9 +358,9 @@ func TestWorkerThatLeaves(t *testing.T) {
 				return
 			}
 			equal(t, "for the time being", o.told(b), "")
-			o.must(signalRun("rests", "s", ""))
+			o.Must(signalRun("rests", "s", ""))
 			equal(t, "what rested is nobody's", o.told(b), "assign rests@1 [1:signal.received]+1")
-			o.must(signalRun("o-1", "s", ""))
+			o.Must(signalRun("o-1", "s", ""))
 			back := o.join("a", 9, workflows.Held{Number: number, Advance: 1}, workflows.Held{Number: rests, Advance: 1})
 			equal(t, "back in time", o.told(back), fmt.Sprintf("revoke %d, entries of %d [1:signal.received]", rests, number))
 			back.Leave(false)
@@ -494,11 +494,11 @@ func TestOneLeaderAfterAnother(t *testing.T) {
 	}
 	o.begin(&edriv1.StartRun{Id: "early", Type: "order"}) // in its view
 	notes := []any{note.Run{Number: o.run("o-1").Number, Type: "order", Version: 1, Ready: true, Last: 7}}
-	d.inbox.Put(o.index-1, notes) // of before its view, and told late
+	d.inbox.Put(o.Index-1, notes) // of before its view, and told late
 	if err := d.load(); err != nil {
 		t.Fatal(err)
 	}
-	d.inbox.Put(o.index, notes)
+	d.inbox.Put(o.Index, notes)
 	o.begin(&edriv1.StartRun{Id: "late", Type: "order"})
 	o.settle()
 	equal(t, "entries of o-1", d.tasks[o.run("o-1").Number].last, 0)
@@ -510,7 +510,7 @@ func TestLateWorkerDoesNotBringAnEndedRunBack(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	o.must(terminateRun("o-1", ""))
+	o.Must(terminateRun("o-1", ""))
 	a := o.join("a", 9, workflows.Held{Number: number})
 	equal(t, "told", o.told(a), fmt.Sprint("revoke ", number))
 	equal(t, "tasks", len(o.d.tasks), 0)
@@ -521,7 +521,7 @@ func TestRunWhoseHistoryWasPurgedIsGivenOut(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	o.raw(core.PurgeCommit("run/o-1", 2, 1, 0))
+	o.Apply(core.PurgeCommit("run/o-1", 2, 1, 0))
 	a := o.join("a", 9)
 	equal(t, "told", o.told(a), "assign o-1@0 []+0")
 }
@@ -531,7 +531,7 @@ func TestWorkersComeAndGo(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	p := openPlant(t, t.TempDir(), func() int64 { return time.Now().UnixNano() })
-	t.Cleanup(func() { _ = p.core.Close() })
+	t.Cleanup(func() { _ = p.Core.Close() })
 	p.define("order", 1)
 	ctx, stop := context.WithCancel(t.Context())
 	led := make(chan error, 1)
@@ -608,14 +608,14 @@ func (p *plant) finish(a *workflows.Assign) {
 			end.GetEnd().Insist = true
 			records = append(records, end)
 		}
-		b, info, err := p.check(advanceRunOp(&edriv1.AdvanceRun{
+		b, info, err := p.Check(advanceRunOp(&edriv1.AdvanceRun{
 			Id: a.Run.ID, Number: a.Run.Number, Advance: advance, Nonce: uint64(time.Now().UnixNano()), Busy: true, Records: records,
 		}))
 		if err != nil {
 			p.Errorf("check: %v", err)
 			return
 		}
-		if r := p.raw(core.SealCommit(nil, b, info, 0)); r.Error != nil {
+		if r := p.Apply(core.SealCommit(nil, b, info, 0)); r.Error != nil {
 			if code := r.Error.Code; code != "revision_conflict" && code != "run_ended" {
 				p.Errorf("advance: %v", errors.New(r.Error.Message))
 			}
@@ -660,7 +660,7 @@ func TestWorkerLeavesAgainWhileItsLossIsNoted(t *testing.T) {
 func TestAnIdleLeaderSleeps(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)
-	o.raw(core.FeatureCommit(core.FeatureLevel, 0))
+	o.Apply(core.FeatureCommit(core.FeatureLevel, 0))
 	w := o.join("a", 1)
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	o.settle()

@@ -17,6 +17,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/bulk"
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
@@ -26,7 +27,7 @@ import (
 
 func setupIncident(t *testing.T) *office {
 	o := setupOffice(t)
-	o.raw(core.FeatureCommit(feature.ResolveFailures, 0))
+	o.Apply(core.FeatureCommit(feature.ResolveFailures, 0))
 	return o
 }
 
@@ -91,7 +92,7 @@ func TestOneCauseOfFailuresMakesOneAlarm(t *testing.T) {
 	o.expectAlarm("workflows order, refund: 5 runs have failed. The first is o-0/", "with the error: bank: no answer for o-0")
 	equal(t, "alarms", len(o.alarms), 1)
 	equal(t, "counts", fmt.Sprint(o.unresolved().Counts), "[{order failed 5 4} {refund failed 1 1}]")
-	o.must(dismissRun("r-1"))
+	o.Must(dismissRun("r-1"))
 	o.expectAlarm()
 	equal(t, "note", o.detailsOf(o.run("r-1").Number).Note, "dismissed by anonymous: refunded")
 
@@ -112,17 +113,17 @@ func TestAStepThatKillsItsWorkerIsAnAlarmAtOnce(t *testing.T) {
 	o.mustStep("huge", ownRecord(workflows.KindStepFailed, `{"seq":1,"name":"convert","error":{"type":"edri.worker_lost"},"suspect":"blamed"}`))
 	o.mustStep("huge", failedRecord(workflows.ErrorWorkerLost, "the worker of step convert is gone"))
 	o.expectAlarm("The first is huge/", "step convert", "probably kills its worker")
-	o.must(dismissRun("huge"))
+	o.Must(dismissRun("huge"))
 	o.expectAlarm()
 }
 
 func TestALossBeforeTheLastOneIsReadIsNotNoted(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)
-	o.raw(core.FeatureCommit(feature.SuspectSteps, 0))
+	o.Apply(core.FeatureCommit(feature.SuspectSteps, 0))
 	number := o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	for range 2 {
-		o.raw(internal(ops.LoseRuns, runop.EncodeLose([]runop.Lost{{Number: number, Advance: 0}})))
+		o.Apply(machinetest.LeaderCommit(ops.LoseRuns, runop.EncodeLose([]runop.Lost{{Number: number, Advance: 0}})))
 	}
 	equal(t, "inbox", o.inbox("o-1"), "1 worker.lost {}")
 }
@@ -155,7 +156,7 @@ func TestEachClassOfExceptionsHasItsAlarm(t *testing.T) {
 	classes := []string{"KeyError", "TypeError", "ValueError", "IndexError"}
 	for _, class := range classes {
 		o.begin(&edriv1.StartRun{Id: class, Type: "order"})
-		o.must(advanceRunOp(&edriv1.AdvanceRun{Id: class, Advance: 1, Block: &edriv1.RunBlock{Reason: "panic", Details: `{"text":"app.py:7: ` + class + `: zip"}`}}))
+		o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: class, Advance: 1, Block: &edriv1.RunBlock{Reason: "panic", Details: `{"text":"app.py:7: ` + class + `: zip"}`}}))
 	}
 	o.expectAlarm(classes...)
 }
@@ -166,7 +167,7 @@ func TestExceptionsAreGroupedByTheirTexts(t *testing.T) {
 	for i, text := range []string{"KeyError: 'zip'", "ZeroDivisionError: division by zero", "KeyError: 'zip'"} {
 		id := fmt.Sprint("o-", i)
 		o.begin(&edriv1.StartRun{Id: id, Type: "order"})
-		o.must(advanceRunOp(&edriv1.AdvanceRun{Id: id, Advance: 1, Block: &edriv1.RunBlock{Reason: "panic", Details: `{"text":"/srv/app.py:7: ` + text + `"}`}}))
+		o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: id, Advance: 1, Block: &edriv1.RunBlock{Reason: "panic", Details: `{"text":"/srv/app.py:7: ` + text + `"}`}}))
 	}
 	var got string
 	for _, g := range o.unresolved().Groups {
@@ -180,7 +181,7 @@ func TestAFailedChildCountsOnlyIfItsParentHasEnded(t *testing.T) {
 	t.Parallel()
 	for _, level := range []uint32{feature.RetryNow, feature.ResolveFailures} {
 		o := setupOffice(t)
-		o.raw(core.FeatureCommit(level, 0))
+		o.Apply(core.FeatureCommit(level, 0))
 		o.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
 		for i, id := range []string{"early", "late"} {
 			r := ownRecord(workflows.KindChildStarted, `{}`)
@@ -201,8 +202,8 @@ func TestTheIndexOfFailuresAgreesWithTheRows(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		now := int64(start2026)
 		o := &office{plant: openPlant(rt, t.TempDir(), func() int64 { return now }), now: &now}
-		defer o.core.Close()
-		o.raw(core.FeatureCommit(rapid.SampledFrom([]uint32{feature.ResolveFailures, feature.KeepFailures}).Draw(rt, "level"), 0))
+		defer o.Core.Close()
+		o.Apply(core.FeatureCommit(rapid.SampledFrom([]uint32{feature.ResolveFailures, feature.KeepFailures}).Draw(rt, "level"), 0))
 		o.define("order", 1)
 		o.elect()
 		for range 40 {
@@ -233,24 +234,24 @@ func (o *office) changeFailures(rt *rapid.T) {
 	id := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(rt, "id")
 	start := startRunOp(&edriv1.StartRun{Id: id, Type: "order"})
 	if o.found(`id = "`+id+`"`) == "" {
-		o.do(start)
+		o.Do(start)
 	}
 	r := o.run(id)
 	rapid.SampledFrom([]func(){
-		func() { o.do(start) },
-		func() { o.do(o.owingAdvance(id)) },
+		func() { o.Do(start) },
+		func() { o.Do(o.owingAdvance(id)) },
 		func() { o.step(id, failedRecord("bank", "down")) },
 		func() { o.step(id, failRecordOf(1, 1)) },
 		func() { o.step(id, ownRecord(workflows.KindStepCompleted, `{"seq":1,"attempt":2}`)) },
 		func() {
-			o.do(advanceRunOp(&edriv1.AdvanceRun{Id: id, Advance: r.Advance + 1, Nonce: 1, Block: &edriv1.RunBlock{Reason: "stuck"}}))
+			o.Do(advanceRunOp(&edriv1.AdvanceRun{Id: id, Advance: r.Advance + 1, Nonce: 1, Block: &edriv1.RunBlock{Reason: "stuck"}}))
 		},
-		func() { o.do(pauseRun(id, false, "")) },
-		func() { o.do(terminateRun(id, "")) },
-		func() { o.do(dismissRun(id)) },
-		func() { o.do(&edriv1.Op{Op: &edriv1.Op_DeleteRun{DeleteRun: &edriv1.DeleteRun{Id: id}}}) },
+		func() { o.Do(pauseRun(id, false, "")) },
+		func() { o.Do(terminateRun(id, "")) },
+		func() { o.Do(dismissRun(id)) },
+		func() { o.Do(&edriv1.Op{Op: &edriv1.Op_DeleteRun{DeleteRun: &edriv1.DeleteRun{Id: id}}}) },
 		func() {
-			o.do(&edriv1.Op{Op: &edriv1.Op_ResetRun{ResetRun: &edriv1.ResetRun{Id: id, Revision: uint64(r.History[0].From), DropSignals: true}}})
+			o.Do(&edriv1.Op{Op: &edriv1.Op_ResetRun{ResetRun: &edriv1.ResetRun{Id: id, Revision: uint64(r.History[0].From), DropSignals: true}}})
 		},
 		o.elect,
 	}).Draw(rt, "change")()
@@ -293,7 +294,7 @@ func TestABulkRepairOutlivesItsLeaderAndTakesEachRunOnce(t *testing.T) {
 	o.failRun("order", "other cause", "declined")
 	o.begin(&edriv1.StartRun{Id: "fails later", Type: "order"})
 	start := startBulkOp(&edriv1.StartBulkRepair{Workflow: "order", Group: o.unresolved().Groups[0].ID})
-	equal(t, "a second click", o.must(start).GetBulkRepairStarted().Number, o.must(start).GetBulkRepairStarted().Number)
+	equal(t, "a second click", o.Must(start).GetBulkRepairStarted().Number, o.Must(start).GetBulkRepairStarted().Number)
 	o.pass(time.Second)
 	o.block("fails later")
 
@@ -306,7 +307,7 @@ func TestABulkRepairOutlivesItsLeaderAndTakesEachRunOnce(t *testing.T) {
 			return event.Errorf(event.CodeNotLeader, "deposed")
 		}
 		retries[u.ID]++
-		o.must(pauseRun(u.ID, false, ""))
+		o.Must(pauseRun(u.ID, false, ""))
 		o.block(u.ID) // the cause is still there
 		return nil
 	}
@@ -318,12 +319,12 @@ func TestABulkRepairOutlivesItsLeaderAndTakesEachRunOnce(t *testing.T) {
 		equal(t, "retries of "+id, n, 1)
 	}
 
-	o.must(start)
+	o.Must(start)
 	deny := func(Unresolved) error { return event.Errorf(event.CodeDenied, "no right") }
 	equal(t, "without the right", o.repairRounds(4, deny), "denied 0/301 refused 128 o-0")
 	for range bulk.MaxKept {
-		stop := &edriv1.StopBulkRepair{Workflow: "order", Number: o.must(start).GetBulkRepairStarted().Number}
-		o.must(&edriv1.Op{Op: &edriv1.Op_StopBulkRepair{StopBulkRepair: stop}})
+		stop := &edriv1.StopBulkRepair{Workflow: "order", Number: o.Must(start).GetBulkRepairStarted().Number}
+		o.Must(&edriv1.Op{Op: &edriv1.Op_StopBulkRepair{StopBulkRepair: stop}})
 	}
 	equal(t, "after a stop", o.repairRounds(2, deny), "stopped 0/0 refused 0")
 	equal(t, "kept repairs", len(o.unresolved().Repairs), bulk.MaxKept)
@@ -333,7 +334,7 @@ func TestABulkRepairWaitsWhileTheClusterCannotServeIt(t *testing.T) {
 	t.Parallel()
 	o := setupIncident(t)
 	o.failRun("order", "o-1", "down")
-	o.must(startBulkOp(&edriv1.StartBulkRepair{Workflow: "order"}))
+	o.Must(startBulkOp(&edriv1.StartBulkRepair{Workflow: "order"}))
 	for _, code := range []event.Code{event.CodeUnavailable, event.CodeDeadlineExceeded, event.CodeSessionExpired, event.CodeNoSpace} {
 		equal(t, string(code), o.repairRounds(2, func(Unresolved) error { return event.Errorf(code, "not now") }), "running 0/1 refused 0")
 	}

@@ -26,7 +26,7 @@ func TestALineageOutlivesResetsAndContinuations(t *testing.T) {
 			}
 		}
 		p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
-		p.reopen()
+		p.Reopen()
 		equal(t, "lineage", fmt.Sprint(p.detailsOf(p.run("o-1").Number).Lineage), fmt.Sprint(want))
 
 		p.mustStep("o-1", completeRecord("1"))

@@ -22,17 +22,17 @@ func BenchmarkList(b *testing.B) {
 				Id: fmt.Sprint("o-", at+i), Type: "order", Attributes: fmt.Sprintf(`{"customer":"c-%d","total":%d}`, (at+i)%1000, at),
 			}))
 		}
-		if r := p.do(ops...); r.Error != nil {
+		if r := p.Do(ops...); r.Error != nil {
 			b.Fatal(r.Error)
 		}
 	}
-	p.reopen()
+	p.Reopen()
 	for name, filter := range map[string]string{
 		"none": `version = 9`, "none-by-attributes": `total < 0 or customer = "x" and rush = true or not total >= 0`, "by-attribute": `customer = "c-7"`,
 	} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				v := p.core.View()
+				v := p.Core.View()
 				_, _, err := List(v, time.Now(), filter, 1000, "")
 				v.Close()
 				if err != nil {

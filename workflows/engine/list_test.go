@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/definitions"
 	"github.com/edri-io/edri/workflows/engine/internal/listing"
@@ -140,11 +141,11 @@ func listedPlant(t *testing.T) (*plant, []known) {
 	t.Helper()
 	var now int64
 	p := newPlant(t, &now)
-	p.must(defineOp(&edriv1.DefineWorkflow{Name: "order", Version: 3, Attributes: []*edriv1.WorkflowAttribute{
+	p.Must(defineOp(&edriv1.DefineWorkflow{Name: "order", Version: 3, Attributes: []*edriv1.WorkflowAttribute{
 		{Name: "customer"}, {Name: "name"}, {Name: "total", Type: edriv1.WorkflowAttribute_NUMBER},
 		{Name: "rush", Type: edriv1.WorkflowAttribute_BOOL}, {Name: "due", Type: edriv1.WorkflowAttribute_TIME},
 	}}))
-	p.must(defineOp(&edriv1.DefineWorkflow{Name: "return", Version: 1, Attributes: []*edriv1.WorkflowAttribute{
+	p.Must(defineOp(&edriv1.DefineWorkflow{Name: "return", Version: 1, Attributes: []*edriv1.WorkflowAttribute{
 		{Name: "customer", Type: edriv1.WorkflowAttribute_NUMBER},
 	}}))
 	var all []known
@@ -179,7 +180,7 @@ func listedPlant(t *testing.T) (*plant, []known) {
 		for name, v := range attributes {
 			parts = append(parts, `"`+name+`":`+v)
 		}
-		r := p.must(startRunOp(&edriv1.StartRun{Id: k.id, Type: k.typ, Version: k.version,
+		r := p.Must(startRunOp(&edriv1.StartRun{Id: k.id, Type: k.typ, Version: k.version,
 			Conflict: edriv1.StartRun_TERMINATE, Attributes: "{" + strings.Join(parts, ",") + "}"}))
 		k.number = r.GetRunStarted().GetNumber()
 		for j := range all {
@@ -192,19 +193,19 @@ func listedPlant(t *testing.T) (*plant, []known) {
 			p.mustStep(k.id, completeRecord("1"))
 			k.status, k.ended = "completed", now
 		case 1:
-			p.must(&edriv1.Op{Op: &edriv1.Op_PauseRun{PauseRun: &edriv1.PauseRun{Id: k.id, Paused: true}}})
+			p.Must(&edriv1.Op{Op: &edriv1.Op_PauseRun{PauseRun: &edriv1.PauseRun{Id: k.id, Paused: true}}})
 			k.paused = true
 		}
 		all = append(all, k)
 	}
-	p.reopen()
+	p.Reopen()
 	return p, all
 }
 
 // listAll reads all pages.
-func (p *plant) listAll(t failer, filter string, limit, most int) (numbers []uint64, pages int) {
+func (p *plant) listAll(t machinetest.T, filter string, limit, most int) (numbers []uint64, pages int) {
 	t.Helper()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	cursor := ""
 	for {
@@ -230,7 +231,7 @@ func TestListFindsWhatAFilterSays(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	p, all := listedPlant(t)
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	declared, err := definitions.DeclaredAttributes(v)
 	if err != nil {
@@ -268,7 +269,7 @@ func TestOldestFirstAndCountsFollowAFilter(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	p, all := listedPlant(t)
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	rapid.Check(t, func(rt *rapid.T) {
 		c := drawClaim(rt, 0)
@@ -360,7 +361,7 @@ func TestListCursorBelongsToItsFilter(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	p, _ := listedPlant(t)
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	_, cursor, err := List(v, time.Time{}, `status = "running"`, 1, "")
 	if err != nil || cursor == "" {
@@ -388,7 +389,7 @@ func TestListGoesOnWhileTimePasses(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	p, _ := listedPlant(t)
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	now := time.Unix(0, start2026).Add(24 * time.Hour)
 	first, cursor, err := List(v, now, `due >= "1d"`, 1, "")
@@ -412,7 +413,7 @@ func TestListTellsDetails(t *testing.T) {
 	p.define("order", 1)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Memo: `{"m":1}`, Attributes: `{"total":3}`})
 	p.mustStep("o-1", completeRecord(`"done"`))
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	page, more, err := List(v, time.Time{}, "", 10, "")
 	if err != nil || len(page) != 1 || more != "" {

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
@@ -32,8 +33,8 @@ func TestWaitsHaveTheFirstEventBehindTheirPosition(t *testing.T) {
 			rt.Fatalf("make folder: %v", err)
 		}
 		p := openPlant(rt, own, func() int64 { return start2026 })
-		defer p.core.Close()
-		p.raw(core.FeatureCommit(2, 0))
+		defer p.Core.Close()
+		p.Apply(core.FeatureCommit(2, 0))
 		p.define("order", 1)
 		p.begin(&edriv1.StartRun{Id: "o", Type: "order"})
 		d := p.engine.lead(p)
@@ -50,7 +51,7 @@ func TestWaitsHaveTheFirstEventBehindTheirPosition(t *testing.T) {
 			typ := rapid.SampledFrom([]string{"a", "b"}).Draw(rt, "type")
 			switch rapid.IntRange(0, 5).Draw(rt, "step") {
 			case 0, 1:
-				r := p.must(appendEvent("s", cloudEvent(fmt.Sprint("n", last), typ, "", "")))
+				r := p.Must(appendEvent("s", cloudEvent(fmt.Sprint("n", last), typ, "", "")))
 				last = r.GetAppended().GetPosition()
 				news[typ] = append(news[typ], last)
 			case 2:
@@ -71,7 +72,7 @@ func TestWaitsHaveTheFirstEventBehindTheirPosition(t *testing.T) {
 			case 4, 5:
 				if len(stale) > 0 {
 					o := rapid.SampledFrom(stale).Draw(rt, "found")
-					p.raw(internal(ops.Looked, o.Encode()))
+					p.Apply(machinetest.LeaderCommit(ops.Looked, o.Encode()))
 				}
 			}
 		}
@@ -81,7 +82,7 @@ func TestWaitsHaveTheFirstEventBehindTheirPosition(t *testing.T) {
 		for p.count(rows.KindLook) > 0 {
 			look()
 			for _, o := range stale {
-				p.raw(internal(ops.Looked, o.Encode()))
+				p.Apply(machinetest.LeaderCommit(ops.Looked, o.Encode()))
 			}
 		}
 		got := map[uint64]uint64{}

@@ -27,7 +27,7 @@ type lookbackScene struct {
 func setupLookbackScene(t *testing.T, before ...string) *lookbackScene {
 	t.Helper()
 	o := &lookbackScene{office: setupOffice(t)}
-	o.raw(core.FeatureCommit(2, 0))
+	o.Apply(core.FeatureCommit(2, 0))
 	o.news("too early")
 	o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	o.start = uint64(o.run("o-1").History[0].Since)
@@ -52,7 +52,7 @@ func (o *lookbackScene) news(id string) {
 	if strings.HasPrefix(id, "other") {
 		e.Attributes["subject"] = eventAttribute("y")
 	}
-	o.must(appendEvent("s", e))
+	o.Must(appendEvent("s", e))
 }
 
 // looks has the leader look once for all waits.
@@ -111,7 +111,7 @@ func TestRunsWaitForEventsFromBefore(t *testing.T) {
 			equal(t, "it has", o.got(), test.want)
 			equal(t, "waits that are looked for", o.count(rows.KindLook), 0)
 			o.check1(t)
-			o.must(terminateRun("o-1", ""))
+			o.Must(terminateRun("o-1", ""))
 			equal(t, "waits at last", o.count(rows.KindWanted)+o.count(rows.KindWants)+o.count(rows.KindWaiter), 0)
 		})
 	}
@@ -171,10 +171,10 @@ func TestWaitForEventsThatAreGoneFails(t *testing.T) {
 			last := v.Mark.Last
 			v.Close()
 			// Another run, whose history keeps nothing of that.
-			o.must(terminateRun("o-1", ""))
-			o.must(deleteRun("o-1", 0))
+			o.Must(terminateRun("o-1", ""))
+			o.Must(deleteRun("o-1", 0))
 			o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-			o.raw(test.end(o, last))
+			o.Apply(test.end(o, last))
 			o.mustStep("o-1", awaitAfter(1, test.match, 1))
 			o.looks()
 			equal(t, "it has", o.got(), "compacted")
@@ -196,12 +196,12 @@ func TestLookingFarBackIsDoneInParts(t *testing.T) {
 		for i := range ops {
 			ops[i] = appendEvent("s", cloudEvent(fmt.Sprint("n", n+i), "news", "", ""))
 		}
-		if r := o.do(ops...); r.Error != nil {
+		if r := o.Do(ops...); r.Error != nil {
 			t.Fatal(r.Error)
 		}
 	}
 	e := cloudEvent("last", "news", "", `{"id":7}`)
-	o.must(appendEvent("s", e))
+	o.Must(appendEvent("s", e))
 	o.mustStep("o-1", awaitAfter(2, `{"/id":"7"}`, o.start))
 	o.looks()
 	equal(t, "it has, after a part", o.got(), "")
@@ -215,9 +215,9 @@ func TestWaitsForEventsOfACategory(t *testing.T) {
 	t.Parallel()
 	for _, before := range []bool{true, false} {
 		o := &lookbackScene{office: setupOffice(t)}
-		o.raw(core.FeatureCommit(3, 0))
+		o.Apply(core.FeatureCommit(3, 0))
 		o.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-		add := func(stream, id string) { o.must(appendEvent(stream, cloudEvent(id, "news", "", ""))) }
+		add := func(stream, id string) { o.Must(appendEvent(stream, cloudEvent(id, "news", "", ""))) }
 		wait := awaitRecord(1, "news", "", "")
 		wait.GetAwaitEvent().StreamPrefix = "account/"
 		if before {

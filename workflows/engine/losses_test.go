@@ -20,7 +20,7 @@ func TestARunIsToldIfAPurgeTakesTheEventThatItWaitsFor(t *testing.T) {
 	if err != nil || len(plan.Losses) != 1 || plan.Losses[0].Name != "o-1" {
 		t.Fatalf("the losses are %+v: %v", plan.Losses, err)
 	}
-	o.raw(plan.Commit(0))
+	o.Apply(plan.Commit(0))
 	o.news("later")
 	o.looks()
 	equal(t, "it has", o.got(), "compacted")

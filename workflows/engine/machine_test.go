@@ -46,17 +46,17 @@ func TestOnlyACompetingAdvanceFailsOne(t *testing.T) {
 	mine := advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Number: number, Advance: 1, Nonce: 1, Busy: true,
 		Records: []*edriv1.RunRecord{ownRecord(workflows.KindStepCompleted, `{"seq":1}`)}})
 	// Entries that come meanwhile do not fail it.
-	p.must(&edriv1.Op{Op: &edriv1.Op_SignalRun{SignalRun: &edriv1.SignalRun{Id: "o-1", Signal: &edriv1.RunSignal{Name: "paid"}}}})
-	p.must(&edriv1.Op{Op: &edriv1.Op_CancelRun{CancelRun: &edriv1.CancelRun{Id: "o-1"}}})
-	p.must(mine)
+	p.Must(&edriv1.Op{Op: &edriv1.Op_SignalRun{SignalRun: &edriv1.SignalRun{Id: "o-1", Signal: &edriv1.RunSignal{Name: "paid"}}}})
+	p.Must(&edriv1.Op{Op: &edriv1.Op_CancelRun{CancelRun: &edriv1.CancelRun{Id: "o-1"}}})
+	p.Must(mine)
 	// Its repeat is a success that does nothing more, another's is refused.
-	p.must(mine)
+	p.Must(mine)
 	equal(t, "history", p.history("o-1", 0), "started step.completed")
 	theirs := advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Number: number, Advance: 1, Nonce: 2,
 		Records: []*edriv1.RunRecord{ownRecord(workflows.KindStepCompleted, `{"seq":1}`)}})
-	equal(t, "the other's code", p.code(theirs), "revision_conflict")
+	equal(t, "the other's code", p.Code(theirs), "revision_conflict")
 	equal(t, "inbox", p.inbox("o-1"), `1 signal.received {"name":"paid"} | 2 cancel.requested {}`)
-	p.reopen()
+	p.Reopen()
 	equal(t, "inbox of the reopened", p.inbox("o-1"), `1 signal.received {"name":"paid"} | 2 cancel.requested {}`)
 }
 
@@ -66,8 +66,8 @@ func TestEndWithUnreadEntriesIsRefusedUntilItInsists(t *testing.T) {
 	p := newPlant(t, &now)
 	p.define("order", 1)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
-	p.must(&edriv1.Op{Op: &edriv1.Op_SignalRun{SignalRun: &edriv1.SignalRun{Id: "o-1", Signal: &edriv1.RunSignal{Name: "paid", Input: "1"}}}})
-	p.must(&edriv1.Op{Op: &edriv1.Op_UpdateRun{UpdateRun: &edriv1.UpdateRun{Id: "o-1", UpdateId: "u", Name: "add", Input: "2"}}})
+	p.Must(&edriv1.Op{Op: &edriv1.Op_SignalRun{SignalRun: &edriv1.SignalRun{Id: "o-1", Signal: &edriv1.RunSignal{Name: "paid", Input: "1"}}}})
+	p.Must(&edriv1.Op{Op: &edriv1.Op_UpdateRun{UpdateRun: &edriv1.UpdateRun{Id: "o-1", UpdateId: "u", Name: "add", Input: "2"}}})
 	equal(t, "code", p.step("o-1", completeRecord("1")).GetError().GetCode(), "check_failed")
 	end := completeRecord("1")
 	end.GetEnd().Insist = true
@@ -79,7 +79,7 @@ func TestEndWithUnreadEntriesIsRefusedUntilItInsists(t *testing.T) {
 		t.Fatal(err)
 	}
 	equal(t, "update", string(failed), `{"type":"edri.unhandled","message":"the run ended before it had an answer"}`)
-	equal(t, "signal to an ended run", p.code(&edriv1.Op{Op: &edriv1.Op_SignalRun{SignalRun: &edriv1.SignalRun{Id: "o-1", Signal: &edriv1.RunSignal{Name: "paid"}}}}), "run_ended")
+	equal(t, "signal to an ended run", p.Code(&edriv1.Op{Op: &edriv1.Op_SignalRun{SignalRun: &edriv1.SignalRun{Id: "o-1", Signal: &edriv1.RunSignal{Name: "paid"}}}}), "run_ended")
 }
 
 func TestTimersReachTheInboxWhenTheyAreDue(t *testing.T) {

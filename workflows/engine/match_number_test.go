@@ -25,14 +25,14 @@ func TestANumberMatchesHoweverTheEventWritesIt(t *testing.T) {
 	t.Parallel()
 	for level, want := range map[uint32]string{feature.PlainNumbers - 1: "integer", feature.PlainNumbers: "float"} {
 		o := &lookbackScene{office: setupOffice(t)}
-		o.raw(core.FeatureCommit(level, 0))
+		o.Apply(core.FeatureCommit(level, 0))
 		for _, id := range []string{"before", "as written", "after"} {
 			o.begin(&edriv1.StartRun{Id: id, Type: "order"})
 		}
 		o.mustStep("before", awaitAfter(1, `{"/order":"4711"}`, 0))
 		o.mustStep("as written", awaitAfter(1, `{"/order":"4711.0"}`, 0))
 		for _, e := range [][2]string{{"other", "4711.5"}, {"string", `"4711.00"`}, {"float", "4711.0"}, {"integer", "4711"}} {
-			o.must(appendEvent("s", cloudEvent(e[0], "news", "", `{"order":`+e[1]+`}`)))
+			o.Must(appendEvent("s", cloudEvent(e[0], "news", "", `{"order":`+e[1]+`}`)))
 		}
 		o.mustStep("after", awaitAfter(1, `{"/order":"4711"}`, uint64(o.run("after").History[0].Since)))
 		o.looks()

@@ -22,7 +22,7 @@ func TestAnAwaitedEventHasItsRevisionAndStamp(t *testing.T) {
 	t.Parallel()
 	for _, level := range []uint32{feature.AwaitedStamps - 1, feature.AwaitedStamps} {
 		o := setupLookbackScene(t)
-		o.raw(core.FeatureCommit(level, 0))
+		o.Apply(core.FeatureCommit(level, 0))
 		ids := []string{"o-1"}
 		for i := range waits.MaxMatchedBytes>>19 + 2 {
 			id := fmt.Sprint("waits-", i)
@@ -32,8 +32,8 @@ func TestAnAwaitedEventHasItsRevisionAndStamp(t *testing.T) {
 		}
 		large := cloudEvent("large", "news", "", `"`+strings.Repeat("x", 1<<19)+`"`)
 		large.Attributes["subject"] = eventAttribute("x")
-		position := o.must(appendEvent("s", large)).GetAppended().GetPosition()
-		v := o.core.View()
+		position := o.Must(appendEvent("s", large)).GetAppended().GetPosition()
+		v := o.Core.View()
 		read, err := v.Journal().Get(event.Position(position))
 		v.Close()
 		if err != nil {

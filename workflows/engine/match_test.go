@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -52,8 +53,8 @@ func TestWaitsForEvents(t *testing.T) {
 			p.mustStep("o-1", awaitRecord(1, "news", test.match, test.filter))
 			equal(t, "open", fmt.Sprint(p.detailsOf(p.run("o-1").Number).Open), "[{2 1 0 news}]")
 			p.check1(t)
-			position := p.must(appendEvent("s", test.event)).GetAppended().GetPosition()
-			p.must(appendEvent("s", cloudEvent("later", "news", "", "")))
+			position := p.Must(appendEvent("s", test.event)).GetAppended().GetPosition()
+			p.Must(appendEvent("s", cloudEvent("later", "news", "", "")))
 			got := p.inbox("o-1")
 			begins := fmt.Sprintf(`1 event.received {"seq":1,"position":%d,"stream":"s","event":{`, position)
 			if strings.HasPrefix(got, begins) != test.want {
@@ -89,7 +90,7 @@ func TestEventEndsAllWaitsForIt(t *testing.T) {
 	}
 	e := cloudEvent("e", "news", "", `{"id":7}`)
 	e.Attributes["subject"] = eventAttribute("x")
-	p.must(appendEvent("s", e))
+	p.Must(appendEvent("s", e))
 	var got []uint64
 	for i := range matches {
 		got = append(got, p.run(fmt.Sprint("o-", i)).Unread)
@@ -101,8 +102,8 @@ func TestEventEndsAllWaitsForIt(t *testing.T) {
 	p.mustStep("o-3", drop)
 	equal(t, "open", p.run("o-3").Open, 1)
 	p.check1(t)
-	p.must(terminateRun("o-3", ""))
-	p.must(terminateRun("o-4", ""))
+	p.Must(terminateRun("o-3", ""))
+	p.Must(terminateRun("o-4", ""))
 	equal(t, "waits at last", p.count(rows.KindWanted)+p.count(rows.KindWants)+p.count(rows.KindWaiter), 0)
 }
 
@@ -116,26 +117,26 @@ func TestWaitIsForEventsBehindIt(t *testing.T) {
 		r := p.run("o-1")
 		return advanceRunOp(&edriv1.AdvanceRun{Id: "o-1", Advance: r.Advance + 1, Nonce: r.Advance + 9, Records: []*edriv1.RunRecord{awaitRecord(r.Advance+1, "news", "", "")}})
 	}
-	p.must(news("1"))
-	if r := p.do(news("2"), await()); r.Error != nil {
+	p.Must(news("1"))
+	if r := p.Do(news("2"), await()); r.Error != nil {
 		t.Fatal(r.Error)
 	}
 	equal(t, "behind the event", p.run("o-1").Unread, 0)
-	p.must(news("2")) // a duplicate is no event
+	p.Must(news("2")) // a duplicate is no event
 	equal(t, "after a duplicate", p.run("o-1").Unread, 0)
-	if r := p.do(await(), news("3")); r.Error != nil {
+	if r := p.Do(await(), news("3")); r.Error != nil {
 		t.Fatal(r.Error)
 	}
 	equal(t, "before the event", p.run("o-1").Unread, 2)
 	// Taken back with their commit.
-	equal(t, "a commit that fails", p.do(await(), news("4"), terminateRun("none", "")).GetError().GetCode(), "check_failed")
+	equal(t, "a commit that fails", p.Do(await(), news("4"), terminateRun("none", "")).GetError().GetCode(), "check_failed")
 	equal(t, "after it", p.run("o-1").Unread, 2)
 	equal(t, "open", p.run("o-1").Open, 0)
-	p.must(news("5"))
+	p.Must(news("5"))
 	equal(t, "when none waits", p.run("o-1").Unread, 2)
 	// By whomever it is appended.
-	p.must(await())
-	p.must(&edriv1.Op{Op: &edriv1.Op_SendRequest{SendRequest: &edriv1.SendRequest{
+	p.Must(await())
+	p.Must(&edriv1.Op{Op: &edriv1.Op_SendRequest{SendRequest: &edriv1.SendRequest{
 		Stream: "questions", Event: cloudEvent("6", "news", event.KindRequest, ""), Timeout: int64(time.Minute),
 	}}})
 	equal(t, "an event of the router", p.run("o-1").Unread, 3)
@@ -151,12 +152,12 @@ func TestRunWaitsForItsOwnEvents(t *testing.T) {
 	equal(t, "open", p.run("o-1").Open, 3)
 	equal(t, "entries", p.run("o-1").Unread, 2)
 	p.check1(t)
-	p.must(pauseRun("o-1", true, ""))
+	p.Must(pauseRun("o-1", true, ""))
 	equal(t, "entries when it is paused", p.run("o-1").Unread, 3)
 	p.check1(t)
 	p.mustStep("o-1", awaitRecord(1, "edri.workflow.terminated", "", ""), awaitRecord(2, "edri.workflow.unhandled", "", ""))
-	p.must(signalRun("o-1", "s", ""))
-	p.must(terminateRun("o-1", ""))
+	p.Must(signalRun("o-1", "s", ""))
+	p.Must(terminateRun("o-1", ""))
 	p.check1(t)
 	equal(t, "history", p.history("o-1", number), "started event.awaited event.awaited event.awaited request.sent timer.set paused event.awaited event.awaited terminated unhandled")
 }
@@ -190,15 +191,15 @@ func TestManyRunsWaitForOneEvent(t *testing.T) {
 		}
 		return n
 	}
-	p.must(appendEvent("s", cloudEvent("1", "news", "", `{"k":"v"}`)))
+	p.Must(appendEvent("s", cloudEvent("1", "news", "", `{"k":"v"}`)))
 	equal(t, "in its commit", unread(), waits.MaxMatched)
-	p.must(terminateRun("o-1499", ""))
+	p.Must(terminateRun("o-1499", ""))
 	// Another event is behind the first for those who have not got it yet.
-	second := p.must(appendEvent("s", cloudEvent("2", "news", "", `{"k":"v"}`))).GetAppended().GetPosition()
+	second := p.Must(appendEvent("s", cloudEvent("2", "news", "", `{"k":"v"}`))).GetAppended().GetPosition()
 	// One that begins to wait before the rest is reached was not meant.
 	p.begin(&edriv1.StartRun{Id: "o-1500", Type: "order"})
 	p.mustStep("o-1500", awaitRecord(1, "news", `{"/k":"v"}`, ""))
-	p.reopen()
+	p.Reopen()
 	p.ring()
 	equal(t, "at last", unread(), n-1)
 	equal(t, "the late one", p.run("o-1500").Unread, 0)
@@ -207,7 +208,7 @@ func TestManyRunsWaitForOneEvent(t *testing.T) {
 			t.Fatalf("the second event came before the first: %s", got)
 		}
 	}
-	p.must(appendEvent("s", cloudEvent("3", "news", "", `{"k":"v"}`)))
+	p.Must(appendEvent("s", cloudEvent("3", "news", "", `{"k":"v"}`)))
 	equal(t, "the late one at last", p.run("o-1500").Unread, 1)
 }
 
@@ -221,12 +222,12 @@ func TestLargeEventReachesManyRunsOverSeveralEntries(t *testing.T) {
 		p.begin(&edriv1.StartRun{Id: id, Type: "order"})
 		p.mustStep(id, awaitRecord(1, "news", "", ""))
 	}
-	p.must(appendEvent("s", cloudEvent("1", "news", "", `"`+strings.Repeat("x", 1_000_000)+`"`)))
-	second := p.must(appendEvent("s", cloudEvent("2", "news", "", ""))).GetAppended().GetPosition()
+	p.Must(appendEvent("s", cloudEvent("1", "news", "", `"`+strings.Repeat("x", 1_000_000)+`"`)))
+	second := p.Must(appendEvent("s", cloudEvent("2", "news", "", ""))).GetAppended().GetPosition()
 	var left []int
 	for range 4 {
 		left = append(left, p.count(rows.KindWaiter))
-		p.raw(internal(16, []byte{8, 0xe8, 7}))
+		p.Apply(machinetest.LeaderCommit(16, []byte{8, 0xe8, 7}))
 	}
 	equal(t, "waits after each entry", fmt.Sprint(left), "[23 6 0 0]")
 	for i := range 40 {
@@ -250,7 +251,7 @@ func TestTypeIsWaitedForByManyNames(t *testing.T) {
 		}
 		p.mustStep(id, records...)
 	}
-	p.must(appendEvent("s", cloudEvent("1", "news", "", `{"n1499":1}`)))
+	p.Must(appendEvent("s", cloudEvent("1", "news", "", `{"n1499":1}`)))
 	equal(t, "the last name", p.run("o-2").Unread, 1)
 }
 

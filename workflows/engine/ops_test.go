@@ -7,6 +7,7 @@ import (
 
 	"github.com/edri-io/edri/api/edriv1"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -23,9 +24,9 @@ func setup(t *testing.T) (*plant, *int64) {
 }
 
 // check1 holds the rows to the invariants.
-func (p *plant) check1(t failer) {
+func (p *plant) check1(t machinetest.T) {
 	t.Helper()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	invariants(t, v)
 }
@@ -133,14 +134,14 @@ func finishRecord(id, result string) *edriv1.RunRecord {
 // refused is the code with which a commit is refused where it enters, "" where it is not.
 func (p *plant) refused(op *edriv1.Op) event.Code {
 	p.Helper()
-	_, _, err := p.check(op)
+	_, _, err := p.Check(op)
 	return event.CodeOf(err)
 }
 
 // request returns the position of the open request of a run.
 func (p *plant) request(number, seq uint64) uint64 {
 	p.Helper()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	row, err := v.Get(rows.Table, rows.PairKey(rows.KindRequest, number, seq))
 	if err != nil || row == nil {

@@ -63,7 +63,7 @@ func TestAwaitedEventsAroundTheLimit(t *testing.T) {
 		id := fmt.Sprint("o-", i)
 		p.begin(&edriv1.StartRun{Id: id, Type: "order"})
 		p.mustStep(id, awaitRecord(1, "news", "", ""))
-		position := p.must(appendEvent(longName, sizedEvent(t, size, id, "news", ""))).GetAppended().GetPosition()
+		position := p.Must(appendEvent(longName, sizedEvent(t, size, id, "news", ""))).GetAppended().GetPosition()
 		p.mustStep(id, entryRecord(1))
 		kind, data := p.lastOf(id)
 		var got workflows.EventReceived
@@ -105,7 +105,7 @@ func TestResponsesAroundTheLimit(t *testing.T) {
 		p.mustStep(id, requestRecord(1, cloudEvent("q"+id, "ask", event.KindRequest, ""), time.Minute))
 		// The attributes that the router adds to a response are a part of it.
 		answer := sizedEvent(t, size, id, "answer", event.KindResponse)
-		r := p.must(respondOp(p.request(number, 1), answer)).GetResponded()
+		r := p.Must(respondOp(p.request(number, 1), answer)).GetResponded()
 		p.mustStep(id, entryRecord(1))
 		kind, data := p.lastOf(id)
 		var got workflows.ResponseReceived
@@ -141,10 +141,10 @@ func TestSignalsAndUpdatesAroundTheLimit(t *testing.T) {
 			continue
 		}
 		for _, op := range append(ops, ops[0], updateRun(id, "another", longName, text)) {
-			p.must(op)
+			p.Must(op)
 		}
 		p.mustStep(id, entryRecord(1), entryRecord(2))
-		p.must(terminateRun(id, ""))
+		p.Must(terminateRun(id, ""))
 		equal(t, "history", p.history(id, 0), "started signal.received update.accepted terminated unhandled unhandled")
 		_, data := p.lastOf(id)
 		equal(t, "the last one is whole", len(data) > size, true)

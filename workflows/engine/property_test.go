@@ -32,11 +32,11 @@ func TestMachineDoesWhatTheModelSays(t *testing.T) {
 		defer func() { _ = os.RemoveAll(dir) }()
 		m := &model{now: start2026, level: rapid.Uint32Range(1, 2).Draw(t, "level")}
 		p := openPlant(t, dir, func() int64 { return m.now })
-		defer func() { _ = p.core.Close() }()
-		p.raw(core.FeatureCommit(m.level, 0))
+		defer func() { _ = p.Core.Close() }()
+		p.Apply(core.FeatureCommit(m.level, 0))
 		g := &play{T: t, p: p, m: m}
 		for typ, k := range keep {
-			p.must(defineOp(&edriv1.DefineWorkflow{Name: typ, Version: 1, RetentionAge: int64(k.age), RetentionCount: uint64(k.count),
+			p.Must(defineOp(&edriv1.DefineWorkflow{Name: typ, Version: 1, RetentionAge: int64(k.age), RetentionCount: uint64(k.count),
 				Attributes: []*edriv1.WorkflowAttribute{{Name: "customer"}}}))
 		}
 		for range rapid.IntRange(20, 100).Draw(t, "steps") {
@@ -69,7 +69,7 @@ func (g *play) compare() {
 // state renders all runs.
 func (p *plant) state() string {
 	p.Helper()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	var b strings.Builder
 	it := v.Scan(rows.Table, []byte{rows.KindRun}, []byte{rows.KindRun + 1}, false)
@@ -107,7 +107,7 @@ func (p *plant) state() string {
 }
 
 func rowsOf(p *plant, kind byte, number uint64) map[string]string {
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	lo, hi := rows.PairsOf(kind, number)
 	it := v.Scan(rows.Table, lo, hi, false)
@@ -138,10 +138,10 @@ func (g *play) step() {
 	case what == 0:
 		g.pass(int64(rapid.IntRange(0, 90).Draw(g.T, "time")) * int64(time.Minute))
 	case what == 1:
-		g.p.reopen()
+		g.p.Reopen()
 	case what == 2:
 		typ := rapid.SampledFrom([]string{"e", "f"}).Draw(g.T, "type")
-		g.p.must(appendEvent("s", cloudEvent(g.name(), typ, "", "")))
+		g.p.Must(appendEvent("s", cloudEvent(g.name(), typ, "", "")))
 		g.m.event(typ)
 	case r == nil || what == 3 || what == 4:
 		g.start(id)
@@ -185,7 +185,7 @@ func (g *play) start(id string) {
 	if rapid.Bool().Draw(g.T, "is found") {
 		s.Attributes = `{"customer":"` + g.name() + `"}`
 	}
-	result := g.p.do(startRunOp(s))
+	result := g.p.Do(startRunOp(s))
 	r := g.m.last(id)
 	switch {
 	case r != nil && r.status == workflows.Running && s.Conflict == edriv1.StartRun_FAIL,
@@ -213,7 +213,7 @@ func (g *play) start(id string) {
 // afterEnd deletes or resets a run that has ended.
 func (g *play) afterEnd(r *modelRun) {
 	if rapid.Bool().Draw(g.T, "delete") {
-		g.p.must(deleteRun(r.id, r.number))
+		g.p.Must(deleteRun(r.id, r.number))
 		g.m.forget(r)
 		return
 	}
@@ -234,7 +234,7 @@ func (g *play) reset(r *modelRun) {
 			}
 		}
 	}
-	number := g.p.must(op).GetRunStarted().GetNumber()
+	number := g.p.Must(op).GetRunStarted().GetNumber()
 	var own *modelOpen
 	if p := r.parent; p != nil && p.status == workflows.Running && p.open[r.seq] != nil && p.open[r.seq].child == r {
 		own = p.open[r.seq]
@@ -255,7 +255,7 @@ func (g *play) reset(r *modelRun) {
 	g.m.runs[len(g.m.runs)-1] = next
 	next.parent, next.seq, next.inbox, next.root, next.from = parent, seq, signals, root, from
 	if slices.Contains(g.m.runs, r) && rapid.Bool().Draw(g.T, "delete the one before") {
-		g.p.must(deleteRun(r.id, r.number))
+		g.p.Must(deleteRun(r.id, r.number))
 		g.m.forget(r)
 	}
 }
@@ -263,23 +263,23 @@ func (g *play) reset(r *modelRun) {
 func (g *play) client(r *modelRun, what int) {
 	switch what {
 	case 5, 6, 7:
-		g.p.must(signalRun(r.id, "s", ""))
+		g.p.Must(signalRun(r.id, "s", ""))
 		r.inbox = append(r.inbox, "signal.received")
 	case 8, 9:
 		id := rapid.SampledFrom([]string{"u", "v"}).Draw(g.T, "update")
-		g.p.must(updateRun(r.id, id, "n", ""))
+		g.p.Must(updateRun(r.id, id, "n", ""))
 		if r.updates[id] == "" {
 			r.updates[id] = "open"
 			r.inbox = append(r.inbox, "update "+id)
 		}
 	case 10, 11:
-		g.p.must(cancelRunOp(r.id, ""))
+		g.p.Must(cancelRunOp(r.id, ""))
 		g.m.cancel(r)
 	case 12:
-		g.p.must(pauseRun(r.id, true, "why"))
+		g.p.Must(pauseRun(r.id, true, "why"))
 		r.paused = true // and blocked, if it was
 	case 13:
-		if g.p.code(retryRun(r.id)) == "" != r.blocked {
+		if g.p.Code(retryRun(r.id)) == "" != r.blocked {
 			g.Fatalf("retry of one that is blocked: %v", r.blocked)
 		}
 		if r.blocked {
@@ -287,13 +287,13 @@ func (g *play) client(r *modelRun, what int) {
 			r.inbox = append(r.inbox, "retry.requested")
 		}
 	case 14:
-		g.p.must(pauseRun(r.id, false, ""))
+		g.p.Must(pauseRun(r.id, false, ""))
 		if r.blocked {
 			r.inbox = append(r.inbox, "retry.requested")
 		}
 		r.paused, r.blocked = false, false
 	case 15:
-		g.p.must(terminateRun(r.id, "why"))
+		g.p.Must(terminateRun(r.id, "why"))
 		g.m.end(r, workflows.Terminated, nil)
 	case 16:
 		g.reset(r)
@@ -351,7 +351,7 @@ func (g *play) advance(r *modelRun) {
 	default:
 		add(ownRecord(workflows.KindStepCompleted, "1"))
 	}
-	g.p.must(advanceRunOp(a))
+	g.p.Must(advanceRunOp(a))
 	for seq, o := range r.open { // children that were started have a number now
 		if o.kind == rows.KindChild && o.child == nil {
 			number, _, err := rows.ParsePair([]byte(rowsOf(g.p, rows.KindChild, r.number)[string(rows.PairKey(rows.KindChild, r.number, seq))]), "")
@@ -454,7 +454,7 @@ func (g *play) respond(r *modelRun) {
 		if err != nil {
 			g.Fatalf("%v", err)
 		}
-		g.p.must(respondOp(position, cloudEvent(g.name(), "answer", event.KindResponse, "")))
+		g.p.Must(respondOp(position, cloudEvent(g.name(), "answer", event.KindResponse, "")))
 		delete(r.open, seq)
 		r.inbox = append(r.inbox, "request.completed")
 		return
@@ -464,13 +464,13 @@ func (g *play) respond(r *modelRun) {
 // finish ends and deletes everything.
 func (g *play) finish() {
 	for _, r := range slices.Clone(g.m.runs) {
-		g.p.do(terminateRun(r.id, "")) // may have ended by its parent
+		g.p.Do(terminateRun(r.id, "")) // may have ended by its parent
 		g.p.ring()
 	}
 	g.p.check1(g.T)
 	for range 3 { // the last of an id, then those before it
 		for _, id := range idsOf(g.m.runs) {
-			for g.p.code(deleteRun(id, 0)) == "" {
+			for g.p.Code(deleteRun(id, 0)) == "" {
 				g.p.check1(g.T)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 // purgeable returns the highest revision before which a run's stream may be purged.
 func (p *plant) purgeable(id string) (before event.Revision) {
 	p.Helper()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	head, err := v.Stream("run/" + id)
 	if err != nil {
@@ -37,18 +37,18 @@ func TestNoPurgeOfTheHistoryOfAKnownRun(t *testing.T) {
 
 	// Of several the one that begins first counts, which may have come last.
 	second := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"}) // revision 4
-	third := p.must(resetRun("o-1", second, 4)).GetRunStarted().GetNumber()
+	third := p.Must(resetRun("o-1", second, 4)).GetRunStarted().GetNumber()
 	p.begin(&edriv1.StartRun{Id: "o-1/x", Type: "order"}) // another's
 	equal(t, "with all known", p.purgeable("o-1"), 1)
-	p.must(deleteRun("o-1", first))
+	p.Must(deleteRun("o-1", first))
 	equal(t, "with the first forgotten", p.purgeable("o-1"), 4)
-	p.must(deleteRun("o-1", second))
+	p.Must(deleteRun("o-1", second))
 	equal(t, "with what was reset forgotten", p.purgeable("o-1"), 4)
-	p.must(terminateRun("o-1", ""))
-	p.must(deleteRun("o-1", third))
+	p.Must(terminateRun("o-1", ""))
+	p.Must(deleteRun("o-1", third))
 	equal(t, "with all forgotten", p.purgeable("o-1"), 8)
 
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	for _, stream := range []string{"order/1", "o-1/x", "run", "run/", "kv/default"} {
 		if err := p.engine.StateMachine().CheckPurge(v, stream, 2); err != nil {
@@ -60,20 +60,20 @@ func TestNoPurgeOfTheHistoryOfAKnownRun(t *testing.T) {
 func TestRetentionStopsAtTheHistoryOfAKnownRun(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
-	p.must(appendEvent("s", cloudEvent("before", "t", "", "")))
+	p.Must(appendEvent("s", cloudEvent("before", "t", "", "")))
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	p.mustStep("o-1", continueRecord(&edriv1.StartRun{}))
-	p.must(appendEvent("s", cloudEvent("after", "t", "", ""))) // position 5
+	p.Must(appendEvent("s", cloudEvent("after", "t", "", ""))) // position 5
 	first := func() event.Position {
-		p.raw(core.RetainCommit(6, 0))
-		v := p.core.View()
+		p.Apply(core.RetainCommit(6, 0))
+		v := p.Core.View()
 		defer v.Close()
 		return v.Mark.First
 	}
 	equal(t, "first with both runs of the chain", first(), 2)
-	p.must(deleteRun("o-1", number))
+	p.Must(deleteRun("o-1", number))
 	equal(t, "first with the one that runs", first(), 4)
-	p.must(terminateRun("o-1", ""))
-	p.must(deleteRun("o-1", 0))
+	p.Must(terminateRun("o-1", ""))
+	p.Must(deleteRun("o-1", 0))
 	equal(t, "first with none", first(), 6)
 }

@@ -25,15 +25,15 @@ func TestOnlyTheEndOfARunWithAPermitFreesOne(t *testing.T) {
 	p.begin(timed)
 	p.imports("a-9 a-10 a-11")
 
-	p.must(terminateRun("a-3", "")) // it waits
-	p.must(cancelRunOp("a-1", ""))  // its code has yet to end
+	p.Must(terminateRun("a-3", "")) // it waits
+	p.Must(cancelRunOp("a-1", ""))  // its code has yet to end
 	p.wantGoing("a-1 a-2")
-	p.must(terminateRun("a-1", ""))
-	equal(t, "a second end", p.code(terminateRun("a-1", "")), "run_ended")
+	p.Must(terminateRun("a-1", ""))
+	equal(t, "a second end", p.Code(terminateRun("a-1", "")), "run_ended")
 	p.wantGoing("a-2 a-4")
 
 	// In one commit: both holders, a run that has just got its permit, and a waiter.
-	if r := p.do(terminateRun("a-2", ""), terminateRun("a-4", ""), terminateRun("a-5", ""), cancelRunOp("a-9", "")); r.Error != nil {
+	if r := p.Do(terminateRun("a-2", ""), terminateRun("a-4", ""), terminateRun("a-5", ""), cancelRunOp("a-9", "")); r.Error != nil {
 		t.Fatal(r.Error)
 	}
 	p.wantGoing("a-6 a-7")
@@ -41,7 +41,7 @@ func TestOnlyTheEndOfARunWithAPermitFreesOne(t *testing.T) {
 	p.wantGoing("a-7 a-8")
 
 	p.lose("a-8")
-	p.reopen()
+	p.Reopen()
 	*now += int64(time.Minute)
 	p.ring()
 	equal(t, "a-8", p.run("a-8").Status, workflows.TimedOut)
@@ -60,7 +60,7 @@ func TestTheEndOfAParentFreesThePermitsOfItsChildren(t *testing.T) {
 			}
 			p.mustStep("parent", children...)
 			p.imports("b-1 b-2")
-			p.must(terminateRun("parent", ""))
+			p.Must(terminateRun("parent", ""))
 			p.ring()
 			if onClose == edriv1.StartChildRun_CANCEL {
 				p.wantGoing("a-0")
@@ -117,11 +117,11 @@ func TestEachWayToStartKeepsThePriority(t *testing.T) {
 	spawn.Do = &edriv1.RunRecord_Send{Send: &edriv1.RunSend{Seq: 2, Op: &edriv1.RunSend_StartRun{StartRun: importOf("spawned", 0)}}}
 	p.mustStep("o", childRecord(1, importOf("child", 0), 0), spawn)
 	p.begin(importOf("reset", 1))
-	p.must(terminateRun("reset", ""))
+	p.Must(terminateRun("reset", ""))
 	p.resetTo(&edriv1.ResetRun{Id: "reset", Revision: 1})
 	*now += int64(time.Second)
 	p.ring()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	for id, want := range map[string]int{"plain": 3, "signaled": 1, "delayed": 1, "scheduled": 1, "child": 1, "spawned": 1, "reset": 1} {
 		if permits, err := PermitsOf(v, p.run(id).Number, 0); err != nil || len(permits) != 1 || permits[0].Priority != want {
@@ -133,9 +133,9 @@ func TestEachWayToStartKeepsThePriority(t *testing.T) {
 func TestABacklogInOneQueueDoesNotHoldUpAnother(t *testing.T) {
 	slow.Test(t)
 	p, _ := queued(t, nil)
-	p.must(pauseQueueOf("imports", true))
+	p.Must(pauseQueueOf("imports", true))
 	p.manyImports(2*queues.MaxTurns, func(i int) string { return fmt.Sprint("big-", i) })
-	p.must(pauseQueueOf("imports", false)) // more may go than one operation grants
+	p.Must(pauseQueueOf("imports", false)) // more may go than one operation grants
 	p.begin(&edriv1.StartRun{Id: "o", Type: "order"})
 	p.mustStep("o", askRecord(1, &edriv1.DeclaredQueue{Name: "bank"}, "", 0))
 	equal(t, "permits of the other queue", p.queue("bank").Held, 1)

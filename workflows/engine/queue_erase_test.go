@@ -13,7 +13,7 @@ import (
 func TestAnErasureHashesIdleKeysAndKeepsTheirRates(t *testing.T) {
 	p, now := queued(t, &queueLimits{RatePerKey: n32(1), Per: new(int64(time.Hour))})
 	leftovers := func() []core.Leftover {
-		v := p.core.View()
+		v := p.Core.View()
 		defer v.Close()
 		list, err := v.Leftovers(1)
 		if err != nil {
@@ -22,7 +22,7 @@ func TestAnErasureHashesIdleKeysAndKeepsTheirRates(t *testing.T) {
 		return list
 	}
 	mentions := func(machine string, lo, hi []byte) (n int) {
-		v := p.core.View()
+		v := p.Core.View()
 		defer v.Close()
 		it := v.Scan(machine, lo, hi, false)
 		defer it.Close()
@@ -39,10 +39,10 @@ func TestAnErasureHashesIdleKeysAndKeepsTheirRates(t *testing.T) {
 	p.mustStep("bob-1", completeRecord("1"))
 	equal(t, "mentions before", inClear(), 2)
 
-	p.raw(core.FeatureCommit(feature.EraseQueueKeys, 0)) // the keys are from before it
-	p.raw(core.EraseCommit("e", 0))
+	p.Apply(core.FeatureCommit(feature.EraseQueueKeys, 0)) // the keys are from before it
+	p.Apply(core.EraseCommit("e", 0))
 	for _, l := range append(leftovers(), leftovers()...) { // each node proposes them
-		p.raw(core.InternalCommit(l.Op, l.Body, 0))
+		p.Apply(core.InternalCommit(l.Op, l.Body, 0))
 	}
 	equal(t, "mentions afterwards", inClear(), 0)
 

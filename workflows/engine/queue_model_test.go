@@ -63,8 +63,8 @@ func TestQueuesKeepTheirPromises(t *testing.T) {
 			plant: openPlant(t, dir, func() int64 { return now }), t: t, now: &now, atOnce: 1,
 			own: map[string]int{}, grants: map[string][]int64{}, passed: map[[2]uint64]int{},
 		}
-		defer func() { _ = m.core.Close() }()
-		m.raw(core.FeatureCommit(feature.Newest, 0))
+		defer func() { _ = m.Core.Close() }()
+		m.Apply(core.FeatureCommit(feature.Newest, 0))
 		m.define("order", 1)
 		m.withImports(&queueLimits{AtOnce: n32(1)})
 		actions := []func(){m.start, m.start, m.start, m.work, m.work, m.work, m.work, m.disturb, m.disturb, m.change, m.wait}
@@ -80,7 +80,7 @@ func (m *queueModel) upTo(n int) int { return rapid.IntRange(0, n).Draw(m.t, "n"
 
 // some returns a run that exists; false: the one that was drawn does not.
 func (m *queueModel) some() (Run, bool) {
-	v := m.core.View()
+	v := m.Core.View()
 	defer v.Close()
 	r, err := RunOf(v, modelIDs[m.upTo(len(modelIDs)-1)], 0)
 	return r, err == nil
@@ -93,7 +93,7 @@ func (m *queueModel) start() {
 	}
 	s.Delay, s.Timeout = int64(m.upTo(4)/4)*int64(time.Second), int64(m.upTo(4)/4)*int64(2*time.Second)
 	s.Conflict = edriv1.StartRun_Conflict(m.upTo(2))
-	m.do(startRunOp(s))
+	m.Do(startRunOp(s))
 }
 
 // work advances a run as a worker may.
@@ -103,7 +103,7 @@ func (m *queueModel) work() {
 		return
 	}
 	a := &edriv1.AdvanceRun{Id: r.ID, Number: r.Number, Advance: r.Advance + 1, Nonce: r.Advance + 1, Busy: true}
-	v := m.core.View()
+	v := m.Core.View()
 	entries, _ := rows.EntriesOf(v, r.Number, r.Entry+1)
 	v.Close()
 	for _, e := range entries {
@@ -125,7 +125,7 @@ func (m *queueModel) work() {
 	default:
 		a.Records = append(a.Records, ownRecord(workflows.KindStepCompleted, fmt.Sprintf(`{"seq":%d}`, recent)))
 	}
-	m.must(advanceRunOp(a))
+	m.Must(advanceRunOp(a))
 }
 
 func (m *queueModel) disturb() {
@@ -135,11 +135,11 @@ func (m *queueModel) disturb() {
 	}
 	switch m.upTo(6) {
 	case 0:
-		m.do(cancelRunOp(r.ID, ""))
+		m.Do(cancelRunOp(r.ID, ""))
 	case 1:
-		m.do(terminateRun(r.ID, ""))
+		m.Do(terminateRun(r.ID, ""))
 	case 2:
-		m.do(resetRunOp(&edriv1.ResetRun{Id: r.ID, Revision: uint64(r.History[0].From), DropSignals: true}))
+		m.Do(resetRunOp(&edriv1.ResetRun{Id: r.ID, Revision: uint64(r.History[0].From), DropSignals: true}))
 	case 3:
 		m.lose(r.ID)
 		for _, c := range m.allClaims() {
@@ -148,9 +148,9 @@ func (m *queueModel) disturb() {
 			}
 		}
 	case 4:
-		m.reopen() // a new leader has only the rows
+		m.Reopen() // a new leader has only the rows
 	default:
-		m.do(pauseRun(r.ID, !r.Paused, ""))
+		m.Do(pauseRun(r.ID, !r.Paused, ""))
 	}
 }
 
@@ -158,17 +158,17 @@ func (m *queueModel) change() {
 	switch key := modelKeys[m.upTo(2)]; m.upTo(3) {
 	case 0:
 		m.atOnce, m.perKey = m.upTo(3), m.upTo(2)
-		m.must(setImports(&queueLimits{AtOnce: n32(m.atOnce), AtOncePerKey: n32(m.perKey)}))
+		m.Must(setImports(&queueLimits{AtOnce: n32(m.atOnce), AtOncePerKey: n32(m.perKey)}))
 	case 1:
 		m.rate, m.keyRate = m.upTo(3), m.upTo(2)
 		clear(m.grants)
-		m.must(setImports(&queueLimits{Rate: n32(m.rate), RatePerKey: n32(m.keyRate)}))
+		m.Must(setImports(&queueLimits{Rate: n32(m.rate), RatePerKey: n32(m.keyRate)}))
 	case 2:
 		m.own[key] = m.upTo(2)
-		m.must(setQueueOp(&edriv1.SetQueue{Name: "imports", Key: key, KeyLimits: &edriv1.KeyLimits{AtOnce: n32(m.own[key]), Weight: n32(m.upTo(modelWeight))}}))
+		m.Must(setQueueOp(&edriv1.SetQueue{Name: "imports", Key: key, KeyLimits: &edriv1.KeyLimits{AtOnce: n32(m.own[key]), Weight: n32(m.upTo(modelWeight))}}))
 	default:
 		m.paused = !m.paused && m.upTo(1) == 0
-		m.must(pauseQueueOf("imports", m.paused))
+		m.Must(pauseQueueOf("imports", m.paused))
 	}
 }
 
@@ -179,7 +179,7 @@ func (m *queueModel) wait() {
 }
 
 func (m *queueModel) runTimerIsDue() (due bool) {
-	v := m.core.View()
+	v := m.Core.View()
 	defer v.Close()
 	err := timers.Each(v, rows.Table, func(t timers.Timer, payload []byte) error {
 		due = due || t.Due <= *m.now && (payload[0] == runtimers.Delay || payload[0] == runtimers.Timeout)
@@ -192,7 +192,7 @@ func (m *queueModel) runTimerIsDue() (due bool) {
 }
 
 func (m *queueModel) allClaims() map[[2]uint64]queuerows.Claim {
-	v := m.core.View()
+	v := m.Core.View()
 	defer v.Close()
 	all := map[[2]uint64]queuerows.Claim{}
 	for _, kind := range []byte{rows.KindRunClaim, rows.KindStepClaim} {
@@ -283,7 +283,7 @@ func (m *queueModel) judgeOrder(id [2]uint64, c queuerows.Claim, granted []queue
 
 // judgeOwners checks that each claim has a run, and that no run of the queue goes without a permit.
 func (m *queueModel) judgeOwners() {
-	v := m.core.View()
+	v := m.Core.View()
 	defer v.Close()
 	owned := 0
 	for _, id := range modelIDs {
@@ -313,11 +313,11 @@ func (m *queueModel) judgeOwners() {
 // drain ends all runs. Nothing of the queue's work may be left.
 func (m *queueModel) drain() {
 	for _, id := range modelIDs {
-		m.do(terminateRun(id, ""))
+		m.Do(terminateRun(id, ""))
 		m.judge()
 	}
 	for _, key := range modelKeys {
-		m.must(setQueueOp(&edriv1.SetQueue{Name: "imports", Key: key, KeyLimits: &edriv1.KeyLimits{AtOnce: n32(0), Weight: n32(0)}}))
+		m.Must(setQueueOp(&edriv1.SetQueue{Name: "imports", Key: key, KeyLimits: &edriv1.KeyLimits{AtOnce: n32(0), Weight: n32(0)}}))
 	}
 	*m.now += int64(time.Minute)
 	m.ring()

@@ -14,6 +14,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/feature"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/queues"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
@@ -33,8 +34,8 @@ func queued(t *testing.T, l *queueLimits) (*plant, *int64) {
 }
 
 func (p *plant) withImports(l *queueLimits) {
-	p.raw(core.FeatureCommit(feature.Queues, 0))
-	p.must(defineOp(&edriv1.DefineWorkflow{
+	p.Apply(core.FeatureCommit(feature.Queues, 0))
+	p.Must(defineOp(&edriv1.DefineWorkflow{
 		Name: "import", Version: 1, Attributes: []*edriv1.WorkflowAttribute{{Name: "customer"}},
 		Queue: &edriv1.DeclaredQueue{Name: "imports", Limits: l}, KeyAttribute: "customer",
 	}))
@@ -61,7 +62,7 @@ func (p *plant) manyImports(n int, name func(i int) string) {
 		for i := from; i < min(from+500, n); i++ {
 			list = append(list, startRunOp(importOf(name(i), 0)))
 		}
-		if r := p.do(list...); r.Error != nil {
+		if r := p.Do(list...); r.Error != nil {
 			p.Fatalf("start: %v", r.Error)
 		}
 	}
@@ -69,7 +70,7 @@ func (p *plant) manyImports(n int, name func(i int) string) {
 
 // going returns the ids of the runs that need a worker, in the order of their starts.
 func (p *plant) going() (ids []string) {
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	it := v.Scan(rows.Table, []byte{rows.KindReady}, []byte{rows.KindReady + 1}, false)
 	defer it.Close()
@@ -102,7 +103,7 @@ func (p *plant) order(n int) string {
 
 func (p *plant) queue(name string) workflows.QueueStatus {
 	p.Helper()
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	q, err := QueueOf(v, name, "")
 	if err != nil {
@@ -114,7 +115,7 @@ func (p *plant) queue(name string) workflows.QueueStatus {
 func (p *plant) why(id string) string {
 	p.Helper()
 	number := p.run(id).Number
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	list, err := PermitsOf(v, number, p.Now())
 	if err != nil || len(list) != 1 {
@@ -153,7 +154,7 @@ func continuesRecord() *edriv1.RunRecord {
 
 func TestPrioritiesComeFirstThenKeysInTurnByTheirWeights(t *testing.T) {
 	p, _ := queued(t, &queueLimits{AtOnce: n32(1)})
-	p.must(setQueueOp(&edriv1.SetQueue{Name: "imports", Key: "a", KeyLimits: &edriv1.KeyLimits{Weight: n32(2)}}))
+	p.Must(setQueueOp(&edriv1.SetQueue{Name: "imports", Key: "a", KeyLimits: &edriv1.KeyLimits{Weight: n32(2)}}))
 	p.imports("first a-1 a-2 a-3 a-4 a-5 b-1 b-2 b-3 c-1")
 	p.begin(importOf("low", 5))
 	p.begin(importOf("b-urgent", 1))
@@ -192,12 +193,12 @@ func TestChangedLimitsReachAllKeysAndTakeNoPermitAway(t *testing.T) {
 	p, _ := queued(t, &queueLimits{AtOncePerKey: n32(1)})
 	p.manyImports(3*keys, func(i int) string { return fmt.Sprintf("k%d-%d", i%keys, i/keys) })
 	equal(t, "why", p.why("k0-1"), "its key holds 1 of 1 permits")
-	p.must(setImports(&queueLimits{AtOncePerKey: n32(2)}))
+	p.Must(setImports(&queueLimits{AtOncePerKey: n32(2)}))
 	equal(t, "held after one operation", p.queue("imports").Held, keys+queues.MaxTurns)
 	p.ring()
 	equal(t, "held", p.queue("imports").Held, 2*keys)
 
-	p.must(setImports(&queueLimits{AtOncePerKey: n32(1)}))
+	p.Must(setImports(&queueLimits{AtOncePerKey: n32(1)}))
 	p.mustStep("k0-0", completeRecord("1"))
 	equal(t, "k0-2 waits", p.run("k0-2").Queued, true)
 	p.mustStep("k0-1", completeRecord("1"))
@@ -252,9 +253,9 @@ func TestAChainKeepsItsPermitAndAWaitingRunItsPlace(t *testing.T) {
 	p.mustStep("a-1", continuesRecord())
 	p.resetTo(&edriv1.ResetRun{Id: "a-1", Revision: uint64(p.run("a-1").History[0].From)})
 	p.resetTo(&edriv1.ResetRun{Id: "a-2", Revision: 1})
-	p.must(cancelRunOp("a-3", ""))
+	p.Must(cancelRunOp("a-3", ""))
 	equal(t, "a canceled waiter", p.run("a-3").Status, workflows.Canceled)
-	p.must(signalRun("a-4", "kept", "1"))
+	p.Must(signalRun("a-4", "kept", "1"))
 	p.wantGoing("a-1")
 	*now += int64(time.Hour)
 	p.ring()
@@ -267,28 +268,28 @@ func TestAChainKeepsItsPermitAndAWaitingRunItsPlace(t *testing.T) {
 func TestPausedQueuesAndPausedRunsGetNoPermits(t *testing.T) {
 	p, _ := queued(t, &queueLimits{AtOnce: n32(1)})
 	p.imports("a-1 a-2 a-3 a-4")
-	p.must(pauseQueueOf("imports", true))
+	p.Must(pauseQueueOf("imports", true))
 	equal(t, "order while paused", p.order(9), "a-1")
 	equal(t, "why", p.why("a-2"), "the queue is paused")
-	equal(t, "delete with work", p.code(deleteQueueOf("imports")), "check_failed")
-	p.must(pauseRun("a-2", true, ""))
-	p.must(pauseQueueOf("imports", false))
+	equal(t, "delete with work", p.Code(deleteQueueOf("imports")), "check_failed")
+	p.Must(pauseRun("a-2", true, ""))
+	p.Must(pauseQueueOf("imports", false))
 	equal(t, "why", p.why("a-2"), "the run is paused")
-	p.must(pauseRun("a-2", false, ""))
+	p.Must(pauseRun("a-2", false, ""))
 	equal(t, "order", p.order(9), "a-3 a-2 a-4")
 }
 
 func TestADeletedQueueReturnsWithTheLimitsOfTheCode(t *testing.T) {
 	p, now := queued(t, &queueLimits{AtOnce: n32(1)})
-	p.must(setQueueOp(&edriv1.SetQueue{Name: "imports", Limits: &queueLimits{AtOnce: n32(9)}, Key: "a", KeyLimits: &edriv1.KeyLimits{Weight: n32(2)}}))
+	p.Must(setQueueOp(&edriv1.SetQueue{Name: "imports", Limits: &queueLimits{AtOnce: n32(9)}, Key: "a", KeyLimits: &edriv1.KeyLimits{Weight: n32(2)}}))
 	p.withImports(&queueLimits{AtOnce: n32(1)})
 	equal(t, "at once after a worker's start", p.queue("imports").Limits.AtOnce, 9)
 	delayed := importOf("a-1", 0)
 	delayed.Delay = int64(time.Minute)
 	p.begin(delayed)
-	p.must(deleteQueueOf("imports"))
+	p.Must(deleteQueueOf("imports"))
 	equal(t, "rows of keys", p.count(rows.KindQueueKey), 0)
-	equal(t, "delete again", p.code(deleteQueueOf("imports")), "not_found")
+	equal(t, "delete again", p.Code(deleteQueueOf("imports")), "not_found")
 	*now += int64(time.Minute)
 	p.ring()
 	p.imports("b-1")
@@ -299,12 +300,12 @@ func TestAWorkerThatKnowsNoQueuesLeavesThem(t *testing.T) {
 	p, _ := queued(t, &queueLimits{AtOncePerKey: n32(1)})
 	older := &edriv1.DefineWorkflow{Name: "import", Version: 1}
 	for range 2 {
-		equal(t, "kept", p.must(defineOp(older)).GetWorkflowDefined().GetKeptQueue(), "imports")
+		equal(t, "kept", p.Must(defineOp(older)).GetWorkflowDefined().GetKeptQueue(), "imports")
 	}
 	p.imports("a-1 a-2 b-1")
 	p.wantGoing("a-1 b-1")
 	older.Queue, older.Attributes = &edriv1.DeclaredQueue{}, []*edriv1.WorkflowAttribute{{Name: "customer"}}
-	equal(t, "kept", p.must(defineOp(older)).GetWorkflowDefined().GetKeptQueue(), "")
+	equal(t, "kept", p.Must(defineOp(older)).GetWorkflowDefined().GetKeptQueue(), "")
 	p.imports("a-3")
 	p.wantGoing("a-1 b-1 a-3")
 	p.mustStep("a-1", completeRecord("1"))
@@ -314,11 +315,11 @@ func TestAWorkerThatKnowsNoQueuesLeavesThem(t *testing.T) {
 func TestAFullQueueRefusesOnlyNewWork(t *testing.T) {
 	p, _ := queued(t, &queueLimits{AtOnce: n32(1), MaxWaiting: n32(1)})
 	p.imports("a-1 a-2")
-	equal(t, "another run", p.code(startRunOp(importOf("a-3", 0))), "quota_exceeded")
+	equal(t, "another run", p.Code(startRunOp(importOf("a-3", 0))), "quota_exceeded")
 	again := importOf("a-2", 0)
-	equal(t, "the same run", p.code(startRunOp(again)), "exists")
+	equal(t, "the same run", p.Code(startRunOp(again)), "exists")
 	again.Conflict = edriv1.StartRun_USE
-	equal(t, "use it", p.code(startRunOp(again)), "")
+	equal(t, "use it", p.Code(startRunOp(again)), "")
 
 	p.begin(&edriv1.StartRun{Id: "o", Type: "order"})
 	again.Conflict = edriv1.StartRun_TERMINATE
@@ -337,7 +338,7 @@ func TestWorkIsRefusedInAQueueWhosePermitAnAncestorHolds(t *testing.T) {
 	if got := p.inbox("between"); strings.Count(got, workflows.ErrorInvalid) != 2 || !strings.Contains(got, "3 permit.granted") {
 		t.Errorf("the inbox has %s", got)
 	}
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	permits, _ := PermitsOf(v, p.run("between").Number, 0)
 	equal(t, "the inherited priority", permits[0].Priority, 2)
@@ -359,8 +360,8 @@ func TestQueuesAndSendsNeedTheFeatureLevel(t *testing.T) {
 		all = append(all, advanceRunOp(&edriv1.AdvanceRun{Id: "o", Advance: 1, Records: []*edriv1.RunRecord{r}}))
 	}
 	for _, op := range all {
-		b, info, err := p.check(op)
-		if level := p.cfg.Machines.NeededLevel(core.SealCommit(nil, b, info, 0)); err != nil || level != feature.Queues {
+		b, info, err := p.Check(op)
+		if level := p.Machines.NeededLevel(core.SealCommit(nil, b, info, 0)); err != nil || level != feature.Queues {
 			t.Errorf("%v needs level %d: %v", op, level, err)
 		}
 	}
@@ -414,16 +415,16 @@ func TestALongWaitAndANearlyFullQueueAreAlarms(t *testing.T) {
 	equal(t, "alarm", after(0)+after(50*time.Second), "")
 	const advice = "; edri queues show names its limits and busiest keys"
 	equal(t, "alarm", after(15*time.Second), "queue imports: 1 run or step waits, the oldest for more than 1m0s"+advice)
-	p.must(setImports(&queueLimits{MaxWaiting: n32(1)}))
+	p.Must(setImports(&queueLimits{MaxWaiting: n32(1)}))
 	equal(t, "alarm", after(10*time.Second), "queue imports: 1 run or step waits, and it refuses work from 1 on"+advice)
-	p.must(cancelRunOp("a-2", ""))
+	p.Must(cancelRunOp("a-2", ""))
 	equal(t, "alarm", after(10*time.Second), "")
 }
 
 // lose notes that the worker of a run is gone.
 func (p *plant) lose(id string) {
 	r := p.run(id)
-	p.raw(internal(ops.LoseRuns, runop.EncodeLose([]runop.Lost{{Number: r.Number, Advance: r.Advance}})))
+	p.Apply(machinetest.LeaderCommit(ops.LoseRuns, runop.EncodeLose([]runop.Lost{{Number: r.Number, Advance: r.Advance}})))
 }
 
 func backlog() int {

@@ -18,7 +18,7 @@ import (
 func (p *plant) resetTo(m *edriv1.ResetRun) *edriv1.CommitResult {
 	p.Helper()
 	if !m.DropSignals {
-		v := p.core.View()
+		v := p.Core.View()
 		info, err := ResetInfoOf(v, m.Id, m.Number, event.Revision(m.Revision), false)
 		v.Close()
 		if err != nil {
@@ -29,7 +29,7 @@ func (p *plant) resetTo(m *edriv1.ResetRun) *edriv1.CommitResult {
 			m.Signals = append(m.Signals, &edriv1.RunSignal{Name: s.Name, Input: string(s.Input)})
 		}
 	}
-	return p.do(resetRunOp(m))
+	return p.Do(resetRunOp(m))
 }
 
 func resetRunOp(m *edriv1.ResetRun) *edriv1.Op {
@@ -48,12 +48,12 @@ func signalledPlant(t *testing.T) (*plant, *int64, uint64) {
 	p := newPlant(t, now)
 	p.define("order", 1)
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Attributes: `{"total":3}`, Memo: `{"m":1}`})
-	p.must(signalRunOp("o-1", "first", "1"))
+	p.Must(signalRunOp("o-1", "first", "1"))
 	p.mustStep("o-1", entryRecord(1), ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"a","attempt":1}`), timerRecord(2, time.Hour)) // 2 to 4
-	p.must(signalRunOp("o-1", "second", ""))
-	p.must(&edriv1.Op{Op: &edriv1.Op_UpdateRun{UpdateRun: &edriv1.UpdateRun{Id: "o-1", UpdateId: "u", Name: "add"}}})
+	p.Must(signalRunOp("o-1", "second", ""))
+	p.Must(&edriv1.Op{Op: &edriv1.Op_UpdateRun{UpdateRun: &edriv1.UpdateRun{Id: "o-1", UpdateId: "u", Name: "add"}}})
 	p.mustStep("o-1", entryRecord(2), ownRecord(workflows.KindStepCompleted, `{"seq":3,"name":"b","attempt":1}`)) // 5, 6
-	p.must(signalRunOp("o-1", "third", `{"a":1}`))
+	p.Must(signalRunOp("o-1", "third", `{"a":1}`))
 	return p, now, number
 }
 
@@ -126,21 +126,21 @@ func TestResetIsRefused(t *testing.T) {
 		"nothing counted": {Id: "o-1", Revision: 4},
 		"drop and more":   {Id: "o-1", Revision: 4, DropSignals: true, Signals: []*edriv1.RunSignal{{Name: "a"}}},
 	} {
-		if _, _, err := p.check(resetRunOp(m)); event.CodeOf(err) != event.CodeInvalid {
+		if _, _, err := p.Check(resetRunOp(m)); event.CodeOf(err) != event.CodeInvalid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	equal(t, "beyond", p.code(resetRunOp(&edriv1.ResetRun{Id: "o-1", Revision: 9, DropSignals: true})), "invalid")
-	equal(t, "no run", p.code(resetRunOp(&edriv1.ResetRun{Id: "o-2", Revision: 1, DropSignals: true})), "not_found")
+	equal(t, "beyond", p.Code(resetRunOp(&edriv1.ResetRun{Id: "o-1", Revision: 9, DropSignals: true})), "invalid")
+	equal(t, "no run", p.Code(resetRunOp(&edriv1.ResetRun{Id: "o-2", Revision: 1, DropSignals: true})), "not_found")
 	// The run goes on after its signals were collected: one may be missing.
 	stale := &edriv1.ResetRun{Id: "o-1", Number: number, Revision: 4, Through: uint64(p.run("o-1").History[0].To)}
 	p.mustStep("o-1", entryRecord(3))
-	equal(t, "stale", p.code(resetRunOp(stale)), "revision_conflict")
+	equal(t, "stale", p.Code(resetRunOp(stale)), "revision_conflict")
 	equal(t, "status", p.run("o-1").Status, workflows.Running)
 	// Unconsumed entries are there to be taken.
 	stale.Through = uint64(p.run("o-1").History[0].To)
-	p.must(signalRunOp("o-1", "late", ""))
-	p.must(resetRunOp(stale))
+	p.Must(signalRunOp("o-1", "late", ""))
+	p.Must(resetRunOp(stale))
 	equal(t, "inbox", p.inbox("o-1"), `1 signal.received {"name":"third","input":{"a":1}} | 2 signal.received {"name":"late"}`)
 	equal(t, "of one before", p.resetTo(&edriv1.ResetRun{Id: "o-1", Number: number, Revision: 4}).GetError().GetCode(), "check_failed")
 }
@@ -158,19 +158,19 @@ func TestResetTakesMuchThatWasNotConsumed(t *testing.T) {
 	}
 	for carry.CarryFrom < signals {
 		carry.Advance, carry.Nonce = carry.Advance+1, carry.Nonce+1
-		p.must(advanceRunOp(carry))
+		p.Must(advanceRunOp(carry))
 		carry.CarryFrom += 500
 	}
 	p.mustStep("o-1", carriedRecord(signals))
 	for range limits.MaxMail {
-		p.must(signalRun("o-1", "s", jsonText(size)))
+		p.Must(signalRun("o-1", "s", jsonText(size)))
 	}
 	if r := p.resetTo(&edriv1.ResetRun{Id: "o-1", Revision: uint64(p.run("o-1").History[0].To)}); r.Error != nil {
 		t.Fatal(r.Error)
 	}
 	equal(t, "unread", p.run("o-1").Unread, uint64(signals+limits.MaxMail))
-	p.must(signalRun("o-1", "s", "")) // there is room for more
-	p.must(terminateRun("o-1", ""))
+	p.Must(signalRun("o-1", "s", "")) // there is room for more
+	p.Must(terminateRun("o-1", ""))
 }
 
 // The signals that were taken are in the commit of the reset, which is refused if they are too
@@ -199,19 +199,19 @@ func TestResetWithTooManySignals(t *testing.T) {
 				var records []*edriv1.RunRecord
 				for range min(500, test.signals-n) {
 					n++
-					p.must(signalRun("o-1", "s", input))
+					p.Must(signalRun("o-1", "s", input))
 					records = append(records, entryRecord(uint64(n)))
 				}
 				p.mustStep("o-1", records...)
 			}
-			v := p.core.View()
+			v := p.Core.View()
 			_, err := ResetInfoOf(v, "o-1", 0, 1, false)
 			v.Close()
 			if (test.want == "") != (err == nil) || err != nil && (event.CodeOf(err) != event.CodeTooLarge || !strings.Contains(err.Error(), test.want)) {
 				t.Fatalf("got %v, want %q", err, test.want)
 			}
 			if err != nil {
-				p.must(resetRunOp(&edriv1.ResetRun{Id: "o-1", Revision: 1, DropSignals: true}))
+				p.Must(resetRunOp(&edriv1.ResetRun{Id: "o-1", Revision: 1, DropSignals: true}))
 				equal(t, "inbox", p.inbox("o-1"), "")
 				return
 			}
@@ -236,7 +236,7 @@ func TestARunIsNotResetToItsEnd(t *testing.T) {
 		}
 		p.mustStep("o-1", records...)
 		end := p.run("o-1").History
-		v := p.core.View()
+		v := p.Core.View()
 		_, err := ResetInfoOf(v, "o-1", 0, event.Revision(end[len(end)-1].To), drop)
 		v.Close()
 		if event.CodeOf(err) != event.CodeInvalid || !strings.Contains(fmt.Sprint(err), "had ended by then") {
@@ -262,13 +262,13 @@ func TestARunThatWasResetStartsItsChildrenAgain(t *testing.T) {
 	p.mustStep("ended", completeRecord("1"))
 	before := p.run("running").Number
 	for range 2 {
-		p.must(resetRunOp(&edriv1.ResetRun{Id: "p", Revision: 1, DropSignals: true}))
+		p.Must(resetRunOp(&edriv1.ResetRun{Id: "p", Revision: 1, DropSignals: true}))
 		p.mustStep("p", child(1, "running"), child(2, "ended"), child(3, "others"))
 		equal(t, "inbox", p.inbox("p"), `1 child.failed {"seq":3,"status":"failed","error":{"type":"edri.exists","message":"run others/`+
 			fmt.Sprint(p.run("others").Number)+` is under way"}}`)
 		equal(t, "started again", p.run("running").Status, workflows.Running)
 		equal(t, "started again", p.run("ended").Status, workflows.Running)
-		v := p.core.View()
+		v := p.Core.View()
 		was, err := rows.FindRun(v, rows.Target{ID: []byte("running"), Number: before})
 		v.Close()
 		if err != nil || was.Status != rows.StatusTerminated {
@@ -288,7 +288,7 @@ func TestResetStartsChildrenOfForgottenRunsAgain(t *testing.T) {
 	for what, leave := range map[string]func(p *plant){
 		"under way": func(*plant) {},
 		"continued": func(p *plant) { p.mustStep("c", continueRecord(&edriv1.StartRun{})) },
-		"reset":     func(p *plant) { p.must(resetRun("c", 0, uint64(p.run("c").History[0].From))) },
+		"reset":     func(p *plant) { p.Must(resetRun("c", 0, uint64(p.run("c").History[0].From))) },
 		"ended":     func(p *plant) { p.mustStep("c", completeRecord("1")) },
 	} {
 		t.Run(what, func(t *testing.T) {
@@ -298,8 +298,8 @@ func TestResetStartsChildrenOfForgottenRunsAgain(t *testing.T) {
 			first := p.begin(&edriv1.StartRun{Id: "p", Type: "order"})
 			p.mustStep("p", childRecord(1, child, closeAbandoned))
 			leave(p)
-			p.must(resetRun("p", 0, uint64(p.run("p").History[0].From)))
-			p.must(deleteRun("p", first))
+			p.Must(resetRun("p", 0, uint64(p.run("p").History[0].From)))
+			p.Must(deleteRun("p", first))
 			before := p.run("c").Number
 			p.mustStep("p", childRecord(1, child, closeAbandoned))
 			equal(t, "inbox", p.inbox("p"), "")
@@ -309,7 +309,7 @@ func TestResetStartsChildrenOfForgottenRunsAgain(t *testing.T) {
 			p.mustStep("c", completeRecord("2"))
 			equal(t, "inbox at the child's end", p.inbox("p"), `1 child.completed {"seq":1,"status":"completed","result":2}`)
 			// Of another run of the parent's id it is not in the place.
-			p.must(terminateRun("p", ""))
+			p.Must(terminateRun("p", ""))
 			p.begin(&edriv1.StartRun{Id: "p", Type: "order"})
 			p.mustStep("p", childRecord(1, child, closeAbandoned))
 			if got := p.inbox("p"); !strings.Contains(got, "edri.exists") {
@@ -328,10 +328,10 @@ func TestResetChildOfAnEndedParentIsNotClosed(t *testing.T) {
 	p.begin(&edriv1.StartRun{Id: "p", Type: "order"})
 	p.mustStep("p", childRecord(1, &edriv1.StartRun{Id: "ended", Type: "order"}, closeTerminated),
 		childRecord(2, &edriv1.StartRun{Id: "running", Type: "order"}, closeTerminated))
-	p.must(terminateRun("p", ""))
-	p.must(terminateRun("ended", ""))
+	p.Must(terminateRun("p", ""))
+	p.Must(terminateRun("ended", ""))
 	for _, id := range []string{"ended", "running"} {
-		p.must(resetRun(id, 0, uint64(p.run(id).History[0].From)))
+		p.Must(resetRun(id, 0, uint64(p.run(id).History[0].From)))
 	}
 	p.check1(t)
 	p.ring()
@@ -355,7 +355,7 @@ func TestResetLeavesChildrenOfChildrenToTheirClosePolicy(t *testing.T) {
 	}
 	family()
 	closed, left := p.run("closed").Number, p.run("left").Number
-	p.must(resetRun("p", 0, uint64(p.run("p").History[0].From)))
+	p.Must(resetRun("p", 0, uint64(p.run("p").History[0].From)))
 	family()
 	if p.run("closed").Number == closed {
 		t.Error("the one that is closed was not started again")

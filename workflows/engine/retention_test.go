@@ -17,18 +17,18 @@ func TestAnEndedRunHoldsOnlyRulesThatWouldEndItsHistory(t *testing.T) {
 	}
 	for _, r := range rules {
 		r.Age = time.Second
-		p.raw(core.SetRuleCommit(r, 0))
+		p.Apply(core.SetRuleCommit(r, 0))
 	}
 	first := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	p.begin(&edriv1.StartRun{Id: "o-2", Type: "order"})
 	p.mustStep("o-1", completeRecord("1"))
 	held := func() (text string) {
 		later := *now + int64(time.Minute)
-		v := p.core.View()
+		v := p.Core.View()
 		due, err := v.DueRules(later, func(*core.Rule) bool { return true })
 		v.Close()
-		p.raw(core.PassRulesCommit(due, 0))
-		v = p.core.View()
+		p.Apply(core.PassRulesCommit(due, 0))
+		v = p.Core.View()
 		defer v.Close()
 		holders, err2 := v.Holders(later)
 		passed, err3 := v.Rules()
@@ -43,13 +43,13 @@ func TestAnEndedRunHoldsOnlyRulesThatWouldEndItsHistory(t *testing.T) {
 		}
 		return text
 	}
-	p.raw(core.FeatureCommit(3, 0))
+	p.Apply(core.FeatureCommit(3, 0))
 	equal(t, "at level 3", held(), "0 0 0 0 0 [run o-1][run o-1][run o-1][run o-1][run o-1]")
-	p.raw(core.FeatureCommit(core.FeatureLevel, 0))
+	p.Apply(core.FeatureCommit(core.FeatureLevel, 0))
 	equal(t, "with the second run open", held(), "0 1 0 1 1 [run o-1][run o-2][run o-1][run o-2][run o-2]")
 	p.mustStep("o-2", completeRecord("1"))
 	equal(t, "with both ended", held(), "0 4 0 1 4 [run o-1][run o-1][run o-2]")
-	p.must(deleteRun("o-1", first))
+	p.Must(deleteRun("o-1", first))
 	equal(t, "with the second run", held(), "1 4 1 1 4 [run o-2][run o-2][run o-2]")
 }
 
@@ -57,7 +57,7 @@ func TestAnErasureWaitsUntilVoidSignalsAreRemoved(t *testing.T) {
 	t.Parallel()
 	p, _ := setup(t)
 	waits := func() bool {
-		v := p.core.View()
+		v := p.Core.View()
 		defer v.Close()
 		list, err := v.Leftovers(1)
 		if err != nil {
@@ -68,7 +68,7 @@ func TestAnErasureWaitsUntilVoidSignalsAreRemoved(t *testing.T) {
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	p.mustAhead("o-1", 0, "a", "b")
 	equal(t, "while the signals are ahead", waits(), false)
-	p.must(terminateRun("o-1", ""))
+	p.Must(terminateRun("o-1", ""))
 	equal(t, "when they are void", waits(), true)
 	p.ring()
 	equal(t, "after their timer", waits(), false)

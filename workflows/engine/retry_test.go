@@ -27,7 +27,7 @@ func (p *plant) failByStep(id string) {
 // plannedRetry returns the operation that a node would propose.
 func (p *plant) plannedRetry(id string) *edriv1.Op {
 	p.Helper()
-	plan, err := new(Engine).PlanRetry(context.Background(), p.core.View, Retry{Run: id})
+	plan, err := new(Engine).PlanRetry(context.Background(), p.Core.View, Retry{Run: id})
 	if err != nil {
 		p.Fatalf("plan the retry: %v", err)
 	}
@@ -42,7 +42,7 @@ func (p *plant) plannedRetry(id string) *edriv1.Op {
 func plantAtLevel(t *testing.T, level uint32) *plant {
 	t.Parallel()
 	p := newPlant(t, new(int64))
-	p.raw(core.FeatureCommit(level, 0))
+	p.Apply(core.FeatureCommit(level, 0))
 	p.define("report", 1)
 	return p
 }
@@ -56,7 +56,7 @@ func TestARetriedRunCountsForItsSchedule(t *testing.T) {
 			trigger()
 			run := cmp.Or(id, p.onlyRun())
 			p.failByStep(run)
-			p.must(p.plannedRetry(run))
+			p.Must(p.plannedRetry(run))
 			equal(t, "while it is open", trigger().Reason, "overlap")
 			p.mustStep(run, completeRecord("1"))
 			equal(t, "after its end", trigger().Reason, "")
@@ -65,7 +65,7 @@ func TestARetriedRunCountsForItsSchedule(t *testing.T) {
 }
 
 func (p *plant) onlyRun() string {
-	v := p.core.View()
+	v := p.Core.View()
 	defer v.Close()
 	it := v.Scan(rows.Table, []byte{rows.KindID}, []byte{rows.KindID + 1}, false)
 	defer it.Close()
@@ -76,22 +76,22 @@ func (p *plant) onlyRun() string {
 // A run that failed before the upgrade has all that its retry needs.
 func TestARunThatFailedAtLevel4IsRetried(t *testing.T) {
 	p := plantAtLevel(t, 4)
-	p.must(&edriv1.Op{Op: &edriv1.Op_StartRun{StartRun: &edriv1.StartRun{Id: "r", Type: "report"}}})
+	p.Must(&edriv1.Op{Op: &edriv1.Op_StartRun{StartRun: &edriv1.StartRun{Id: "r", Type: "report"}}})
 	child := childRecord(1, &edriv1.StartRun{Id: "c", Type: "report"}, edriv1.StartChildRun_ABANDON)
 	child.Data = `{"seq":1,"id":"c","type":"report","on_close":"abandon"}`
 	p.mustStep("r", child)
 	p.failByStep("r")
 	equal(t, "plan below the level", len(p.plannedRetry("r").GetResetRun().Retry), 0)
-	p.raw(core.FeatureCommit(feature.RetryContinues, 0))
+	p.Apply(core.FeatureCommit(feature.RetryContinues, 0))
 
 	stale := p.plannedRetry("r")
 	p.mustStep("c", completeRecord("7"))
-	if p.do(stale).GetError() == nil {
+	if p.Do(stale).GetError() == nil {
 		t.Fatal("a plan was executed although its child has ended since")
 	}
 	first := p.run("c").Number
-	p.must(p.plannedRetry("r"))
-	p.reopen()
+	p.Must(p.plannedRetry("r"))
+	p.Reopen()
 	p.mustStep("r", child, timerRecord(3, time.Hour))
 	equal(t, "inbox", p.inbox("r"), `1 child.completed {"seq":1,"status":"completed","result":7}`)
 	equal(t, "the child's run", p.run("c").Number, first)
@@ -143,12 +143,12 @@ func TestARetryNeedsARightToAChildOnlyToGiveItData(t *testing.T) {
 
 func TestApplyRefusesARetryThatHasNotSeenADismissal(t *testing.T) {
 	p := plantAtLevel(t, feature.RepairRisks)
-	p.must(&edriv1.Op{Op: &edriv1.Op_StartRun{StartRun: &edriv1.StartRun{Type: "report", Id: "r"}}})
+	p.Must(&edriv1.Op{Op: &edriv1.Op_StartRun{StartRun: &edriv1.StartRun{Type: "report", Id: "r"}}})
 	p.failByStep("r")
 	stale := p.plannedRetry("r")
-	p.must(&edriv1.Op{Op: &edriv1.Op_DismissRun{DismissRun: &edriv1.DismissRun{Id: "r"}}})
-	equal(t, "the stale plan", p.code(stale), "revision_conflict")
-	p.must(p.plannedRetry("r"))
+	p.Must(&edriv1.Op{Op: &edriv1.Op_DismissRun{DismissRun: &edriv1.DismissRun{Id: "r"}}})
+	equal(t, "the stale plan", p.Code(stale), "revision_conflict")
+	p.Must(p.plannedRetry("r"))
 }
 
 func TestTheChildOfARunWhoseIDStartedAgainMayBeReplaced(t *testing.T) {
@@ -158,7 +158,7 @@ func TestTheChildOfARunWhoseIDStartedAgainMayBeReplaced(t *testing.T) {
 	o.failByStep("parent")
 	o.failByStep("child")
 	risks := func() string {
-		plan, err := new(Engine).PlanRetry(t.Context(), o.core.View, Retry{Run: "child"})
+		plan, err := new(Engine).PlanRetry(t.Context(), o.Core.View, Retry{Run: "child"})
 		equal(t, "the error", err, nil)
 		_, kinds := workflows.Risks(0).Left(plan.Risks)
 		return kinds.String()

@@ -15,7 +15,7 @@ func TestBeforeDeferredRightsAStartNeedsThemWhereItEnters(t *testing.T) {
 	t.Parallel()
 	var now int64
 	p := newPlant(t, &now)
-	p.raw(core.FeatureCommit(3, 0))
+	p.Apply(core.FeatureCommit(3, 0))
 	p.define("payroll", 1)
 	p.begin(&edriv1.StartRun{Id: "a", Type: "payroll"})
 	needed := func(o runop.Start, child bool) (verbs []core.Verb) {

@@ -32,8 +32,8 @@ func TestCausesAndHashesNeedTheFeatureLevel(t *testing.T) {
 		all = append(all, advanceRunOp(&edriv1.AdvanceRun{Id: "a", Advance: 1, Tracestate: "a=b", Records: []*edriv1.RunRecord{r}}))
 	}
 	for _, op := range all {
-		b, info, err := p.check(op)
-		if level := p.cfg.Machines.NeededLevel(core.SealCommit(nil, b, info, 0)); err != nil || level != feature.RunKeys {
+		b, info, err := p.Check(op)
+		if level := p.Machines.NeededLevel(core.SealCommit(nil, b, info, 0)); err != nil || level != feature.RunKeys {
 			t.Errorf("%v needs level %d: %v", op, level, err)
 		}
 	}
@@ -46,7 +46,7 @@ func TestInvalidCausesAndHashesAreRefused(t *testing.T) {
 		startRunOp(&edriv1.StartRun{Id: "a", Type: "order", Cause: strings.Repeat("c", ids.MaxCauseBytes+1)}),
 		advanceRunOp(&edriv1.AdvanceRun{Id: "a", Advance: 1, Records: []*edriv1.RunRecord{{Entry: 1, CallIds: "1:x"}}}),
 	} {
-		if _, _, err := p.check(op); err == nil {
+		if _, _, err := p.Check(op); err == nil {
 			t.Errorf("%.80v is accepted", op)
 		}
 	}
@@ -58,15 +58,15 @@ func TestARunWithoutAKeyPassesOnTheSameCause(t *testing.T) {
 	var keys []string
 	for _, others := range [][]string{nil, {"other"}} {
 		p, _ := setup(t)
-		p.raw(core.FeatureCommit(feature.RunKeys-1, 0))
+		p.Apply(core.FeatureCommit(feature.RunKeys-1, 0))
 		p.begin(&edriv1.StartRun{Id: "parent", Type: "order"})
-		p.raw(core.FeatureCommit(feature.RunKeys, 0))
+		p.Apply(core.FeatureCommit(feature.RunKeys, 0))
 		for _, id := range others {
 			p.begin(&edriv1.StartRun{Id: id, Type: "order"})
 		}
 		hashed := p.advance("parent", timerRecord(1, time.Hour))
 		hashed.Rules = replayrules.HashedIDs
-		equal(t, "hashed ids without a key", p.code(advanceRunOp(hashed)), "revision_conflict")
+		equal(t, "hashed ids without a key", p.Code(advanceRunOp(hashed)), "revision_conflict")
 		p.mustStep("parent", childRecord(1, &edriv1.StartRun{Id: "a", Type: "order"}, 0), childRecord(2, &edriv1.StartRun{Id: "b", Type: "order"}, 0))
 		equal(t, "the parent's key", p.startKey("parent"), "")
 		equal(t, "the children have one key", p.startKey("a") == p.startKey("b"), false)

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/core/coretest"
 	"github.com/edri-io/edri/internal/base/slow"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
@@ -19,13 +20,13 @@ import (
 // triggers it.
 func (p *plant) scheduled(overlap edriv1.ScheduleSpec_Overlap, start *edriv1.StartRun) (trigger func() *edriv1.ScheduleFired) {
 	p.Helper()
-	p.must(&edriv1.Op{Op: &edriv1.Op_CreateSchedule{CreateSchedule: &edriv1.CreateSchedule{Name: "nightly", Spec: &edriv1.ScheduleSpec{
+	p.Must(&edriv1.Op{Op: &edriv1.Op_CreateSchedule{CreateSchedule: &edriv1.CreateSchedule{Name: "nightly", Spec: &edriv1.ScheduleSpec{
 		Every: int64(time.Hour), Overlap: overlap,
 		Action: &edriv1.ScheduleAction{Action: &edriv1.ScheduleAction_Start{Start: start}},
 	}}}})
 	return func() *edriv1.ScheduleFired {
 		p.Helper()
-		return p.must(&edriv1.Op{Op: &edriv1.Op_TriggerSchedule{TriggerSchedule: &edriv1.TriggerSchedule{Name: "nightly"}}}).GetScheduleFired()
+		return p.Must(&edriv1.Op{Op: &edriv1.Op_TriggerSchedule{TriggerSchedule: &edriv1.TriggerSchedule{Name: "nightly"}}}).GetScheduleFired()
 	}
 }
 
@@ -59,7 +60,7 @@ func TestScheduledRunWaitsForTheOneBefore(t *testing.T) {
 	trigger()
 	one := p.run("report").Number
 	equal(t, "the second", trigger().Reason, "buffered")
-	p.must(&edriv1.Op{Op: &edriv1.Op_TerminateRun{TerminateRun: &edriv1.TerminateRun{Id: "report"}}})
+	p.Must(&edriv1.Op{Op: &edriv1.Op_TerminateRun{TerminateRun: &edriv1.TerminateRun{Id: "report"}}})
 	two := p.run("report")
 	if two.Number == one || two.Status != workflows.Running {
 		t.Errorf("after the end of run %d there is %+v", one, two)
@@ -67,11 +68,11 @@ func TestScheduledRunWaitsForTheOneBefore(t *testing.T) {
 	// A reset is not the end.
 	equal(t, "the third", trigger().Reason, "buffered")
 	end := uint64(two.History[0].To)
-	p.must(&edriv1.Op{Op: &edriv1.Op_ResetRun{ResetRun: &edriv1.ResetRun{Id: "report", Revision: end, DropSignals: true}}})
+	p.Must(&edriv1.Op{Op: &edriv1.Op_ResetRun{ResetRun: &edriv1.ResetRun{Id: "report", Revision: end, DropSignals: true}}})
 	three := p.run("report")
 	equal(t, "status after the reset", three.Status, workflows.Running)
 	equal(t, "the fourth", trigger().Reason, "buffer is full")
-	p.must(&edriv1.Op{Op: &edriv1.Op_TerminateRun{TerminateRun: &edriv1.TerminateRun{Id: "report"}}})
+	p.Must(&edriv1.Op{Op: &edriv1.Op_TerminateRun{TerminateRun: &edriv1.TerminateRun{Id: "report"}}})
 	if four := p.run("report"); four.Number == three.Number || four.Status != workflows.Running {
 		t.Errorf("after the end of run %d there is %+v", three.Number, four)
 	}
@@ -96,7 +97,7 @@ func TestScheduledRunKnowsItsTime(t *testing.T) {
 	for level, want := range map[uint32]string{1: "", 2: "2026-01-01T00:00:00Z"} {
 		var now int64
 		p := newPlant(t, &now)
-		p.raw(core.FeatureCommit(level, 0))
+		p.Apply(core.FeatureCommit(level, 0))
 		p.define("report", 1)
 		id := "nightly/" + p.scheduled(edriv1.ScheduleSpec_SKIP, &edriv1.StartRun{Type: "report"})().Id
 		chain := []string{"started", "continued", "reset"}
@@ -105,7 +106,7 @@ func TestScheduledRunKnowsItsTime(t *testing.T) {
 			case "continued":
 				p.mustStep(id, continueRecord(&edriv1.StartRun{Input: "1"}))
 			case "reset":
-				p.must(resetRun(id, 0, uint64(p.run(id).History[0].From)))
+				p.Must(resetRun(id, 0, uint64(p.run(id).History[0].From)))
 			}
 			begun := struct {
 				ScheduledFor string `json:"scheduled_for"`
@@ -121,7 +122,7 @@ func TestScheduledRunKnowsItsTime(t *testing.T) {
 			}
 			equal(t, fmt.Sprintf("level %d, %s, in the state", level, how), got, want)
 		}
-		p.reopen()
+		p.Reopen()
 		p.check1(t)
 	}
 }
@@ -135,7 +136,7 @@ func TestScheduledRunWaitsForTheCanceledOne(t *testing.T) {
 			t.Parallel()
 			var now int64
 			p := newPlant(t, &now)
-			p.raw(core.FeatureCommit(2, 0))
+			p.Apply(core.FeatureCommit(2, 0))
 			p.define("report", 1)
 			trigger := p.scheduled(edriv1.ScheduleSpec_CANCEL_OTHER, &edriv1.StartRun{Type: "report", Id: id})
 			idOf := func(f *edriv1.ScheduleFired) string { return cmp.Or(id, "nightly/"+f.Id) }
@@ -148,7 +149,7 @@ func TestScheduledRunWaitsForTheCanceledOne(t *testing.T) {
 				last = idOf(fired)
 			}
 			equal(t, "inbox of the first", p.inbox(first), `1 cancel.requested {"reason":"another run of the schedule takes its place"}`)
-			p.reopen()
+			p.Reopen()
 			p.mustStep(first, entryRecord(1), completeRecord("1"))
 			if next := p.run(last); next.Number == before || next.Status != workflows.Running {
 				t.Errorf("after the end of run %d there is %+v", before, next)
@@ -183,21 +184,21 @@ func TestScheduledRunReachesAChainWithGaps(t *testing.T) {
 			t.Parallel()
 			var now int64
 			p := newPlant(t, &now)
-			p.must(defineOp(&edriv1.DefineWorkflow{Name: "report", Version: 1, RetentionCount: c.count}))
+			p.Must(defineOp(&edriv1.DefineWorkflow{Name: "report", Version: 1, RetentionCount: c.count}))
 			trigger := p.scheduled(edriv1.ScheduleSpec_CANCEL_OTHER, &edriv1.StartRun{Type: "report"})
 			id := "nightly/" + trigger().Id
 			chain := []uint64{p.run(id).Number}
 			for range 2 {
 				now++
 				if c.reset && len(chain) == 2 {
-					p.must(resetRun(id, 0, uint64(p.run(id).History[0].From)))
+					p.Must(resetRun(id, 0, uint64(p.run(id).History[0].From)))
 				} else {
 					p.mustStep(id, continueRecord(&edriv1.StartRun{}))
 				}
 				chain = append(chain, p.run(id).Number)
 			}
 			for _, i := range c.forget {
-				p.must(deleteRun(id, chain[i]))
+				p.Must(deleteRun(id, chain[i]))
 			}
 			if c.old {
 				p.erase(rows.NumberKey(rows.KindChain, chain[0]))
@@ -229,13 +230,13 @@ func (eraser) Apply(tx *core.Tx, _ uint32, key []byte) ([]byte, error) {
 // erase deletes a row, as if it had never been written.
 func (p *plant) erase(key []byte) {
 	p.Helper()
-	mux, err := p.cfg.Machines.With(coretest.Machine(eraser{}))
+	mux, err := p.Machines.With(coretest.Machine(eraser{}))
 	if err != nil {
 		p.Fatalf("mux: %v", err)
 	}
-	p.cfg.Machines = mux
-	p.reopen()
-	p.raw(internal(90, key))
+	p.Machines = mux
+	p.Reopen()
+	p.Apply(machinetest.LeaderCommit(90, key))
 }
 
 func TestScheduleTellsOfRunsThatCannotBeStarted(t *testing.T) {
@@ -246,7 +247,7 @@ func TestScheduleTellsOfRunsThatCannotBeStarted(t *testing.T) {
 	equal(t, "reason", trigger().Reason, "not_found: there is no workflow report: no worker has ever defined it")
 	equal(t, "told", p.events("schedule/nightly")[0].Type, "edri.schedule.failed")
 
-	_, _, err := p.check(&edriv1.Op{Op: &edriv1.Op_CreateSchedule{CreateSchedule: &edriv1.CreateSchedule{Name: "bad", Spec: &edriv1.ScheduleSpec{
+	_, _, err := p.Check(&edriv1.Op{Op: &edriv1.Op_CreateSchedule{CreateSchedule: &edriv1.CreateSchedule{Name: "bad", Spec: &edriv1.ScheduleSpec{
 		Every: int64(time.Hour), Action: &edriv1.ScheduleAction{Action: &edriv1.ScheduleAction_Start{Start: &edriv1.StartRun{Type: "report", Input: "{"}}},
 	}}}})
 	if err == nil || err.Error() != "invalid: action: start: input: is no JSON" {

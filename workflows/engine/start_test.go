@@ -51,9 +51,9 @@ func TestStartMeetsTheRunsOfItsID(t *testing.T) {
 			case "failed":
 				p.mustStep("o-1", failRecord(`{"message":"no"}`))
 			case "terminated":
-				p.must(terminateRun("o-1", ""))
+				p.Must(terminateRun("o-1", ""))
 			}
-			r := p.do(startRunOp(&edriv1.StartRun{
+			r := p.Do(startRunOp(&edriv1.StartRun{
 				Id: "o-1", Type: "order", Reuse: test.reuse, Conflict: test.conflict, Signal: &edriv1.RunSignal{Name: "s", Input: "1"},
 			}))
 			got := r.GetError().GetCode()
@@ -81,10 +81,10 @@ func TestARepeatedStartBeginsASecondRunUnlessItsIDIsNeverUsedAgain(t *testing.T)
 	for reuse, want := range map[edriv1.StartRun_Reuse]string{edriv1.StartRun_ALWAYS: "2 runs", edriv1.StartRun_NEVER: "1 runs, exists"} {
 		p, _ := setup(t)
 		start := &edriv1.StartRun{Id: "o-1", Type: "order", Reuse: reuse}
-		p.must(startRunOp(start))
+		p.Must(startRunOp(start))
 		p.mustStep("o-1", completeRecord("1"))
-		code := p.code(startRunOp(start))
-		v := p.core.View()
+		code := p.Code(startRunOp(start))
+		v := p.Core.View()
 		page, _, err := List(v, time.Unix(0, start2026), "", 10, "")
 		v.Close()
 		if err != nil {
@@ -111,7 +111,7 @@ func TestStartIsRefused(t *testing.T) {
 		{&edriv1.StartRun{Id: "o", Type: "order", Attributes: `{"due":"0001-01-01T00:00:00Z"}`}, "invalid"},
 		{&edriv1.StartRun{Id: "o", Type: "order", Attributes: `{"customer":"` + strings.Repeat("x", 256) + `"}`}, "too_large"},
 	} {
-		equal(t, fmt.Sprint(test.start), p.code(startRunOp(test.start)), test.want)
+		equal(t, fmt.Sprint(test.start), p.Code(startRunOp(test.start)), test.want)
 	}
 	for _, start := range []*edriv1.StartRun{
 		{Type: "order"}, {Id: "o"}, {Id: strings.Repeat("x", 201), Type: "order"}, {Id: "o", Type: "order", Delay: -1},
@@ -129,7 +129,7 @@ func TestDelayedRunBeginsAtItsTime(t *testing.T) {
 	t.Parallel()
 	p, now := setup(t)
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Delay: int64(time.Minute), Timeout: int64(time.Hour)})
-	p.must(signalRun("o-1", "s", ""))
+	p.Must(signalRun("o-1", "s", ""))
 	equal(t, "open", fmt.Sprint(p.detailsOf(number).Open), fmt.Sprint([]Open{{Kind: OpenDelay, Due: *now + int64(time.Minute)}}))
 	equal(t, "rows", p.rows(), "e1 i1 m1 r1 t1 x2")
 	*now += int64(time.Minute)
@@ -138,7 +138,7 @@ func TestDelayedRunBeginsAtItsTime(t *testing.T) {
 	*now += int64(time.Hour) - 1
 	p.ring()
 	equal(t, "status", p.run("o-1").Status, workflows.Running)
-	p.reopen()
+	p.Reopen()
 	*now++
 	p.ring()
 	equal(t, "status at the timeout", p.run("o-1").Status, workflows.TimedOut)
@@ -150,8 +150,8 @@ func TestDelayedRunIsTerminated(t *testing.T) {
 	t.Parallel()
 	p, now := setup(t)
 	number := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Delay: int64(time.Minute)})
-	p.must(pauseRun("o-1", true, ""))
-	p.must(terminateRun("o-1", "over"))
+	p.Must(pauseRun("o-1", true, ""))
+	p.Must(terminateRun("o-1", "over"))
 	*now += int64(time.Hour)
 	p.ring()
 	equal(t, "history", p.history("o-1", number), "started paused terminated")
@@ -163,16 +163,16 @@ func TestVersionsOfDefinitions(t *testing.T) {
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "a", Type: "order"})
 	p.define("order", 3)
-	equal(t, "an older one", p.code(defineOp(&edriv1.DefineWorkflow{Name: "order", Version: 2})), "exists")
+	equal(t, "an older one", p.Code(defineOp(&edriv1.DefineWorkflow{Name: "order", Version: 2})), "exists")
 	p.begin(&edriv1.StartRun{Id: "b", Type: "order"})
 	p.begin(&edriv1.StartRun{Id: "c", Type: "order", Version: 2})
 	for id, want := range map[string]uint32{"a": 1, "b": 3, "c": 2} {
 		equal(t, "version of "+id, p.run(id).Version, want)
 	}
-	equal(t, "a version that is not yet", p.code(startRunOp(&edriv1.StartRun{Id: "d", Type: "order", Version: 4})), "not_found")
+	equal(t, "a version that is not yet", p.Code(startRunOp(&edriv1.StartRun{Id: "d", Type: "order", Version: 4})), "not_found")
 	// A definition of the same version changes the attributes.
-	p.must(defineOp(&edriv1.DefineWorkflow{Name: "order", Version: 3}))
-	equal(t, "an attribute that is no more", p.code(startRunOp(&edriv1.StartRun{Id: "d", Type: "order", Attributes: `{"total":1}`})), "invalid")
+	p.Must(defineOp(&edriv1.DefineWorkflow{Name: "order", Version: 3}))
+	equal(t, "an attribute that is no more", p.Code(startRunOp(&edriv1.StartRun{Id: "d", Type: "order", Attributes: `{"total":1}`})), "invalid")
 }
 
 func TestDefinitionsAreChecked(t *testing.T) {
@@ -217,7 +217,7 @@ func TestAttributes(t *testing.T) {
 	equal(t, "attributes", string(p.detailsOf(number).Attributes), `{"customer":"Zoë \u0000\"","due":"2026-01-01T00:00:00Z","rush":true,"total":0}`)
 	p.check1(t)
 	p.mustStep("o-1", attributesRecord(`{"customer":"desk 1","rush":null,"total":1e21,"due":"2026-01-01T00:00:00.5Z"}`))
-	p.reopen()
+	p.Reopen()
 	equal(t, "changed", string(p.detailsOf(number).Attributes), `{"customer":"desk 1","due":"2026-01-01T00:00:00.5Z","total":1e+21}`)
 	equal(t, "memo", string(p.detailsOf(number).Memo), `{"note":[1]}`)
 	equal(t, "rows", p.rows(), "i1 m1 r1 x5")

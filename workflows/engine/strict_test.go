@@ -28,19 +28,19 @@ func TestAStrictAdvanceHasSeenAllSignals(t *testing.T) {
 	strict := func(records ...*edriv1.RunRecord) string {
 		a := p.advance("o-1", records...)
 		a.Strict = true
-		return p.code(advanceRunOp(a))
+		return p.Code(advanceRunOp(a))
 	}
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	equal(t, "with nothing there", strict(timerRecord(1, time.Second)), "")
 	*now += int64(time.Second)
 	p.ring()
 	equal(t, "with a timer that fired", strict(ownRecord(workflows.KindVersionMarked, `{}`)), "")
-	p.must(signalRun("o-1", "s", ""))
+	p.Must(signalRun("o-1", "s", ""))
 	history := p.history("o-1", 0)
 	equal(t, "with a signal", strict(ownRecord(workflows.KindVersionMarked, `{}`)), "check_failed")
 	equal(t, "history", p.history("o-1", 0), history)
 	equal(t, "consumed", strict(entryRecord(1), entryRecord(2)), "")
-	p.must(signalRun("o-1", "s", ""))
+	p.Must(signalRun("o-1", "s", ""))
 	end := completeRecord("1")
 	end.GetEnd().Insist = true
 	equal(t, "an end before a signal", strict(end), "check_failed")
@@ -52,26 +52,26 @@ func TestRunsKeepTheirRules(t *testing.T) {
 	t.Parallel()
 	for _, rules := range []uint32{1, 2} {
 		p, _ := setup(t)
-		p.raw(core.FeatureCommit(2, 0))
+		p.Apply(core.FeatureCommit(2, 0))
 		p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 		equal(t, "before its first advance", p.run("o-1").Rules, 0)
 		first := p.advance("o-1", timerRecord(1, time.Hour))
 		if rules == 2 {
 			first.Rules = 2
 		}
-		p.must(advanceRunOp(first))
+		p.Must(advanceRunOp(first))
 		equal(t, "begun", p.run("o-1").Rules, rules)
 		p.mustStep("o-1", timerRecord(2, time.Hour))
 		equal(t, "later", p.run("o-1").Rules, rules)
-		p.must(resetRun("o-1", 0, 3))
+		p.Must(resetRun("o-1", 0, 3))
 		equal(t, "reset", p.run("o-1").Rules, rules)
 		second := p.advance("o-1", timerRecord(1, time.Hour))
 		second.Rules = 2 // of a worker that does not know better
-		p.must(advanceRunOp(second))
+		p.Must(advanceRunOp(second))
 		equal(t, "reset and begun", p.run("o-1").Rules, rules)
 		later := p.advance("o-1")
 		later.Rules = 2
-		if _, _, err := p.check(advanceRunOp(later)); event.CodeOf(err) != event.CodeInvalid {
+		if _, _, err := p.Check(advanceRunOp(later)); event.CodeOf(err) != event.CodeInvalid {
 			t.Errorf("rules that come later: %v", err)
 		}
 	}
@@ -100,7 +100,7 @@ func TestAWorkerAsksForEntries(t *testing.T) {
 	equal(t, "given", o.told(a), "assign o-1@0 []+1")
 	a.Ask(number)
 	equal(t, "nothing has come", o.told(a), fmt.Sprintf("all of %d", number))
-	o.must(signalRun("o-1", "s", ""))
+	o.Must(signalRun("o-1", "s", ""))
 	a.Ask(number)
 	equal(t, "a signal has come", o.told(a), fmt.Sprintf("entries of %d [1:signal.received], all of %d", number, number))
 	b.Ask(number)
@@ -169,10 +169,10 @@ func TestOldWorkersGetNoRunsOfNewerRules(t *testing.T) {
 	equal(t, "the first run", o.told(newer), "assign o-1@0 []+1")
 	first := o.advance("o-1", timerRecord(1, time.Hour))
 	first.Rules = 2
-	o.must(advanceRunOp(first))
+	o.Must(advanceRunOp(first))
 	newer.Leave(true)
 	older := join(0)
-	o.must(signalRun("o-1", "s", ""))
+	o.Must(signalRun("o-1", "s", ""))
 	o.begin(&edriv1.StartRun{Id: "o-2", Type: "order"})
 	equal(t, "an older worker", o.told(older), "assign o-2@0 []+1")
 	if _, err := o.d.ask(rows.Target{ID: []byte("o-1"), Number: 0}, "q", nil, math.MaxUint64); event.CodeOf(err) != event.CodeUnavailable {

@@ -16,8 +16,8 @@ func TestTracesOfRunsNeedTheFeatureLevel(t *testing.T) {
 		startRunOp(&edriv1.StartRun{Id: "a", Type: "order", Tracestate: "a=b"}),
 		{Op: &edriv1.Op_AdvanceRun{AdvanceRun: &edriv1.AdvanceRun{Id: "a", Number: 1, Advance: 1, Traceparent: parent}}},
 	} {
-		b, info, err := p.check(op)
-		if level := p.cfg.Machines.NeededLevel(core.SealCommit(nil, b, info, 0)); err != nil || level != feature.Traces {
+		b, info, err := p.Check(op)
+		if level := p.Machines.NeededLevel(core.SealCommit(nil, b, info, 0)); err != nil || level != feature.Traces {
 			t.Errorf("%v needs level %d: %v", op, level, err)
 		}
 	}

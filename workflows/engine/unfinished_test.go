@@ -29,7 +29,7 @@ func (c *census) unfinished(r *rows.Run) {
 
 func setupKeptFailures(t *testing.T) *office {
 	o := setupOffice(t)
-	o.raw(core.FeatureCommit(feature.KeepFailures, 0))
+	o.Apply(core.FeatureCommit(feature.KeepFailures, 0))
 	return o
 }
 
@@ -60,7 +60,7 @@ func TestOnlyAStartIfFailedResolvesTheLastFailureOfItsID(t *testing.T) {
 	o := setupIncident(t)
 	o.failRun("order", "ann", "superseded before the upgrade")
 	o.failRun("order", "ann", "down")
-	o.raw(core.FeatureCommit(feature.KeepFailures, 0))
+	o.Apply(core.FeatureCommit(feature.KeepFailures, 0))
 	o.expectCounts("[{order failed 1 0}]")
 	o.failRun("order", "ann", "down")
 	o.failRun("order", "ann", "down")
@@ -87,7 +87,7 @@ func TestAChildsFailureInTheInboxIsUnfinishedWork(t *testing.T) {
 	o := setupKeptFailures(t)
 	o.beginFamily(runop.CloseTerminate)
 	o.mustStep("child", failedRecord("bank", "down"))
-	o.must(terminateRun("parent", ""))
+	o.Must(terminateRun("parent", ""))
 	equal(t, "unresolved", o.found("unresolved = true"), "parent")
 }
 
@@ -95,22 +95,22 @@ func TestATerminatedChildThatOwesARefundIsUnresolved(t *testing.T) {
 	t.Parallel()
 	o := setupKeptFailures(t)
 	o.beginFamily(runop.CloseTerminate)
-	o.must(o.owingAdvance("child"))
+	o.Must(o.owingAdvance("child"))
 	o.expectCounts("[]")
-	o.must(advanceRunOp(&edriv1.AdvanceRun{Id: "child", Advance: 2, Block: &edriv1.RunBlock{Reason: "divergence"}}))
-	o.must(terminateRun("parent", ""))
+	o.Must(advanceRunOp(&edriv1.AdvanceRun{Id: "child", Advance: 2, Block: &edriv1.RunBlock{Reason: "divergence"}}))
+	o.Must(terminateRun("parent", ""))
 	o.pass(time.Second)
 	o.ring()
 	o.expectCounts("[{order unfinished 1 0}]")
 	equal(t, "the text", o.unresolved().Groups[0].Example.Error, "compensation refund is owed")
 
 	owing := o.run("child").Number
-	o.must(resetRun("child", 0, 1))
-	o.must(o.owingAdvance("child"))
+	o.Must(resetRun("child", 0, 1))
+	o.Must(o.owingAdvance("child"))
 	o.expectCounts("[{order unfinished 1 0}]") // the new run would refund only its own charge
-	o.must(&edriv1.Op{Op: &edriv1.Op_DismissRun{DismissRun: &edriv1.DismissRun{Id: "child", Number: owing}}})
+	o.Must(&edriv1.Op{Op: &edriv1.Op_DismissRun{DismissRun: &edriv1.DismissRun{Id: "child", Number: owing}}})
 	o.expectCounts("[]")
-	o.must(resetRun("child", 0, 1)) // an open run that starts over keeps its debt too
+	o.Must(resetRun("child", 0, 1)) // an open run that starts over keeps its debt too
 	o.expectCounts("[{order unfinished 1 0}]")
 }
 
@@ -118,12 +118,12 @@ func TestAResetThatKeepsTheChargeTakesItsRefundAlong(t *testing.T) {
 	t.Parallel()
 	o := setupKeptFailures(t)
 	o.begin(&edriv1.StartRun{Id: "ann", Type: "order"})
-	o.must(o.owingAdvance("ann", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge"}`)))
-	o.must(resetRun("ann", 0, 2))
+	o.Must(o.owingAdvance("ann", ownRecord(workflows.KindStepCompleted, `{"seq":1,"name":"charge"}`)))
+	o.Must(resetRun("ann", 0, 2))
 	o.expectCounts("[]")
-	o.must(terminateRun("ann", "before its first advance"))
+	o.Must(terminateRun("ann", "before its first advance"))
 	o.expectCounts("[{order unfinished 1 0}]")
-	o.must(dismissRun("ann"))
+	o.Must(dismissRun("ann"))
 	o.expectCounts("[]")
 }
 
@@ -131,9 +131,9 @@ func TestAParentDoesNotResolveTheUnfinishedWorkOfItsChild(t *testing.T) {
 	t.Parallel()
 	o := setupKeptFailures(t)
 	o.beginFamily(runop.CloseTerminate)
-	o.must(o.owingAdvance("child", failedRecord("bank", "down")))
+	o.Must(o.owingAdvance("child", failedRecord("bank", "down")))
 	o.expectCounts("[{order unfinished 1 0}]")
-	o.must(dismissRun("child"))
+	o.Must(dismissRun("child"))
 	o.expectCounts("[]")
 }
 
@@ -147,7 +147,7 @@ func TestAnExpectedErrorCountsOnlyWithUnfinishedWork(t *testing.T) {
 		o.mustStep("clean", declined)
 		o.expectAlarm()
 		o.begin(&edriv1.StartRun{Id: "owing", Type: "order"})
-		o.must(o.owingAdvance("owing", declined))
+		o.Must(o.owingAdvance("owing", declined))
 	}
 	o.expectAlarm("workflow order: 5 runs have left unfinished work. The first is owing/", "compensation refund is owed")
 }
@@ -155,27 +155,27 @@ func TestAnExpectedErrorCountsOnlyWithUnfinishedWork(t *testing.T) {
 func TestRetentionCountsTheFailuresThatItForgets(t *testing.T) {
 	t.Parallel()
 	o := setupKeptFailures(t)
-	o.must(&edriv1.Op{Op: &edriv1.Op_DefineWorkflow{DefineWorkflow: &edriv1.DefineWorkflow{Name: "pay", Version: 1, RetentionCount: 1}}})
+	o.Must(&edriv1.Op{Op: &edriv1.Op_DefineWorkflow{DefineWorkflow: &edriv1.DefineWorkflow{Name: "pay", Version: 1, RetentionCount: 1}}})
 	o.failRun("pay", "dismissed", "down")
-	o.must(dismissRun("dismissed"))
+	o.Must(dismissRun("dismissed"))
 	o.failRun("pay", "deleted", "down")
-	o.must(&edriv1.Op{Op: &edriv1.Op_DeleteRun{DeleteRun: &edriv1.DeleteRun{Id: "deleted"}}})
+	o.Must(&edriv1.Op{Op: &edriv1.Op_DeleteRun{DeleteRun: &edriv1.DeleteRun{Id: "deleted"}}})
 	o.failRun("pay", "by count", "down")
 	o.failRun("pay", "by count", "down")
 	o.begin(&edriv1.StartRun{Id: "by age", Type: "pay"})
-	o.must(o.owingAdvance("by age"))
-	o.must(terminateRun("by age", ""))
+	o.Must(o.owingAdvance("by age"))
+	o.Must(terminateRun("by age", ""))
 	equal(t, "by count", o.unresolved().Forgotten[0].Runs, 2)
 	o.pass(runop.DefaultRetention + time.Hour)
 	o.ring()
 
 	seen := &edriv1.DismissForgottenFailures{Workflow: "pay", Runs: 2}
 	dismiss := &edriv1.Op{Op: &edriv1.Op_DismissForgottenFailures{DismissForgottenFailures: seen}}
-	o.must(dismiss)
-	o.do(dismiss)
+	o.Must(dismiss)
+	o.Do(dismiss)
 	equal(t, "after two people have dismissed the first two", o.unresolved().Forgotten[0].Runs, 1)
 	seen.Runs = 1
-	o.must(dismiss)
+	o.Must(dismiss)
 	equal(t, "counts", len(o.unresolved().Forgotten), 0)
 }
 
@@ -183,7 +183,7 @@ func TestAStartWithTheCauseOfACompensatedRunIsWarnedAndListed(t *testing.T) {
 	t.Parallel()
 	o := setupKeptFailures(t)
 	warning := func(id, cause string) string {
-		return o.must(startRunOp(&edriv1.StartRun{Id: id, Type: "order", Cause: cause, Reuse: edriv1.StartRun_IF_FAILED})).GetRunStarted().Warning
+		return o.Must(startRunOp(&edriv1.StartRun{Id: id, Type: "order", Cause: cause, Reuse: edriv1.StartRun_IF_FAILED})).GetRunStarted().Warning
 	}
 	end := failedRecord("truck", "down")
 	warning("o", "invoice-7")

@@ -14,7 +14,7 @@ import (
 func TestASignalThatNoRunWillReadIsReported(t *testing.T) {
 	t.Parallel()
 	terminate := func(o *office) {
-		o.must(&edriv1.Op{Op: &edriv1.Op_TerminateRun{TerminateRun: &edriv1.TerminateRun{Id: "o-1"}}})
+		o.Must(&edriv1.Op{Op: &edriv1.Op_TerminateRun{TerminateRun: &edriv1.TerminateRun{Id: "o-1"}}})
 	}
 	reset := func(o *office) {
 		if r := o.resetTo(&edriv1.ResetRun{Id: "o-1", Revision: 1}); r.Error != nil {
@@ -23,7 +23,7 @@ func TestASignalThatNoRunWillReadIsReported(t *testing.T) {
 	}
 	completeLeaving := func(unread uint64) func(*office) {
 		return func(o *office) {
-			o.must(advanceRunOp(&edriv1.AdvanceRun{
+			o.Must(advanceRunOp(&edriv1.AdvanceRun{
 				Id: "o-1", Advance: 1, Nonce: 1, Unreceived: unread, Unread: []*edriv1.UnreadSignals{{Name: "edit", Count: unread}},
 				Records: []*edriv1.RunRecord{entryRecord(1), entryRecord(2), entryRecord(3), completeRecord("1")},
 			}))
@@ -45,14 +45,14 @@ func TestASignalThatNoRunWillReadIsReported(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := setupOffice(t)
-			o.raw(core.FeatureCommit(c.level, 0))
+			o.Apply(core.FeatureCommit(c.level, 0))
 			start := &edriv1.StartRun{
 				Id: "o-1", Type: "order", Input: c.input, Conflict: edriv1.StartRun_USE,
 				Signal: &edriv1.RunSignal{Name: "edit", Input: "1"}, PassSignal: true,
 			}
 			number := o.begin(start)
 			o.begin(start)
-			o.must(signalRunOp("o-1", "edit", "2")) // a plain signal is never reported
+			o.Must(signalRunOp("o-1", "edit", "2")) // a plain signal is never reported
 			c.end(o)
 			var dropped uint64
 			for _, u := range rows.UnfinishedWork(o.detailsOf(number).Unfinished).Only(unfinished.SignalDropped) {

@@ -24,7 +24,7 @@ func (p *plant) takeUpdates(id string, from, to int) {
 		entry := p.run(id).Entry
 		for n := min(to-from, 400); n > 0; n-- {
 			name := fmt.Sprint("u", from)
-			p.must(updateRun(id, name, "add", ""))
+			p.Must(updateRun(id, name, "add", ""))
 			entry++
 			if from++; from%2 == 0 && from < to {
 				records = append(records, rejectRecord(entry, `{"message":"no"}`))
@@ -46,23 +46,23 @@ func TestUpdatesAreBounded(t *testing.T) {
 	p, _ := setup(t)
 	first := p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	p.takeUpdates("o-1", 0, limits.MaxUpdates)
-	equal(t, "one more", p.code(updateRun("o-1", "more", "add", "")), "quota_exceeded")
-	p.must(updateRun("o-1", "u0", "add", "")) // which is known
+	equal(t, "one more", p.Code(updateRun("o-1", "more", "add", "")), "quota_exceeded")
+	p.Must(updateRun("o-1", "u0", "add", "")) // which is known
 	equal(t, "the first", p.answerOf(first, "u0"), "1")
 	equal(t, "one that was refused", p.answerOf(first, "u1"), `failed {"message":"no"}`)
-	p.must(signalRun("o-1", "s", ""))
+	p.Must(signalRun("o-1", "s", ""))
 	p.check1(t)
 
 	p.mustStep("o-1", finishRecord(fmt.Sprint("u", limits.MaxUpdates-1), "3"), continueRecord(&edriv1.StartRun{}))
 	equal(t, "the last", p.answerOf(first, fmt.Sprint("u", limits.MaxUpdates-1)), "3")
 	p.takeUpdates("o-1", 0, limits.MaxUpdates)
-	equal(t, "one more of the next", p.code(updateRun("o-1", "more", "add", "")), "quota_exceeded")
+	equal(t, "one more of the next", p.Code(updateRun("o-1", "more", "add", "")), "quota_exceeded")
 	second := p.run("o-1").Number
-	p.must(terminateRun("o-1", ""))
+	p.Must(terminateRun("o-1", ""))
 	equal(t, "the open one", p.answerOf(second, fmt.Sprint("u", limits.MaxUpdates-1)), `failed {"type":"edri.unhandled","message":"the run ended before it had an answer"}`)
-	equal(t, "after the end", p.code(updateRun("o-1", "more", "add", "")), "run_ended")
-	p.must(deleteRun("o-1", first))
-	p.must(deleteRun("o-1", second))
+	equal(t, "after the end", p.Code(updateRun("o-1", "more", "add", "")), "run_ended")
+	p.Must(deleteRun("o-1", first))
+	p.Must(deleteRun("o-1", second))
 	equal(t, "rows", p.rows(), "")
 }
 
@@ -73,14 +73,14 @@ func TestUpdatesThatGoOnCount(t *testing.T) {
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	for i := range limits.MaxUpdates {
-		p.must(updateRun("o-1", fmt.Sprint("u", i), "add", ""))
+		p.Must(updateRun("o-1", fmt.Sprint("u", i), "add", ""))
 	}
 	p.mustStep("o-1", entryRecord(1), continueRecord(&edriv1.StartRun{}))
 	p.check1(t)
 	p.mustStep("o-1", entryRecord(1), entryRecord(2)) // so that there is room in the inbox
-	p.must(updateRun("o-1", "one", "add", ""))
-	equal(t, "one more", p.code(updateRun("o-1", "more", "add", "")), "quota_exceeded")
-	p.must(terminateRun("o-1", ""))
+	p.Must(updateRun("o-1", "one", "add", ""))
+	equal(t, "one more", p.Code(updateRun("o-1", "more", "add", "")), "quota_exceeded")
+	p.Must(terminateRun("o-1", ""))
 }
 
 func TestAnswersAreBoundedInBytes(t *testing.T) {
@@ -90,12 +90,12 @@ func TestAnswersAreBoundedInBytes(t *testing.T) {
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order"})
 	text := `"` + strings.Repeat("x", limits.MaxPayload-2) + `"`
 	taken := 0
-	for ; p.code(updateRun("o-1", fmt.Sprint("u", taken), "add", "")) == ""; taken++ {
+	for ; p.Code(updateRun("o-1", fmt.Sprint("u", taken), "add", "")) == ""; taken++ {
 		p.mustStep("o-1", entryRecord(uint64(taken)+1), finishRecord(fmt.Sprint("u", taken), text))
 	}
 	equal(t, "updates", taken, limits.MaxAnswerBytes/limits.MaxPayload+1)
-	equal(t, "one more", p.code(updateRun("o-1", "more", "add", "")), "quota_exceeded")
-	p.must(updateRun("o-1", "u0", "add", ""))
+	equal(t, "one more", p.Code(updateRun("o-1", "more", "add", "")), "quota_exceeded")
+	p.Must(updateRun("o-1", "u0", "add", ""))
 	p.mustStep("o-1", completeRecord("1"))
 }
 
@@ -128,7 +128,7 @@ func TestUpdatesOfEarlierRunsAreCounted(t *testing.T) {
 	t.Parallel()
 	p, now := setup(t)
 	before := func(id string) {
-		v := p.core.View()
+		v := p.Core.View()
 		r, err := rows.FindRun(v, rows.Target{ID: []byte(id)})
 		v.Close()
 		if err != nil {
@@ -141,12 +141,12 @@ func TestUpdatesOfEarlierRunsAreCounted(t *testing.T) {
 	p.takeUpdates("few", 0, 3)
 	before("few")
 	equal(t, "entries", p.run("few").Unread, 0)
-	p.must(signalRun("few", "s", "")) // its row is written anew
+	p.Must(signalRun("few", "s", "")) // its row is written anew
 	p.mustStep("few", entryRecord(4))
 	p.check1(t)
 	before("few")
 	p.takeUpdates("few", 3, limits.MaxUpdates)
-	equal(t, "one more", p.code(updateRun("few", "more", "add", "")), "quota_exceeded")
+	equal(t, "one more", p.Code(updateRun("few", "more", "add", "")), "quota_exceeded")
 
 	// One that has more than it may have now.
 	p.begin(&edriv1.StartRun{Id: "many", Type: "order"})
@@ -154,19 +154,19 @@ func TestUpdatesOfEarlierRunsAreCounted(t *testing.T) {
 	row := (&rows.Update{Done: true, Outcome: rows.Outcome{Result: []byte("7")}}).Append(nil)
 	p.putRow(rows.UpdateKey(p.run("many").Number, []byte("earlier")), row)
 	before("many")
-	equal(t, "one more of many", p.code(updateRun("many", "more", "add", "")), "quota_exceeded")
-	p.must(updateRun("many", "earlier", "add", ""))
+	equal(t, "one more of many", p.Code(updateRun("many", "more", "add", "")), "quota_exceeded")
+	p.Must(updateRun("many", "earlier", "add", ""))
 	equal(t, "an answer", p.answerOf(p.run("many").Number, "earlier"), "7")
 	p.mustStep("many", continueRecord(&edriv1.StartRun{}))
-	p.must(updateRun("many", "more", "add", ""))
+	p.Must(updateRun("many", "more", "add", ""))
 
 	// Those that have ended, or never had any.
 	p.begin(&edriv1.StartRun{Id: "none", Type: "order"})
 	before("none")
-	p.must(terminateRun("few", ""))
+	p.Must(terminateRun("few", ""))
 	before("few")
 	equal(t, "status", p.run("few").Status, workflows.Terminated)
-	p.must(terminateRun("many", ""))
+	p.Must(terminateRun("many", ""))
 	p.mustStep("none", completeRecord("1"))
 	*now += int64(runop.DefaultRetention)
 	p.ring()
@@ -179,8 +179,8 @@ func TestRunsOfTheSecondLayoutGoOn(t *testing.T) {
 	p, _ := setup(t)
 	p.begin(&edriv1.StartRun{Id: "o-1", Type: "order", Correlation: "c"})
 	p.takeUpdates("o-1", 0, 2)
-	p.must(signalRun("o-1", "s", "1"))
-	v := p.core.View()
+	p.Must(signalRun("o-1", "s", "1"))
+	v := p.Core.View()
 	r, err := rows.FindRun(v, rows.Target{ID: []byte("o-1")})
 	v.Close()
 	if err != nil {

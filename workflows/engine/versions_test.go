@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/slow"
 	"github.com/edri-io/edri/internal/format/ops"
+	"github.com/edri-io/edri/internal/node/machinetest"
 	"github.com/edri-io/edri/workflows"
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
@@ -21,7 +22,7 @@ import (
 func setupVersions(t *testing.T) *office {
 	t.Helper()
 	o := setupOffice(t)
-	o.raw(core.FeatureCommit(core.FeatureLevel, 0))
+	o.Apply(core.FeatureCommit(core.FeatureLevel, 0))
 	o.define("order", 2)
 	return o
 }
@@ -122,9 +123,9 @@ func TestRunsThatWaitForAWithdrawnVersionGoOnWithAnother(t *testing.T) {
 	equal(t, "free", o.started("free"), 2)
 	o.begin(&edriv1.StartRun{Id: "asked", Type: "order", Version: 2})
 	o.begin(&edriv1.StartRun{Id: "paused", Type: "order"})
-	o.must(pauseRun("paused", true, ""))
+	o.Must(pauseRun("paused", true, ""))
 	o.begin(&edriv1.StartRun{Id: "delayed", Type: "order", Delay: int64(time.Hour)})
-	o.must(signalRun("free", "s", ""))
+	o.Must(signalRun("free", "s", ""))
 	o.pass(tick)
 	o.live(withdrawnAfter-tick, one)
 	equal(t, "while workers may be back", o.told(one), "")
@@ -134,7 +135,7 @@ func TestRunsThatWaitForAWithdrawnVersionGoOnWithAnother(t *testing.T) {
 	for id, want := range map[string]uint32{"free": 1, "begun": 2, "asked": 2, "paused": 2, "delayed": 2} {
 		equal(t, "version of "+id, o.run(id).Version, want)
 	}
-	o.must(pauseRun("paused", false, ""))
+	o.Must(pauseRun("paused", false, ""))
 	o.pass(moveEvery)
 	equal(t, "when it is resumed", o.told(one), "assign paused@0 []+0")
 	*o.now += int64(time.Hour)
@@ -146,7 +147,7 @@ func TestRunsThatWaitForAWithdrawnVersionGoOnWithAnother(t *testing.T) {
 	o.work("free", false, entryRecord(1))
 	one.Leave(true)
 	o.serve(2)
-	o.must(signalRun("free", "s", ""))
+	o.Must(signalRun("free", "s", ""))
 	o.pass(moveEvery)
 	equal(t, "after its begin", o.run("free").Version, 1)
 }
@@ -207,7 +208,7 @@ func TestRunWhoseCodeWasCalledStaysWithItsVersion(t *testing.T) {
 	equal(t, "then", o.told(one), "assign called@0 [1:worker.lost]+0")
 	late := o.serve(2, workflows.Held{Number: number})
 	equal(t, "its worker of before", o.told(late), fmt.Sprint("revoke ", number))
-	equal(t, "its advance", o.code(advanceRunOp(&edriv1.AdvanceRun{
+	equal(t, "its advance", o.Code(advanceRunOp(&edriv1.AdvanceRun{
 		Id: "called", Number: number, Advance: 1, Nonce: 7, Rules: 2, Version: 2, Records: []*edriv1.RunRecord{completeRecord("2")},
 	})), "revision_conflict")
 }
@@ -217,18 +218,18 @@ func TestAPersonSetsTheVersionOfNewRuns(t *testing.T) {
 	o := setupVersions(t)
 	o.serve(1)
 	o.serve(2)
-	equal(t, "result", o.must(setVersionOp("order", 1)).GetWorkflowDefined().GetVersion(), 1)
+	equal(t, "result", o.Must(setVersionOp("order", 1)).GetWorkflowDefined().GetVersion(), 1)
 	o.pass(time.Second)
 	equal(t, "set", o.started("a"), 1)
 	o.define("order", 3)
 	o.serve(3)
 	equal(t, "with a newer one", o.started("b"), 1)
-	o.reopen()
+	o.Reopen()
 	equal(t, "after a restart", o.started("c"), 1)
-	equal(t, "result of automatic", o.must(setVersionOp("order", 0)).GetWorkflowDefined().GetVersion(), 3)
+	equal(t, "result of automatic", o.Must(setVersionOp("order", 0)).GetWorkflowDefined().GetVersion(), 3)
 	equal(t, "automatic", o.started("d"), 3)
-	equal(t, "of a version that is not there", o.code(setVersionOp("order", 4)), "not_found")
-	equal(t, "of nothing", o.code(setVersionOp("nothing", 1)), "not_found")
+	equal(t, "of a version that is not there", o.Code(setVersionOp("order", 4)), "not_found")
+	equal(t, "of nothing", o.Code(setVersionOp("nothing", 1)), "not_found")
 	equal(t, "without a name", o.refused(setVersionOp("", 1)), event.CodeInvalid)
 }
 
@@ -302,7 +303,7 @@ func TestVersionsOf(t *testing.T) {
 	o.begin(&edriv1.StartRun{Id: "a", Type: "order", Version: 1})
 	o.begin(&edriv1.StartRun{Id: "b", Type: "order", Version: 2})
 	o.begin(&edriv1.StartRun{Id: "c", Type: "order", Version: 2, Delay: 1e9})
-	o.must(setVersionOp("order", 1))
+	o.Must(setVersionOp("order", 1))
 	o.settle()
 	equal(t, "versions", o.versions(), "order 1 (set): v2 0 workers 2 running 1 waiting 1 unbegun, v1 2 workers 1 running 0 waiting 0 unbegun; "+
 		"other 7: v7 0 workers 0 running 0 waiting 0 unbegun")
@@ -368,7 +369,7 @@ func TestVersionsBelowTheirFeatureLevel(t *testing.T) {
 	equal(t, "row", o.versionOfNewRuns(), rows.NewRuns{})
 	_, err := o.engine.MoveRuns(t.Context(), "order", 2, 1)
 	equal(t, "move", event.CodeOf(err), event.CodeInvalid)
-	o.raw(core.FeatureCommit(2, 0))
+	o.Apply(core.FeatureCommit(2, 0))
 	o.live(withdrawnAfter+moveEvery, one)
 	equal(t, "from the level on", o.started("b"), 1)
 	equal(t, "version 1 has then", o.told(one), "assign b@0 []+1")
@@ -396,8 +397,8 @@ func TestVersionsOfRunsThatComeOfOthers(t *testing.T) {
 	o.begin(&edriv1.StartRun{Id: "moved", Type: "order", Version: 1, Delay: 1e9})
 	*o.now += 1e9
 	o.d.node = refusing{o.plant} // no worker gets it meanwhile
-	o.raw(internal(ops.MoveRuns, (&runop.Move{Runs: []uint64{o.run("moved").Number}, Version: 2}).Encode()))
-	o.must(resetRun("moved", 0, 1))
+	o.Apply(machinetest.LeaderCommit(ops.MoveRuns, (&runop.Move{Runs: []uint64{o.run("moved").Number}, Version: 2}).Encode()))
+	o.Must(resetRun("moved", 0, 1))
 	r := o.run("moved")
 	equal(t, "reset", r.Version, 2)
 	equal(t, "its history", o.history("moved", r.Number), "started reset moved")
