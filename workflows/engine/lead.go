@@ -43,17 +43,17 @@ type dispatcher struct {
 	tasks    map[uint64]*task
 	queues   map[pool]*queue
 	sessions map[*Session]bool
-	// fed are tasks whose worker is to be sent more entries.
-	fed  []*task
-	asks []ask
+	// toFeed are tasks whose worker is to be sent more entries.
+	toFeed []*task
+	asks   []ask
 	// alone are tasks without the worker that they had, or may have had.
-	alone    []*task
-	ticks    dueTime // what follows from times, and from many changes at once
-	queries  map[uint64]*query
-	asked    uint64 // counts queries
-	troubles troubles
-	versions versions
-	looking  looking
+	orphans     []*task
+	ticks       dueTime // what follows from times, and from many changes at once
+	queries     map[uint64]*query
+	asked       uint64 // counts queries
+	troubles    troubles
+	versions    versions
+	signalHolds signalHolds
 	// decided has the runs whose rules are to be committed, by these rules.
 	decided map[uint32][]uint64
 }
@@ -77,8 +77,8 @@ type task struct {
 	queued *queue // in which it waits for a worker; nil: in none
 	// until is when a task without the worker that it had is given to another; 0: there was
 	// none. alone: it stands in the dispatcher's alone.
-	until int64
-	alone bool
+	until    int64
+	orphaned bool
 	// instance is the workflows.Worker.Instance that had it when it was left alone.
 	instance string
 	since    int64 // when it was queued
@@ -177,7 +177,7 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	if len(notes) > 0 {
 		d.ticks.changed(tick)
 		d.versions.moves.changed(moveEvery)
-		d.troubles.judging.changed(judgeEvery)
+		d.troubles.alarmCheck.changed(alarmInterval)
 	}
 	if err := d.troubles.index.refresh(d.node); err != nil {
 		return false, err
@@ -194,7 +194,7 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 
 // serve sends workers their entries and runs, or else looks for troubles. It reports whether there is more.
 func (d *dispatcher) serve() (busy bool, err error) {
-	if len(d.fed)+len(d.asks) == 0 && !d.wanted() && d.troubles.survey == nil {
+	if len(d.toFeed)+len(d.asks) == 0 && !d.canAssign() && d.troubles.survey == nil {
 		return false, nil
 	}
 	v := d.node.View()
@@ -206,7 +206,7 @@ func (d *dispatcher) serve() (busy bool, err error) {
 		return busy, err
 	}
 	more, err := d.troubles.look(v, d.node.Now())
-	d.ticks.at(d.troubles.judging.next, tick)
+	d.ticks.at(d.troubles.alarmCheck.next, tick)
 	return more, err
 }
 
@@ -217,14 +217,14 @@ func (d *dispatcher) tick(now int64) error {
 	}
 	d.endSilent(now)
 	d.commitRules()
-	d.loseAlone(now)
-	d.judgeVersions(now)
+	d.loseOrphans(now)
+	d.updateVersions(now)
 	d.balance()
-	if err := d.judge(now); err != nil {
+	if err := d.checkAlarms(now); err != nil {
 		return err
 	}
 	d.ticks.at(d.versions.moves.next, tick)
-	d.ticks.at(d.troubles.judging.next, tick)
+	d.ticks.at(d.troubles.alarmCheck.next, tick)
 	return nil
 }
 
@@ -262,7 +262,7 @@ func (d *dispatcher) changed(n note.Run) {
 	case t.holder != nil && t.rules >= replayrules.Repaired && t.holder.rules < t.rules:
 		d.takeAway(t)
 	case t.holder != nil && t.last > t.sent && !t.paused:
-		d.fed = append(d.fed, t)
+		d.toFeed = append(d.toFeed, t)
 	case t.holder == nil && !t.ready:
 		delete(d.tasks, t.number)
 	case t.holder == nil && t.until == 0:
@@ -323,7 +323,7 @@ func (d *dispatcher) send(v *core.View, t *task, all bool) error {
 
 // feed sends workers the entries that have come for their runs.
 func (d *dispatcher) feed(v *core.View) error {
-	for _, t := range d.fed {
+	for _, t := range d.toFeed {
 		if t.holder == nil || t.last <= t.sent || t.paused || d.tasks[t.number] != t {
 			continue
 		}
@@ -331,8 +331,8 @@ func (d *dispatcher) feed(v *core.View) error {
 			return err
 		}
 	}
-	clear(d.fed)
-	d.fed = d.fed[:0]
+	clear(d.toFeed)
+	d.toFeed = d.toFeed[:0]
 	return nil
 }
 

@@ -22,14 +22,14 @@ import (
 // fail, as they are noted in apply, and looks at these from time to time. It searches once for those
 // from before it led.
 const (
-	judgeEvery = 5 * time.Second
+	alarmInterval = 5 * time.Second
 	// A step is an alarm from so many failed attempts on, or when it has failed for so long.
 	failedOften = 10
 	failedLong  = 5 * time.Minute
 	// unattendedLong is how long a run may wait for a worker before that is an alarm.
 	unattendedLong = time.Minute
-	// maxTroublesTold is how many alarms there are at most; one more counts the others.
-	maxTroublesTold = 20
+	// maxAlarms is how many alarms there are at most; one more counts the others.
+	maxAlarms = 20
 	// maxSurveyed is how many runs are looked at before others have their turn.
 	maxSurveyed = 1000
 	// failureWeight is how many runs one failure counts as in that, since it is read with its error.
@@ -43,8 +43,8 @@ type troubles struct {
 	failing map[uint64]map[uint64]failingStep // by run and seq
 	index   failureIndex
 	// survey has the parts of the index of statuses that this leader has not searched yet; nil: none.
-	survey  []rows.Span
-	judging dueTime
+	survey     []rows.Span
+	alarmCheck dueTime
 	// grants has the last progress of each queue in which work waits.
 	grants map[string]lastGrant
 }
@@ -143,7 +143,7 @@ func (t *troubles) look(v *core.View, now int64) (more bool, err error) {
 	t.survey = t.survey[1:]
 	if len(t.survey) == 0 {
 		t.survey = nil
-		t.judging.changed(judgeEvery)
+		t.alarmCheck.changed(alarmInterval)
 	}
 	return t.survey != nil, it.Err()
 }
@@ -168,12 +168,12 @@ type trouble struct {
 	tell    func(run string) core.PrivateAlarm
 }
 
-// judge raises an alarm for each trouble, those with the most runs first.
-func (d *dispatcher) judge(now int64) error {
-	if !d.troubles.judging.begin(now) {
+// checkAlarms raises an alarm for each trouble, those with the most runs first.
+func (d *dispatcher) checkAlarms(now int64) error {
+	if !d.troubles.alarmCheck.begin(now) {
 		return nil
 	}
-	if err := d.judgeQueues(now); err != nil {
+	if err := d.checkQueueAlarms(now); err != nil {
 		return err
 	}
 	found := map[string]*trouble{}
@@ -199,7 +199,7 @@ func (d *dispatcher) judge(now int64) error {
 		return cmp.Or(cmp.Compare(b.runs, a.runs), cmp.Compare(a.subject, b.subject))
 	})
 	var told []string
-	for _, t := range list[:min(len(list), maxTroublesTold)] {
+	for _, t := range list[:min(len(list), maxAlarms)] {
 		r, err := rows.ViewRun(v, t.first)
 		if event.CodeOf(err) == event.CodeNotFound {
 			continue // its note is on its way
@@ -210,7 +210,7 @@ func (d *dispatcher) judge(now int64) error {
 		told = append(told, t.subject)
 		t.tell(r.Name()).Raise(d.node, t.subject)
 	}
-	if others := len(list) - maxTroublesTold; others > 0 {
+	if others := len(list) - maxAlarms; others > 0 {
 		told = append(told, troubleAlarm) // no workflow has an empty name
 		d.node.Alarm(troubleAlarm, event.FormatCount(others, "more workflow alarm is", "more workflow alarms are")+" about runs that are paused, fail or wait for a worker")
 	}
@@ -228,7 +228,7 @@ func (d *dispatcher) unattendedTroubles(now int64, add adder) {
 			continue
 		}
 		if now-t.since < int64(unattendedLong) {
-			d.troubles.judging.at(t.since+int64(unattendedLong), judgeEvery)
+			d.troubles.alarmCheck.at(t.since+int64(unattendedLong), alarmInterval)
 			continue
 		}
 		waiting, workers := len(q.tasks)+overflows[of], len(q.workers)

@@ -93,7 +93,7 @@ func (d *dispatcher) lastingFailures(now int64) map[*failureGroup]bool {
 			if f.lasts(now) {
 				lasting[d.troubles.index.groupOf[number]] = true
 			} else {
-				d.troubles.judging.at(f.since+int64(failedLong), judgeEvery)
+				d.troubles.alarmCheck.at(f.since+int64(failedLong), alarmInterval)
 			}
 		}
 	}

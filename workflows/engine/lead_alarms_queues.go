@@ -49,9 +49,9 @@ func (t *troubles) stuckAt(q workflows.QueueStatus) int64 {
 	return rows.Later(last.since, int64(stuckAfter+q.Limits.Per))
 }
 
-// judgeQueues raises an alarm for each queue whose work has waited too long, or that is stuck or nearly full.
+// checkQueueAlarms raises an alarm for each queue whose work has waited too long, or that is stuck or nearly full.
 // It reads two rows of each queue, whatever its backlog.
-func (d *dispatcher) judgeQueues(now int64) error {
+func (d *dispatcher) checkQueueAlarms(now int64) error {
 	v := d.node.View()
 	defer v.Close()
 	list, err := queues.List(v)
@@ -61,7 +61,7 @@ func (d *dispatcher) judgeQueues(now int64) error {
 		var what string
 		stuck := d.troubles.stuckAt(q)
 		switch due := rows.Later(q.Oldest.UnixNano(), int64(q.Limits.AlarmAfter)); {
-		case q.Waiting == 0 || len(told) == maxTroublesTold:
+		case q.Waiting == 0 || len(told) == maxAlarms:
 			continue
 		case (q.Waiting+q.Suspended)*10 >= uint64(q.Limits.MaxWaiting)*9:
 			what = fmt.Sprintf("and it refuses work from %d on", q.Limits.MaxWaiting)
@@ -70,7 +70,7 @@ func (d *dispatcher) judgeQueues(now int64) error {
 		case now >= stuck:
 			what = fmt.Sprintf("and none has got a permit for more than %v", stuckAfter)
 		default:
-			d.troubles.judging.at(min(due, stuck), judgeEvery)
+			d.troubles.alarmCheck.at(min(due, stuck), alarmInterval)
 			continue
 		}
 		told = append(told, queueAlarm+q.Name)

@@ -15,8 +15,8 @@ func TestAQueueThatGrantsNothingIsAnAlarm(t *testing.T) {
 	}
 	defer l.End()
 	stuckWithin := func(d time.Duration) bool {
-		for range d / judgeEvery {
-			*now += int64(judgeEvery)
+		for range d / alarmInterval {
+			*now += int64(alarmInterval)
 			for next := int64(0); next <= *now; {
 				if next, err = l.Step(); err != nil {
 					t.Fatal(err)

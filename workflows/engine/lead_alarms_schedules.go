@@ -16,8 +16,8 @@ import (
 const (
 	// maxHeld is how many paused runs of schedules are looked at each time.
 	maxHeld = 1000
-	// heldAgain is after how long a run is looked at again whose schedule has no time before.
-	heldAgain = time.Minute
+	// heldCheckInterval is after how long a run is looked at again whose schedule has no time before.
+	heldCheckInterval = time.Minute
 )
 
 // heldBy is what of a paused run says which schedule it holds up.
@@ -44,11 +44,11 @@ func (d *dispatcher) heldTroubles(v *core.View, now int64, add adder) error {
 			continue
 		}
 		// This machine is not told of the schedule's times, nor that somebody changes it.
-		again := now + int64(heldAgain)
+		again := now + int64(heldCheckInterval)
 		if held.Fires || held.Next != 0 {
-			again = min(again, max(held.Next, now+int64(judgeEvery)))
+			again = min(again, max(held.Next, now+int64(alarmInterval)))
 		}
-		d.troubles.judging.at(again, judgeEvery)
+		d.troubles.alarmCheck.at(again, alarmInterval)
 		if !held.Fires {
 			continue
 		}
@@ -70,7 +70,7 @@ func (d *dispatcher) pausedOfSchedules(v *core.View) (runs []uint64, err error) 
 		if !p.held.known {
 			looked++
 			if looked > maxSurveyed {
-				d.troubles.judging.changed(judgeEvery)
+				d.troubles.alarmCheck.changed(alarmInterval)
 				continue
 			}
 			if p.held, err = heldByRun(v, number); err != nil {

@@ -23,7 +23,7 @@ func TestAPausedRunThatHoldsUpItsScheduleIsAnAlarm(t *testing.T) {
 			o.Must(pauseRun(id, true, "by a person"))
 			o.expectAlarm()
 			trigger()
-			o.pass(heldAgain)
+			o.pass(heldCheckInterval)
 			if !held {
 				o.expectAlarm()
 				return

@@ -25,7 +25,7 @@ func (o *office) wrong() string {
 
 func (o *office) expectAlarm(parts ...string) {
 	o.Helper()
-	o.pass(judgeEvery)
+	o.pass(alarmInterval)
 	told := o.wrong()
 	if len(parts) == 0 && told != "" {
 		o.Errorf("there is an alarm: %s", told)
@@ -173,7 +173,7 @@ func TestTheAlarmAsksForANewerWorkerOnlyIfAnOlderOneIsThere(t *testing.T) {
 func TestThereAreNotTooManyAlarms(t *testing.T) {
 	t.Parallel()
 	o := setupOffice(t)
-	for i := range maxTroublesTold + 5 {
+	for i := range maxAlarms + 5 {
 		typ := fmt.Sprint("w", i)
 		o.define(typ, 1)
 		o.begin(&edriv1.StartRun{Id: typ, Type: typ})
@@ -181,7 +181,7 @@ func TestThereAreNotTooManyAlarms(t *testing.T) {
 	o.expectAlarm()
 	o.pass(unattendedLong)
 	o.expectAlarm("5 more workflow alarms are")
-	equal(t, "alarms", len(o.alarms), maxTroublesTold+1)
+	equal(t, "alarms", len(o.alarms), maxAlarms+1)
 }
 
 func TestAFailedStepMayLackItsNameAndError(t *testing.T) {

@@ -85,8 +85,8 @@ func (d *dispatcher) first(q *queue) *task {
 	return nil
 }
 
-// wanted reports whether a task waits that a worker could take.
-func (d *dispatcher) wanted() bool {
+// canAssign reports whether a task waits that a worker could take.
+func (d *dispatcher) canAssign() bool {
 	for _, q := range d.queues {
 		t := d.first(q)
 		if t != nil && slices.ContainsFunc(q.workers, func(s *Session) bool { return s.takes(t) }) {

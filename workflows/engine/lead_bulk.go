@@ -20,10 +20,10 @@ const (
 	// bulkTurn is how many runs a bulk repair changes before it commits its progress, and the next has its turn.
 	bulkTurn   = 128
 	bulkAtOnce = 16
-	// bulkAgain is the wait after an error that passes.
-	bulkAgain = 250 * time.Millisecond
-	// idPatience is how long the retry of an older run waits for the open run of its id.
-	idPatience = 5 * time.Second
+	// bulkRetryDelay is the wait after an error that passes.
+	bulkRetryDelay = 250 * time.Millisecond
+	// openRunTimeout is how long the retry of an older run waits for the open run of its id.
+	openRunTimeout = 5 * time.Second
 )
 
 // Repairer changes runs with the rights of one principal.
@@ -57,7 +57,7 @@ func (e *Engine) RepairInBulk(ctx context.Context, node Node, as func(principal 
 		more, err := r.round(ctx)
 		if err != nil {
 			e.logger.Debug("a bulk repair waits", "error", err)
-			again = time.After(bulkAgain)
+			again = time.After(bulkRetryDelay)
 		} else if more {
 			continue
 		}
@@ -188,7 +188,7 @@ func (r *bulkRunner) retry(ctx context.Context, by StrictRepairer, b *bulk.Repai
 		if event.CodeOf(refusal) != event.CodeCheckFailed || b.Accept&workflows.RiskReplaced == 0 || !u.State.Ended() {
 			return refusal
 		}
-		patience, cancel := context.WithTimeout(ctx, idPatience)
+		patience, cancel := context.WithTimeout(ctx, openRunTimeout)
 		other, err := r.engine.Await(patience, r.node, u.ID, 0)
 		cancel()
 		if err != nil || other.Status == workflows.Running || other.Number == last {

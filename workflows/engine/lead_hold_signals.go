@@ -16,44 +16,44 @@ import (
 // holdTime is how long signals wait at most for a run whose code looks again.
 const holdTime = time.Second
 
-// looking are the runs whose code looks again, by their ids.
-type looking struct {
+// signalHolds are the runs whose code looks again, by their ids.
+type signalHolds struct {
 	some atomic.Bool
 	mu   sync.Mutex
-	runs map[string]looks
+	runs map[string]signalHold
 }
 
-type looks struct {
+type signalHold struct {
 	number uint64
 	until  int64
 }
 
 // advanced takes the result of an advance.
-func (l *looking) advanced(a *workflows.Advanced, now int64) {
+func (h *signalHolds) advanced(a *workflows.Advanced, now int64) {
 	refused := a.Err != nil && a.Err.Code == event.CodeCheckFailed
-	if !refused && !l.some.Load() {
+	if !refused && !h.some.Load() {
 		return
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for id, r := range l.runs {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for id, r := range h.runs {
 		if r.number == a.Number || r.until < now {
-			delete(l.runs, id)
+			delete(h.runs, id)
 		}
 	}
 	if refused {
-		if l.runs == nil {
-			l.runs = map[string]looks{}
+		if h.runs == nil {
+			h.runs = map[string]signalHold{}
 		}
-		l.runs[a.Err.Stream] = looks{a.Number, now + int64(holdTime)}
+		h.runs[a.Err.Stream] = signalHold{a.Number, now + int64(holdTime)}
 	}
-	l.some.Store(len(l.runs) > 0)
+	h.some.Store(len(h.runs) > 0)
 }
 
-func (l *looking) has(stream string, now int64) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	r, ok := l.runs[stream]
+func (h *signalHolds) has(stream string, now int64) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	r, ok := h.runs[stream]
 	return ok && now < r.until
 }
 
@@ -63,7 +63,7 @@ func (e *Engine) admits(op uint32) bool {
 		return false
 	}
 	d := e.leading.Load()
-	return d != nil && d.looking.some.Load()
+	return d != nil && d.signalHolds.some.Load()
 }
 
 func (e *Engine) admit(op uint32, body []byte) *event.Error {
@@ -85,7 +85,7 @@ func (e *Engine) admit(op uint32, body []byte) *event.Error {
 		}
 	}
 	stream := workflows.HistoryStream(string(id))
-	if !d.looking.has(stream, d.node.Now()) {
+	if !d.signalHolds.has(stream, d.node.Now()) {
 		return nil
 	}
 	err := event.Errorf(event.CodeOverloaded, "run %s is about to end and looks at its last signals; send this one again", id)

@@ -37,7 +37,7 @@ func (l *Leader) Steal(number uint64) error {
 	}
 	from := t.holder
 	delete(from.held, number)
-	l.unheld(t)
+	l.unassign(t)
 	credits := from.credits
 	from.credits = 0
 	v := l.node.View()

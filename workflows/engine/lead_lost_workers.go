@@ -18,12 +18,12 @@ const (
 	maxLost = 1000
 )
 
-// leaveAlone gives a task without its worker until then to find it again.
-func (d *dispatcher) leaveAlone(t *task, until int64) {
+// markOrphan gives a task without its worker until then to find it again.
+func (d *dispatcher) markOrphan(t *task, until int64) {
 	t.holder, t.until = nil, until
-	if !t.alone {
-		t.alone = true
-		d.alone = append(d.alone, t)
+	if !t.orphaned {
+		t.orphaned = true
+		d.orphans = append(d.orphans, t)
 	}
 }
 
@@ -43,24 +43,24 @@ func (d *dispatcher) endSilent(now int64) {
 	}
 }
 
-// loseAlone gives up on the workers of tasks that were alone for long enough.
-func (d *dispatcher) loseAlone(now int64) {
-	alone := d.alone[:0]
+// loseOrphans gives up on the workers of tasks that were alone for long enough.
+func (d *dispatcher) loseOrphans(now int64) {
+	orphans := d.orphans[:0]
 	var gone []*task
-	for _, t := range d.alone {
+	for _, t := range d.orphans {
 		switch {
 		case d.tasks[t.number] != t || t.holder != nil || t.until == 0: // it is over, or has one again
-			t.alone = false
+			t.orphaned = false
 		case now < t.until || len(gone) == maxLost:
-			alone = append(alone, t)
+			orphans = append(orphans, t)
 			d.ticks.at(t.until, tick)
 		default:
-			t.alone = false
+			t.orphaned = false
 			gone = append(gone, t)
 		}
 	}
-	clear(d.alone[len(alone):])
-	d.alone = alone
+	clear(d.orphans[len(orphans):])
+	d.orphans = orphans
 	if len(gone) > 0 {
 		d.lose(gone)
 	}
@@ -79,7 +79,7 @@ func (d *dispatcher) lose(gone []*task) {
 				switch {
 				case d.tasks[t.number] != t || t.until != until[i]: // it has had another since
 				case err != nil: // at the next tick again
-					d.leaveAlone(t, t.until)
+					d.markOrphan(t, t.until)
 				default:
 					t.until = 0
 					d.enqueue(t)

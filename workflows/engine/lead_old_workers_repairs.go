@@ -22,9 +22,9 @@ func (d *dispatcher) takeAway(t *task) {
 	t.revoke("a person has resolved a step of it: only newer workers can go on")
 	delete(t.holder.held, t.number)
 	if t.ready {
-		d.leaveAlone(t, d.node.Now())
+		d.markOrphan(t, d.node.Now())
 	} else {
-		d.unheld(t)
+		d.unassign(t)
 	}
 }
 

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// askSteps is how long a worker may take to say which steps are open.
-	askSteps = 5 * time.Second
+	// openStepsTimeout is how long a worker may take to say which steps are open.
+	openStepsTimeout = 5 * time.Second
 	// maxStepsListed is how many steps an error names.
 	maxStepsListed = 20
 )
@@ -112,7 +112,7 @@ func listSteps(steps []history.OpenStep) string {
 func (e *Engine) askOpenSteps(ctx context.Context, r *rows.Run, s *StepToComplete) (open []history.OpenStep, known bool, err error) {
 	var input jsonwrite.Object
 	input.String("name", s.Name).JSON("result", s.Result)
-	limited, cancel := context.WithTimeout(ctx, askSteps)
+	limited, cancel := context.WithTimeout(ctx, openStepsTimeout)
 	defer cancel()
 	result, failure, err := e.Query(limited, string(r.ID), r.Number, workflows.QueryOpenSteps, input.Done())
 	switch {

@@ -93,7 +93,7 @@ func (d *dispatcher) loadReady(v *core.View) error {
 	})
 	d.overflows.began, d.overflows.adoptUntil = v.Stamp, d.node.Now()+int64(adoptionTime)
 	for _, number := range slices.Sorted(maps.Keys(d.tasks)) {
-		d.leaveAlone(d.tasks[number], d.overflows.adoptUntil)
+		d.markOrphan(d.tasks[number], d.overflows.adoptUntil)
 	}
 	return err
 }
@@ -157,7 +157,7 @@ func (d *dispatcher) readOverflow(of pool, o *overflow) error {
 		}
 		t := d.add(note.OfRun(r))
 		if stamp <= d.overflows.began {
-			d.leaveAlone(t, d.overflows.adoptUntil)
+			d.markOrphan(t, d.overflows.adoptUntil)
 			o.suspects = append(o.suspects, t)
 			return
 		}
@@ -174,7 +174,7 @@ func (d *dispatcher) recall(v *core.View, number uint64) error {
 	one := rows.RunRange{From: number, Below: number + 1}
 	return one.TakeReady(v, 1, func(r *rows.Run, stamp int64) {
 		if d.overflows.used && stamp <= d.overflows.began {
-			d.leaveAlone(d.add(note.OfRun(r)), d.overflows.adoptUntil)
+			d.markOrphan(d.add(note.OfRun(r)), d.overflows.adoptUntil)
 		}
 	})
 }

@@ -98,7 +98,7 @@ func TestWaitingRunsTakeBoundedMemoryAndKeepTheirOrder(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
 	o := setupCrowdedOffice(t)
-	o.pass(unattendedLong + judgeEvery)
+	o.pass(unattendedLong + alarmInterval)
 	if got := fmt.Sprint(o.alarms); !strings.Contains(got, "60 runs wait") {
 		t.Errorf("the alarms are %s", got)
 	}

@@ -103,7 +103,7 @@ func (d *dispatcher) ask(t rows.Target, name string, input []byte, through uint6
 	if d.closed {
 		return nil, event.Errorf(event.CodeNotLeader, "this node no longer leads")
 	}
-	s := d.knower(r)
+	s := d.workerForQuery(r)
 	if s == nil {
 		return nil, event.Errorf(event.CodeUnavailable, "no worker of workflow %s, version %d, is there to ask", r.Type, r.Version)
 	}
@@ -121,23 +121,23 @@ func (d *dispatcher) ask(t rows.Target, name string, input []byte, through uint6
 	return q, nil
 }
 
-// maxQueried bounds the entries that go with a query: a worker reads no message of much more.
-const maxQueried = 512 << 10
+// maxQueryEntryBytes bounds the entries that go with a query: a worker reads no message of much more.
+const maxQueryEntryBytes = 512 << 10
 
 // firstEntries returns the first entries, as many as a query takes along.
 func firstEntries(entries []workflows.Entry) []workflows.Entry {
 	bytes := 0
 	for i := range entries {
 		bytes += len(entries[i].Data)
-		if i > 0 && bytes > maxQueried {
+		if i > 0 && bytes > maxQueryEntryBytes {
 			return entries[:i]
 		}
 	}
 	return entries
 }
 
-// knower returns a worker that can answer for a run, nil if there is none.
-func (d *dispatcher) knower(r *rows.Run) *Session {
+// workerForQuery returns a worker that can answer for a run, nil if there is none.
+func (d *dispatcher) workerForQuery(r *rows.Run) *Session {
 	if t := d.tasks[r.Number]; t != nil && t.holder != nil {
 		return t.holder
 	}

@@ -27,8 +27,8 @@ func (d *dispatcher) replace(s *Session) {
 // the instance has had.
 func (d *dispatcher) resume(s *Session, all bool, attached []uint64) {
 	numbers := attached
-	for i := 0; all && s.instance != "" && i < len(d.alone); i++ {
-		if t := d.alone[i]; t.instance == s.instance && d.mayResume(s, t) {
+	for i := 0; all && s.instance != "" && i < len(d.orphans); i++ {
+		if t := d.orphans[i]; t.instance == s.instance && d.mayResume(s, t) {
 			numbers = append(numbers, t.number)
 		}
 	}
@@ -39,7 +39,7 @@ func (d *dispatcher) resume(s *Session, all bool, attached []uint64) {
 	numbers = slices.Compact(numbers)
 	for _, number := range numbers {
 		if t := d.tasks[number]; d.mayResume(s, t) {
-			d.leaveAlone(t, d.node.Now()+int64(adoptionTime)) // the worker has come in time
+			d.markOrphan(t, d.node.Now()+int64(adoptionTime)) // the worker has come in time
 		}
 	}
 	// The old host's last advances may be on their way through the log. If the new host missed one, it would

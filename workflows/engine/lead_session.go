@@ -120,7 +120,7 @@ func (d *dispatcher) adopt(s *Session, h workflows.Held, r *rows.Run) bool {
 	t.holder, t.sent, t.until = s, r.Read, 0
 	s.held[t.number] = t
 	if t.last > t.sent {
-		d.fed = append(d.fed, t)
+		d.toFeed = append(d.toFeed, t)
 	}
 	return true
 }
@@ -157,7 +157,7 @@ func (s *Session) Take(spare []workflows.Message) ([]workflows.Message, error) {
 
 // Advanced tells the worker the result of an advance.
 func (s *Session) Advanced(a workflows.Advanced) {
-	s.dispatcher.looking.advanced(&a, s.dispatcher.node.Now())
+	s.dispatcher.signalHolds.advanced(&a, s.dispatcher.node.Now())
 	s.tell(workflows.Message{Advanced: &a})
 }
 
@@ -188,13 +188,13 @@ func (s *Session) Release(number uint64) {
 	defer d.mu.Unlock()
 	if t := s.held[number]; t != nil {
 		delete(s.held, number)
-		d.unheld(t)
+		d.unassign(t)
 		d.inbox.Add(func() {})
 	}
 }
 
-// unheld is called with a task that has no worker any more, but may need one.
-func (d *dispatcher) unheld(t *task) {
+// unassign is called with a task that has no worker any more, but may need one.
+func (d *dispatcher) unassign(t *task) {
 	t.holder, t.until = nil, 0
 	if t.ready {
 		d.enqueue(t)
@@ -241,13 +241,13 @@ func (d *dispatcher) leave(s *Session, graceful bool) {
 			d.versions.keep(t)
 		}
 		if graceful || !t.ready {
-			d.unheld(t)
+			d.unassign(t)
 			continue
 		}
 		if t.undecided {
 			d.decideRules(t, s)
 		}
-		d.leaveAlone(t, until)
+		d.markOrphan(t, until)
 		t.instance = s.instance
 	}
 	s.held = nil

@@ -85,7 +85,7 @@ func (d *dispatcher) balance() {
 		}
 	}
 	for to, room := range free {
-		i := slices.IndexFunc(short, to.knowsSomeOf)
+		i := slices.IndexFunc(short, to.sharesWorkflowWith)
 		if i < 0 {
 			continue
 		}
@@ -98,7 +98,7 @@ func (d *dispatcher) balance() {
 	}
 }
 
-// knowsSomeOf reports whether a worker knows a workflow that another knows too.
-func (s *Session) knowsSomeOf(other *Session) bool {
+// sharesWorkflowWith reports whether a worker knows a workflow that another knows too.
+func (s *Session) sharesWorkflowWith(other *Session) bool {
 	return slices.ContainsFunc(other.workflows, func(of workflows.Workflow) bool { return slices.Contains(s.workflows, of) })
 }

@@ -667,7 +667,7 @@ func TestAnIdleLeaderSleeps(t *testing.T) {
 	o.work("o-1", false)
 	w.Leave(true)
 	for range 10 { // as long as changes have consequences
-		o.pass(judgeEvery)
+		o.pass(alarmInterval)
 	}
 	if o.d.ticks.next != math.MaxInt64 {
 		t.Errorf("there is something to do after %v", time.Duration(o.d.ticks.next-*o.now))

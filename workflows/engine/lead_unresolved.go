@@ -17,8 +17,8 @@ import (
 
 const (
 	maxGroupsListed = 100
-	// notesPatience is how long a reader waits for the dispatcher to take the notes before it.
-	notesPatience = 5 * time.Second
+	// notesTimeout is how long a reader waits for the dispatcher to take the notes before it.
+	notesTimeout = 5 * time.Second
 )
 
 // failureIndex has all unresolved failures in the leader's memory, in about 60 bytes a run. A note only
@@ -138,7 +138,7 @@ func (e *Engine) eachFailureGroup(ctx context.Context, f func(*failureGroup)) (c
 	d.inbox.Add(func() { close(taken) })
 	select {
 	case <-taken:
-	case <-time.After(notesPatience):
+	case <-time.After(notesTimeout):
 		return false, event.Errorf(event.CodeUnavailable, "the leader is busy or has changed; ask again")
 	case <-ctx.Done():
 		return false, context.Cause(ctx)

@@ -31,11 +31,11 @@ const (
 // versions are those of all workflows, for the leader. It tells the cluster which of them
 // workers serve.
 type versions struct {
-	of      map[string]*served
-	leveled bool     // the cluster knows the operations
-	asked   int      // of these are under way
-	kept    []uint64 // runs that the cluster is to be told to leave with their version
-	moves   dueTime  // of movable runs
+	of        map[string]*served
+	supported bool     // the cluster knows the operations
+	asked     int      // of these are under way
+	kept      []uint64 // runs that the cluster is to be told to leave with their version
+	moves     dueTime  // of movable runs
 }
 
 // served are the versions of one workflow.
@@ -142,25 +142,25 @@ func (s *served) next(now int64) (version uint32, due int64) {
 	return newest, 0
 }
 
-// judgeVersions tells the cluster which versions workers serve now, and moves runs that wait for
+// updateVersions tells the cluster which versions workers serve now, and moves runs that wait for
 // others.
-func (d *dispatcher) judgeVersions(now int64) {
+func (d *dispatcher) updateVersions(now int64) {
 	v := &d.versions
-	if !v.leveled {
+	if !v.supported {
 		view := d.node.View()
-		v.leveled = view.Feature >= feature.WorkflowVersions
+		v.supported = view.Feature >= feature.WorkflowVersions
 		view.Close()
 	}
-	if !v.leveled {
+	if !v.supported {
 		d.ticks.changed(tick) // nobody tells when it is raised
 	}
-	if !v.leveled || v.asked > 0 { // its outcome is a change
+	if !v.supported || v.asked > 0 { // its outcome is a change
 		return
 	}
 	if n := min(len(v.kept), maxMoved); n > 0 {
 		kept := v.kept[:n:n]
 		v.kept = v.kept[n:]
-		d.tellVersions(ops.MoveRuns, (&runop.Move{Runs: kept, Keep: true}).Encode(), func(err *event.Error) {
+		d.proposeVersionOp(ops.MoveRuns, (&runop.Move{Runs: kept, Keep: true}).Encode(), func(err *event.Error) {
 			if err != nil {
 				v.kept = append(v.kept, kept...)
 			}
@@ -176,18 +176,18 @@ func (d *dispatcher) judgeVersions(now int64) {
 			if before := cmp.Or(s.Served, s.highest); next != before {
 				d.logger.Info("new runs begin with another version", "workflow", typ, "version", next, "before", before)
 			}
-			d.tellVersions(ops.ServeVersion, runop.Version{Type: []byte(typ), Version: next, Highest: s.highest}.Encode(), nil)
+			d.proposeVersionOp(ops.ServeVersion, runop.Version{Type: []byte(typ), Version: next, Highest: s.highest}.Encode(), nil)
 		}
 	}
 	if v.asked == 0 && v.moves.begin(now) {
 		if runs := d.movable(); len(runs) > 0 {
-			d.tellVersions(ops.MoveRuns, (&runop.Move{Runs: runs}).Encode(), nil)
+			d.proposeVersionOp(ops.MoveRuns, (&runop.Move{Runs: runs}).Encode(), nil)
 		}
 	}
 }
 
-// tellVersions has an operation executed; done may be nil.
-func (d *dispatcher) tellVersions(op uint32, body []byte, done func(*event.Error)) {
+// proposeVersionOp has an operation executed; done may be nil.
+func (d *dispatcher) proposeVersionOp(op uint32, body []byte, done func(*event.Error)) {
 	d.versions.asked++
 	d.node.Enqueue(op, body, func(err *event.Error) {
 		d.inbox.Add(func() {

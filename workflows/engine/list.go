@@ -40,7 +40,7 @@ func listPage(l *listing.Lister, filter, cursor string) (page []Listed, more str
 		if err != nil {
 			return 0, err
 		}
-		page = append(page, Listed{shown(r), d})
+		page = append(page, Listed{publicRun(r), d})
 		return len(d.Attributes) + len(d.Memo) + len(d.Note) + len(d.Result) + len(d.Failure), nil
 	}
 	more, err = l.List(filter, cursor)

@@ -84,13 +84,13 @@ type Open struct {
 func stateOf(r *rows.Run) workflows.Run {
 	return workflows.Run{
 		ID: string(r.ID), Number: r.Number, Type: string(r.Type), Version: r.Version,
-		Advance: r.Advance, Entry: r.Read, History: since(r.History, r.Pin), Ended: r.Status != rows.StatusRunning,
+		Advance: r.Advance, Entry: r.Read, History: withSearchStart(r.History, r.Pin), Ended: r.Status != rows.StatusRunning,
 		Correlation: string(r.Correlated()), Rules: r.Rules(),
 	}
 }
 
-// since says of each part of a history where to look for it.
-func since(history []workflows.Range, first event.Position) []workflows.Range {
+// withSearchStart says of each part of a history where to look for it.
+func withSearchStart(history []workflows.Range, first event.Position) []workflows.Range {
 	for i := range history {
 		history[i].Since = first
 	}
@@ -103,7 +103,7 @@ func RunOf(v *core.View, id string, number uint64) (Run, error) {
 	if err != nil {
 		return Run{}, err
 	}
-	return shown(r), nil
+	return publicRun(r), nil
 }
 
 // RunByNumber returns a run by its number alone.
@@ -112,10 +112,10 @@ func RunByNumber(v *core.View, number uint64) (Run, error) {
 	if err != nil {
 		return Run{}, err
 	}
-	return shown(r), nil
+	return publicRun(r), nil
 }
 
-func shown(r *rows.Run) Run {
+func publicRun(r *rows.Run) Run {
 	var signals []string
 	for _, name := range r.Signals {
 		signals = append(signals, string(name))
