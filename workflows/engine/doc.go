@@ -1,16 +1,16 @@
-// Package engine keeps the runs of workflows, and gives them to the workers that have
-// their code.
+// Package engine stores workflow runs, and assigns them to the workers that have their code.
 //
-// This package has the public types, and all that a node keeps only in memory: the leader's dispatcher, the
-// counts of runs and the waiting callers (lead*.go). The replicated part lies in the packages under
-// internal, which cannot import this package. ARCHITECTURE.md has their map. The invariants of runs are in
-// internal/apply/doc.go, and the table of rows is in internal/rows/doc.go.
+// This package has the public types, and everything that a node keeps only in memory: the leader's dispatcher,
+// the counts of runs and the waiting callers (lead*.go). The replicated part is in the packages under internal,
+// which cannot import this package. ARCHITECTURE.md has a map of them. The invariants of runs are in
+// internal/apply/doc.go, and the table of rows is in internal/rows/doc.go. Apply reports its changes to this
+// package through in-memory messages called notes (internal/note).
 //
 // # The machine
 //
-// Machine is the part that every node executes alike: which runs there are, and the inbox,
-// progress and waits of each. It knows no code. A run's progress is made by advances, each from
-// a worker that has run the code:
+// Machine is the state machine that every node executes identically. It stores each run with its inbox, progress
+// and waits. It never executes workflow code. A worker executes the code, and commits the run's progress in an
+// operation called an advance:
 //
 //	start ──▶ busy ──────────────── advance: records, busy ◀─┐
 //	           │  worker: runs code, steps                   │ signal, update, cancel,
@@ -19,60 +19,59 @@
 //	           ▼
 //	advance with an end │ terminate │ timeout ──▶ ended ──▶ forgotten, by retention
 //
-// Actions of others on a run go into its inbox, and never touch its progress; so they fail no
-// advance, but one that would end the run before its code has seen them (internal/apply/strict.go), or that
-// comes after the end. An advance consumes entries, which makes them events of the history, adds
-// records of its own, and executes their commands: timers, requests, children, waits for events.
-// All of it, and the effects of a step that stand in the same commit, takes effect or nothing
-// does.
+// Outside actions on a run, such as signals, become entries in its inbox and never change its progress. So they
+// make an advance fail in only two cases: the advance would end the run before its code has seen the entries
+// (internal/apply/strict.go), or the run has already ended.
+//
+// An advance consumes inbox entries, which turns them into events of the history. It also adds its own records
+// and executes their commands: timers, requests, children and waits for events. All of this is atomic, together
+// with any effects of a step in the same commit.
 //
 // # Repairs
 //
-// A retry of a failed run is a reset whose event names the failures that count no more, with a plan
-// by which the open work goes on. A node makes the plan from the histories (internal/repair/planner.go). Apply executes
-// it for the run and its children at once, or refuses it if a child has changed since (internal/apply/retry.go).
-// Before that, one check names the risks of each plan (internal/repair/risks.go). Apply also refuses a plan that has not
-// seen a dismissal or a cancel (internal/apply/reset_decisions.go).
+// A retry of a failed run is a reset. Its event lists the failures to discard, and its plan says how the open
+// work continues. A node builds the plan from the histories (internal/repair/planner.go), and one check lists the
+// plan's risks (internal/repair/risks.go). Apply executes the plan for the run and its children atomically, or
+// refuses it if a child has changed meanwhile (internal/apply/retry.go). Apply also refuses a plan that was made
+// without knowing of a dismissal or a cancellation (internal/apply/reset_decisions.go).
 //
-// The result that a person gives a step is an entry (internal/apply/steps.go), before which
-// the worker's own result is refused (internal/apply/strict.go). Only workers that know rules 3 replay either, and
-// get the run (rows.MarkRepaired). One that has the run already and does not know them loses it
-// (lead_old_workers_repairs.go).
+// If a person gives a step a result, that result becomes an inbox entry (internal/apply/steps.go). From then on,
+// the worker's own result is refused (internal/apply/strict.go). Both kinds of repair need replay rules 3, so only
+// workers that support these rules get the run (rows.MarkRepaired). If an older worker already holds the run, the
+// leader revokes it (lead_old_workers_repairs.go).
 //
-// The rows say whether a failure is unresolved (internal/failures/unresolved.go). The leader groups these failures in its
-// memory (lead_unresolved.go), raises one alarm for each cause (lead_alarms_failures.go), and repairs them in
+// The rows say whether a failure is unresolved (internal/failures/unresolved.go). The leader groups these failures
+// in memory (lead_unresolved.go), raises one alarm for each cause (lead_alarms_failures.go), and repairs them in
 // bulk (lead_bulk.go).
 //
 // # The leader
 //
-// The leader's dispatcher keeps a run with one worker, which has its code in memory, and
-// sends that the entries which come. Nothing of that is replicated, and nothing depends
-// on it but that work is not done twice for nothing. Which worker that is follows from the
-// slots that these have for steps, see lead_slots.go. Of the runs that wait for a worker, it keeps only
-// the first in memory (lead_overflow.go).
+// The leader's dispatcher assigns a run to one worker, which keeps the run in memory, and sends new inbox entries
+// to that worker. Assignments are not replicated. They only avoid duplicate work, and correctness does not depend
+// on them. The dispatcher chooses a worker by its free slots for steps (lead_slots.go). If many runs wait for a
+// worker, it keeps only the front of the queue in memory (lead_overflow.go).
 //
-// It also says in the log which version of a workflow new runs begin with, since only it sees
-// the workers: lead_versions.go. For the same reason it says whether a run has hashed ids: lead_old_workers_rules.go.
+// Only the leader sees the workers. So it also commits the workflow version with which new runs start
+// (lead_versions.go), and whether a run has hashed effect ids (lead_old_workers_rules.go).
 //
-// # Crashes
+// # Crashes and races
 //
-//	crash                                     then
-//	of a worker in a step                     after 2 s the run is noted as lost, in its inbox,
-//	                                          and given to another: the step is tried again
-//	of a worker before its advance is sent    the same: its work is done again
-//	of the leader, advance not in the log     the worker sends it again, to the next one
-//	in the log, its answer lost               sent again: the nonce says that it is the same
-//	two workers have a run                    the first advance wins; the other is told
-//	                                          revision_conflict, and lets go
-//	a leader begins                           it waits 2 s for workers to show their runs;
-//	                                          other runs that were busy are noted as lost
-//	a leader begins, not all workers are back it takes no version for withdrawn before one
-//	                                          was away for 30 s while others were there
-//	of the leader, its word on versions lost  the next one looks at its workers and says it
-//	a step's result is on its way when a      whatever comes first in the log: the result is
-//	person gives another one                  refused behind the person's, and dropped
-//	a worker has a run that was moved to      its first advance names the version, and is
-//	another version                           refused
-//	a response, timer or event and a run's    whatever comes first in the log: it is an entry,
-//	end at the same time                      or the run waits for it no more
+//   - A worker crashes during a step. After 2 s the loss is recorded in the run's inbox. Another worker gets the
+//     run and retries the step.
+//   - A worker crashes before it sends its advance. Another worker repeats the work in the same way.
+//   - The leader crashes before an advance is in the log. The worker sends the advance to the next leader.
+//   - An advance is in the log, but the response is lost. The worker sends the advance again, and its nonce
+//     identifies it as a duplicate.
+//   - Two workers hold the same run. The first advance wins. The other worker gets revision_conflict and drops
+//     the run.
+//   - A new leader starts. It waits 2 s for workers to report their runs, and records the other busy runs as lost.
+//   - Some workers have not reconnected to a new leader. A version counts as withdrawn only after it has had no
+//     worker for 30 s while other versions had workers.
+//   - The leader crashes before its choice of version is committed. The next leader chooses from its own workers.
+//   - A person gives a step a result while the worker's result is in flight. The first result in the log wins. If
+//     the worker's result is second, it is refused and dropped.
+//   - A worker holds a run that was moved to another version. Its first advance names the old version, and is
+//     refused.
+//   - A response, timer or event arrives just as the run ends. If it is first in the log, it becomes an inbox
+//     entry. Otherwise the run no longer waits for it.
 package engine

@@ -21,40 +21,42 @@ import (
 
 const (
 	tick = 100 * time.Millisecond
-	// The cluster's time may jump when another clock joins the median, so that no wait for it is
-	// longer than this.
+	// maxWait limits how long the leader's loop sleeps. Cluster time is a median of clocks, so it may jump when
+	// another clock is added.
 	maxWait = time.Second
 )
 
-// dispatcher gives runs to workers, on the leader. One goroutine (run) reads rows and
-// gives out; workers come and go by others, under mu.
+// dispatcher assigns runs to workers, on the leader. One goroutine (Leader.run) reads the rows and assigns the
+// runs. Other goroutines add and remove workers while they hold mu.
 type dispatcher struct {
 	node   Node
 	logger *slog.Logger
 	inbox  *inbox.Inbox
-	looks  chan struct{} // has a token when runs may wait for events from before
+	// looks wakes lookBack when a run may be waiting for an event that is already in the journal.
+	looks chan struct{}
 
 	mu     sync.Mutex
 	loaded atomic.Bool
 	closed bool
 
 	overflows overflows
-	// tasks are the runs that need a worker or have one, except those of overflows.
+	// tasks has the runs that need a worker or have one, by run number. Runs in a queue's overflow have no task.
 	tasks    map[uint64]*task
 	queues   map[pool]*queue
 	sessions map[*Session]bool
-	// toFeed are tasks whose worker is to be sent more entries.
+	// toFeed has the tasks with new inbox entries that must be sent to their workers.
 	toFeed []*task
 	asks   []ask
-	// alone are tasks without the worker that they had, or may have had.
-	orphans     []*task
-	ticks       dueTime // what follows from times, and from many changes at once
+	// orphans has the tasks whose worker has disconnected, or that may have had a worker under an earlier leader.
+	orphans []*task
+	// ticks schedules the tick method, which handles timeouts and batches of changes.
+	ticks       dueTime
 	queries     map[uint64]*query
-	asked       uint64 // counts queries
+	asked       uint64 // the number of queries sent, used as the query id
 	troubles    troubles
 	versions    versions
 	signalHolds signalHolds
-	// decided has the runs whose rules are to be committed, by these rules.
+	// decided maps a version of the replay rules to the runs for which that version must still be committed.
 	decided map[uint32][]uint64
 }
 
@@ -62,27 +64,28 @@ type dispatcher struct {
 type task struct {
 	number  uint64
 	of      workflows.Workflow
-	rules   uint32 // by which its code is called; 0: by any
+	rules   uint32 // the replay rules that its worker must support; 0 means any
 	advance uint64
-	last    uint64 // entry that has come
+	last    uint64 // the number of the newest entry in the run's inbox
 	ready   bool   // it needs a worker
 	paused  bool
 	unbegun bool // its code has recorded nothing
-	free    bool // and may be that of another version
-	// undecided: its first worker chooses the form of its ids. deciding: that choice is being committed.
+	free    bool // the leader may move the run to another workflow version
+	// undecided means that the run's first worker chooses between counted and hashed effect ids. deciding means
+	// that this choice is being committed.
 	undecided, deciding bool
 
 	holder *Session
-	sent   uint64 // entry, to the holder
-	queued *queue // in which it waits for a worker; nil: in none
-	// until is when a task without the worker that it had is given to another; 0: there was
-	// none. alone: it stands in the dispatcher's alone.
+	sent   uint64 // the number of the last inbox entry sent to holder
+	queued *queue // the queue in which the task waits for a worker, or nil
+	// until is the deadline for the task's previous worker to reconnect, or 0 if no worker is awaited. After it,
+	// another worker gets the task. orphaned means that the task is in dispatcher.orphans.
 	until    int64
 	orphaned bool
-	// instance is the workflows.Worker.Instance that had it when it was left alone.
+	// instance is the workflows.Worker.Instance that held the task when it became an orphan.
 	instance string
 	since    int64 // when it was queued
-	given    int64 // when its worker was given it; 0: the worker had it before
+	given    int64 // when it was assigned; 0 if the worker already held the run when it joined
 }
 
 // run is the leader's goroutine.
@@ -108,7 +111,7 @@ func (l *Leader) run(ctx context.Context) error {
 	return nil
 }
 
-// load takes over the runs that need a worker, and the versions.
+// load reads the workflow versions and the runs that need a worker into memory.
 func (d *dispatcher) load() error {
 	v := d.node.View()
 	defer v.Close()
@@ -136,8 +139,8 @@ func (t *task) update(n note.Run) {
 	t.deciding = t.deciding && n.Undecided
 }
 
-// Step does the work that is due, and returns when there is more to do, in cluster time, unless
-// something changes before.
+// Step does the leader's pending work. It returns the cluster time at which Step must be called again, if nothing
+// changes before then.
 func (l *Leader) Step() (next int64, err error) {
 	busy, err := l.step(l.inbox.Take())
 	if busy || err != nil {
@@ -188,11 +191,13 @@ func (d *dispatcher) step(notes []any) (busy bool, err error) {
 	if busy, err = d.serve(); err != nil {
 		return false, err
 	}
-	read, err := d.refill() // last, so that the notes of its view come before its runs are given out
+	// Refill last, so that the next step handles the notes up to refill's view before it assigns the new tasks.
+	read, err := d.refill()
 	return busy || read, err
 }
 
-// serve sends workers their entries and runs, or else looks for troubles. It reports whether there is more.
+// serve sends inbox entries and runs to workers. If no more runs can be assigned, it continues the search for
+// paused and failed runs. It reports whether work remains.
 func (d *dispatcher) serve() (busy bool, err error) {
 	if len(d.toFeed)+len(d.asks) == 0 && !d.canAssign() && d.troubles.survey == nil {
 		return false, nil
@@ -210,7 +215,8 @@ func (d *dispatcher) serve() (busy bool, err error) {
 	return more, err
 }
 
-// tick does what follows from times and changes, and lets the next one come when it is due.
+// tick does the periodic work if it is due: timeouts, versions, load balancing and alarms. It then schedules the
+// next tick.
 func (d *dispatcher) tick(now int64) error {
 	if !d.ticks.begin(now) {
 		return nil
@@ -228,7 +234,7 @@ func (d *dispatcher) tick(now int64) error {
 	return nil
 }
 
-// changed takes over how a run stands.
+// changed creates, updates or removes a run's task after the run has changed.
 func (d *dispatcher) changed(n note.Run) {
 	t := d.tasks[n.Number]
 	if d.spills(t, &n) {
@@ -270,14 +276,14 @@ func (d *dispatcher) changed(n note.Run) {
 	}
 }
 
-// revoke tells the worker of a run, if there is one, that it has it no more.
+// revoke tells the task's worker, if there is one, that it no longer holds the run.
 func (t *task) revoke(reason string) {
 	if t.holder != nil {
 		t.holder.tell(workflows.Message{Revoke: &workflows.Revoke{Number: t.number, Reason: reason}})
 	}
 }
 
-// drop forgets a run.
+// drop removes a task from the dispatcher and from its worker's session.
 func (d *dispatcher) drop(t *task) {
 	if t.holder != nil {
 		delete(t.holder.held, t.number)
@@ -286,7 +292,7 @@ func (d *dispatcher) drop(t *task) {
 	delete(d.tasks, t.number)
 }
 
-// ask is that of a worker for all entries of a run.
+// ask is a worker's request for all inbox entries of a run.
 type ask struct {
 	session *Session
 	number  uint64
@@ -307,13 +313,14 @@ func (d *dispatcher) answer(v *core.View) error {
 	return nil
 }
 
-// send sends a worker entries that have come for a run: the next ones, or all.
+// send sends a run's unsent inbox entries to its worker: one batch, or every batch if all is set.
 func (d *dispatcher) send(v *core.View, t *task, all bool) error {
 	for more := true; more; more = all {
 		entries, err := rows.EntriesOf(v, t.number, t.sent+1)
 		entries = t.holder.known(entries)
 		if err != nil || len(entries) == 0 {
-			return err // consumed since: the run was another's, or has ended
+			// If there are no entries, another worker has consumed them or the run has ended.
+			return err
 		}
 		t.sent = entries[len(entries)-1].Number
 		t.holder.tell(workflows.Message{Entries: &workflows.Entries{Number: t.number, Entries: entries}})
@@ -321,7 +328,7 @@ func (d *dispatcher) send(v *core.View, t *task, all bool) error {
 	return nil
 }
 
-// feed sends workers the entries that have come for their runs.
+// feed sends new inbox entries to the workers that hold the runs.
 func (d *dispatcher) feed(v *core.View) error {
 	for _, t := range d.toFeed {
 		if t.holder == nil || t.last <= t.sent || t.paused || d.tasks[t.number] != t {

@@ -18,54 +18,55 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A run that waits costs the leader nothing. It keeps in its memory only the runs that are paused or
-// fail, as they are noted in apply, and looks at these from time to time. It searches once for those
-// from before it led.
+// The leader keeps no alarm state for a run that only waits. Apply's notes tell it which runs are paused or
+// failing. It keeps these runs in memory and checks them periodically. A new leader also scans the rows once, to
+// find runs that were already paused or failing.
 const (
 	alarmInterval = 5 * time.Second
-	// A step is an alarm from so many failed attempts on, or when it has failed for so long.
+	// A step raises an alarm after failedOften failed attempts, or after it has been failing for failedLong.
 	failedOften = 10
 	failedLong  = 5 * time.Minute
-	// unattendedLong is how long a run may wait for a worker before that is an alarm.
+	// unattendedLong is how long a run may wait for a worker before an alarm is raised.
 	unattendedLong = time.Minute
-	// maxAlarms is how many alarms there are at most; one more counts the others.
+	// maxAlarms limits the number of workflow alarms, and of queue alarms. One extra alarm counts the workflow
+	// alarms that were left out.
 	maxAlarms = 20
-	// maxSurveyed is how many runs are looked at before others have their turn.
+	// maxSurveyed is how many runs the leader scans before it returns to its other work.
 	maxSurveyed = 1000
-	// failureWeight is how many runs one failure counts as in that, since it is read with its error.
+	// failureWeight is how much a failed run adds to the count for maxSurveyed, because its error must be read too.
 	failureWeight = 10
-	troubleAlarm  = "workflow " // and its name
+	troubleAlarm  = "workflow " // prefix of the subjects of workflow alarms
 )
 
 // troubles are the runs and steps that a person may have to look at.
 type troubles struct {
 	paused  map[uint64]pausedRun
-	failing map[uint64]map[uint64]failingStep // by run and seq
+	failing map[uint64]map[uint64]failingStep // keyed by run number, then by the step's seq
 	index   failureIndex
-	// survey has the parts of the index of statuses that this leader has not searched yet; nil: none.
+	// survey has the ranges of the status index that this leader must still scan. It is nil when the scan is done.
 	survey     []rows.Span
 	alarmCheck dueTime
-	// grants has the last progress of each queue in which work waits.
+	// grants records when each queue with waiting work last granted a permit.
 	grants map[string]lastGrant
 }
 
 type pausedRun struct {
 	of workflows.Workflow
-	// failed: its code or a step has paused it, and no person.
+	// failed means that a failure of the code or of a step paused the run, rather than a person.
 	failed bool
-	// told: it is in the log.
+	// told means that the pause has been logged.
 	told bool
 	held heldBy
 }
 
 type failingStep struct {
 	attempts uint64
-	since    int64 // when this leader first heard of it
-	// name and error serve the alarm about a step that has no row.
+	since    int64 // when this leader first saw the step fail
+	// name and error are used in the alarm if the failing step has no row (see ungroupedTroubles).
 	name, error string
 }
 
-// lasts reports whether the step has failed often, or for long.
+// lasts reports whether the step has failed often enough, or for long enough, to raise an alarm.
 func (f failingStep) lasts(now int64) bool {
 	return f.attempts >= failedOften || now-f.since >= int64(failedLong)
 }
@@ -81,7 +82,7 @@ func newTroubles() troubles {
 	return t
 }
 
-// changed takes over how a run stands.
+// changed records whether a run is paused, and forgets its failing steps if it has ended.
 func (t *troubles) changed(n note.Run) {
 	if n.Ended {
 		delete(t.failing, n.Number)
@@ -95,7 +96,7 @@ func (t *troubles) changed(n note.Run) {
 	t.paused[n.Number] = p
 }
 
-// step takes over how a step stands.
+// step records a step's failed attempt, or forgets the step if it will not be retried.
 func (t *troubles) step(n note.Step, now int64) {
 	steps := t.failing[n.Number]
 	if !n.Again {
@@ -117,7 +118,8 @@ func (t *troubles) step(n note.Step, now int64) {
 	steps[n.Seq] = f
 }
 
-// look searches some runs from before this leader, and reports whether there are more.
+// look scans one batch of runs for pauses and failures that happened before this node became leader. It reports
+// whether runs remain to be scanned.
 func (t *troubles) look(v *core.View, now int64) (more bool, err error) {
 	it := v.Scan(rows.Table, t.survey[0].Lo, t.survey[0].Hi, false)
 	defer it.Close()
@@ -148,7 +150,7 @@ func (t *troubles) look(v *core.View, now int64) (more bool, err error) {
 	return t.survey != nil, it.Err()
 }
 
-// adopt takes over a failure from before this leader.
+// adopt records a failure that happened before this node became leader.
 func (t *troubles) adopt(v *core.View, r *rows.Run, now int64) error {
 	if r.Marked(rows.MarkFailing) && !r.Is(rows.FlagBlocked) {
 		f, err := failures.FirstFailing(v, r.Number)
@@ -160,15 +162,15 @@ func (t *troubles) adopt(v *core.View, r *rows.Run, now int64) error {
 	return t.index.read(v, r.Number)
 }
 
-// trouble is an alarm that is to be.
+// trouble describes an alarm to be raised.
 type trouble struct {
 	subject string
-	first   uint64 // of the runs
+	first   uint64 // the number of the first affected run
 	runs    int
 	tell    func(run string) core.PrivateAlarm
 }
 
-// checkAlarms raises an alarm for each trouble, those with the most runs first.
+// checkAlarms raises and clears alarms, if a check is due. Troubles that affect the most runs come first.
 func (d *dispatcher) checkAlarms(now int64) error {
 	if !d.troubles.alarmCheck.begin(now) {
 		return nil
@@ -202,7 +204,7 @@ func (d *dispatcher) checkAlarms(now int64) error {
 	for _, t := range list[:min(len(list), maxAlarms)] {
 		r, err := rows.ViewRun(v, t.first)
 		if event.CodeOf(err) == event.CodeNotFound {
-			continue // its note is on its way
+			continue // the run was deleted, and the note about that has not arrived yet
 		}
 		if err != nil {
 			return err
@@ -252,7 +254,7 @@ func (d *dispatcher) unattendedTroubles(now int64, add adder) {
 	}
 }
 
-// maxPausesLogged is how many runs that were paused are logged at a time, each by a line.
+// maxPausesLogged is how many paused runs get a log line of their own in one check.
 const maxPausesLogged = 100
 
 // logPauses logs the runs that a failure has paused since the last time.

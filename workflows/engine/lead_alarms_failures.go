@@ -15,10 +15,11 @@ import (
 )
 
 const (
-	// failedMany is how many runs must have ended by one cause for an alarm. A few failures are part of business.
+	// failedMany is how many runs must fail with the same cause to raise an alarm. A few failures are normal.
 	failedMany = 5
-	// maxCausesOfType is how many small causes one type of error may have, and how many large ones. With more,
-	// its messages probably quote names, and they count as one cause.
+	// maxCausesOfType limits the distinct causes of one error type. With more causes, the messages probably differ
+	// only in the names that they quote, so the causes are merged. Causes with at least failedMany runs are counted
+	// separately from rarer causes.
 	maxCausesOfType   = 3
 	maxWorkflowsNamed = 3
 )
@@ -34,7 +35,8 @@ func (x *failureIndex) incidents() map[failures.Digest]incident {
 	}
 	type class struct {
 		errorType failures.Digest
-		large     bool // so that a few rare errors do not hide an outage
+		// large keeps frequent causes apart from rare causes, so that a few rare errors do not hide an outage.
+		large bool
 	}
 	classes := map[class][]failures.Digest{}
 	for cause, in := range byCause {
@@ -53,7 +55,7 @@ func (x *failureIndex) incidents() map[failures.Digest]incident {
 	return byCause
 }
 
-// runs counts the runs in some states, or in all.
+// runs counts the incident's runs in the given states, or all its runs if no state is given.
 func (in incident) runs(states ...workflows.FailureState) (n int) {
 	for _, g := range in {
 		if len(states) == 0 || slices.Contains(states, g.state) {
@@ -85,7 +87,7 @@ func (d *dispatcher) failureTroubles(v *core.View, now int64, add adder) error {
 	return nil
 }
 
-// lastingFailures returns the groups with a step whose failure lasts.
+// lastingFailures returns the failure groups in which a step has failed often or for a long time.
 func (d *dispatcher) lastingFailures(now int64) map[*failureGroup]bool {
 	lasting := map[*failureGroup]bool{}
 	for number, steps := range d.troubles.failing {

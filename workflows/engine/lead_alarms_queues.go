@@ -13,18 +13,20 @@ import (
 )
 
 const (
-	queueAlarm = "queue " // and its name
-	// stuckAfter is how long a queue may grant nothing while work waits, beyond the span of its rates.
+	queueAlarm = "queue " // the alarm's subject is this prefix and the queue's name
+	// stuckAfter is how long a queue with waiting work may grant no permit before it counts as stuck. The period of
+	// the queue's rate limit is added to it.
 	stuckAfter = 5 * time.Minute
 )
 
-// lastGrant is a queue's count of permits, and since when the leader has seen work wait at that count.
+// lastGrant has the number of permits that a queue has granted, and the time since which work has waited without a
+// change of that number.
 type lastGrant struct {
 	granted uint64
 	since   int64
 }
 
-// noteGrants notes the progress of the queues that should make some.
+// noteGrants updates t.grants for the queues that have waiting work and are not paused.
 func (t *troubles) noteGrants(list []workflows.QueueStatus, now int64) {
 	before := t.grants
 	t.grants = map[string]lastGrant{}
@@ -40,7 +42,8 @@ func (t *troubles) noteGrants(list []workflows.QueueStatus, now int64) {
 	}
 }
 
-// stuckAt returns when a queue is stuck, unless it grants a permit. A raised alarm_after says that its work is slow.
+// stuckAt returns the time at which a queue counts as stuck if it grants no further permit. A queue whose
+// alarm_after is above the default is expected to be slow, and never counts as stuck.
 func (t *troubles) stuckAt(q workflows.QueueStatus) int64 {
 	last, ok := t.grants[q.Name]
 	if !ok || int64(q.Limits.AlarmAfter) > queuerows.DefaultAlarmAfter {

@@ -14,21 +14,21 @@ import (
 )
 
 const (
-	// maxHeld is how many paused runs of schedules are looked at each time.
+	// maxHeld limits how many paused runs that schedules started are examined in one alarm check.
 	maxHeld = 1000
-	// heldCheckInterval is after how long a run is looked at again whose schedule has no time before.
+	// heldCheckInterval is the delay before a paused run is checked again, unless its schedule is due sooner.
 	heldCheckInterval = time.Minute
 )
 
-// heldBy is what of a paused run says which schedule it holds up.
+// heldBy has the fields of a paused run that identify the schedule which the run blocks.
 type heldBy struct {
 	known     bool
 	chain     uint64
-	scheduled int64 // the time for which a schedule started it, or about that; 0: none did
+	scheduled int64 // the run's scheduled time, or else its start time; 0 if no schedule started it
 }
 
-// heldTroubles finds the schedules that do not fire because a run of theirs is paused, also if a person
-// has paused it: who did may have forgotten it.
+// heldTroubles finds the schedules that cannot fire because one of their runs is paused. This includes runs that a
+// person paused, because the person may have forgotten them.
 func (d *dispatcher) heldTroubles(v *core.View, now int64, add adder) error {
 	runs, err := d.pausedOfSchedules(v)
 	if err != nil {
@@ -43,7 +43,7 @@ func (d *dispatcher) heldTroubles(v *core.View, now int64, add adder) error {
 		if held.Schedule == "" {
 			continue
 		}
-		// This machine is not told of the schedule's times, nor that somebody changes it.
+		// Poll, because the engine is not notified when the schedule is due or is changed.
 		again := now + int64(heldCheckInterval)
 		if held.Fires || held.Next != 0 {
 			again = min(again, max(held.Next, now+int64(alarmInterval)))
@@ -63,7 +63,7 @@ func (d *dispatcher) heldTroubles(v *core.View, now int64, add adder) error {
 	return nil
 }
 
-// pausedOfSchedules returns the paused runs that schedules have started, the first started first.
+// pausedOfSchedules returns the paused runs that schedules have started, oldest first.
 func (d *dispatcher) pausedOfSchedules(v *core.View) (runs []uint64, err error) {
 	looked := 0
 	for number, p := range d.troubles.paused {
@@ -89,7 +89,7 @@ func (d *dispatcher) pausedOfSchedules(v *core.View) (runs []uint64, err error) 
 func heldByRun(v *core.View, number uint64) (heldBy, error) {
 	r, err := rows.ViewRun(v, number)
 	if event.CodeOf(err) == event.CodeNotFound {
-		return heldBy{known: true}, nil // its note is on its way
+		return heldBy{known: true}, nil // the run was deleted, and the note about that has not arrived yet
 	}
 	if err != nil {
 		return heldBy{}, err

@@ -11,18 +11,18 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// maxAssigned is how many runs are given out before others have their turn.
+// maxAssigned is how many runs the leader assigns before it returns to its other work.
 const maxAssigned = 256
 
-// pool names the workers that can have a run: those which know its workflow, and its rules.
+// pool identifies the workers that can execute a run. They have its workflow version and support its replay rules.
 type pool struct {
 	workflows.Workflow
-	rules uint32 // 0: that each worker knows
+	rules uint32 // 0 stands for the replay rules that every worker supports
 }
 
 func (t *task) pool() pool { return pool{t.of, t.rules} }
 
-// pools are those of which a worker is one.
+// pools returns the pools to which the worker belongs.
 func (s *Session) pools() []pool {
 	var list []pool
 	for _, of := range s.workflows {
@@ -34,8 +34,7 @@ func (s *Session) pools() []pool {
 	return list
 }
 
-// queue has the tasks of one pool that wait for a worker, and the workers that know
-// it, those first that were served longest ago.
+// queue has the waiting tasks and the workers of one pool. The least recently used worker comes first.
 type queue struct {
 	tasks   []*task
 	workers []*Session
@@ -77,7 +76,7 @@ func (d *dispatcher) first(q *queue) *task {
 		if t.queued == q && d.waits(t) {
 			return t
 		}
-		if t.queued == q { // else it has come to need other workers
+		if t.queued == q { // otherwise the task has moved to another pool's queue
 			t.queued = nil
 		}
 		q.tasks = q.tasks[1:]
@@ -85,7 +84,7 @@ func (d *dispatcher) first(q *queue) *task {
 	return nil
 }
 
-// canAssign reports whether a task waits that a worker could take.
+// canAssign reports whether any worker can take a waiting task.
 func (d *dispatcher) canAssign() bool {
 	for _, q := range d.queues {
 		t := d.first(q)
@@ -129,13 +128,13 @@ func (d *dispatcher) giveOut(v *core.View) (more bool, err error) {
 func (d *dispatcher) assign(v *core.View, t *task, s *Session) error {
 	r, err := rows.ViewRun(v, t.number)
 	if event.CodeOf(err) == event.CodeNotFound {
-		return nil // it has ended and is forgotten: its note is on its way
+		return nil // the run has ended and was deleted; the note about that has not arrived yet
 	}
 	if err != nil {
 		return err
 	}
 	if !r.Is(rows.FlagReady) || r.Is(rows.FlagPaused) || r.Version != t.of.Version || !s.replays(r) {
-		return nil // its note is on its way
+		return nil // the run has changed; the note about that has not arrived yet
 	}
 	entries, err := rows.EntriesOf(v, t.number, r.Read+1)
 	if err != nil {
@@ -151,14 +150,16 @@ func (d *dispatcher) assign(v *core.View, t *task, s *Session) error {
 		a.Run.Rules = s.firstRules()
 	}
 	if a.Run.Rules == 0 && s.rules < replayrules.AllInputs {
-		a.Run.Rules = replayrules.EachInput // or a worker whose header was lost on its way would get no run that it began
+		// The worker may support newer rules, if the header that says so was lost in transit. If it began the run
+		// with newer rules, the leader would never assign the run to it again.
+		a.Run.Rules = replayrules.EachInput
 	}
 	if r.Events == 1 {
 		first, err := history.FirstEvent(v, r)
 		switch code := event.CodeOf(err); {
 		case err == nil:
 			a.Events = []event.Recorded{first}
-		case code != event.CodeCompacted: // its stream was purged: the worker finds out
+		case code != event.CodeCompacted: // if the history was purged, the worker discovers that itself
 			return err
 		}
 	}

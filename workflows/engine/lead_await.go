@@ -11,15 +11,15 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// waiting are those who wait for runs on this node: commits that are applied here wake them,
-// whichever node leads.
+// waiting tracks the callers that wait for runs on this node. They wake when this node applies a commit, whether or
+// not it is the leader.
 type waiting struct {
 	mu     sync.Mutex
-	starts watchers // of runs that this node does not know yet
-	ends   watchers // of runs' ends and answers to updates
+	starts watchers // callers that wait for this node to apply a run's start
+	ends   watchers // callers that wait for a run's end or for the answer to an update
 }
 
-// watchers are channels by the numbers of runs.
+// watchers maps a run number to the channels of the callers that wait for the run.
 type watchers map[uint64][]chan struct{}
 
 func (w *waiting) wake(notes []any) {
@@ -40,7 +40,8 @@ func (w *waiting) wake(notes []any) {
 	}
 }
 
-// replaced has all who await an end or an answer look again, because a snapshot brings no notes.
+// replaced wakes every caller that waits for a run's end or an update's answer, after a snapshot has replaced the
+// state. A snapshot produces no notes, so the callers must read the state again.
 func (w *waiting) replaced(*core.View) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -95,15 +96,14 @@ func (w watchers) forget(number uint64, c chan struct{}) {
 // Viewer shows the state that a node has applied.
 type Viewer interface{ View() *core.View }
 
-// Outcome is how a run ended, or that it has not.
+// Outcome describes how a run ended. Status is workflows.Running if the run has not ended.
 type Outcome struct {
 	Number          uint64
 	Status          workflows.Status
 	Result, Failure []byte // JSON
 }
 
-// AwaitStart waits until this node knows a run of the number, or ctx ends, and reports
-// whether it does.
+// AwaitStart waits until the run exists on this node, or until ctx ends. It reports whether the run exists.
 func (e *Engine) AwaitStart(ctx context.Context, node Viewer, number uint64) bool {
 	started, stop := e.waiting.add(&e.waiting.starts, number)
 	defer stop()
@@ -121,8 +121,8 @@ func (e *Engine) AwaitStart(ctx context.Context, node Viewer, number uint64) boo
 	}
 }
 
-// Await returns how a run, or the last of those that continue it, ended, as soon as it
-// has, or that it runs when ctx ends.
+// Await waits for a run to end, and returns its outcome. If other runs continue it, Await waits for the last of
+// them. If ctx ends first, the outcome has the status workflows.Running.
 func (e *Engine) Await(ctx context.Context, node Viewer, id string, number uint64) (Outcome, error) {
 	for {
 		o, next, changed, stop, err := e.look(node, id, number)
@@ -156,7 +156,9 @@ func (e *Engine) look(node Viewer, id string, number uint64) (o Outcome, next ui
 	if err != nil {
 		return o, 0, changed, stop, err
 	}
-	if number == 0 { // now that it is known which, the view may be too old to wait by
+	// Without the number, no watch was set before the view was taken. The caller must call again with the number,
+	// or it could miss the run's end.
+	if number == 0 {
 		return Outcome{Number: r.Number, Status: workflows.Running}, r.Number, changed, stop, nil
 	}
 	o = Outcome{Number: r.Number, Status: rows.Statuses[r.Status]}

@@ -17,12 +17,13 @@ import (
 )
 
 const (
-	// bulkTurn is how many runs a bulk repair changes before it commits its progress, and the next has its turn.
+	// bulkTurn is how many runs a bulk repair changes in one turn. It then commits its progress, and the next bulk
+	// repair gets a turn.
 	bulkTurn   = 128
 	bulkAtOnce = 16
-	// bulkRetryDelay is the wait after an error that passes.
+	// bulkRetryDelay is the delay after a temporary error.
 	bulkRetryDelay = 250 * time.Millisecond
-	// openRunTimeout is how long the retry of an older run waits for the open run of its id.
+	// openRunTimeout is how long a retry waits for an open run with the same id to end.
 	openRunTimeout = 5 * time.Second
 )
 
@@ -35,21 +36,20 @@ type Repairer interface {
 // StrictRepairer is a Repairer that can refuse risks. A bulk repair uses it for failed and paused runs.
 type StrictRepairer interface {
 	Repairer
-	// RetryStrictly retries a run. The error is check_failed if the retry has a risk that accept lacks.
+	// RetryStrictly retries a run. It returns check_failed if the retry has a risk that is not in accept.
 	RetryStrictly(ctx context.Context, u Unresolved, accept workflows.Risks, note string) error
 }
 
-// bulkRunner does the work of bulk repairs. Each run is an ordinary retry or dismissal by the person who
-// started the repair. A run is changed only for a failure from before that start, so a new leader may
-// repeat a turn.
+// bulkRunner executes bulk repairs. It retries or dismisses each run in the ordinary way, as the person who started
+// the repair. It changes only runs that failed before the repair started, so a new leader can safely repeat a turn.
 type bulkRunner struct {
 	engine *Engine
 	node   Node
 	as     func(principal string) (Repairer, error)
-	runs   map[uint64][]uint64 // of each repair under way, in ascending order
+	runs   map[uint64][]uint64 // the sorted run numbers of each active repair
 }
 
-// RepairInBulk works on the bulk repairs until ctx ends. The leader runs it beside Lead.
+// RepairInBulk executes bulk repairs until ctx ends. The leader runs it concurrently with Lead.
 func (e *Engine) RepairInBulk(ctx context.Context, node Node, as func(principal string) (Repairer, error)) {
 	r := bulkRunner{engine: e, node: node, as: as, runs: map[uint64][]uint64{}}
 	for ctx.Err() == nil {
@@ -69,7 +69,7 @@ func (e *Engine) RepairInBulk(ctx context.Context, node Node, as func(principal 
 	}
 }
 
-// round gives each repair under way a turn, and reports whether there was one.
+// round gives each active bulk repair one turn, and reports whether any repair was active.
 func (r *bulkRunner) round(ctx context.Context) (more bool, err error) {
 	v := r.node.View()
 	list, err := bulk.All(v)
@@ -96,7 +96,7 @@ func (r *bulkRunner) turn(ctx context.Context, b *bulk.Repair) error {
 	next, _ := slices.BinarySearch(runs, b.Cursor+1)
 	runs = runs[next:]
 	a := bulk.Advance{Workflow: b.Workflow, Number: b.Number, From: b.Cursor, To: b.Cursor, Left: uint64(len(runs))}
-	if b.Total > 0 && len(runs) > 0 { // the first turn only counts
+	if b.Total > 0 && len(runs) > 0 { // the first turn only counts the runs
 		if err := r.repair(ctx, b, runs[:min(len(runs), bulkTurn)], &a); err != nil {
 			return err
 		}
@@ -114,7 +114,7 @@ func (r *bulkRunner) turn(ctx context.Context, b *bulk.Repair) error {
 	}
 }
 
-// repair changes some runs, and adds the outcomes to a report. After an error the turn is repeated.
+// repair retries or dismisses the runs, and records the outcomes in a. After an error, the turn is repeated.
 func (r *bulkRunner) repair(ctx context.Context, b *bulk.Repair, runs []uint64, a *bulk.Advance) error {
 	by, err := r.as(b.StartedBy)
 	if err != nil {
@@ -154,8 +154,8 @@ func (r *bulkRunner) repair(ctx context.Context, b *bulk.Repair, runs []uint64, 
 	return ctx.Err()
 }
 
-// repairRun returns no error for a run that no longer needs the repair. With a refusal, it returns the risks that
-// the person would have to accept.
+// repairRun repairs one run. It returns no error if the run no longer needs the repair. If the repair is refused,
+// it also returns the risks that the person would have to accept.
 func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk.Repair, number uint64) (workflows.Risks, error) {
 	u, wanted, err := r.failure(b, number)
 	if !wanted || err != nil {
@@ -170,7 +170,7 @@ func (r *bulkRunner) repairRun(ctx context.Context, by Repairer, b *bulk.Repair,
 		refusal = by.Repair(ctx, u, b.Dismiss, b.Note)
 	}
 	if refusal == nil || u.State == workflows.FailureRetrying && event.CodeOf(refusal) == event.CodeCheckFailed {
-		return 0, nil // or its attempt is under way
+		return 0, nil // the repair succeeded, or the step's next attempt is already running
 	}
 	if _, wanted, err := r.failure(b, number); !wanted || err != nil {
 		return 0, err
@@ -198,7 +198,8 @@ func (r *bulkRunner) retry(ctx context.Context, by StrictRepairer, b *bulk.Repai
 	}
 }
 
-// risksOf returns the risks that keep a run from its retry. It returns none if accepting them would not help.
+// risksOf returns the unaccepted risks that prevent a run's retry. It returns none if accepting them would not
+// help.
 func (r *bulkRunner) risksOf(ctx context.Context, u Unresolved, accepted workflows.Risks) workflows.Risks {
 	plan, err := r.engine.PlanRetry(ctx, r.node.View, Retry{Run: u.ID, Number: u.Number, Preview: true, Accept: workflows.AllRisks})
 	v := r.node.View()

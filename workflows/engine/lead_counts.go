@@ -17,43 +17,47 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// Each node counts the runs in its own memory: once by their rows, and from then on by the notes.
+// Each node keeps counts of the runs in memory. It scans the rows once, and then updates the counts from apply's
+// notes.
 //
-// The rows are counted in pieces of run numbers, each in a short view of its own, while apply goes on.
-// A note counts only if its run is in a piece whose view is older than the note. Every other change is
-// in the rows that are counted: notes come after the views show their entries.
+// Apply continues during the scan. The scan reads one piece (a range of run numbers) at a time, each in its own
+// short-lived view. A note changes the counts only if its run's piece was read in a view older than the note. The
+// scan itself sees every other change, because views show a change before its note is delivered.
 const (
 	pieceRuns = 2000
-	// piecePause leaves the processor to the node's work.
+	// piecePause is the sleep between two pieces of the scan. It leaves CPU time for the node's other work.
 	piecePause = 2 * time.Millisecond
 )
 
-// byStanding has one number for each standing. Index 0, no run, means nothing.
+// byStanding has one counter for each rows.Standing (a run's status, or paused). Index 0 stands for a run that does
+// not exist, and its counter is ignored.
 type byStanding [rows.StandingPaused + 1]atomic.Int64
 
-// counts are a node's numbers of runs.
+// counts has the run counters of a node.
 type counts struct {
-	tally atomic.Pointer[tally] // of the state in force
-	begun chan struct{}         // there is a new tally
+	tally atomic.Pointer[tally] // the counts for the node's current state
+	begun chan struct{}         // wakes Count when there is a new tally
 	// Runs that have started, completed and failed in the entries that this node has applied.
 	started, completed, failed atomic.Uint64
 }
 
-// tally counts the runs of one state.
+// tally counts the runs in the node's replicated state. A new tally starts whenever a state is opened.
 type tally struct {
-	opened uint64 // index of the state when it came into force
-	// exact is 1 + the index of the last piece's view; 0: the count is not complete. Later notes need no lock.
+	opened uint64 // the applied index at which the state was opened
+	// exact is 0 until the scan is complete, and then 1 + the index of the last piece's view. Notes from that index
+	// on are counted without the lock.
 	exact  atomic.Uint64
-	byType atomic.Pointer[map[string]*byStanding] // never changed, only replaced
+	byType atomic.Pointer[map[string]*byStanding] // copy-on-write: the map is replaced, never modified
 
-	mu     sync.Mutex // before the lock of a view; also for replacing byType
+	// mu guards pieces and the replacement of byType. Lock it before opening a view.
+	mu     sync.Mutex
 	pieces []piece
 }
 
-// piece has the runs from the piece before it on, up to a number.
+// piece is a range of run numbers. It starts where the previous piece ends, and ends before below.
 type piece struct {
 	below uint64
-	index uint64 // of its view
+	index uint64 // the applied index of the view in which the piece was counted
 }
 
 func (c *counts) opened(v *core.View) error {
@@ -66,7 +70,7 @@ func (c *counts) opened(v *core.View) error {
 	}
 	c.tally.Store(t)
 	wakeup.Send(c.begun)
-	return nil // Count meets a damaged row again, and logs it
+	return nil // if a row is corrupt, Count gets the same error and logs it
 }
 
 func (c *counts) observe(index uint64, notes []any) {
@@ -108,7 +112,7 @@ func (t *tally) move(index, number uint64, typ string, was, is rows.Standing) {
 	of[is].Add(1)
 }
 
-// missed reports whether a run's row is counted as it was before an entry.
+// missed reports whether the scan reads the run's row in a view older than the log entry at index.
 func (t *tally) missed(index, number uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -130,10 +134,10 @@ func (t *tally) of(typ string) *byStanding {
 	return next[typ]
 }
 
-// countPiece counts about size runs from a number on, and returns the number at which the next piece begins.
+// countPiece counts about size runs, starting at run number from. It returns the start of the next piece.
 func (t *tally) countPiece(view func() *core.View, from uint64, size int) (below uint64, err error) {
 	v := view()
-	if v.Index < t.opened { // still the state before
+	if v.Index < t.opened { // the view still shows the previous state
 		v.Close()
 		return from, nil
 	}
@@ -154,8 +158,8 @@ func (t *tally) countPiece(view func() *core.View, from uint64, size int) (below
 	return below, err
 }
 
-// eachRun calls f, which may be nil, for the first runs in [from, below). It returns the number of the
-// next run, or below.
+// eachRun calls f, which may be nil, for the runs in [from, below), and stops after most runs. It returns the
+// number of the next run, or below if no run is left.
 func eachRun(v *core.View, from, below uint64, most int, f func(*rows.Run)) (uint64, error) {
 	it := v.Scan(rows.Table, rows.NumberKey(rows.KindRun, from), rows.NumberKey(rows.KindRun, below), false)
 	defer it.Close()
@@ -175,7 +179,7 @@ func eachRun(v *core.View, from, below uint64, most int, f func(*rows.Run)) (uin
 	return below, it.Err()
 }
 
-// Count counts the runs of each state that comes into force, until ctx ends. Every node runs it.
+// Count counts the runs whenever the node opens or replaces its state, until ctx ends. Every node runs it.
 func (e *Engine) Count(ctx context.Context, view func() *core.View) {
 	for {
 		select {
@@ -194,7 +198,7 @@ func (e *Engine) Count(ctx context.Context, view func() *core.View) {
 	}
 }
 
-// RunCount is how many runs of a workflow stand alike.
+// RunCount is the number of runs with the same workflow, status and paused flag.
 type RunCount struct {
 	Type   string
 	Status workflows.Status
@@ -202,7 +206,8 @@ type RunCount struct {
 	Runs   uint64
 }
 
-// Counts returns the counts that are not 0, by workflow and status. They are too low unless complete.
+// Counts returns the nonzero run counts, sorted by workflow and status. If complete is false, the node is still
+// counting and the counts may be too low.
 func (e *Engine) Counts() (list []RunCount, complete bool) {
 	t := e.counts.tally.Load()
 	if t == nil {

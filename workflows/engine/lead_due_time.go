@@ -5,22 +5,23 @@ import (
 	"time"
 )
 
-// dueTime says when a piece of the leader's work is due that follows from how all stands: some time
-// after the last time if something has changed since, and at times that it was told. While neither
-// comes, the work is not done, and the loop sleeps. The zero dueTime is due at once.
+// dueTime schedules a recurring job of the leader, with a minimum interval between executions. The job becomes due
+// after a change (see changed) or at a requested time (see at). Otherwise it does not run, and the leader's loop
+// can sleep. The zero value is due immediately.
 type dueTime struct {
 	last, next int64 // in cluster time
 }
 
-// at lets the work be done at a time, but not sooner than every allows.
+// at schedules the job for the time due, unless it is scheduled earlier. every is the minimum interval since the
+// last execution.
 func (r *dueTime) at(due int64, every time.Duration) {
 	r.next = min(r.next, max(due, r.last+int64(every)))
 }
 
-// changed lets the work be done as soon as every allows.
+// changed schedules the job for the earliest time that the minimum interval allows.
 func (r *dueTime) changed(every time.Duration) { r.at(0, every) }
 
-// begin reports whether the work is due now, and is to be done by the caller.
+// begin reports whether the job is due. If so, it clears the schedule, and the caller must do the job.
 func (r *dueTime) begin(now int64) bool {
 	if now < r.next {
 		return false

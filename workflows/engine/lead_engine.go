@@ -22,18 +22,19 @@ type Node interface {
 	Now() int64
 	View() *core.View
 	Enqueue(op uint32, body []byte, done func(*event.Error))
-	// WhenApplied calls do once the View has all that was acknowledged by now.
+	// WhenApplied calls do once View includes every commit that was acknowledged before the call.
 	WhenApplied(do func())
-	// Alarm raises an alarm for people, and ClearAlarms ends those whose subjects begin with
-	// kind and are not in keep.
+	// Alarm raises an alarm for operators. ClearAlarms clears the alarms whose subjects begin with kind and are not
+	// in keep.
 	Alarm(subject, what string)
 	ClearAlarms(kind string, keep []string)
 }
 
-// Engine is the state machine of runs, and on the leader gives them to workers.
+// Engine is the state machine of workflow runs. On the leader, it also assigns the runs to workers.
 type Engine struct {
 	*Machine
-	// TimeStep, if set before the node leads, gets the durations of steps while it does.
+	// TimeStep, if set, receives the durations of steps while this node is the leader. Set it before the node
+	// leads.
 	TimeStep StepTimer
 
 	logger    *slog.Logger
@@ -43,13 +44,13 @@ type Engine struct {
 	bulkBegun chan struct{} // wakes RepairInBulk
 }
 
-// New returns an engine whose timers are in t and whose requests are r's, which must tell
-// it of their ends (router.Machine.Tell).
+// New returns an engine that keeps its timers in t and sends its requests through r. r must notify the engine when
+// a request ends (see router.Machine.Tell).
 func New(t *timers.Table, r Requests, logger *slog.Logger) *Engine {
 	return &Engine{Machine: NewMachine(t, r), logger: logger, counts: counts{begun: make(chan struct{}, 1)}, bulkBegun: make(chan struct{}, 1)}
 }
 
-// StateMachine returns the machine, with the parts that the leader has in it.
+// StateMachine returns the state machine, with the hooks that update the engine's memory and admit operations.
 func (e *Engine) StateMachine() core.StateMachine {
 	s := e.Machine.StateMachine()
 	s.Observe, s.Admits, s.Admit = e.observe, e.admits, e.admit
@@ -86,16 +87,16 @@ func (e *Engine) Lead(ctx context.Context, node Node) error {
 	return errors.Join(err, <-looked)
 }
 
-// Leader is the loop of the node that leads, for who makes its steps: Lead, or a cluster for tests.
+// Leader is the leader's loop, which its caller drives step by step. The caller is Lead or a test cluster.
 type Leader struct {
 	*dispatcher
 	engine *Engine
-	// Of LookBack: whether runs may wait for events from before, and where it goes on.
+	// behind means that LookBack may have more waits to examine. lookFrom is the key at which it continues.
 	behind   bool
 	lookFrom []byte
 }
 
-// Begin makes a node the leader. The caller calls Step and LookBack, and End at the end.
+// Begin starts the leader's work on a node. The caller then calls Step and LookBack repeatedly, and finally End.
 func (e *Engine) Begin(node Node) (*Leader, error) {
 	l := &Leader{dispatcher: e.lead(node), engine: e, behind: true}
 	if err := l.load(); err != nil {
@@ -116,7 +117,7 @@ func (l *Leader) End() {
 	l.engine.leading.Store(nil)
 	l.engine.applier.Meter.StepTimer.Store(nil)
 	l.close()
-	l.node.ClearAlarms(troubleAlarm, nil) // the next leader looks for itself
+	l.node.ClearAlarms(troubleAlarm, nil) // the next leader raises its own alarms
 	l.node.ClearAlarms(queueAlarm, nil)
 }
 

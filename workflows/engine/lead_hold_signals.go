@@ -13,10 +13,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// holdTime is how long signals wait at most for a run whose code looks again.
+// holdTime limits how long the leader refuses new signals to a run that is trying to end.
 const holdTime = time.Second
 
-// signalHolds are the runs whose code looks again, by their ids.
+// signalHolds has the runs whose end was refused because their code had not seen all inbox entries. While the
+// worker calls the code again, the leader refuses new signals and updates, so that the run can end. The key of runs
+// is the run's history stream.
 type signalHolds struct {
 	some atomic.Bool
 	mu   sync.Mutex
@@ -28,7 +30,8 @@ type signalHold struct {
 	until  int64
 }
 
-// advanced takes the result of an advance.
+// advanced starts a hold if an advance was refused with check_failed, and otherwise ends the run's hold. It also
+// removes expired holds.
 func (h *signalHolds) advanced(a *workflows.Advanced, now int64) {
 	refused := a.Err != nil && a.Err.Code == event.CodeCheckFailed
 	if !refused && !h.some.Load() {
@@ -57,7 +60,8 @@ func (h *signalHolds) has(stream string, now int64) bool {
 	return ok && now < r.until
 }
 
-// admits is of the leader's check: signals and updates are held while a run looks again.
+// admits reports whether admit must check an operation. That is needed only while some run has a hold, and only for
+// operations that can carry a signal or an update.
 func (e *Engine) admits(op uint32) bool {
 	if op != ops.SignalRun && op != ops.UpdateRun && op != ops.StartRun {
 		return false
@@ -93,10 +97,11 @@ func (e *Engine) admit(op uint32, body []byte) *event.Error {
 	return err
 }
 
-// IsLooking reports whether an operation was held back for a moment: it is to be sent again.
+// IsLooking reports whether an operation was refused because its run is reading its last signals before it ends.
+// The caller should send the operation again.
 func IsLooking(err error) bool {
 	if err == nil {
-		return false // before refused is allocated
+		return false // return early to avoid the allocation below
 	}
 	refused := (*event.Error)(nil)
 	if !errors.As(err, &refused) {

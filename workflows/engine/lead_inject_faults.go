@@ -9,25 +9,24 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// What happens to workers, for clusters in which tests cause it.
+// Test clusters use the methods in this file to simulate worker faults.
 
-// Lose ends a session as if it was known that the worker's process has died: its runs count as lost
-// at once.
+// Lose ends a session as if the worker's process were known to be dead. Its runs count as lost immediately.
 func (l *Leader) Lose(s *Session) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	gone := slices.Collect(maps.Values(s.held))
 	s.end(event.Errorf(event.CodeUnavailable, "the worker is gone"))
 	l.leave(s, false)
-	gone = slices.DeleteFunc(gone, func(t *task) bool { return t.until == 0 }) // nothing was under way
+	gone = slices.DeleteFunc(gone, func(t *task) bool { return t.until == 0 }) // skip the runs that were idle
 	if len(gone) > 0 {
 		slices.SortFunc(gone, func(a, b *task) int { return cmp.Compare(a.number, b.number) })
 		l.lose(gone)
 	}
 }
 
-// Steal gives a run to another worker than the one that has it, if there is one with room, and does
-// not tell the one that had it, as if that had been silent for long.
+// Steal reassigns a run to another worker, if one has capacity. It does not tell the previous worker, as if that
+// worker had been unreachable for a long time.
 func (l *Leader) Steal(number uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

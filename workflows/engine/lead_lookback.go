@@ -11,10 +11,10 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// lookBack looks for the events from before that runs wait for, until ctx ends. It does so at
-// most half of the time: the journal may be long, and others need the leader too.
+// lookBack searches the journal for past events that runs wait for, until ctx ends. It sleeps at least half of the
+// time, because the journal may be long and the leader has other work.
 func (d *dispatcher) lookBack(ctx context.Context) error {
-	var next []byte // key of the wait whose turn it is
+	var next []byte // the key of the next wait to examine
 	for ctx.Err() == nil {
 		began := time.Now()
 		found, last, err := d.look(next)
@@ -38,8 +38,8 @@ func (d *dispatcher) lookBack(ctx context.Context) error {
 	return nil
 }
 
-// LookBack is a step of lookBack where operations are executed before the next step: it looks for
-// some of the waits, and reports whether there may be more.
+// LookBack searches the journal for past events that match one batch of waits, and reports whether more waits may
+// remain. The operations that it enqueues must be applied before the next call.
 func (l *Leader) LookBack() (more bool, err error) {
 	select {
 	case <-l.looks:
@@ -57,7 +57,7 @@ func (l *Leader) LookBack() (more bool, err error) {
 	return l.behind, err
 }
 
-// propose has operations executed, and reports whether all were.
+// propose commits the search results, and reports whether all commits succeeded.
 func (d *dispatcher) propose(ctx context.Context, found []waits.Finding) bool {
 	answers := make(chan *event.Error, len(found))
 	for i := range found {
@@ -75,8 +75,8 @@ func (d *dispatcher) propose(ctx context.Context, found []waits.Finding) bool {
 	return all
 }
 
-// look looks a while for some of the waits, from a key on. last is the key behind them; nil:
-// there are no more. It finds nothing only if there is no wait at all.
+// look searches the journal for one batch of waits, starting at the key from. last is the key at which to continue,
+// or nil after the last wait. found is empty only if no wait needs a search.
 func (d *dispatcher) look(from []byte) (found []waits.Finding, last []byte, err error) {
 	v := d.node.View()
 	defer v.Close()

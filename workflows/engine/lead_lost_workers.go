@@ -9,16 +9,17 @@ import (
 )
 
 const (
-	// adoptionTime is how long a new leader waits for workers to show the runs that they have
-	// from the one before, and how long a worker whose session broke may take to be back.
+	// adoptionTime is how long the leader waits for a worker to reconnect and report the runs that it holds. It
+	// applies after a leader change and after a broken session.
 	adoptionTime = 2 * time.Second
-	// silence is the time after which a silent worker is lost.
+	// silence is how long a worker may send nothing before it counts as lost.
 	silence = 10 * time.Second
 	// maxLost is how many runs are noted as lost in one operation.
 	maxLost = 1000
 )
 
-// markOrphan gives a task without its worker until then to find it again.
+// markOrphan detaches a task from its worker. The worker can reconnect and reclaim the task before the deadline
+// until.
 func (d *dispatcher) markOrphan(t *task, until int64) {
 	t.holder, t.until = nil, until
 	if !t.orphaned {
@@ -27,7 +28,7 @@ func (d *dispatcher) markOrphan(t *task, until int64) {
 	}
 }
 
-// endSilent ends the sessions of workers that say nothing any more.
+// endSilent ends the sessions of workers that have sent nothing for too long.
 func (d *dispatcher) endSilent(now int64) {
 	for s := range d.sessions {
 		if s.near {
@@ -43,13 +44,13 @@ func (d *dispatcher) endSilent(now int64) {
 	}
 }
 
-// loseOrphans gives up on the workers of tasks that were alone for long enough.
+// loseOrphans reports orphaned tasks as lost if their workers have not reconnected by the deadline.
 func (d *dispatcher) loseOrphans(now int64) {
 	orphans := d.orphans[:0]
 	var gone []*task
 	for _, t := range d.orphans {
 		switch {
-		case d.tasks[t.number] != t || t.holder != nil || t.until == 0: // it is over, or has one again
+		case d.tasks[t.number] != t || t.holder != nil || t.until == 0: // the task is gone, or is no longer an orphan
 			t.orphaned = false
 		case now < t.until || len(gone) == maxLost:
 			orphans = append(orphans, t)
@@ -66,8 +67,7 @@ func (d *dispatcher) loseOrphans(now int64) {
 	}
 }
 
-// lose notes that tasks have lost the worker which they had, before they are given to
-// another.
+// lose commits that the tasks have lost their workers. After the commit, it queues the tasks for other workers.
 func (d *dispatcher) lose(gone []*task) {
 	list, until := make([]runop.Lost, len(gone)), make([]int64, len(gone))
 	for i, t := range gone {
@@ -77,8 +77,8 @@ func (d *dispatcher) lose(gone []*task) {
 		d.inbox.Add(func() {
 			for i, t := range gone {
 				switch {
-				case d.tasks[t.number] != t || t.until != until[i]: // it has had another since
-				case err != nil: // at the next tick again
+				case d.tasks[t.number] != t || t.until != until[i]: // the task is gone, or was reassigned
+				case err != nil: // try again at the next tick
 					d.markOrphan(t, t.until)
 				default:
 					t.until = 0

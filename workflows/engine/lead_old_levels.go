@@ -9,10 +9,10 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// ungroupedTroubles adds the steps that last failed below feature.RetryNow. They have no rows, and so no
-// group. Each name of a step makes one alarm in its workflow.
+// ungroupedTroubles adds alarms for steps whose last failure happened at a feature level below feature.RetryNow.
+// These failures have no rows, so they are in no failure group. There is one alarm for each workflow and step name.
 func (d *dispatcher) ungroupedTroubles(v *core.View, now int64, add adder) error {
-	affected := map[string]int{} // by subject
+	affected := map[string]int{} // the number of failing steps for each alarm subject
 	for number, steps := range d.troubles.failing {
 		for _, f := range steps {
 			if d.troubles.index.groupOf[number] != nil || !f.lasts(now) {

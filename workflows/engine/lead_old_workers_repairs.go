@@ -8,16 +8,16 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A worker of an earlier release cannot replay a history that a person has repaired. A run that was
-// retried is only ever given to newer ones. But a person may also resolve a step of a run that an
-// older worker has: then it is taken away from that, as if the worker was lost.
+// A worker of an earlier release cannot replay a history that a person has repaired. So a retried run is assigned
+// only to newer workers. A person may also resolve a step while an older worker holds the run. The leader then
+// revokes the run, as if that worker had been lost.
 
-// replays reports whether a worker knows all that may be in the history of a run.
+// replays reports whether the worker can replay any repairs in the run's history.
 func (s *Session) replays(r *rows.Run) bool {
 	return r.Needs() < replayrules.Repaired || s.rules >= r.Needs()
 }
 
-// takeAway takes a run from a worker that cannot go on with it.
+// takeAway revokes a run from a worker that is too old to continue it.
 func (d *dispatcher) takeAway(t *task) {
 	t.revoke("a person has resolved a step of it: only newer workers can go on")
 	delete(t.holder.held, t.number)
@@ -28,7 +28,7 @@ func (d *dispatcher) takeAway(t *task) {
 	}
 }
 
-// known returns the entries that a worker may have: those before the first that it does not know.
+// known cuts the entries off before the first entry that the worker is too old to understand.
 func (s *Session) known(entries []workflows.Entry) []workflows.Entry {
 	if s.rules >= replayrules.Repaired {
 		return entries

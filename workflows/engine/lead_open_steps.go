@@ -27,23 +27,25 @@ const (
 // StepToComplete is a step to which a person gives a result.
 type StepToComplete struct {
 	Run    string
-	Number uint64 // of the run; 0: the last of the id
+	Number uint64 // the run's number; 0 means the latest run with the id
 	Name   string
-	Seq    uint64 // 0: the only open one of the name
-	Result []byte // JSON; empty: it is an error
+	Seq    uint64 // 0 means the only open step with this name
+	Result []byte // JSON; empty if the step is given an error
 }
 
-// FoundStep is the step as an operation names it.
+// FoundStep identifies a step for the operation that completes it.
 type FoundStep struct {
-	Number  uint64         // of the run
-	Seq     uint64         // 0: nobody knows
-	Through event.Revision // where the run's history ended
+	Number  uint64         // the run's number
+	Seq     uint64         // the step's sequence number, or 0 if it is unknown
+	Through event.Revision // the last revision of the run's history at the time of the search
 }
 
-// FindStep finds the one open step that is meant: check_failed if there is none, or several. A worker
-// with the run's code knows. Without one the history says which steps have begun, but not
-// which the code has only asked for: so a step of which nothing is recorded is taken for open. The
-// node must lead, and have applied all that the answer must reflect.
+// FindStep finds the open step that s describes. It returns check_failed if no step matches, or if several do.
+//
+// It asks a worker that has the run's code. If no worker can answer, it reads the history. The history lacks steps
+// that the code has requested but not yet recorded, so FindStep then assumes that an unrecorded step is open.
+//
+// The node must be the leader, and must have applied the commits that the answer must reflect.
 func (e *Engine) FindStep(ctx context.Context, s StepToComplete) (FoundStep, error) {
 	d := e.leading.Load()
 	if d == nil {
@@ -108,7 +110,7 @@ func listSteps(steps []history.OpenStep) string {
 	return strings.Join(list, ", ")
 }
 
-// askOpenSteps asks a worker for the open steps of a run; known is false if none can say it.
+// askOpenSteps asks a worker for the open steps of a run. known is false if no worker can answer.
 func (e *Engine) askOpenSteps(ctx context.Context, r *rows.Run, s *StepToComplete) (open []history.OpenStep, known bool, err error) {
 	var input jsonwrite.Object
 	input.String("name", s.Name).JSON("result", s.Result)
@@ -119,7 +121,7 @@ func (e *Engine) askOpenSteps(ctx context.Context, r *rows.Run, s *StepToComplet
 	case ctx.Err() != nil:
 		return nil, false, ctx.Err()
 	case errors.Is(err, context.DeadlineExceeded), event.CodeOf(err) == event.CodeUnavailable, failure != nil:
-		return nil, false, nil // the worker may be an older one, or the code cannot go on
+		return nil, false, nil // the worker may be too old for this query, or the run's code cannot continue
 	case err != nil:
 		return nil, false, err
 	}
@@ -132,11 +134,11 @@ func (e *Engine) askOpenSteps(ctx context.Context, r *rows.Run, s *StepToComplet
 		step := list.Value().Raw
 		open = append(open, history.OpenStep{Seq: jsonread.NumberOf(step, "seq"), Name: jsonread.Member(step, "name").Text(), Attempt: jsonread.NumberOf(step, "attempt")})
 	})
-	return open, steps.Kind == '[', nil // else the code has a query of that name
+	// An answer without a list of steps comes from the workflow's own query of the same name.
+	return open, steps.Kind == '[', nil
 }
 
-// stepsBegun returns the steps that have no result by the history of a run, as far as something of
-// them is recorded.
+// stepsBegun returns the steps that appear in a run's history or inbox and have no result yet.
 func (d *dispatcher) stepsBegun(r *rows.Run) (open []history.OpenStep, err error) {
 	v := d.node.View()
 	defer v.Close()

@@ -12,29 +12,32 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// The leader keeps only the front of each queue in memory. The other waiting runs are its overflow: they have
-// a row 'b' and no task. A queue knows between which numbers they lie, and reads them as its front shrinks.
+// The leader keeps only the front of each queue in memory. The other waiting runs are the queue's overflow. Each
+// has a rows.KindReady row, but no task. The queue remembers the range of their run numbers, and reads them as its
+// front shrinks.
 //
-// A worker of an earlier leader may have had a run of the overflow, if its row is older than this leader
-// (internal/rows/ready.go). Such a run is noted as lost when its turn comes.
+// If such a row was written before this node became leader, an earlier leader may have assigned the run to a worker
+// (internal/rows/ready.go). So the leader reports the run as lost before it assigns the run again.
 
-// maxFront is the length of a queue from which on new runs go to its overflow. Reading the overflow
-// adds up to a fifth, so that new runs cannot starve it.
+// maxFront is the queue length at which new runs start to go to the overflow. Runs read from the overflow may
+// exceed this length by a fifth, so that new runs cannot starve them.
 const maxFront = 10_000
 
 // overflows is what the leader knows about the overflows of all queues.
 type overflows struct {
-	front int  // maxFront, but in tests
-	used  bool // there has been an overflow
-	// began is the last stamp before this leader. Until adoptUntil, workers may show the runs that they have.
+	front int  // equals maxFront, except in tests
+	used  bool // some queue has overflowed under this leader
+	// began is the state's last timestamp before this node became leader. adoptUntil is the deadline for workers to
+	// report the runs that they already hold.
 	began, adoptUntil int64
-	// counts has all runs that need a worker, with or without a task.
+	// counts counts all runs that need a worker, whether or not they have a task.
 	counts map[demandOf]int
-	// moving counts the calls of MoveRuns. No overflow of their versions is read meanwhile.
+	// moving counts the active MoveRuns calls for each workflow version. refill skips the overflows of these
+	// versions.
 	moving map[workflows.Workflow]int
 }
 
-// demandOf is a demand for the workers of a workflow.
+// demandOf is the key by which runs that need a worker are counted: the workflow's name and the run's rows.Demand.
 type demandOf struct {
 	typ string
 	rows.Demand
@@ -44,11 +47,13 @@ func (k demandOf) pool() pool {
 	return pool{workflows.Workflow{Type: k.typ, Version: k.Version}, k.Rules}
 }
 
-// overflow is that of one queue.
+// overflow tracks the waiting runs of one queue that are not in memory.
 type overflow struct {
-	// pass is being read, in the order of numbers. Runs that come meanwhile wait for the next pass.
+	// pass is the range of run numbers that is being read, in ascending order. Runs that overflow meanwhile are
+	// added to next, which is read afterwards.
 	pass, next rows.RunRange
-	// suspects are the tasks that join the queue once they are noted as lost.
+	// suspects are tasks that may have had a worker under an earlier leader. They join the queue after they are
+	// reported as lost.
 	suspects []*task
 }
 
@@ -75,8 +80,8 @@ func (o *overflows) changed(n *note.Run) {
 	}
 }
 
-// loadReady takes over the runs that need a worker. They may have one, of the leader before: it has some
-// time to say so.
+// loadReady loads the runs that need a worker. The previous leader may have assigned them, so their workers get
+// adoptionTime to reconnect and claim them.
 func (d *dispatcher) loadReady(v *core.View) error {
 	all := rows.RunRange{From: 0, Below: math.MaxUint64}
 	err := all.TakeReady(v, math.MaxInt, func(r *rows.Run, _ int64) {
@@ -120,7 +125,7 @@ func (d *dispatcher) spills(t *task, n *note.Run) bool {
 	return true
 }
 
-// refill reads a piece of each overflow whose queue has room, and reports whether there was one.
+// refill reads one batch from each overflow whose queue has room. It reports whether it read any batch.
 func (d *dispatcher) refill() (read bool, _ error) {
 	for of, q := range d.queues {
 		o := &q.overflow
@@ -131,7 +136,7 @@ func (d *dispatcher) refill() (read bool, _ error) {
 		if o.isEmpty() || d.overflows.moving[of.Workflow] > 0 {
 			continue
 		}
-		d.first(q) // drops the tasks that wait no more
+		d.first(q) // drops tasks that no longer wait from the head of the queue
 		if len(q.tasks)+len(o.suspects) >= d.overflows.front+d.overflows.piece() {
 			continue
 		}
@@ -166,7 +171,8 @@ func (d *dispatcher) readOverflow(of pool, o *overflow) error {
 	})
 }
 
-// recall gives a run of an overflow its task, because a worker of an earlier leader has attempts of it.
+// recall creates the task for a run in an overflow. It is called when a worker reports step attempts of the run
+// that it started under an earlier leader.
 func (d *dispatcher) recall(v *core.View, number uint64) error {
 	if d.tasks[number] != nil {
 		return nil
@@ -203,7 +209,7 @@ func (d *dispatcher) waitingInOverflows() map[pool]int {
 	return waiting
 }
 
-// holdOverflow keeps the runs in the overflows of a version where they are, until release is called.
+// holdOverflow stops refill from reading the overflows of a workflow version, until release is called.
 func (d *dispatcher) holdOverflow(of workflows.Workflow) (release func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -218,7 +224,8 @@ func (d *dispatcher) holdOverflow(of workflows.Workflow) (release func()) {
 	}
 }
 
-// unbegunInOverflow is unbegunOf for the runs without a task. It takes a piece off rest.
+// unbegunInOverflow is like unbegunOf, but finds the runs that have no task. It reads one batch from the range
+// rest, and removes that batch from the range.
 func (d *dispatcher) unbegunInOverflow(of workflows.Workflow, rest *rows.RunRange) (runs []uint64, _ error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -14,13 +14,13 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// query is one that a worker was asked.
+// query is a workflow query that was sent to a worker and awaits its answer.
 type query struct {
 	id uint64
 	// The run's number, its last advance, and the last entry that the answer has to reflect.
 	run, advance, through uint64
 	session               *Session
-	done                  chan answer // has room for one
+	done                  chan answer // buffered, with capacity 1
 }
 
 type answer struct {
@@ -29,14 +29,14 @@ type answer struct {
 	err     error
 }
 
-// Query asks the code of a run, by the worker that has it or another of its version. The
-// node must lead, and have applied the commits that the answer must reflect.
+// Query sends a query to a run's code. It uses the worker that holds the run, or else another worker with the run's
+// version. The node must be the leader, and must have applied the commits that the answer must reflect.
 func (e *Engine) Query(ctx context.Context, id string, number uint64, name string, input []byte) ([]byte, *workflows.Error, error) {
 	d := e.leading.Load()
 	if d == nil {
 		return nil, nil, event.Errorf(event.CodeNotLeader, "this node does not lead")
 	}
-	// It goes to a worker in a message between others.
+	// Validate the query here, because it shares the worker's connection with other messages.
 	err := event.CheckName("query", name)
 	if err == nil {
 		err = check.JSON("input of query "+name, input)
@@ -74,7 +74,7 @@ func (d *dispatcher) awaitAnswer(ctx context.Context, q *query) answer {
 	}
 }
 
-// awaitAdvance waits about four seconds for a run's next advance.
+// awaitAdvance waits for a run's next advance, and gives up after about four seconds.
 func (d *dispatcher) awaitAdvance(ctx context.Context, t rows.Target, after uint64) error {
 	for wait := time.Millisecond; wait < time.Second; wait += wait / 4 {
 		v := d.node.View()
@@ -90,7 +90,7 @@ func (d *dispatcher) awaitAdvance(ctx context.Context, t rows.Target, after uint
 	return event.Errorf(event.CodeUnavailable, "the answer depends on the time at which run %s goes on, and it has not yet; see 'edri workflow show'", t.ID)
 }
 
-// ask sends a query to a worker, with the unread entries up to a number.
+// ask sends a query to a worker. It includes the run's unread inbox entries up to the entry number through.
 func (d *dispatcher) ask(t rows.Target, name string, input []byte, through uint64) (*query, error) {
 	v := d.node.View()
 	defer v.Close()
@@ -121,10 +121,10 @@ func (d *dispatcher) ask(t rows.Target, name string, input []byte, through uint6
 	return q, nil
 }
 
-// maxQueryEntryBytes bounds the entries that go with a query: a worker reads no message of much more.
+// maxQueryEntryBytes limits the inbox entries sent with a query. Workers do not accept much larger messages.
 const maxQueryEntryBytes = 512 << 10
 
-// firstEntries returns the first entries, as many as a query takes along.
+// firstEntries returns the leading entries that fit in maxQueryEntryBytes. The first entry is always included.
 func firstEntries(entries []workflows.Entry) []workflows.Entry {
 	bytes := 0
 	for i := range entries {
@@ -136,7 +136,7 @@ func firstEntries(entries []workflows.Entry) []workflows.Entry {
 	return entries
 }
 
-// workerForQuery returns a worker that can answer for a run, nil if there is none.
+// workerForQuery returns a worker that can answer a query about the run, or nil if there is none.
 func (d *dispatcher) workerForQuery(r *rows.Run) *Session {
 	if t := d.tasks[r.Number]; t != nil && t.holder != nil {
 		return t.holder
@@ -151,7 +151,8 @@ func (d *dispatcher) workerForQuery(r *rows.Run) *Session {
 	return s
 }
 
-// Holder returns the name of the worker that has a run, if this node leads and one has.
+// Holder returns the name of the worker that holds a run. It returns "" if no worker holds the run, or if this node
+// is not the leader.
 func (e *Engine) Holder(number uint64) string {
 	d := e.leading.Load()
 	if d == nil {
@@ -165,8 +166,8 @@ func (e *Engine) Holder(number uint64) string {
 	return ""
 }
 
-// Workers returns how many workers have a workflow's code; known is false where the node does
-// not lead.
+// Workers returns how many workers have a workflow's code. known is false unless this node is the leader and has
+// loaded the runs.
 func (e *Engine) Workers(of workflows.Workflow) (n int, known bool) {
 	d := e.leading.Load()
 	if d == nil {

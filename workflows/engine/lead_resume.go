@@ -9,11 +9,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A worker in another language has its machines at a host. If it loses the host, its steps go on, and it
-// connects to another. The new host has to replay the runs, so they are assigned again and not adopted.
-// No worker is noted as lost, and so no attempt counts.
+// A worker in a language other than Go relies on a host, which keeps the replay state of its runs. If the worker
+// loses its host, its steps keep running and it connects to another host. The new host must replay the runs, so the
+// leader assigns them again instead of letting the session adopt them. The worker is not reported as lost, so no
+// step uses up an attempt.
 
-// replace ends the session that a worker has had at another host, which may be frozen.
+// replace ends the session that the same worker had through its previous host. That host may be frozen.
 func (d *dispatcher) replace(s *Session) {
 	for old := range d.sessions {
 		if old != s && s.instance != "" && old.instance == s.instance && slices.Equal(old.workflows, s.workflows) {
@@ -23,8 +24,8 @@ func (d *dispatcher) replace(s *Session) {
 	}
 }
 
-// resume assigns a worker the runs of which it has attempts. With all, it also assigns the other runs that
-// the instance has had.
+// resume gives a reconnected worker the attached runs, for which it still has step attempts. If all is set, the
+// worker also gets the other runs that its instance held.
 func (d *dispatcher) resume(s *Session, all bool, attached []uint64) {
 	numbers := attached
 	for i := 0; all && s.instance != "" && i < len(d.orphans); i++ {
@@ -39,11 +40,12 @@ func (d *dispatcher) resume(s *Session, all bool, attached []uint64) {
 	numbers = slices.Compact(numbers)
 	for _, number := range numbers {
 		if t := d.tasks[number]; d.mayResume(s, t) {
-			d.markOrphan(t, d.node.Now()+int64(adoptionTime)) // the worker has come in time
+			// The worker has reconnected in time, so extend the deadline.
+			d.markOrphan(t, d.node.Now()+int64(adoptionTime))
 		}
 	}
-	// The old host's last advances may be on their way through the log. If the new host missed one, it would
-	// lose the run at its own first advance. An operation that loses no run follows them.
+	// The old host's last advances may not be applied yet. If the new host missed one, its own first advance would
+	// be refused and it would lose the run. So commit an empty LoseRuns as a barrier, and assign the runs after it.
 	d.node.Enqueue(ops.LoseRuns, runop.EncodeLose(nil), func(*event.Error) {
 		d.inbox.Add(func() { d.assignAgain(s, numbers) })
 	})

@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// Session is a worker's membership, on the leader.
+// Session is the leader's record of one connected worker.
 type Session struct {
 	dispatcher *dispatcher
 	name       string
@@ -24,26 +24,26 @@ type Session struct {
 	near       bool // see JoinNear
 	instance   string
 	sdk        string
-	joined     int64 // when, by the cluster's time
+	joined     int64 // when the worker joined, in cluster time
 
-	// Under the dispatcher's mu.
+	// The dispatcher's mu guards this group of fields.
 	credits int
-	load    workflows.Load // without Slots: not told
-	// assigned is how many runs it was given.
+	load    workflows.Load // Slots is 0 if the worker has not reported its load
+	// assigned counts the runs that were assigned in this session.
 	assigned uint64
 	held     map[uint64]*task
-	heard    int64 // when, by the cluster's time
+	heard    int64 // when the worker was last heard from, in cluster time
 
 	mu  sync.Mutex
 	out []workflows.Message
 	err error
 }
 
-// Join makes a worker one of the leader's.
+// Join registers a worker with the leader, and returns the worker's session.
 func (e *Engine) Join(w workflows.Worker) (*Session, error) { return e.join(w, false) }
 
-// JoinNear is Join for a worker in the leader's process, which calls Leave when it ends: its
-// silence says nothing.
+// JoinNear is like Join, for a worker in the leader's own process. The session never times out, so the worker must
+// call Leave when it stops.
 func (e *Engine) JoinNear(w workflows.Worker) (*Session, error) { return e.join(w, true) }
 
 func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
@@ -56,7 +56,7 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	// Under mu, so that it is not older than the notes about runs.
+	// Take the view while holding mu, so that it is not older than the notes that the dispatcher has handled.
 	v := d.node.View()
 	defer v.Close()
 	switch {
@@ -97,18 +97,18 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 		}
 	}
 	d.resume(s, w.Resumes, attached)
-	d.inbox.Add(func() {}) // there may be something to give out
+	d.inbox.Add(func() {}) // wake the loop, which may have runs for this worker
 	return s, nil
 }
 
-// adopt lets a worker keep a run that it has from before, unless it is another's.
+// adopt lets a worker keep a run from its previous session, unless the run has changed or another worker holds it.
 func (d *dispatcher) adopt(s *Session, h workflows.Held, r *rows.Run) bool {
 	// The worker may not know yet that its last advance was committed.
 	if r.Status != rows.StatusRunning || r.Is(rows.FlagPaused) || h.Advance != r.Advance && h.Advance+1 != r.Advance {
 		return false
 	}
 	if !slices.Contains(s.workflows, workflows.Workflow{Type: string(r.Type), Version: r.Version}) || !s.replays(r) {
-		return false // it goes on with another version, or only with newer workers
+		return false // the run now needs another workflow version, or a newer worker
 	}
 	t := d.tasks[h.Number]
 	if t == nil {
@@ -125,7 +125,7 @@ func (d *dispatcher) adopt(s *Session, h workflows.Held, r *rows.Run) bool {
 	return true
 }
 
-// tell puts a message to the worker.
+// tell queues a message for the worker.
 func (s *Session) tell(m workflows.Message) {
 	s.mu.Lock()
 	s.out = append(s.out, m)
@@ -143,10 +143,10 @@ func (s *Session) end(err error) {
 	wakeup.Send(s.ready)
 }
 
-// Ready has a token when there may be something to take.
+// Ready returns a channel that receives a value when Take may have messages or an error.
 func (s *Session) Ready() <-chan struct{} { return s.ready }
 
-// Take returns the messages for the worker since the last Take. An error is the session's end.
+// Take returns the messages queued for the worker since the last call. An error means that the session has ended.
 func (s *Session) Take(spare []workflows.Message) ([]workflows.Message, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -161,7 +161,7 @@ func (s *Session) Advanced(a workflows.Advanced) {
 	s.tell(workflows.Message{Advanced: &a})
 }
 
-// Ask sends the worker all entries of a run that had come when it asked.
+// Ask sends the worker all inbox entries of a run that were acknowledged before the call.
 func (s *Session) Ask(number uint64) {
 	d := s.dispatcher
 	d.node.WhenApplied(func() {
@@ -169,7 +169,7 @@ func (s *Session) Ask(number uint64) {
 	})
 }
 
-// Heard notes that the worker lives, and adds to the runs that it can be given.
+// Heard records that the worker is alive, and adds to its credits. Each credit lets the leader assign it one run.
 func (s *Session) Heard(credits int) {
 	d := s.dispatcher
 	d.mu.Lock()
@@ -181,7 +181,7 @@ func (s *Session) Heard(credits int) {
 	}
 }
 
-// Release gives a run back.
+// Release returns a run from the worker to the leader.
 func (s *Session) Release(number uint64) {
 	d := s.dispatcher
 	d.mu.Lock()
@@ -193,7 +193,7 @@ func (s *Session) Release(number uint64) {
 	}
 }
 
-// unassign is called with a task that has no worker any more, but may need one.
+// unassign clears a task's worker. It queues the task if the run still needs a worker, and otherwise deletes it.
 func (d *dispatcher) unassign(t *task) {
 	t.holder, t.until = nil, 0
 	if t.ready {
@@ -203,7 +203,7 @@ func (d *dispatcher) unassign(t *task) {
 	}
 }
 
-// Answer takes the answer to a query.
+// Answer passes the worker's answer to the caller that waits for the query.
 func (s *Session) Answer(a workflows.Answer) {
 	d := s.dispatcher
 	d.mu.Lock()
@@ -214,8 +214,8 @@ func (s *Session) Answer(a workflows.Answer) {
 	}
 }
 
-// Leave ends the session. Gracefully, the worker's runs go to others at once; else it may come
-// back for them.
+// Leave ends the session. If graceful is set, other workers get its runs immediately. Otherwise the worker has a
+// short time to reconnect and reclaim them.
 func (s *Session) Leave(graceful bool) {
 	d := s.dispatcher
 	d.mu.Lock()

@@ -8,20 +8,20 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// A worker runs as many steps at a time as it has slots; it holds more runs than that, since most
-// of them wait for something else. Whether a run needs a slot only its code knows. So a run never
-// waits here for one: it goes to a worker with free slots if there is one, else to the least busy.
-// Where its steps have to wait while another worker gets free slots, it is asked back.
+// A worker executes one step at a time in each of its slots. It holds more runs than it has slots, because most
+// runs wait for something else. Only a run's code knows whether the run needs a slot, so runs never wait for a slot
+// on the leader. A run goes to a worker with free slots, or else to the least busy worker. If its steps wait there
+// while another worker has free slots, the leader asks for the run back.
 
 // takes reports whether a worker can be given a task.
 func (s *Session) takes(*task) bool { return s.credits > 0 }
 
-// room returns how many of a worker's slots are free. Below 0 so many steps wait for one.
+// room returns the number of the worker's free slots. A result of -n means that n steps wait for a slot.
 func (s *Session) room() int {
-	if s.load.Slots == 0 { // it has told nothing yet, or is of a version that never does
+	if s.load.Slots == 0 { // the worker has not reported its load yet, or is too old to report it
 		return math.MaxInt
 	}
-	// Each run that it has not told of yet is taken for a step.
+	// Assume one step for each assigned run that the worker's last report does not include.
 	return s.load.Slots - s.load.Steps - int(s.assigned-s.load.Assigned)
 }
 
@@ -65,23 +65,24 @@ func (s *Session) Loaded(l workflows.Load) {
 	}
 	s.load = l
 	if d.ticks.next > d.ticks.last+int64(tick) {
-		d.inbox.Add(func() {}) // the loop would sleep longer
+		d.inbox.Add(func() {}) // wake the loop, which would otherwise sleep for more than a tick
 	}
 }
 
-// balance asks runs back whose steps wait for a slot, where another worker has free ones.
+// balance asks workers whose steps wait for slots to give runs back, if another worker has free slots.
 func (d *dispatcher) balance() {
 	free := map[*Session]int{}
 	var short []*Session
-	for s := range d.sessions { // in another order each time, since some may have nothing to give
+	// The random order matters, because some workers may have no run to give back.
+	for s := range d.sessions {
 		switch room := s.room(); {
 		case room < 0:
 			short = append(short, s)
 		case room == 0 || s.credits == 0:
 		case s.load.Slots > 0:
 			free[s] = room
-		case len(s.held) == 0 && s.rules >= replayrules.AllInputs: // else it is of a version that never tells
-			free[s] = 1 // at least
+		case len(s.held) == 0 && s.rules >= replayrules.AllInputs: // an older worker never reports its load
+			free[s] = 1 // an idle worker has at least one free slot
 		}
 	}
 	for to, room := range free {
@@ -91,14 +92,14 @@ func (d *dispatcher) balance() {
 		}
 		from := short[i]
 		short = slices.Delete(short, i, i+1)
-		// Half of the steps that wait there, so that short ones need not come one by one.
+		// Ask for at least half of the waiting steps, so that short steps do not move one at a time.
 		most := min(max(room, -from.room()/2), to.credits)
 		from.tell(workflows.Message{GiveBack: &workflows.GiveBack{Most: most, Workflows: to.workflows}})
-		d.ticks.changed(tick) // it may have nothing to give
+		d.ticks.changed(tick) // check again, because this worker may have no run to give back
 	}
 }
 
-// sharesWorkflowWith reports whether a worker knows a workflow that another knows too.
+// sharesWorkflowWith reports whether two workers have a workflow version in common.
 func (s *Session) sharesWorkflowWith(other *Session) bool {
 	return slices.ContainsFunc(other.workflows, func(of workflows.Workflow) bool { return slices.Contains(s.workflows, of) })
 }

@@ -9,30 +9,31 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// maxCounted is up to how many runs are counted one by one.
+// maxCounted limits how many runs a request counts by scanning rows.
 const maxCounted = 100_000
 
-// Stats is how runs are.
+// Stats has statistics about runs and workers.
 type Stats struct {
 	Running uint64 // counted up to 100,000
-	Ended   uint64 // that are known
-	// Advances that this node has executed since it runs, repeats included.
+	Ended   uint64 // ended runs that retention has not deleted
+	// Advances counts the advances that this node has applied since it started, including repeated advances.
 	Advances uint64
-	// Workers is how many sessions there are, and Ready how many runs need a worker and
-	// have none; 0 where the node does not lead.
+	// Workers is the number of worker sessions. Ready is the number of runs that wait for a worker. Both are 0 if
+	// this node is not the leader.
 	Workers, Ready int
-	// Failures are attempts at steps that have failed, counted as Advances are.
+	// Failures counts the failed step attempts that this node has applied since it started.
 	Failures uint64
-	// PausedByFailure and PausedByRequest are runs that are paused, FailingSteps steps whose last
-	// attempt has failed and that are tried again; 0 where the node does not lead.
+	// PausedByFailure and PausedByRequest count paused runs. FailingSteps counts the steps that are being retried
+	// after a failed attempt. All three are 0 if this node is not the leader.
 	PausedByFailure, PausedByRequest, FailingSteps int
-	// Unresolved are the runs that have failed, timed out or left unfinished work, and that nobody has dealt with; 0 where the node does not lead.
+	// Unresolved counts the runs that have failed, timed out or left unfinished work, and that nobody has dealt
+	// with. It is 0 if this node is not the leader.
 	Unresolved int
 	// Forgotten are the unresolved runs that retention has deleted, and that nobody has dismissed.
 	Forgotten uint64
 }
 
-// Stats returns how runs are. It costs a walk over the runs that are under way.
+// Stats returns statistics about runs and workers. It scans the runs that have not ended.
 func (e *Engine) Stats(v *core.View) (Stats, error) {
 	s := Stats{Advances: e.applier.Meter.Advances.Load(), Failures: e.applier.Meter.Failures.Load()}
 	prefix := rows.IndexPrefix(rows.FieldStatus, rows.StatusRunning.String())

@@ -17,15 +17,15 @@ import (
 
 const (
 	maxGroupsListed = 100
-	// notesTimeout is how long a reader waits for the dispatcher to take the notes before it.
+	// notesTimeout is how long eachFailureGroup waits for the dispatcher to handle its pending notes.
 	notesTimeout = 5 * time.Second
 )
 
-// failureIndex has all unresolved failures in the leader's memory, in about 60 bytes a run. A note only
-// says which run to read again, so the index cannot drift from the rows. It holds no error's text.
+// failureIndex keeps all unresolved failures in the leader's memory, using about 60 bytes for each run. A note only
+// says which run to read again, so the index cannot drift from the rows. The index stores no error messages.
 type failureIndex struct {
 	groups  map[string]*failureGroup
-	groupOf map[uint64]*failureGroup // by run
+	groupOf map[uint64]*failureGroup // keyed by run number
 	stale   []uint64                 // runs to read again
 }
 
@@ -34,10 +34,14 @@ type failureGroup struct {
 	id, workflow     string
 	state            workflows.FailureState
 	cause, errorType failures.Digest
-	runs             []failedRun // by number; never empty
+	runs             []failedRun // sorted by run number; never empty
 	alarmed          bool
-	blamed           bool // it is an alarm at once, because its step harms other runs
-	lacksRight       bool // it is an alarm at once, because only an administrator can help
+	// blamed means that the step probably kills its worker. That harms other runs, so it raises an alarm
+	// immediately.
+	blamed bool
+	// lacksRight means that a permission is missing. Only an administrator can fix that, so it raises an alarm
+	// immediately.
+	lacksRight bool
 }
 
 type failedRun struct {
@@ -51,7 +55,7 @@ func (g *failureGroup) place(number uint64) int {
 	return i
 }
 
-// observe remembers the run whose failure a note may have changed.
+// observe marks a run as stale if the note may have changed the run's failure.
 func (x *failureIndex) observe(noted any) {
 	var number uint64
 	var fails bool
@@ -116,7 +120,8 @@ func (x *failureIndex) remove(number uint64) {
 		return
 	}
 	delete(x.groupOf, number)
-	if i := g.place(number); i < len(g.runs)/2 { // move the shorter side: repairs begin with the oldest runs
+	// Shift the shorter side of the slice. Repairs remove the oldest runs first, which are at the front.
+	if i := g.place(number); i < len(g.runs)/2 {
 		copy(g.runs[1:], g.runs[:i])
 		g.runs = g.runs[1:]
 	} else {
@@ -127,8 +132,8 @@ func (x *failureIndex) remove(number uint64) {
 	}
 }
 
-// eachFailureGroup calls f under the dispatcher's lock, after the notes that have come so far. It reports
-// whether the leader has counted all runs.
+// eachFailureGroup waits until the dispatcher has handled its pending notes. It then calls f for each failure
+// group, under the dispatcher's lock. It reports whether the leader has finished its initial scan of the runs.
 func (e *Engine) eachFailureGroup(ctx context.Context, f func(*failureGroup)) (complete bool, _ error) {
 	d, err := e.leader()
 	if err != nil {
@@ -158,18 +163,19 @@ type FailureList struct {
 	Complete  bool
 	Repairs   []workflows.BulkProgress
 	Forgotten []workflows.ForgottenFailures
-	// OtherErrors has a few more texts of each group whose errors differ, by its id.
+	// OtherErrors maps a group's id to a few error messages that differ from the message of its example.
 	OtherErrors map[string][]string
 }
 
-// FailureGroup counts the runs that fail like an example.
+// FailureGroup counts the runs that failed in the same way, and has one of them as an example.
 type FailureGroup struct {
 	ID      string
 	Runs    int
 	Example Unresolved // the newest run
 }
 
-// ListFailures returns the failures of the workflows that shows accepts. Only the leader knows them.
+// ListFailures returns the unresolved failures of the workflows for which shows returns true. Only the leader can
+// answer.
 func (e *Engine) ListFailures(ctx context.Context, view func() *core.View, shows func(workflow string) bool) (list FailureList, err error) {
 	counts := map[[2]string]workflows.FailureCount{}
 	others := map[string][]failedRun{}

@@ -9,10 +9,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/failures"
 )
 
-// maxOtherErrors is how many texts a failure group shows beside its example's.
+// maxOtherErrors is how many error messages a failure group shows in addition to its example.
 const maxOtherErrors = 3
 
-// errorSums tell a group's errors apart: first by gist.Variant, then by their whole texts.
+// errorSums has two checksums that distinguish the errors in a group. The first covers the message's gist.Variant,
+// and the second covers the whole message.
 type errorSums [2]uint32
 
 func sumsOf(text string) errorSums {

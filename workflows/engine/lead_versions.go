@@ -16,37 +16,36 @@ import (
 )
 
 const (
-	// withdrawnAfter is how long the version of new runs may be without a worker, while an
-	// earlier one has some, before new runs begin with that: workers may just be restarted.
+	// withdrawnAfter is how long the version for new runs may have no worker while an earlier version has workers.
+	// After that, new runs start with the earlier version. The delay gives workers time to restart.
 	withdrawnAfter = 30 * time.Second
 	// moveEvery is how often the leader looks for runs that can begin with another version, and
 	// maxMoved how many it moves in one operation.
 	moveEvery = time.Second
 	maxMoved  = 1000
-	// refusalTime is more than a stopping worker takes to give back a run that it was just
-	// given.
+	// refusalTime is an upper bound on the time that a stopping worker needs to give back a newly assigned run.
 	refusalTime = time.Second
 )
 
-// versions are those of all workflows, for the leader. It tells the cluster which of them
-// workers serve.
+// versions is the leader's record of the versions of all workflows. The leader uses it to commit which versions
+// have workers.
 type versions struct {
 	of        map[string]*served
-	supported bool     // the cluster knows the operations
-	asked     int      // of these are under way
-	kept      []uint64 // runs that the cluster is to be told to leave with their version
-	moves     dueTime  // of movable runs
+	supported bool     // the cluster's feature level allows the version operations
+	asked     int      // the number of version operations in flight
+	kept      []uint64 // runs that must keep their version; this is not committed yet
+	moves     dueTime  // schedules the search for runs to move to another version
 }
 
-// served are the versions of one workflow.
+// served tracks the versions of one workflow and their workers.
 type served struct {
 	rows.NewRuns
-	highest uint32         // that is defined
-	workers map[uint32]int // sessions, by version
-	// missing is since when the version of new runs has no worker, while an earlier one has; 0:
-	// it is not so. A new leader begins to count anew, and nothing counts while all are away.
+	highest uint32         // the highest defined version
+	workers map[uint32]int // the number of sessions for each version
+	// missing is the time since which the version for new runs has had no worker while an earlier version has had
+	// one. Otherwise it is 0. It is reset by a leader change, and while the workflow has no workers at all.
 	missing int64
-	// expected: the version of new runs was defined a moment ago, and no worker of it has come.
+	// expected means that the version for new runs was just defined, and none of its workers has connected yet.
 	expected bool
 }
 
@@ -59,7 +58,7 @@ func (v *versions) get(typ string) *served {
 	return s
 }
 
-// load reads the versions that the cluster was told.
+// load reads the committed versions of all workflows.
 func (v *versions) load(view *core.View) error {
 	for b, err := range Definitions(view) {
 		if err != nil {
@@ -74,7 +73,7 @@ func (v *versions) load(view *core.View) error {
 			return err
 		}
 		v.changed(note.Versions{Type: string(d.Name), Highest: d.Version, NewRuns: n})
-		v.get(string(d.Name)).expected = false // it is not new
+		v.get(string(d.Name)).expected = false // the version was defined before this node became leader
 	}
 	return nil
 }
@@ -105,18 +104,18 @@ func (v *versions) left(worker *Session) {
 	}
 }
 
-// keep lets a run stay with its version: its worker is gone, and may have called the code.
+// keep pins a run to its version, because its worker has left and may already have executed the run's code.
 func (v *versions) keep(t *task) {
 	t.free = false
 	v.kept = append(v.kept, t.number)
 }
 
-// next returns which version the cluster is to be told; 0: it knows. due is when that may change
-// though nothing else does; 0: it will not.
+// next returns the version to commit as the served version, or 0 if no change is needed. due is the time at which a
+// timeout may change the result, or 0 if no timeout is pending.
 func (s *served) next(now int64) (version uint32, due int64) {
 	newest := uint32(0)
 	for version := range s.workers {
-		if version <= s.highest { // else its definition is on its way
+		if version <= s.highest { // a higher version's definition has not been applied yet
 			newest = max(newest, version)
 		}
 	}
@@ -142,8 +141,8 @@ func (s *served) next(now int64) (version uint32, due int64) {
 	return newest, 0
 }
 
-// updateVersions tells the cluster which versions workers serve now, and moves runs that wait for
-// others.
+// updateVersions commits which versions workers serve now. It also moves runs that wait for a version without
+// workers (see movable).
 func (d *dispatcher) updateVersions(now int64) {
 	v := &d.versions
 	if !v.supported {
@@ -152,9 +151,9 @@ func (d *dispatcher) updateVersions(now int64) {
 		view.Close()
 	}
 	if !v.supported {
-		d.ticks.changed(tick) // nobody tells when it is raised
+		d.ticks.changed(tick) // poll, because no note announces a new feature level
 	}
-	if !v.supported || v.asked > 0 { // its outcome is a change
+	if !v.supported || v.asked > 0 { // an operation in flight causes another tick when it completes
 		return
 	}
 	if n := min(len(v.kept), maxMoved); n > 0 {
@@ -165,7 +164,7 @@ func (d *dispatcher) updateVersions(now int64) {
 				v.kept = append(v.kept, kept...)
 			}
 		})
-		return // before any is moved
+		return // these runs must be pinned before any run is moved
 	}
 	for typ, s := range v.of {
 		next, due := s.next(now)
@@ -186,7 +185,7 @@ func (d *dispatcher) updateVersions(now int64) {
 	}
 }
 
-// proposeVersionOp has an operation executed; done may be nil.
+// proposeVersionOp proposes an operation. The leader's loop then calls done with the result, unless done is nil.
 func (d *dispatcher) proposeVersionOp(op uint32, body []byte, done func(*event.Error)) {
 	d.versions.asked++
 	d.node.Enqueue(op, body, func(err *event.Error) {
@@ -199,8 +198,8 @@ func (d *dispatcher) proposeVersionOp(op uint32, body []byte, done func(*event.E
 	})
 }
 
-// movable returns runs that wait for a version without workers, though nobody asked for it, and
-// could begin with that of new runs, which has some.
+// movable returns the waiting runs that the leader can move to the version for new runs. That version must have
+// workers. A run's own version must have none, and must not have been requested explicitly.
 func (d *dispatcher) movable() []uint64 {
 	var runs []uint64
 	for of, q := range d.queues {
@@ -221,8 +220,7 @@ func (d *dispatcher) movable() []uint64 {
 	return runs
 }
 
-// unbegunOf returns the runs of a version that have no worker and of which nothing is recorded,
-// the first started first.
+// unbegunOf returns the runs of a version that have no worker and whose code has recorded nothing, oldest first.
 func (d *dispatcher) unbegunOf(of workflows.Workflow) []uint64 {
 	var runs []uint64
 	for number, t := range d.tasks {
@@ -234,5 +232,5 @@ func (d *dispatcher) unbegunOf(of workflows.Workflow) []uint64 {
 	return runs
 }
 
-// isMovable reports whether a person may move a run: it may be paused.
+// isMovable reports whether a person may move the run to another version. Paused runs can be moved too.
 func (t *task) isMovable() bool { return t.unbegun && t.ready && t.holder == nil && t.until == 0 }

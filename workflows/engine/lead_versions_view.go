@@ -17,25 +17,25 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// Versions are those of a workflow.
+// Versions describes the versions of one workflow.
 type Versions struct {
 	Workflow string
-	NewRuns  uint32 // new runs begin with it
-	Set      bool   // by a person
-	// Versions are in use, or defined, or that of new runs, the newest first.
+	NewRuns  uint32 // the version with which new runs start
+	Set      bool   // a person has set NewRuns
+	// Versions lists the versions in use, the highest defined version and the version for new runs, newest first.
 	Versions []Version
 }
 
-// Version says who needs a version of a workflow, and who has it.
+// Version counts the workers and runs of one workflow version.
 type Version struct {
 	Version uint32
 	Workers int
-	Running uint64 // runs under way, those also that wait
+	Running uint64 // runs that have not ended, including waiting runs
 	Waiting int    // runs that wait for a worker
 	Unbegun int    // runs without a worker whose code has recorded nothing: MoveRuns moves them
 }
 
-// leader returns the dispatcher, once it knows all that there is.
+// leader returns the dispatcher. It returns an error if this node is not the leader or is still loading the runs.
 func (e *Engine) leader() (*dispatcher, error) {
 	d := e.leading.Load()
 	if d == nil {
@@ -49,9 +49,9 @@ func (e *Engine) leader() (*dispatcher, error) {
 	return d, nil
 }
 
-// VersionsOf returns the versions of a workflow, or of all where name is empty, in the order of
-// their names. It counts the 100,000 runs under way that were started last; more says that there
-// are others. Only the leader knows of workers: elsewhere it is not_leader.
+// VersionsOf returns the versions of a workflow. If name is empty, it returns all workflows, sorted by name. It
+// counts only the newest 100,000 open runs, and more reports whether there are others. Only the leader knows the
+// workers, so other nodes return not_leader.
 func (e *Engine) VersionsOf(v *core.View, name string) (list []Versions, more bool, err error) {
 	return e.versionsOf(v, name, true)
 }
@@ -117,7 +117,7 @@ func (e *Engine) versionsOf(v *core.View, name string, countRuns bool) (list []V
 	return list, more, nil
 }
 
-// countRunning counts the runs under way.
+// countRunning counts the open runs of each version, and stops after maxCounted runs.
 func countRunning(v *core.View, get func(workflows.Workflow) *Version) (more bool, err error) {
 	prefix := rows.IndexPrefix(rows.FieldStatus, rows.StatusRunning.String())
 	it := v.Scan(rows.Table, prefix, rows.KeyAfter(prefix), true)
@@ -135,7 +135,7 @@ func countRunning(v *core.View, get func(workflows.Workflow) *Version) (more boo
 	return false, it.Err()
 }
 
-// countWaiting counts workers and, with countRuns, the runs that have none.
+// countWaiting counts the workers of each version. If countRuns is set, it also counts the runs without a worker.
 func (d *dispatcher) countWaiting(get func(workflows.Workflow) *Version, countRuns bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -165,8 +165,9 @@ func (d *dispatcher) countWaiting(get func(workflows.Workflow) *Version, countRu
 	}
 }
 
-// MoveRuns lets the runs of a version that have no worker and whose code has recorded nothing
-// begin with another version; to 0 is that of new runs. It returns how many, also with an error.
+// MoveRuns moves runs from one workflow version to another. It moves only runs that have no worker and whose code
+// has recorded nothing. If to is 0, the target is the version for new runs. It returns the number of runs moved,
+// even if it also returns an error.
 func (e *Engine) MoveRuns(ctx context.Context, typ string, from, to uint32) (moved int, err error) {
 	d, err := e.leader()
 	if err != nil {
@@ -185,7 +186,7 @@ func (e *Engine) MoveRuns(ctx context.Context, typ string, from, to uint32) (mov
 	return moved, err
 }
 
-// move commits that runs begin with another version.
+// move commits the change of the runs' version, in batches.
 func (d *dispatcher) move(ctx context.Context, runs []uint64, to uint32) (moved int, _ error) {
 	for some := range slices.Chunk(runs, maxMoved) {
 		done := make(chan *event.Error, 1)
@@ -203,7 +204,7 @@ func (d *dispatcher) move(ctx context.Context, runs []uint64, to uint32) (moved 
 	return moved, nil
 }
 
-// toMove returns the runs of a version that can begin with another, and which that is.
+// toMove returns the runs of a version that can be moved, and the target version.
 func (d *dispatcher) toMove(of workflows.Workflow, to uint32) ([]uint64, uint32, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -10,15 +10,15 @@ import (
 // ConnectedWorker is a worker as the leader sees it.
 type ConnectedWorker struct {
 	Name      string
-	Joined    int64 // by the cluster's time
+	Joined    int64 // when the worker joined, in cluster time
 	Workflows []workflows.Workflow
-	Runs      int    // that it has in its memory
-	Slots     int    // 0: it has not told them
+	Runs      int    // the number of runs in the worker's memory
+	Slots     int    // 0 if the worker has not reported its slots
 	SDK       string // see workflows.Worker
 }
 
-// ConnectedWorkers returns the workers by name, and then by the time of joining. It leaves out the workflows that
-// hides names, their runs, and workers that have no other workflow. Only the leader can answer.
+// ConnectedWorkers returns the workers, sorted by name and then by join time. It omits the workflows for which
+// hides returns true, their runs, and workers that have only hidden workflows. Only the leader can answer.
 func (e *Engine) ConnectedWorkers(hides func(workflow string) bool) (list []ConnectedWorker, _ error) {
 	d, err := e.leader()
 	if err != nil {
@@ -38,7 +38,7 @@ func (e *Engine) ConnectedWorkers(hides func(workflow string) bool) (list []Conn
 	return list, nil
 }
 
-// countHeldLocked counts the worker's runs of some of its workflows.
+// countHeldLocked counts the worker's runs that belong to the given subset of its workflows.
 func (s *Session) countHeldLocked(of []workflows.Workflow) (runs int) {
 	if len(of) == len(s.workflows) {
 		return len(s.held)

@@ -8,27 +8,29 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// Listed is a run of a list.
+// Listed is one run in the result of List.
 type Listed struct {
 	Run
-	Details // without Open
+	Details // Details.Open is not filled in
 }
 
-// List returns runs that match a filter, up to limit. Where the filter says by equality or
-// not at all where to look, the last started are first; where it gives only a range or a
-// prefix of an attribute, these with the highest value, and of one value the last started.
-// Cursor is empty or that of the page before; more is empty when there are no more. From now
-// the filter's times are counted back that say how long ago.
+// List returns up to limit runs that match a filter.
+//
+// The newest runs come first, unless the filter narrows the search only by a range or a prefix of an attribute. In
+// that case the highest attribute value comes first, and runs with equal values are sorted newest first.
+//
+// cursor is empty for the first page. more is the cursor for the next page, and is empty after the last page.
+// Relative times in the filter are counted back from now.
 func List(v *core.View, now time.Time, filter string, limit int, cursor string) (page []Listed, more string, err error) {
 	return ListVisible(v, now, nil, filter, limit, cursor)
 }
 
-// ListVisible is List without the runs of the workflows that hides names; nil: none.
+// ListVisible is like List, but omits the workflows for which hides returns true. hides may be nil.
 func ListVisible(v *core.View, now time.Time, hides func(workflow string) bool, filter string, limit int, cursor string) (page []Listed, more string, err error) {
 	return listPage(&listing.Lister{View: v, Now: now, Hides: hides, Limit: limit, MaxRows: listing.MaxLooked}, filter, cursor)
 }
 
-// ListOldest is ListVisible with the first started runs first, whatever the filter.
+// ListOldest is like ListVisible, but always returns the oldest runs first.
 func ListOldest(v *core.View, now time.Time, hides func(workflow string) bool, filter string, limit int, cursor string) (page []Listed, more string, err error) {
 	return listPage(&listing.Lister{View: v, Now: now, Hides: hides, Limit: limit, MaxRows: listing.MaxLooked, OldestFirst: true}, filter, cursor)
 }

@@ -14,29 +14,30 @@ import (
 
 // Plan is a retry or a reset that is ready to be proposed.
 type Plan struct {
-	// Repeats describes the work that is done again, for people.
+	// Repeats has human-readable descriptions of the work that will be done again.
 	Repeats []string
-	// Undecided is the work that a retry must name first.
+	// Undecided is the work that may have taken effect. The retry must list it in Retry.Repeat or Retry.Results.
 	Undecided []Undecided
-	// Warnings says what a retry cannot make up for.
+	// Warnings describes the problems that a retry cannot fix.
 	Warnings []string
-	// Risks has all that could go wrong, and Unaccepted those of them that the person has not accepted.
+	// Risks lists all risks of the plan. Unaccepted lists the risks that the person has not accepted.
 	Risks, Unaccepted []workflows.Risk
 
 	op      *runop.Reset
-	refusal error // for a risk that is not accepted
+	refusal error // the error that Op returns because a risk was not accepted
 }
 
 // Undecided is a step or a child that may have taken effect.
 type Undecided struct {
 	Name string // RUN#SEQ
 	Why  string
-	// RepeatOnly says that it takes no result. Name is then a step's name or a run's id.
+	// RepeatOnly means that the work can be repeated, but cannot be given a result. Name is then a step's name or a
+	// run's id.
 	RepeatOnly bool
 }
 
-// Op returns the encoded edri.v1.ResetRun; nil: the run is paused, and needs none. It is check_failed while
-// work is undecided, or a risk must be accepted first.
+// Op returns the encoded edri.v1.ResetRun, or nil if the run is paused and needs no reset. It returns check_failed
+// if work is undecided, or if a risk must be accepted first.
 func (p *Plan) Op() ([]byte, error) {
 	done := "or with --result NAME=JSON"
 	switch {
@@ -55,7 +56,7 @@ func (p *Plan) Op() ([]byte, error) {
 	if more := len(p.Undecided) - most; more > 0 {
 		list = append(list, fmt.Sprintf("and %d more", more))
 	}
-	if p.Undecided[0].RepeatOnly { // these come first
+	if p.Undecided[0].RepeatOnly { // RepeatOnly items are at the front of the list
 		var flags string
 		for _, u := range p.Undecided {
 			flags += " --repeat '" + u.Name + "'"
@@ -77,24 +78,26 @@ func publicPlan(p repair.Plan) Plan {
 // Retry asks for the retry of a failed run, as edri.v1.RetryRun does.
 type Retry struct {
 	Run        string
-	Number     uint64 // 0: the last of the id
+	Number     uint64 // 0 means the latest run with the id
 	Step, Note string
 	Repeat     []string
 	Results    map[string]string
-	// Preview says that the plan is only shown, which spares the search for awaited events.
+	// Preview means that the plan will only be shown, so the planner skips the search for awaited events.
 	Preview bool
-	// Accept has the risks that the person takes. With Strict, any other risk refuses the retry.
+	// Accept has the risks that the person accepts. If Strict is set, a retry with any other risk is refused.
 	Accept workflows.Risks
 	Strict bool
 }
 
-// PlanRetry plans the retry of a failed or paused run, on the leader. It is check_failed if the run cannot be retried.
+// PlanRetry plans the retry of a failed or paused run, on the leader. It returns check_failed if the run cannot be
+// retried.
 func (e *Engine) PlanRetry(ctx context.Context, view func() *core.View, ask Retry) (Plan, error) {
 	plan, err := repair.PlanRetry(ctx, view, e.Query, repair.Retry(ask))
 	return publicPlan(plan), err
 }
 
-// PlanReset plans the reset of a run to a revision: number 0 is the last of the id. Its errors are those of ResetInfoOf.
+// PlanReset plans the reset of a run to a revision. Number 0 means the latest run with the id. It returns the same
+// errors as ResetInfoOf.
 func PlanReset(v *core.View, id string, number uint64, revision event.Revision, dropSignals bool, reason string) (Plan, error) {
 	return Reset{Run: id, Number: number, Revision: revision, DropSignals: dropSignals, Reason: reason}.Plan(v)
 }
@@ -102,7 +105,7 @@ func PlanReset(v *core.View, id string, number uint64, revision event.Revision, 
 // Reset asks for the reset of a run, as edri.v1.ResetRun does.
 type Reset struct {
 	Run         string
-	Number      uint64 // 0: the last of the id
+	Number      uint64 // 0 means the latest run with the id
 	Revision    event.Revision
 	DropSignals bool
 	Reason      string
@@ -111,14 +114,14 @@ type Reset struct {
 	Strict bool
 }
 
-// Plan plans the reset. Its errors are those of ResetInfoOf.
+// Plan plans the reset. It returns the same errors as ResetInfoOf.
 func (ask Reset) Plan(v *core.View) (Plan, error) {
 	plan, err := repair.PlanReset(v, repair.Reset(ask))
 	return publicPlan(plan), err
 }
 
-// CheckResume is check_failed if resuming a run would repeat a step that a person must name. It leaves all
-// other refusals to the operation.
+// CheckResume returns check_failed if resuming a run would repeat a step that needs a person's confirmation. The
+// resume operation itself makes all other checks.
 func CheckResume(v *core.View, id string, number uint64) error {
 	planned, err := repair.PlanResume(v, id, number)
 	if err != nil {
@@ -129,43 +132,43 @@ func CheckResume(v *core.View, id string, number uint64) error {
 	return err
 }
 
-// ResetInfo has the facts about a run that its reset must name.
+// ResetInfo has the facts about a run that the reset operation must include.
 type ResetInfo struct {
 	Number  uint64
-	Through event.Revision // where its history ends
-	// Signals are those that are in the history after a revision, also as unhandled; none, if
-	// they are to be dropped.
+	Through event.Revision // the last revision of the run's history
+	// Signals has the signals in the history after the target revision, including unhandled signals. It is empty if
+	// the reset drops signals.
 	Signals []workflows.Signal
-	// Children are the ends of children that completed although the run was canceled, where it is
-	// reset to right before that: they are not started again.
+	// Children has the completion events of children that completed although the run was canceled. It is set only
+	// for a reset to just before the cancellation. These children are not started again.
 	Children []string
 }
 
-// ResetInfoOf collects the ResetInfo for a reset of a run to a revision: number 0 is the last of
-// the id. Where the signals are more than a reset can take it is too_large. A revision beyond
-// the history is invalid, and one at which the code has ended: it has nothing to go on with.
+// ResetInfoOf collects the ResetInfo for a reset of a run to a revision. Number 0 means the latest run with the id.
+// It returns too_large if the signals do not fit in a reset. It returns invalid if the revision is beyond the
+// history, or if the run's code had already ended at that revision.
 func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision, drop bool) (ResetInfo, error) {
 	info, err := repair.ResetInfoOf(v, id, number, revision, drop)
 	return ResetInfo(info), err
 }
 
-// RetryInfo has the facts about a failed run that its retry must name: a reset that forgets
-// failures.
+// RetryInfo has the facts about a failed run that the retry operation must include. A retry is a reset that
+// discards failures.
 type RetryInfo struct {
 	ResetInfo
-	Revision event.Revision // the last of its history that holds
+	Revision event.Revision // the last revision of the history that the retry keeps
 	Failures []event.Revision
 }
 
-// Revisions returns the failures as an operation has them.
+// Revisions returns Failures as plain integers, for use in an operation.
 func (i *RetryInfo) Revisions() []uint64 {
 	info := repair.RetryInfo{Failures: i.Failures}
 	return info.Revisions()
 }
 
-// RetryInfoOf collects the RetryInfo of a run: number 0 is the last of the id. It is check_failed if
-// the run has not failed, or if its code did more than end after the failure. An empty step means
-// all whose failures ended the run.
+// RetryInfoOf collects the RetryInfo of a run. Number 0 means the latest run with the id. An empty step selects all
+// steps whose failures ended the run. It returns check_failed if the run has not failed, or if its code did further
+// work after the failure.
 func RetryInfoOf(v *core.View, id string, number uint64, step string) (RetryInfo, error) {
 	info, err := repair.RetryInfoOf(v, id, number, step)
 	return RetryInfo{ResetInfo: ResetInfo(info.ResetInfo), Revision: info.Revision, Failures: info.Failures}, err

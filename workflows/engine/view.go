@@ -18,40 +18,43 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// Run is a run as the state has it.
+// Run describes a run as it is stored in the replicated state.
 type Run struct {
 	workflows.Run
 	Status         workflows.Status
 	Paused, Busy   bool
-	Queued         bool  // it waits for its permit
-	HashedIDs      bool  // its effect ids are hashes, not counted
+	Queued         bool  // the run waits for a permit from its queue
+	HashedIDs      bool  // the run's effect ids are hashes, not counters
 	Started, Ended int64 // nanoseconds since 1970; 0: not yet
 	Events         uint64
 	Unread         uint64
 	Open           uint64
 	First, Next    uint64
-	Signals        []string // names of those that its code waits for
+	Signals        []string // the names of the signals that the run's code waits for
 }
 
-// Details are the fields of a run beyond those of Run.
+// Details has the information about a run that Run does not include.
 type Details struct {
 	Attributes, Memo []byte // JSON
 	Note, Parent     string
-	Scheduled        int64  // nanoseconds since 1970, the time for which a schedule started it; 0: none did
-	Result, Failure  []byte // JSON
-	Open             []Open
-	Failing          FailingStep // the first; zero: none
-	// PausedBy and CanceledBy are the principals who have asked for that; empty: nobody with a name.
+	// Scheduled is the run's scheduled time in nanoseconds since 1970, or 0 if no schedule started the run.
+	Scheduled       int64
+	Result, Failure []byte // JSON
+	Open            []Open
+	Failing         FailingStep // the first failing step, or the zero value if there is none
+	// PausedBy and CanceledBy are the principals who paused and canceled the run. Each is empty if no named
+	// principal did so.
 	PausedBy, CanceledBy string
-	Fault                string // of its code, which has paused it
-	// UnreadSignals counts the signals in its history that its code has not read, by name.
+	Fault                string // the error in the workflow's code that paused the run
+	// UnreadSignals counts, for each signal name, the signals in the history that the run's code has not read.
 	UnreadSignals map[string]uint64
-	// Unfinished is the work that it has left undone, or would if it ended now.
+	// Unfinished is the work that the run has left undone, or would leave undone if it ended now.
 	Unfinished []workflows.Unfinished
 	Lineage    Lineage
 }
 
-// ErrorText returns the beginning of the error with which the run ended, or else its fault.
+// ErrorText returns the beginning of the error with which the run ended. If there is no such error, it returns
+// Fault.
 func (d *Details) ErrorText() string {
 	if len(d.Failure) == 0 {
 		return d.Fault
@@ -59,10 +62,10 @@ func (d *Details) ErrorText() string {
 	return history.CutText(history.ErrorText(d.Failure))
 }
 
-// OpenKind is the kind of a run's wait, with the numbers of the schema.
+// OpenKind says what a run waits for. Its values match the protobuf schema.
 type OpenKind int
 
-// The kinds.
+// The values of OpenKind.
 const (
 	OpenTimer OpenKind = iota
 	OpenRequest
@@ -76,11 +79,11 @@ const (
 type Open struct {
 	Kind OpenKind
 	Seq  uint64
-	Due  int64  // of a timer
+	Due  int64  // when the timer fires, if this is a timer
 	What string // a request's position, a child's ID/number, an event's type
 }
 
-// stateOf is a run as workers are told.
+// stateOf converts a run's row to the form that is sent to workers.
 func stateOf(r *rows.Run) workflows.Run {
 	return workflows.Run{
 		ID: string(r.ID), Number: r.Number, Type: string(r.Type), Version: r.Version,
@@ -89,7 +92,7 @@ func stateOf(r *rows.Run) workflows.Run {
 	}
 }
 
-// withSearchStart says of each part of a history where to look for it.
+// withSearchStart sets the journal position at which the search for each range of a history starts.
 func withSearchStart(history []workflows.Range, first event.Position) []workflows.Range {
 	for i := range history {
 		history[i].Since = first
@@ -97,7 +100,7 @@ func withSearchStart(history []workflows.Range, first event.Position) []workflow
 	return history
 }
 
-// RunOf returns the run of an id: the last, where number is 0.
+// RunOf returns the run with an id and a number. Number 0 means the latest run with the id.
 func RunOf(v *core.View, id string, number uint64) (Run, error) {
 	r, err := rows.FindRun(v, rows.Target{ID: []byte(id), Number: number})
 	if err != nil {
@@ -224,8 +227,8 @@ func openRow(v *core.View, r *rows.Run, kind byte, seq uint64, row []byte) (Open
 	return Open{Kind: OpenChild, Seq: seq, What: child.Name()}, nil
 }
 
-// Definitions yields the known workflows, as edri.v1.DefineWorkflow, in the order of their
-// names. The sequence ends with an error.
+// Definitions yields the known workflows as encoded edri.v1.DefineWorkflow messages, sorted by name. It stops after
+// the first error.
 func Definitions(v *core.View) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		it := v.Scan(rows.Table, []byte{rows.KindDefinition}, []byte{rows.KindDefinition + 1}, false)
@@ -249,7 +252,8 @@ func Definitions(v *core.View) iter.Seq2[[]byte, error] {
 type Lineage struct {
 	// Original is the run that began the work, before any continue-as-new, retry or reset.
 	Original uint64
-	// Undone has the revisions that a reset or retry has discarded, or that belong to another use of the id.
+	// Undone has the revisions that a reset or retry has discarded, or that belong to unrelated runs with the same
+	// id.
 	Undone []workflows.Range
 }
 
@@ -263,15 +267,15 @@ func LineageOf(v *core.View, number uint64) (Lineage, error) {
 	return Lineage(d.Lineage), err
 }
 
-// RightTo returns the right to do something to a run of a workflow, which the caller has named by its
-// id, and its number or 0.
+// RightTo returns the permission needed to apply verb to a run of a workflow. id and number identify the run as the
+// caller named it, so number may be 0.
 func RightTo(verb core.Verb, workflow, id string, number uint64) core.Right {
 	return rights.ToRun(verb, workflow, id, number)
 }
 
-// Working returns a run that can go on without time passing: its code is to be called, a step of
-// it is under way, or the leader looks for its earlier events. Paused runs do not count. ok is
-// false if all runs rest.
+// Working returns a run that can make progress without waiting for time to pass. Such a run needs its code called,
+// has a running step, or waits for the leader's search of past events. Paused runs are ignored. ok is false if all
+// runs are idle.
 func Working(v *core.View) (r Run, ok bool, err error) {
 	for _, kind := range []byte{rows.KindReady, rows.KindLook} {
 		if r, ok, err = firstUnpaused(v, kind); ok || err != nil {
@@ -281,7 +285,8 @@ func Working(v *core.View) (r Run, ok bool, err error) {
 	return r, ok, err
 }
 
-// firstUnpaused looks at the rows of a kind whose keys begin with a run's number.
+// firstUnpaused returns the first run that has a row of the given kind and is not paused. The keys of that kind
+// must begin with the run's number.
 func firstUnpaused(v *core.View, kind byte) (Run, bool, error) {
 	it := v.Scan(rows.Table, []byte{kind}, []byte{kind + 1}, false)
 	defer it.Close()

@@ -24,20 +24,20 @@ func FailingSteps(v *core.View, number uint64, limit int) (list []FailingStep, _
 	return list, err
 }
 
-// Unresolved is a run's failure that nobody has dealt with. The zero value is none.
+// Unresolved is a run's failure that nobody has dealt with. The zero value means that there is no failure.
 type Unresolved struct {
 	ID       string
 	Number   uint64
 	Workflow string
 	State    workflows.FailureState
 	Error    string // cut after 300 bytes
-	Step     string // that fails, in a run that has not ended
+	Step     string // the name of the failing step, if the run has not ended
 	// Unfinished describes the work that an ended run has left undone.
 	Unfinished string
-	Time       int64 // by the stamp; 0: its step is being retried
+	Time       int64 // the failure's timestamp, or 0 while the step is being retried
 
-	errorType string // of a pause: the class of its exception, or else its reason
-	blamed    bool   // its step probably kills its worker
+	errorType string // the error's type; for a paused run, the exception's class or else the reason for the pause
+	blamed    bool   // the step probably kills its worker
 }
 
 // Group returns the id of the failures with the same workflow, state, cause and unfinished work.

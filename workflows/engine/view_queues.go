@@ -11,7 +11,7 @@ func Queues(v *core.View) (list []workflows.QueueStatus, _ error) {
 	return queues.List(v)
 }
 
-// QueueOf returns a queue with one key, or with its busiest keys if key is empty.
+// QueueOf returns the status of a queue and of the given key. If key is empty, it includes the busiest keys.
 func QueueOf(v *core.View, name, key string) (workflows.QueueStatus, error) {
 	return queues.Describe(v, name, key)
 }
