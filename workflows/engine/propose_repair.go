@@ -171,5 +171,9 @@ func (i *RetryInfo) Revisions() []uint64 {
 // work after the failure.
 func RetryInfoOf(v *core.View, id string, number uint64, step string) (RetryInfo, error) {
 	info, err := repair.RetryInfoOf(v, id, number, step)
-	return RetryInfo{ResetInfo: ResetInfo(info.ResetInfo), Revision: info.Revision, Failures: info.Failures}, err
+	return publicRetryInfo(info), err
+}
+
+func publicRetryInfo(info repair.RetryInfo) RetryInfo {
+	return RetryInfo{ResetInfo: ResetInfo(info.ResetInfo), Revision: info.Revision, Failures: info.Failures}
 }
