@@ -21,12 +21,12 @@ import (
 // moved, a limit is broken, or an end misses entries that the code must see first (strict.go).
 func (x *execution) advance(o runop.Advance) ([]byte, error) {
 	result, err := x.advanceRun(o)
-	return result, refuses(o.ID, err)
+	return result, markAdvanceError(o.ID, err)
 }
 
-// refuses says of an error that it is the advance of a run that is refused, by the stream of
+// markAdvanceError says of an error that it is the advance of a run that is refused, by the stream of
 // its history: the worker must not take it for that of the effects in the same commit.
-func refuses(id []byte, err error) error {
+func markAdvanceError(id []byte, err error) error {
 	if refused, ok := errors.AsType[*event.Error](err); ok && refused.Stream == "" {
 		refused.Stream = workflows.HistoryStream(string(id))
 	}

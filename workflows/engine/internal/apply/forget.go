@@ -117,7 +117,7 @@ func (x *execution) forget(r *rows.Run) error {
 		return err
 	}
 	if last == r.Number {
-		if err := unlatest(x.tx, r); err != nil {
+		if err := restorePreviousRun(x.tx, r); err != nil {
 			return err
 		}
 	} else {
@@ -144,8 +144,8 @@ func (x *execution) forget(r *rows.Run) error {
 	return nil
 }
 
-// unlatest makes the run of an id before r the last one, if there is any.
-func unlatest(tx *core.Tx, r *rows.Run) error {
+// restorePreviousRun makes the run of an id before r the last one, if there is any.
+func restorePreviousRun(tx *core.Tx, r *rows.Run) error {
 	it := tx.Scan(rows.TextKey(rows.KindOlder, r.ID, 0), rows.TextEnd(rows.KindOlder, r.ID), true)
 	before := uint64(0)
 	if it.Next() {

@@ -99,7 +99,7 @@ func (x *execution) start(o runop.Start, from origin) (r *rows.Run, byThis bool,
 			return nil, false, err
 		}
 		if other != nil {
-			use, err := x.meet(&o, from, other)
+			use, err := x.resolveIDConflict(&o, from, other)
 			if use || err != nil {
 				return other, false, err
 			}
@@ -125,9 +125,9 @@ func (x *execution) start(o runop.Start, from origin) (r *rows.Run, byThis bool,
 	return r, true, err
 }
 
-// meet decides about the last run of a start's id: use it, or an error, or neither: then nothing
+// resolveIDConflict decides about the last run of a start's id: use it, or an error, or neither: then nothing
 // stands against the start.
-func (x *execution) meet(o *runop.Start, from origin, other *rows.Run) (use bool, err error) {
+func (x *execution) resolveIDConflict(o *runop.Start, from origin, other *rows.Run) (use bool, err error) {
 	if from.parent != nil {
 		switch made, err := x.madeBeforeReset(other, from.parent); {
 		case err != nil:

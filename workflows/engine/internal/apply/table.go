@@ -131,7 +131,7 @@ func (m *Machine) countedAdvance() func(*core.Tx, runop.Advance) ([]byte, error)
 }
 
 func (m *Machine) checkAdvanceOp(o runop.Advance) error {
-	return refuses(o.ID, m.checker().Check(o))
+	return markAdvanceError(o.ID, m.checker().Check(o))
 }
 
 // byID wraps an operation whose rights are those of rights.OnRun. If it names no number, a run of another

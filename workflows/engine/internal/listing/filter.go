@@ -41,8 +41,8 @@ const (
 	fieldOfGroup      = ".failure_group"
 )
 
-// yielding are the fields whose words an attribute may take.
-var yielding = []string{fieldOfError, fieldOfFailing, fieldOfLastError, fieldOfUnresolved, fieldOfGroup, fieldOfWaitsIn}
+// shadowable are the fields whose words an attribute may take.
+var shadowable = []string{fieldOfError, fieldOfFailing, fieldOfLastError, fieldOfUnresolved, fieldOfGroup, fieldOfWaitsIn}
 
 // pausedStatus is the status that commands print for a paused run. A filter finds such a run by
 // this status, and by "running".
@@ -59,15 +59,15 @@ type condition struct {
 	values []attr.Value
 }
 
-// subject is a run that is held against a filter. Fields that are not in its row are read when
+// candidate is a run that is held against a filter. Fields that are not in its row are read when
 // they are asked for.
-type subject struct {
+type candidate struct {
 	v    *core.View
 	run  *rows.Run
 	kept *rows.Details
 }
 
-func (s *subject) details() (*rows.Details, error) {
+func (s *candidate) details() (*rows.Details, error) {
 	if s.kept == nil {
 		row, err := s.v.Get(rows.Table, rows.NumberKey(rows.KindDetails, s.run.Number))
 		if err != nil {
@@ -83,7 +83,7 @@ func (s *subject) details() (*rows.Details, error) {
 }
 
 // errorType returns the type of the run's error, nil for none.
-func (s *subject) errorType() (attr.Value, error) {
+func (s *candidate) errorType() (attr.Value, error) {
 	if s.run.Status == rows.StatusRunning || s.run.Status == rows.StatusCompleted {
 		return nil, nil
 	}
@@ -103,7 +103,7 @@ func (s *subject) errorType() (attr.Value, error) {
 
 // lastError returns the text of the run's error, of its first failing step, or of the failure that has
 // paused it; nil for none.
-func (s *subject) lastError() (attr.Value, error) {
+func (s *candidate) lastError() (attr.Value, error) {
 	switch r := s.run; {
 	case r.Status == rows.StatusCompleted:
 	case r.Status != rows.StatusRunning:
@@ -126,7 +126,7 @@ func (s *subject) lastError() (attr.Value, error) {
 }
 
 // field returns the value of a field, nil for none.
-func (s *subject) field(name string) (attr.Value, error) {
+func (s *candidate) field(name string) (attr.Value, error) {
 	switch name {
 	case fieldOfID:
 		return string(s.run.ID), nil
@@ -169,7 +169,7 @@ func (s *subject) field(name string) (attr.Value, error) {
 }
 
 // holds reports whether the run matches.
-func (c *condition) holds(s *subject) (bool, error) {
+func (c *condition) holds(s *candidate) (bool, error) {
 	switch c.op {
 	case filter.And, filter.Or:
 		var open error
@@ -215,7 +215,7 @@ func (c *condition) holds(s *subject) (bool, error) {
 }
 
 // holdsForAQueue reports whether the run waits in a queue whose name matches.
-func (c *condition) holdsForAQueue(s *subject) (bool, error) {
+func (c *condition) holdsForAQueue(s *candidate) (bool, error) {
 	claims, err := queues.ViewClaims(s.v, s.run)
 	for _, claim := range claims {
 		named := func(want attr.Value) bool { return compares(c.op, string(claim.Queue), want) }

@@ -32,7 +32,7 @@ func (conditionBuilder) Join(op filter.Op, parts ...*condition) *condition {
 // Compare implements filter.Builder.
 func (b conditionBuilder) Compare(field filter.Token, op filter.Op, values []filter.Token) (*condition, error) {
 	c := &condition{op: op, field: field.Text}
-	if slices.Contains(yielding, "."+c.field) && len(b.declared[c.field]) == 0 {
+	if slices.Contains(shadowable, "."+c.field) && len(b.declared[c.field]) == 0 {
 		c.field = "." + c.field
 	}
 	types := fieldTypes(c.field, b.declared)

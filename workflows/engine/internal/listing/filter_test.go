@@ -87,7 +87,7 @@ func FuzzParseFilter(f *testing.F) {
 		}
 		// The condition can be applied to a run, and bounds a range.
 		if c != nil {
-			if _, err := c.holds(&subject{run: &rows.Run{Status: rows.StatusRunning}, kept: &rows.Details{}}); err != nil {
+			if _, err := c.holds(&candidate{run: &rows.Run{Status: rows.StatusRunning}, kept: &rows.Details{}}); err != nil {
 				t.Fatal(err)
 			}
 			spanOf(c, testDeclared)

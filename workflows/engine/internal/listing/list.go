@@ -54,7 +54,7 @@ func (l *Lister) List(filter, cursor string) (more string, err error) {
 		return "", err
 	}
 	if plan.Span != nil {
-		after, err = l.along(plan.Span, after)
+		after, err = l.scanSpan(plan.Span, after)
 	} else {
 		after, err = l.merge(plan, after)
 	}
@@ -78,7 +78,7 @@ func (l *Lister) look(number uint64) error {
 	if l.Hides != nil && l.Hides(string(r.Type)) {
 		return nil // it takes no room on the page: where pages end would tell whether it matches
 	}
-	s := &subject{v: l.View, run: r}
+	s := &candidate{v: l.View, run: r}
 	if l.where != nil {
 		if ok, err := l.where.holds(s); !ok || err != nil {
 			return err
@@ -133,8 +133,8 @@ func (l *Lister) merge(p *Plan, after []byte) ([]byte, error) {
 	}
 }
 
-// along is merge for a span of an index, from its end.
-func (l *Lister) along(s *rows.Span, after []byte) ([]byte, error) {
+// scanSpan is merge for a span of an index, from its end.
+func (l *Lister) scanSpan(s *rows.Span, after []byte) ([]byte, error) {
 	hi := s.Hi
 	if after != nil {
 		if bytes.Compare(after, hi) >= 0 {

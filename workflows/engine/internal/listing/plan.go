@@ -87,7 +87,7 @@ func (p *Plan) next(lowest bool) (number uint64, err error) {
 // as they start, so times of start bound the numbers.
 func PlanOf(v *core.View, c *condition, declared map[string][]attr.Type) (*Plan, error) {
 	p := &Plan{below: math.MaxUint64}
-	sources, rank, err := drive(v, c)
+	sources, rank, err := chooseIndex(v, c)
 	if err != nil {
 		return nil, err
 	}
@@ -120,14 +120,14 @@ const (
 	rankID
 )
 
-// drive returns sources that have every run which matches, and the rank of their index; rankNone
+// chooseIndex returns sources that have every run which matches, and the rank of their index; rankNone
 // if no index has them.
-func drive(v *core.View, c *condition) (best []*source, rank int, err error) {
+func chooseIndex(v *core.View, c *condition) (best []*source, rank int, err error) {
 	switch {
 	case c == nil:
 	case c.op == filter.And:
 		for _, part := range c.parts {
-			sources, r, err := drive(v, part)
+			sources, r, err := chooseIndex(v, part)
 			if err != nil {
 				return nil, rankNone, err
 			}
@@ -138,19 +138,19 @@ func drive(v *core.View, c *condition) (best []*source, rank int, err error) {
 	case c.op == filter.Or:
 		rank = rankID
 		for _, part := range c.parts {
-			sources, r, err := drive(v, part)
+			sources, r, err := chooseIndex(v, part)
 			if err != nil || r == rankNone || len(best)+len(sources) > maxSources {
 				return nil, rankNone, err
 			}
 			best, rank = append(best, sources...), min(rank, r)
 		}
 	case c.op == filter.Equal && len(c.values) <= maxSources:
-		return driveEqual(v, c)
+		return indexForEqual(v, c)
 	}
 	return best, rank, nil
 }
 
-func driveEqual(v *core.View, c *condition) (sources []*source, rank int, err error) {
+func indexForEqual(v *core.View, c *condition) (sources []*source, rank int, err error) {
 	field := c.field
 	switch field {
 	case fieldOfPaused, fieldOfFailing, fieldOfWaitsIn:

@@ -107,8 +107,8 @@ func (p *Permits) ask(q *queuerows.Queue, r *rows.Run, c *queuerows.Claim) error
 	return err
 }
 
-// shift takes a claim out of its state, and calls then, which gives it another or deletes it.
-func (p *Permits) shift(c *queuerows.Claim, then func(*queuerows.Queue, *queuerows.Key, *queuerows.Claim)) error {
+// changeState takes a claim out of its state, and calls then, which gives it another or deletes it.
+func (p *Permits) changeState(c *queuerows.Claim, then func(*queuerows.Queue, *queuerows.Key, *queuerows.Claim)) error {
 	q, err := p.queue(c.Queue)
 	if err != nil {
 		return err
@@ -141,13 +141,13 @@ func (p *Permits) Release(c *queuerows.Claim) error {
 			return err
 		}
 	}
-	return p.shift(c, func(*queuerows.Queue, *queuerows.Key, *queuerows.Claim) {
+	return p.changeState(c, func(*queuerows.Queue, *queuerows.Key, *queuerows.Claim) {
 		p.tx.Delete(queuerows.ClaimKey(c.Number, c.Seq))
 	})
 }
 
 // waitAgain gives a claim its old place in its line.
-func (p *Permits) waitAgain(c *queuerows.Claim) error { return p.shift(c, p.lineUp) }
+func (p *Permits) waitAgain(c *queuerows.Claim) error { return p.changeState(c, p.lineUp) }
 
 func (p *Permits) lineUp(q *queuerows.Queue, k *queuerows.Key, c *queuerows.Claim) {
 	l := &k.Lines[c.Priority-1]

@@ -55,15 +55,15 @@ type Retry struct {
 	Strict bool
 }
 
-// trialPatience is how long a plan waits for workers to replay histories.
-const trialPatience = 5 * time.Second
+// trialTimeout is how long a plan waits for workers to replay histories.
+const trialTimeout = 5 * time.Second
 
 // Query sends a query to a worker that has the code of a run.
 type Query func(ctx context.Context, id string, number uint64, name string, input []byte) ([]byte, *workflows.Error, error)
 
 // PlanRetry plans the retry of a failed or paused run, on the leader. It is check_failed if the run cannot be retried.
 func PlanRetry(ctx context.Context, view func() *core.View, query Query, ask Retry) (Plan, error) {
-	ctx, cancel := context.WithTimeout(ctx, trialPatience)
+	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
 	defer cancel()
 	verdicts := map[uint64]verdict{}
 	for {

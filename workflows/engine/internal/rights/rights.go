@@ -61,7 +61,7 @@ func verbTo(o *runop.Start, running, child bool) core.Verb {
 // ToStart returns the rights of a start. Those to the last run of its id are deferred, see MayMeet: the
 // node may be behind, and a repeated commit meets the run that it started itself.
 func ToStart(v *core.View, o *runop.Start, child bool) ([]core.Right, error) {
-	rights := append(On(core.Start, o.Type), meeting(o, o.Type, "", child)...)
+	rights := append(On(core.Start, o.Type), conflictRights(o, o.Type, "", child)...)
 	if v == nil || len(o.ID) == 0 {
 		return rights, nil
 	}
@@ -77,13 +77,13 @@ func ToStart(v *core.View, o *runop.Start, child bool) ([]core.Right, error) {
 		rights = append(rights, core.Right{Verb: verb, Object: core.Workflows, Name: string(other.Type), Of: of})
 	}
 	if string(other.Type) != string(o.Type) {
-		rights = append(rights, meeting(o, other.Type, of, child)...)
+		rights = append(rights, conflictRights(o, other.Type, of, child)...)
 	}
 	return rights, nil
 }
 
-// meeting returns the rights for which apply may ask if the start meets a run of a workflow.
-func meeting(o *runop.Start, typ []byte, of string, child bool) []core.Right {
+// conflictRights returns the rights for which apply may ask if the start meets a run of a workflow.
+func conflictRights(o *runop.Start, typ []byte, of string, child bool) []core.Right {
 	r := core.Right{Verb: core.Start, Object: core.Workflows, Name: string(typ), Of: of, Deferred: true}
 	rights := []core.Right{r}
 	if r.Verb = verbTo(o, true, child); r.Verb != core.Start {

@@ -170,8 +170,8 @@ func ForgetBacklog(tx *core.Tx, r *rows.Run) error {
 	return err
 }
 
-// owedAfter returns the position after which a run must not miss a deleted event in silence: the start of its chain.
-func owedAfter(v *core.View, r *rows.Run) (event.Position, error) {
+// chainStart returns the position after which a run must not miss a deleted event in silence: the start of its chain.
+func chainStart(v *core.View, r *rows.Run) (event.Position, error) {
 	b, err := ParseBacklog(v.Get(rows.Table, BacklogKey(r)))
 	if err != nil {
 		return 0, err

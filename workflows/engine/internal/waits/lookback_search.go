@@ -96,7 +96,7 @@ func (o *Finding) findFirst(v *core.View, query log.Query, selects func(*log.Rec
 	if err != nil {
 		return err
 	}
-	owed, err := owedAfter(v, r)
+	owed, err := chainStart(v, r)
 	if err != nil {
 		return err
 	}
