@@ -10,9 +10,10 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// An entry of the inbox becomes an event in a commit of the run's worker. So the entry keeps who has sent it.
+// An inbox entry becomes an event later, in a commit of the run's worker. So the entry stores its original sender.
 
-// actorOf returns the actor of an entry's event. The worker never stands in for an unknown sender.
+// actorOf returns the actor for the event that an inbox entry becomes. If somebody sent the entry but is unknown, the
+// actor stays empty, so that the worker does not appear as the sender.
 func actorOf(tx *core.Tx, e *rows.Entry) string {
 	sent := e.Actor != "" || e.Mail
 	switch string(e.Kind) {

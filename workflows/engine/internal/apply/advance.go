@@ -24,8 +24,8 @@ func (x *execution) advance(o runop.Advance) ([]byte, error) {
 	return result, markAdvanceError(o.ID, err)
 }
 
-// markAdvanceError says of an error that it is the advance of a run that is refused, by the stream of
-// its history: the worker must not take it for that of the effects in the same commit.
+// markAdvanceError marks an error as the refusal of an advance, by naming the run's history stream in it. The worker
+// can then tell this error from an error of the effects in the same commit.
 func markAdvanceError(id []byte, err error) error {
 	if refused, ok := errors.AsType[*event.Error](err); ok && refused.Stream == "" {
 		refused.Stream = workflows.HistoryStream(string(id))
@@ -40,7 +40,7 @@ func (x *execution) advanceRun(o runop.Advance) ([]byte, error) {
 	}
 	switch {
 	case r.Advance == o.Advance && r.Nonce == o.Nonce:
-		return advanced(r), nil // it is known already
+		return advanced(r), nil // This advance was already applied.
 	case r.Status != rows.StatusRunning:
 		return nil, event.Errorf(event.CodeRunEnded, "run %s has ended: %s", r.Name(), r.Status)
 	case r.Advance+1 != o.Advance:
@@ -116,7 +116,7 @@ func (x *execution) advanceBy(r *rows.Run, o *runop.Record) error {
 	return x.do(r, o)
 }
 
-// consume makes the next entry a part of the history.
+// consume moves the next inbox entry into the history, unless the worker rejects the entry.
 func (x *execution) consume(r *rows.Run, o *runop.Record) error {
 	if o.Entry != r.Read+1 || !r.Unread() {
 		return event.Errorf(event.CodeInvalid, "records: entry %d of run %s is not the next; it has consumed %d of %d", o.Entry, r.Name(), r.Read, r.Last)
@@ -189,7 +189,7 @@ func (x *execution) do(r *rows.Run, o *runop.Record) error {
 	return fmt.Errorf("a record does %d", o.Do)
 }
 
-// command decodes the command of a record, which Check has seen, and executes it.
+// command decodes and executes the command of a record. runop.AdvanceChecker has already validated the command.
 func command[T any](x *execution, r *rows.Run, o *runop.Record, decode func([]byte) (T, error), execute func(*execution, *rows.Run, T) error) error {
 	c, err := decode(o.Command)
 	if err != nil {

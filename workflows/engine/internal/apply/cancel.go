@@ -18,7 +18,7 @@ func (x *execution) cancel(o runop.WithNote) ([]byte, error) {
 	return changed(r), x.cancelRun(r, o.Note)
 }
 
-// cancelRun asks a run to end, once.
+// cancelRun asks a run to end. A second request has no effect.
 func (x *execution) cancelRun(r *rows.Run, reason []byte) error {
 	return x.cancelAs(x.tx.Actor(), r, reason)
 }

@@ -9,14 +9,13 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// A run that continues as new takes the signals along that its code did not receive. They
-// stand in its history, which apply does not read, and only its worker knows which they
-// are. The first of them go with the end (EndRun.signals), into the first event of the run
-// that is to come. The others go ahead of it, by advances, straight into that run's inbox: so
-// the commit that continues moves none of them, however many there are.
+// A run that continues as new passes its unreceived signals to the next run. These signals are in the history, which
+// apply cannot read, so the worker must send them. The first signals come with the end command (EndRun.Signals), and go
+// into the next run's first event. The worker sends the rest ahead, in earlier advances, directly into the next run's
+// inbox. So the final commit does not have to move them, however many there are.
 //
-// The signals that went ahead are void if the run ends otherwise, or another worker begins anew.
-// They are nobody's then, and a timer removes them.
+// Signals that were sent ahead become void if the run ends in another way, or if another worker starts sending them
+// again. Void signals belong to no run, and a timer deletes them.
 
 // maxVoided and maxVoidedBytes limit the void signals that are removed in one transaction.
 const (
@@ -24,7 +23,8 @@ const (
 	maxVoidedBytes = 4 << 20
 )
 
-// carry lets signals go ahead of a run's end, behind those that did.
+// carry appends signals to the inbox of the run that will continue r. from is the number of signals that were already
+// sent ahead. If it is 0, any earlier signals become void.
 func (x *execution) carry(r *rows.Run, signals []runop.Signal, from uint64) error {
 	c, err := rows.CarryOf(x.tx, r)
 	switch {
@@ -48,7 +48,7 @@ func (x *execution) carry(r *rows.Run, signals []runop.Signal, from uint64) erro
 	return nil
 }
 
-// carryTo puts a signal of the run before into the inbox of one that begins.
+// carryTo puts a signal of the previous run into the inbox of the new run.
 func carryTo(tx *core.Tx, next *rows.Run, s *runop.Signal) {
 	data := runop.SignalData(s)
 	next.Unreceived++
@@ -56,8 +56,8 @@ func carryTo(tx *core.Tx, next *rows.Run, s *runop.Signal) {
 	rows.Enter(tx, next, rows.Entry{Actor: s.Actor, Mail: true, Carried: true, Kind: []byte(workflows.KindSignal), Data: data})
 }
 
-// endCarry returns the signals that went ahead of a run's end, if they go on: the end says how
-// many they are, and 0 makes them void.
+// endCarry returns the signals that an ending run has sent ahead to the next run. signals is their number according to
+// the end command. If it is 0, the signals become void.
 func (x *execution) endCarry(r *rows.Run, signals uint64) (rows.Carry, error) {
 	c, err := rows.CarryOf(x.tx, r)
 	if err != nil {
@@ -76,14 +76,14 @@ func (x *execution) endCarry(r *rows.Run, signals uint64) (rows.Carry, error) {
 	return c, nil
 }
 
-// void has a timer remove the signals that went ahead, if any did.
+// void sets a timer that deletes the signals that were sent ahead, if there are any.
 func (x *execution) void(c rows.Carry) {
 	if c.Heir != 0 {
 		x.timers.Set(rows.Now(x.tx), runtimers.Void, c.Heir, 0)
 	}
 }
 
-// removeVoid removes the inbox of a run that never came.
+// removeVoid deletes one batch of the signals that were sent ahead to a run that never started.
 func (x *execution) removeVoid(number uint64) error {
 	keys, more, err := voided(x.tx, number)
 	if err != nil {

@@ -8,12 +8,13 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A cancel or a pause is meant for a chain. It may be acknowledged while the run's worker continues as new.
+// A cancel or a pause applies to a whole chain of runs. It must pass to the next run, because the cluster may
+// acknowledge it just while the run continues as new.
 
 const canceledBefore = "the run before it was asked to end"
 
-// carryCancel cancels the run that continues a canceled run. If that run has seen the cancel and continues
-// too, the code ignores cancels, and the third run ends without it.
+// carryCancel cancels the run that continues a canceled run. If two runs in a row see the cancel and still continue as
+// new, the code ignores cancels. The third run is then ended without calling its code.
 func (x *execution) carryCancel(r, next *rows.Run) error {
 	if !r.Is(rows.FlagCanceling) && !next.Is(rows.FlagCanceling) {
 		return nil
@@ -22,7 +23,7 @@ func (x *execution) carryCancel(r, next *rows.Run) error {
 	switch {
 	case err != nil:
 		return err
-	case next.Is(rows.FlagCanceling): // r has not seen it, and the entry has moved
+	case next.Is(rows.FlagCanceling): // r had not consumed the cancel, so the inbox entry has moved to next.
 		if isIdle(x.tx, next) {
 			return x.cancelIdle(d.CanceledBy, next, []byte(canceledBefore))
 		}

@@ -22,8 +22,8 @@ import (
 // continues leaves a row 'U' for each update that it has answered, until it is forgotten.
 // The repair of an ended run begins a new chain, whose runs find these rows through their row 'I'.
 
-// defers reports whether a worker's rejection of an update says that the code takes no more updates.
-// The words are part of the workers' protocol.
+// defers reports whether a worker has rejected an update because the code accepts no more updates. The text of that
+// error is part of the workers' protocol.
 func defers(tx *core.Tx, reject []byte) bool {
 	if len(reject) == 0 || tx.Feature() < feature.UpdatesAcrossRuns {
 		return false
@@ -40,12 +40,12 @@ func deferredUpdates(tx *core.Tx, r *rows.Run) ([][]byte, error) {
 	return rows.KeysIn(tx, rows.PairKey(rows.KindEntry, r.Number, 0), rows.PairKey(rows.KindEntry, r.Number, r.Read+1), int(r.Mail))
 }
 
+// AnsweredKey returns the key of the row 'U', which names the run of a chain that has answered an update.
 func AnsweredKey(chain uint64, id []byte) []byte {
 	return append(rows.NumberKey(rows.KindAnswered, chain), id...)
 }
 
-// answeredBefore returns the number of the run that has answered an update, and was continued by r
-// or by a run before r; 0: there is none.
+// answeredBefore returns the number of the earlier run in r's chain that has answered an update, or 0 if no run has.
 func answeredBefore(tx *core.Tx, r *rows.Run, id []byte) (uint64, error) {
 	chain, err := updateChain(tx, r)
 	if chain == r.Number || err != nil {
@@ -54,7 +54,7 @@ func answeredBefore(tx *core.Tx, r *rows.Run, id []byte) (uint64, error) {
 	return rows.ReadNumber(tx, AnsweredKey(chain, id))
 }
 
-// updateChain returns the number under which the rows 'U' of r's chain stand.
+// updateChain returns the run number under which the answered updates of r's chain are stored (rows 'U').
 func updateChain(tx *core.Tx, r *rows.Run) (uint64, error) {
 	if !r.Marked(rows.MarkOldChain) {
 		return r.First, nil
@@ -62,7 +62,7 @@ func updateChain(tx *core.Tx, r *rows.Run) (uint64, error) {
 	return rows.ReadNumber(tx, rows.NumberKey(rows.KindOldChain, r.Number))
 }
 
-// passUpdateChain lets the run that continues or repairs r find the same rows 'U'.
+// passUpdateChain gives the run that continues or repairs r access to the answered updates of r's chain.
 func passUpdateChain(tx *core.Tx, r, next *rows.Run) error {
 	chain, err := updateChain(tx, r)
 	if chain != r.Number && chain != next.First && err == nil {
@@ -84,7 +84,7 @@ func leaveAnswered(tx *core.Tx, r *rows.Run, ids [][]byte) error {
 	return nil
 }
 
-// forgetAnswered removes the row 'U' of an update, if r has left it.
+// forgetAnswered deletes the row 'U' of an update if that row points to r.
 func forgetAnswered(tx *core.Tx, r *rows.Run, id []byte) error {
 	if r.Status != rows.StatusContinued {
 		return nil

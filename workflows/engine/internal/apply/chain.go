@@ -7,11 +7,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A chain is a run with those that go on in its place, by a continuation or a reset while
-// it ran. All have its number as first. Who knows a chain by that (Ender) finds the last of
-// it by a row, since the runs between may be forgotten: the first too.
+// A chain is a run together with its successors. A run gets a successor if it continues as new, or is reset while it is
+// running. In all runs of a chain, First is the number of the first run, and an Ender knows the chain by this number. A
+// row maps the number to the last run, because retention may have deleted all earlier runs.
 
-// extendChain makes a run the last of the chain that it is in.
+// extendChain records that r is now the last run of its chain.
 func extendChain(tx *core.Tx, r *rows.Run) {
 	tx.Put(rows.NumberKey(rows.KindChain, r.First), binary.BigEndian.AppendUint64(nil, r.Number))
 }
@@ -34,7 +34,7 @@ func (x *execution) Chain(first uint64) (*rows.Run, error) {
 		last = first
 	}
 	r, err := x.Run(last)
-	// Versions that wrote no such row may have gone on from there.
+	// Older releases did not write the chain's row, so follow the links to any later runs.
 	for err == nil && r != nil && r.Next != 0 {
 		r, err = x.Run(r.Next)
 	}

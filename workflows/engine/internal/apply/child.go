@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// startChild starts a child. That it cannot be started is how it ended.
+// startChild starts a child. If the start is refused, the parent receives the refusal as the child's failure.
 func (x *execution) startChild(r *rows.Run, c runop.StartChild, replaces *rows.Run) error {
 	if row, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq)); err != nil {
 		return err
@@ -48,25 +48,25 @@ func (x *execution) startChild(r *rows.Run, c runop.StartChild, replaces *rows.R
 		return err
 	}
 	if replaces != nil && replaces.Status == rows.StatusFailed {
-		replaces.Next, replaces.Dirty = child.Number, true // so that nobody retries it
+		replaces.Next, replaces.Dirty = child.Number, true // This prevents a retry of the replaced child.
 	}
 	x.tx.Put(rows.PairKey(rows.KindChild, r.Number, c.Seq), rows.Pair(child.Number, uint64(c.OnClose)))
 	return nil
 }
 
-// madeBeforeReset reports whether a run is a child of the run that parent was reset from, or
-// of one before that: if the code starts the child again, the new one takes its place.
+// madeBeforeReset reports whether an earlier run started child, and parent has replaced that run through one or more
+// resets. If the code starts such a child again, the new child replaces it.
 func (x *execution) madeBeforeReset(child, parent *rows.Run) (bool, error) {
 	if child.Parent == 0 || child.Parent == parent.Number {
 		return false, nil
 	}
-	// They have the beginning of their histories in common. The run before may be forgotten
-	// by now, so the child itself says where that was.
+	// A run and its resets share their first event. The earlier run may be forgotten by now, so the child stores the
+	// position of that event.
 	d, err := rows.ReadDetails(x.tx, child.Number)
 	if err != nil || d.Root != 0 {
 		return d.Root == parent.Pin, err
 	}
-	before, err := x.Run(child.Parent) // versions that wrote no root
+	before, err := x.Run(child.Parent) // Older releases did not store Root.
 	if before == nil || err != nil {
 		return false, err
 	}
@@ -85,7 +85,7 @@ func (x *execution) cancelChild(r *rows.Run, c runop.CancelChild) error {
 	}
 	row, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq))
 	if row == nil || err != nil {
-		return err // it has ended
+		return err // The child has already ended.
 	}
 	number, _, err := rows.ParsePair(row, "child of a run")
 	if err != nil {
@@ -98,7 +98,7 @@ func (x *execution) cancelChild(r *rows.Run, c runop.CancelChild) error {
 	return x.cancelForParent(r.Number, child, rows.Clone(c.Reason))
 }
 
-// tellParent tells the parent of a run that has ended, or who goes on in its place.
+// tellParent delivers the outcome of r to its parent. If next continues r, next becomes the parent's child instead.
 func (x *execution) tellParent(r *rows.Run, o rows.Outcome, next *rows.Run) error {
 	if r.Parent == 0 {
 		return nil
@@ -110,9 +110,9 @@ func (x *execution) tellParent(r *rows.Run, o rows.Outcome, next *rows.Run) erro
 	}
 	number, onClose, err := rows.ParsePair(row, "child of a run")
 	if err != nil || number != r.Number {
-		return err // it was reset: the parent's child is another
+		return err // r was reset, so another run is now the parent's child.
 	}
-	if next != nil { // also where the parent has ended, and its children are still to be closed
+	if next != nil { // This also applies if the parent has ended and has not closed its children yet.
 		x.tx.Put(key, rows.Pair(next.Number, onClose))
 		return nil
 	}
@@ -168,7 +168,7 @@ func (x *execution) closeChildren(number uint64) error {
 			if parent, err := x.Run(number); err != nil {
 				return err
 			} else if parent != nil && parent.Status == rows.StatusTerminated && parent.Next != 0 {
-				continue // a reset does not interrupt its cleanup
+				continue // The parent's reset must not interrupt the child's cleanup.
 			}
 		}
 		switch onClose {

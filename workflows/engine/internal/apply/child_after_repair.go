@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// After a reset or a retry, the code may start a child whose id belongs to a child of the earlier run. If
-// that one is cleaning up, it stands in for the new child until it ends. The start waits in a row:
+// After a reset or a retry, the code may start a child whose id still belongs to a child of the earlier run. If the old
+// child is cleaning up, the parent waits for it to end before the new child starts. This row stores the pending start:
 //
 //	'a' BE8 number, BE8 seq     byte afresh | edri.v1.StartChildRun
 
@@ -72,7 +72,7 @@ func (x *execution) earlierChild(r *rows.Run, c *runop.StartChild) (*rows.Run, e
 		return nil, err
 	}
 	if taken, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, c.Seq)); taken != nil || err != nil {
-		return nil, err // startChild refuses it
+		return nil, err // startChild refuses the duplicate sequence number.
 	}
 	row, err := x.tx.Get(rows.PairKey(rows.KindChild, child.Parent, child.Seq))
 	if row != nil && rows.LastNumber(row) == runop.CloseTerminate && child.Status == rows.StatusRunning && !child.Is(rows.FlagCanceling) {
@@ -109,7 +109,7 @@ func (x *execution) startNextChild(parent, ended *rows.Run) (bool, error) {
 	return true, x.startChild(parent, c, ended)
 }
 
-// freshCause gives a start a cause that no other has.
+// freshCause gives a start a unique cause, so that the run gets new effect ids.
 func freshCause(tx *core.Tx, o *runop.Start) error {
 	key, err := tx.FreshKey()
 	o.Cause = []byte(key.String())
@@ -132,7 +132,7 @@ func adopt(tx *core.Tx, parent *rows.Run, seq uint64, child *rows.Run, onClose u
 	return nil
 }
 
-// disown spares a child the close policy of its ended parent, if that is still to be applied.
+// disown detaches a child from its ended parent, so that a pending close policy no longer applies to the child.
 func disown(tx *core.Tx, child *rows.Run) error {
 	key := rows.PairKey(rows.KindChild, child.Parent, child.Seq)
 	row, err := tx.Get(key)

@@ -27,7 +27,7 @@ func (x *execution) define(d runop.Definition) ([]byte, error) {
 		if _, err := x.permits.Declared(&d.Queue); err != nil {
 			return nil, err
 		}
-	case d.QueueField == nil && len(have.Queue.Name) > 0: // the worker may be older than queues
+	case d.QueueField == nil && len(have.Queue.Name) > 0: // The worker's release may not know queues.
 		kept = have.Queue.Name
 		d.KeepQueue(&have)
 	}
@@ -37,7 +37,7 @@ func (x *execution) define(d runop.Definition) ([]byte, error) {
 		return nil, err
 	}
 	if n.Served != 0 && n.Served < d.Version {
-		n.Served = d.Version // its worker is about to come
+		n.Served = d.Version // A worker with this version is about to connect.
 		putNewRuns(x.tx, &d, n)
 	}
 	x.tx.Note(note.Versions{Type: string(d.Name), Highest: d.Version, NewRuns: n})

@@ -11,18 +11,18 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// A run that waits for its delay has done nothing yet. So nothing has to be cleaned up where it
-// is canceled: it ends without its code.
+// A run that waits for its start delay has done nothing yet, so it needs no cleanup. A cancel ends it without calling
+// its code.
 
-// isIdle reports whether a run waits for its delay or its permit, and ends at once where it is canceled.
+// isIdle reports whether a run still waits for its delay or its permit, so that a cancel can end it at once.
 func isIdle(tx *core.Tx, r *rows.Run) bool {
 	if r.Queued() {
-		return r.Unbegun() // else it was reset, and its code has something to clean up
+		return r.Unbegun() // A queued run that has begun comes from a reset, and its code has work to clean up.
 	}
 	return r.Is(rows.FlagDelayed) && tx.Feature() >= feature.CancelDelayedRuns
 }
 
-// cancelIdle cancels a run that waits for its delay.
+// cancelIdle ends a run as canceled, without calling its code.
 func (x *execution) cancelIdle(actor string, r *rows.Run, reason []byte) error {
 	r.Set(rows.FlagCanceling, true)
 	why := history.Failure(workflows.ErrorCanceled, string(reason))
@@ -36,7 +36,7 @@ func (x *execution) cancelIdle(actor string, r *rows.Run, reason []byte) error {
 	return x.end(r, runop.EndRun{Status: rows.StatusCanceled, Outcome: rows.Outcome{Failure: why}})
 }
 
-// delayOf returns the time at which a run that waits for its delay begins, 0 for another.
+// delayOf returns the time at which a delayed run begins, or 0 if the run is not delayed.
 func delayOf(tx *core.Tx, r *rows.Run) (due int64, err error) {
 	if !isIdle(tx, r) || r.Queued() {
 		return 0, nil
@@ -49,7 +49,7 @@ func delayOf(tx *core.Tx, r *rows.Run) (due int64, err error) {
 	return due, err
 }
 
-// beginAt lets workers have a run from a time on; 0: now.
+// beginAt makes a run available to workers at the time due, or at once if due is 0.
 func (x *execution) beginAt(r *rows.Run, due int64) error {
 	if due == 0 {
 		return x.begin(r)

@@ -7,17 +7,15 @@
 //
 // Invariants, after every operation:
 //
-//   - The history of a run (its ranges of the stream run/ID) is all that its code needs to
-//     be run again; it is pinned from its first event until the run is forgotten, and
-//     until then a purge of it is refused.
-//   - Entries are numbered without a gap; read up to r.Read, come up to r.Last. Of the
-//     entries that were read, only deferred updates still have rows (carry_updates.go).
-//   - Each wait of a run has one row, whose end puts one entry into the inbox, in
-//     the commit that made it: a response, an event, a child's end, the time.
-//   - A run that has ended has no entries, timers, requests or waits. Entries of none are
-//     those of a run that is to come, or are removed by a timer.
-//   - A run has a row 'b' if and only if it needs a worker: its code is to be called, has
-//     steps under way, or something has come for it.
-//   - r.Open is the number of its rows 't', 'q', 'v', 'c' and 'P' of a sequence number above 0,
-//     r.Updates that of its rows 'u', and r.Answers the bytes of their answers.
+//   - A run's history (its ranges of the stream run/ID) is all that a replay needs. It is pinned from its first event
+//     until the run is forgotten, and a purge of it is refused until then.
+//   - Inbox entries are numbered without gaps. Entries up to r.Last have arrived, and entries up to r.Read are
+//     consumed. A consumed entry has no row, unless it is a deferred update (carry_updates.go).
+//   - Each open request, wait, child or timer has one row. The commit with its outcome adds one inbox entry.
+//   - An ended run has no entries, timers, requests or waits. Entries without a run were sent ahead to a future run, or
+//     a timer is deleting them.
+//   - A run has a row 'b' if and only if it needs a worker: its code must be called, it has running steps, or its inbox
+//     has unconsumed entries.
+//   - r.Open counts the run's rows 't', 'q', 'v', 'c' and 'P' with a sequence number above 0. r.Updates counts its rows
+//     'u', and r.Answers is the size of their answers.
 package apply

@@ -30,7 +30,7 @@ func (x *execution) endOp(r *rows.Run, o *runop.Record) error {
 	}
 	came := r.Last
 	if x.tx.Feature() >= feature.EndDespiteOwnEntries {
-		came = r.Came // without entries that this advance caused, such as a child's end
+		came = r.Came // Ignore entries that this advance caused, such as a child's end.
 	}
 	if came > r.Read && !c.Insist {
 		return event.Errorf(event.CodeCheckFailed, "run %s has %d entries that it has not consumed", r.Name(), r.Last-r.Read)
@@ -42,7 +42,7 @@ func (x *execution) endOp(r *rows.Run, o *runop.Record) error {
 	return x.end(r, c)
 }
 
-// stopped is the end of a run that does not end by its code.
+// stopped returns the end command for a run that is terminated or times out.
 func stopped(s rows.Status, reason string) runop.EndRun {
 	kind, typ := workflows.KindTerminated, workflows.ErrorTerminated
 	if s == rows.StatusTimedOut {
@@ -51,7 +51,8 @@ func stopped(s rows.Status, reason string) runop.EndRun {
 	return runop.EndRun{Status: s, Outcome: rows.Outcome{Failure: history.Failure(typ, reason)}, Kind: kind, Reason: reason}
 }
 
-// end ends a run.
+// end gives a run its final status, releases its open work and tells its parent. If the run continues as new, end also
+// starts the next run.
 func (x *execution) end(r *rows.Run, c runop.EndRun) error {
 	r.Dirty = true
 	if c.Kind != "" {
@@ -114,7 +115,7 @@ func (x *execution) end(r *rows.Run, c runop.EndRun) error {
 	return x.carryCancel(r, next)
 }
 
-// continueAs starts the run that goes on in the place of another.
+// continueAs starts the next run when r continues as new.
 func (x *execution) continueAs(r *rows.Run, c runop.EndRun, ahead rows.Carry, moved []rows.Entry) (*rows.Run, error) {
 	o := *c.Next
 	o.ID, o.Type, o.Correlation = r.ID, r.Type, r.Correlation
@@ -127,7 +128,7 @@ func (x *execution) continueAs(r *rows.Run, c runop.EndRun, ahead rows.Carry, mo
 	}
 	from := origin{before: r, ahead: ahead}
 	if len(o.Attributes) == 0 {
-		// As they are: the workflow may declare others by now.
+		// Copy the attributes without validation, because the workflow's declaration may have changed.
 		o.Attributes, from.attributes = attr.JSON(d.Attributes), d.Attributes
 	}
 	if o.Memo == nil {
@@ -136,7 +137,7 @@ func (x *execution) continueAs(r *rows.Run, c runop.EndRun, ahead rows.Carry, mo
 	if o.Timeout == 0 {
 		o.Timeout = d.Timeout
 	}
-	// The first event has as many of the signals as it can take.
+	// Put as many signals into the first event as fit.
 	room, n := limits.MaxPayload-len(o.Input)-len(o.Attributes)-len(o.Memo), 0
 	for ; n < len(c.Signals); n++ {
 		room -= len(runop.SignalData(&c.Signals[n])) + 1
@@ -150,11 +151,11 @@ func (x *execution) continueAs(r *rows.Run, c runop.EndRun, ahead rows.Carry, mo
 	from.signals = c.Signals[:n]
 	next, _, err := x.start(o, from)
 	if event.CodeOf(err) == event.CodeNotFound {
-		// Not as it stands: to its worker it would mean that the run itself is not there.
+		// Change the error code, because the worker would read not_found as "the run does not exist".
 		return nil, event.Errorf(event.CodeInvalid, "run %s cannot continue as new: %v", r.Name(), err)
 	}
 	if size := len(o.Input) + len(o.Attributes) + len(o.Memo); event.CodeOf(err) == event.CodeTooLarge && size > limits.MaxPayload {
-		// The memo and attributes were checked beside another input, or under a higher limit.
+		// The inherited memo and attributes passed the size check with a different input, or under a higher limit.
 		return nil, event.TooLarge("input to continue run "+r.Name()+" with, memo and attributes that go along, in bytes", int64(size), limits.MaxPayload)
 	}
 	if err != nil {
@@ -192,8 +193,8 @@ func (x *execution) continueAs(r *rows.Run, c runop.EndRun, ahead rows.Carry, mo
 	return next, nil
 }
 
-// clear ends all that a run waits for, and answers those who wait for it. When the run
-// continues, its unconsumed signals, updates and cancels move on.
+// clear cancels the open work of an ending run, and answers its open updates. If the run continues as new, clear
+// returns the unconsumed signals, updates and cancels for the next run.
 func (x *execution) clear(r *rows.Run, continues bool) (moved []rows.Entry, err error) {
 	if moved, err = x.clearInbox(r, continues); err != nil {
 		return nil, err
@@ -237,13 +238,14 @@ func (x *execution) clear(r *rows.Run, continues bool) (moved []rows.Entry, err 
 	return moved, err
 }
 
-// clearInbox takes all entries out of a run's inbox. Entries that do not move on are recorded.
+// clearInbox empties a run's inbox, and returns the entries that move to the next run. It records the other signals and
+// updates as unhandled, and also the results that a retry needs.
 func (x *execution) clearInbox(r *rows.Run, continues bool) (moved []rows.Entry, err error) {
 	deferred, err := deferredUpdates(x.tx, r)
 	if err != nil {
 		return nil, err
 	}
-	for len(deferred) > 0 || r.Unread() { // a record may bring another entry
+	for len(deferred) > 0 || r.Unread() { // Recording an event may add another entry.
 		var key []byte
 		if len(deferred) > 0 {
 			key, deferred = deferred[0], deferred[1:]
@@ -273,8 +275,8 @@ func (x *execution) clearInbox(r *rows.Run, continues bool) (moved []rows.Entry,
 	return moved, nil
 }
 
-// clearUpdates answers the updates of a run that are open, but for those that move on,
-// which go on there. If the run continues, its chain remembers the others.
+// clearUpdates answers a run's open updates with an error, except for the updates that move to the next run. If the run
+// continues as new, its chain remembers which updates the run has answered.
 func clearUpdates(tx *core.Tx, r *rows.Run, moved []rows.Entry, continues bool) error {
 	keep := map[string]bool{}
 	for i := range moved {

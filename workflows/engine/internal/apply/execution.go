@@ -16,7 +16,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// within calls f with the current execution, or with one that begins and ends here.
+// within calls f with the current execution. If there is none, it creates an execution and finishes it after f.
 func (m *Machine) within(tx *core.Tx, f func(*execution) error) error {
 	if m.current != nil {
 		return f(m.current)
@@ -31,11 +31,11 @@ func (m *Machine) within(tx *core.Tx, f func(*execution) error) error {
 		return err
 	}
 	x.put()
-	m.current = nil // who is told may begin another
+	m.current = nil // An Ender may start another execution.
 	for _, chain := range x.ended {
 		for _, e := range m.enders {
 			if err := e.RunEnded(tx.In(e.Name()), chain); err != nil {
-				// Not %w: an *event.Error in it would only fail the operation.
+				// Do not wrap with %w: an *event.Error would only fail the operation, but the node must stop.
 				return fmt.Errorf("tell %s of the end of run %d: %v", e.Name(), chain, err)
 			}
 		}
@@ -43,16 +43,16 @@ func (m *Machine) within(tx *core.Tx, f func(*execution) error) error {
 	return nil
 }
 
-// execution is one operation, timer or reaction while apply executes it. It has each run once, however
-// many of its parts change it, and writes their rows at its end. Code that needs only the
-// transaction and a given run is a plain function.
+// execution holds the state of one operation, timer or reaction to an event while apply executes it. It loads each run
+// once, and writes the changed runs at its end. Code that needs only the transaction and a given run is a plain
+// function.
 type execution struct {
 	m    *Machine
 	tx   *core.Tx
-	runs []*rows.Run // in the order in which they were read
-	// ended are chains of runs that have, by the numbers of their first.
+	runs []*rows.Run // the loaded runs, in the order of loading
+	// ended lists the chains that have ended in this execution, each by the number of its first run.
 	ended []uint64
-	trace runop.Trace // of the advance in execution
+	trace runop.Trace // the trace context of the current advance
 
 	timers  runtimers.Timers
 	permits queues.Permits
@@ -69,7 +69,7 @@ func newExecution(m *Machine, tx *core.Tx) *execution {
 	return x
 }
 
-// Run returns a run, nil if there is none of the number.
+// Run returns the run with a number, or nil if it does not exist.
 func (x *execution) Run(number uint64) (*rows.Run, error) {
 	for _, r := range x.runs {
 		if r.Number == number {
@@ -91,8 +91,7 @@ func (x *execution) Run(number uint64) (*rows.Run, error) {
 	return r, nil
 }
 
-// find returns the run that an operation names: the last one of the id, where it gives no
-// number.
+// find returns the run that an operation names. If t has no number, this is the latest run with the id.
 func (x *execution) find(t rows.Target) (*rows.Run, error) {
 	number := t.Number
 	if number == 0 {
@@ -111,7 +110,7 @@ func (x *execution) find(t rows.Target) (*rows.Run, error) {
 	return r, nil
 }
 
-// running is find for an operation that a run which has ended refuses.
+// running is like find, but returns an error if the run has ended.
 func (x *execution) running(t rows.Target) (*rows.Run, error) {
 	r, err := x.find(t)
 	if err == nil && r.Status != rows.StatusRunning {
@@ -120,10 +119,9 @@ func (x *execution) running(t rows.Target) (*rows.Run, error) {
 	return r, err
 }
 
-// put writes the rows of runs that were changed, and keeps the rows of those that need a
-// worker.
+// put writes the changed runs, and updates the rows that list which runs need a worker.
 func (x *execution) put() {
-	var space [512]byte // for a usual row
+	var space [512]byte // large enough for a typical row
 	for _, r := range x.runs {
 		if !r.Dirty {
 			continue

@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// dismiss executes dismiss_run. The history has ended, so the run's note names the person.
+// dismiss executes dismiss_run. The run's history is closed, so the run's note records who dismissed it.
 func (x *execution) dismiss(o runop.WithNote) ([]byte, error) {
 	r, err := x.find(o.Target)
 	if err != nil {
@@ -39,7 +39,8 @@ func (x *execution) dismiss(o runop.WithNote) ([]byte, error) {
 	return changed(r), setNote(x.tx, r, []byte(note))
 }
 
-// supersede is called before the last run of an id gets a later one. resolves says that the new run repeats its work.
+// supersede keeps the failure of the run last unresolved when a new run takes its id. If resolves is true, the new run
+// repeats the work, so the failure is marked as resolved instead.
 func (x *execution) supersede(last uint64, resolves bool) error {
 	if x.tx.Feature() < feature.KeepFailures {
 		return nil

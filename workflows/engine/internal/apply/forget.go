@@ -20,7 +20,7 @@ import (
 
 // Retention of runs that have ended.
 
-// keepEnded lets an ended run be known for as long as its workflow says.
+// keepEnded starts the retention period of an ended run, and enforces the workflow's limit on ended runs.
 func (x *execution) keepEnded(r *rows.Run) error {
 	d, _, err := definitions.Read(x.tx, r.Type)
 	if err != nil {
@@ -34,7 +34,7 @@ func (x *execution) keepEnded(r *rows.Run) error {
 	}
 	n++
 	putEndedCount(x.tx, r.Type, n)
-	// A few more than comes, so that a lower limit takes hold.
+	// Delete up to 10 old runs for each run that ends, so that a lowered limit is reached.
 	for range 10 {
 		if d.RetentionCount == 0 || n <= d.RetentionCount {
 			break
@@ -70,7 +70,7 @@ func (x *execution) deleteOp(o runop.WithNote) ([]byte, error) {
 	return changed(r), x.forget(r)
 }
 
-// expire forgets a run at its time.
+// expire forgets a run whose retention period is over.
 func (x *execution) expire(r *rows.Run) error {
 	if r == nil {
 		return fmt.Errorf("%w: a run is to be forgotten that there is not", rows.ErrCorrupt)
@@ -79,7 +79,7 @@ func (x *execution) expire(r *rows.Run) error {
 	return x.forgetByRetention(r)
 }
 
-// forget removes the rows of a run that has ended. Its history is the journal's.
+// forget deletes the rows of an ended run. The history stays in the journal, but this run no longer pins it.
 func (x *execution) forget(r *rows.Run) error {
 	if err := x.timers.CancelOwn(r); err != nil {
 		return err
@@ -144,7 +144,8 @@ func (x *execution) forget(r *rows.Run) error {
 	return nil
 }
 
-// restorePreviousRun makes the run of an id before r the last one, if there is any.
+// restorePreviousRun makes the previous run with r's id the latest run of that id. If there is none, it deletes the
+// id's row.
 func restorePreviousRun(tx *core.Tx, r *rows.Run) error {
 	it := tx.Scan(rows.TextKey(rows.KindOlder, r.ID, 0), rows.TextEnd(rows.KindOlder, r.ID), true)
 	before := uint64(0)

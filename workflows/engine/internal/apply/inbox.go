@@ -16,7 +16,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/unread"
 )
 
-// sendSignal delivers a signal from others, unless the run has too many already. start is as in unread.KeepStart.
+// sendSignal puts a signal into a run's inbox, unless the run has too many unreceived signals. start is the encoded
+// start to keep with the signal (see unread.KeepStart), or nil.
 func sendSignal(tx *core.Tx, r *rows.Run, s *runop.Signal, start []byte) error {
 	data := runop.SignalData(s)
 	signals, bytes := r.Mail+r.Unreceived, r.MailBytes+r.UnreceivedBytes
@@ -32,7 +33,8 @@ func sendSignal(tx *core.Tx, r *rows.Run, s *runop.Signal, start []byte) error {
 	return unread.KeepStart(tx, r, s.Name, start)
 }
 
-// deliverMail is rows.Deliver for signals and updates, which it refuses from a run with too many.
+// deliverMail puts a signal, an update or a manual step result into a run's inbox. It fails if the inbox is full. It
+// also refuses signals and updates if the history is too long.
 func deliverMail(tx *core.Tx, actor string, r *rows.Run, kind string, data []byte) error {
 	switch events := r.Events + r.Last - r.Read; {
 	case events >= limits.MaxMailEvents && tx.Feature() >= feature.HistoryLimitsSignals && kind != workflows.KindStepResolved:
@@ -57,7 +59,7 @@ func (x *execution) signal(o runop.SignalRun) ([]byte, error) {
 	return changed(r), sendSignal(x.tx, r, o.Signal, nil)
 }
 
-// update executes update_run. An update whose id the run or its chain knows is a repeat.
+// update executes update_run. If the run or its chain already knows the update's id, nothing changes.
 func (x *execution) update(o runop.Update) ([]byte, error) {
 	r, err := x.find(o.Target)
 	if err != nil {
@@ -88,7 +90,7 @@ func (x *execution) update(o runop.Update) ([]byte, error) {
 	return changed(r), nil
 }
 
-// openUpdate keeps that an update is to be answered.
+// openUpdate records that an update is waiting for its answer.
 func openUpdate(tx *core.Tx, r *rows.Run, id []byte) {
 	r.Dirty = true
 	r.Set(rows.FlagUpdated, true)
@@ -114,7 +116,8 @@ func answerUpdate(tx *core.Tx, r *rows.Run, id []byte, o rows.Outcome) error {
 	return nil
 }
 
-// lose notes that the workers of runs are gone, unless these have gone on since.
+// lose executes lose_runs, which tells runs that their workers are gone. It skips runs that have advanced since the
+// leader noticed the loss.
 func (x *execution) lose(list []runop.Lost) ([]byte, error) {
 	for _, l := range list {
 		r, err := x.Run(l.Number)
@@ -131,8 +134,8 @@ func (x *execution) lose(list []runop.Lost) ([]byte, error) {
 	return nil, nil
 }
 
-// deliverLoss tells a run that its worker is gone. A worker begins no step before it has committed the last loss.
-// So if that is still unread, no attempt was lost.
+// deliverLoss tells a run that its worker is gone, unless an earlier loss is still in the inbox. A worker starts no
+// step before it has consumed the last loss, so in that case no further attempt was lost.
 func deliverLoss(tx *core.Tx, r *rows.Run) error {
 	for n := r.Last; n > r.Read && tx.Feature() >= feature.SuspectSteps; n-- {
 		e, err := rows.ReadEntry(tx, rows.PairKey(rows.KindEntry, r.Number, n))

@@ -16,8 +16,8 @@ import (
 type Machine struct {
 	timers   *timers.Table
 	requests calls.Requests
-	// current is nil between operations. Appended is called for its
-	// own events too, and must find runs as they are, not as their rows still are.
+	// current is the execution in progress, or nil between operations. Core also calls appended for the engine's own
+	// events, and that call must see changes to runs that are not written yet.
 	current *execution
 	// woken names the queues that wait for Fired. It is empty between operations.
 	woken   []string
@@ -43,8 +43,8 @@ func (m *Machine) checker() runop.AdvanceChecker {
 // Name implements timers.Owner.
 func (m *Machine) Name() string { return rows.Table }
 
-// Fired grants the permits that the timers of an entry have freed. If each timer granted its own,
-// the order of the timers would choose among the keys, and not priority and turn.
+// Fired grants permits after all timers of a log entry have fired. If each timer granted permits itself, the order of
+// the timers would decide which key is served, instead of priority and turn.
 func (m *Machine) Fired(tx *core.Tx) error {
 	names := m.woken
 	m.woken = nil
@@ -57,8 +57,7 @@ func (m *Machine) Fired(tx *core.Tx) error {
 	return nil
 }
 
-// appended: the runs that wait for an event have it, in the
-// commit that appended it.
+// appended delivers an event to the runs that wait for it, in the commit that appends the event.
 func (m *Machine) appended(tx *core.Tx, e core.Appended) error {
 	h, err := event.ScanHeader(e.Event)
 	if err != nil {

@@ -11,8 +11,7 @@ import (
 
 // Meter has the figures that apply reports for metrics.
 type Meter struct {
-	// For people; nothing depends on them: advances that were executed, and attempts at steps
-	// that these say have failed.
+	// Advances counts executed advances, and Failures counts failed step attempts. The state does not depend on them.
 	Advances, Failures atomic.Uint64
 	// StepTimer is set only while the node leads, so that one node times each step.
 	StepTimer atomic.Pointer[func(failed bool, took time.Duration)]

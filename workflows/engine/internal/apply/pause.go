@@ -31,7 +31,7 @@ func (x *execution) pause(o runop.Pause) ([]byte, error) {
 		return nil, err
 	}
 	if blocked && !o.Paused {
-		// A step that blocked the run would else wait for ever.
+		// Without this entry, a step that has paused the run would wait for ever.
 		rows.DeliverFrom(x.tx, x.tx.Actor(), r, workflows.KindRetryRequested, history.NoteData(o.Note, nil))
 	}
 	return changed(r), nil
@@ -55,8 +55,7 @@ func (x *execution) setPausedAs(actor string, r *rows.Run, kind string, paused b
 	return x.recordAs(actor, r, kind, rows.Now(x.tx), history.NoteData(reason, details), nil)
 }
 
-// retry executes retry_run. It refuses a run that a person paused: nothing has failed there that
-// could be tried anew.
+// retry executes retry_run. It refuses a run that a person has paused, because that run has no failure to retry.
 func (x *execution) retry(o runop.RetryPaused) ([]byte, error) {
 	r, err := x.running(o.Target)
 	if err != nil {
@@ -75,7 +74,7 @@ func (x *execution) retry(o runop.RetryPaused) ([]byte, error) {
 	return changed(r), nil
 }
 
-// setNote says why a run is as it is.
+// setNote stores the note that explains a run's state, such as the reason for a pause.
 func setNote(tx *core.Tx, r *rows.Run, note []byte) error {
 	d, err := rows.ReadDetails(tx, r.Number)
 	if err != nil || string(d.Note) == string(note) {

@@ -12,19 +12,19 @@ func (x *execution) record(r *rows.Run, kind string, at int64, data []byte) erro
 	return x.recordWith(r, kind, at, data, nil)
 }
 
-// recordWith is record for an event with more attributes, which are encoded.
+// recordWith is like record, but adds encoded attributes to the event.
 func (x *execution) recordWith(r *rows.Run, kind string, at int64, data, attributes []byte) error {
 	return x.recordAs(x.tx.Principal(), r, kind, at, data, attributes)
 }
 
-// recordAs is recordWith for an event that an actor has asked for, perhaps in an earlier commit.
+// recordAs is like recordWith, but names the actor who asked for the event, perhaps in an earlier commit.
 func (x *execution) recordAs(actor string, r *rows.Run, kind string, at int64, data, attributes []byte) error {
 	r.Dirty = true
 	r.Events++
 	stream := workflows.HistoryStream(string(r.ID))
 	position, revision, err := x.tx.AppendAs(actor, stream, history.EncodeEvent(r, 0, kind, at, data, attributes))
-	// Anyone may have appended an event of this source and id. A run must go on, and end,
-	// nevertheless.
+	// Any client may already have appended an event with this source and id. That must not block the run, so try other
+	// ids.
 	for again := uint64(1); event.CodeOf(err) == event.CodeIDConflict || err == nil && revision == 0; again++ {
 		position, revision, err = x.tx.AppendAs(actor, stream, history.EncodeEvent(r, again, kind, at, data, attributes))
 	}

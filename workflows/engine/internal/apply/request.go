@@ -27,7 +27,7 @@ func (m *Machine) RequestEnded(tx *core.Tx, request event.Position, end router.R
 	return m.within(tx, func(x *execution) error { return x.responded(number, seq, request, end) })
 }
 
-// responded delivers the end of a request, whose rows are gone.
+// responded delivers the response to a request, or its expiry. The caller has already deleted the request's rows.
 func (x *execution) responded(number, seq uint64, request event.Position, end router.RequestEnd) error {
 	r, err := x.Run(number)
 	if err != nil {
@@ -56,8 +56,8 @@ func (x *execution) responded(number, seq uint64, request event.Position, end ro
 	return nil
 }
 
-// withoutData returns a response whose data is too much to be a part of a history: a
-// problem is in its place, by which the request fails for good.
+// withoutData replaces the data of a response that is too large for a history. The new data is a problem document that
+// makes the request fail permanently.
 func withoutData(end router.RequestEnd, size int) ([]byte, error) {
 	e, err := event.DecodeEvent(end.Event)
 	if err != nil {

@@ -32,7 +32,7 @@ func (x *execution) reset(o runop.Reset) ([]byte, error) {
 	return started(next.Number, true), nil
 }
 
-// replace executes a reset or a retry, and returns the new run. That begins no earlier than notBefore.
+// replace executes a reset or a retry, and returns the new run. The new run begins no earlier than notBefore.
 func (x *execution) replace(o runop.Reset, notBefore int64) (*rows.Run, error) {
 	r, err := x.find(o.Target)
 	if err != nil {
@@ -77,7 +77,7 @@ func (x *execution) replace(o runop.Reset, notBefore int64) (*rows.Run, error) {
 			next.Marks |= rows.MarkRules1
 		}
 		if events == 1 {
-			next.Marks |= rows.MarkUnbegun // it begins anew
+			next.Marks |= rows.MarkUnbegun // The reset keeps only the start event.
 		}
 	}
 	if o.Repairs() {
@@ -199,7 +199,8 @@ func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
 	}
 	if x.tx.Feature() >= feature.RunLineage {
 		d.Lineage = lineageAfterRepair(d.Lineage, r, next, o)
-		// This is a second write, because the state hash of released levels fixes the place of the first.
+		// The details are written twice, because the state hash of released feature levels depends on the order of
+		// writes.
 		x.tx.Put(rows.NumberKey(rows.KindDetails, next.Number), d.Append(nil))
 	}
 	if err := x.recordMoved(next); err != nil {
@@ -221,8 +222,7 @@ func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
 	return x.continueWork(next, o.Retry)
 }
 
-// replaceChild makes a run that was reset its parent's child, in the place of the one
-// before.
+// replaceChild makes next the child of r's parent, in place of r.
 func replaceChild(tx *core.Tx, r, next *rows.Run) error {
 	if r.Parent == 0 {
 		return nil
@@ -237,8 +237,8 @@ func replaceChild(tx *core.Tx, r, next *rows.Run) error {
 		return err
 	}
 	if r.Status != rows.StatusRunning {
-		// It ended after its parent, whose children are still to be closed: not this one,
-		// which someone wants to run again.
+		// r ended after its parent, which has not closed its children yet. Somebody wants this child to run again, so
+		// exempt it from the close policy.
 		tx.Delete(key)
 		return nil
 	}
@@ -262,7 +262,8 @@ func cut(history []workflows.Range, to event.Revision) (kept []workflows.Range, 
 	return nil, 0, false
 }
 
-// lineageAfterRepair returns the lineage of next, whose history must end with the event of its retry or reset of r.
+// lineageAfterRepair returns the lineage of next, which retries or resets r. The reset event must be the last event in
+// next's history.
 func lineageAfterRepair(l rows.Lineage, r, next *rows.Run, o *runop.Reset) rows.Lineage {
 	l.Original = cmp.Or(l.Original, r.First)
 	kept := event.Revision(o.Revision)

@@ -12,7 +12,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// mayFollow reports whether a repair of r may make the next run of an id whose last run has a number.
+// mayFollow reports whether r may be repaired, given the number of the latest run with its id. An older run may be
+// repaired only if the plan allows that and the latest run has ended.
 func (x *execution) mayFollow(r *rows.Run, last uint64, d *runop.Decisions) (bool, error) {
 	if last == r.Number || d == nil || !d.Older || r.Next != 0 {
 		return last == r.Number, nil
@@ -48,7 +49,7 @@ func passUpdates(tx *core.Tx, r, next *rows.Run, d *runop.Decisions) error {
 		case slices.Contains(d.Reopened, string(id)):
 			openUpdate(tx, next, id)
 		case slices.Contains(d.Dropped, string(id)), !u.Done, bytes.Equal(u.Failure, neverAccepted):
-			// Its caller may send it again.
+			// Do not copy this update, so that its caller can send it again.
 		default:
 			openUpdate(tx, next, id)
 			if err := answerUpdate(tx, next, id, u.Outcome); err != nil {

@@ -5,7 +5,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// The results of operations, fields of edri.v1.OpResult.
+// These functions encode the results of operations, as fields of edri.v1.OpResult.
 
 func defined(version uint32, keptQueue []byte) []byte {
 	return wire.AppendMessage(nil, 40, wire.AppendBytes(wire.AppendUint(nil, 1, uint64(version)), 2, keptQueue))
@@ -22,7 +22,7 @@ func startedWithWarning(number uint64, warning string) []byte {
 
 func changed(r *rows.Run) []byte {
 	if r == nil {
-		return nil // with an error
+		return nil // The operation has failed.
 	}
 	return wire.AppendMessage(nil, 42, wire.AppendUint(nil, 1, r.Number))
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// After a retry the code asks again for its open operations, as after a reset. A row 'g' for each says
-// how it goes on instead of starting again. So workers need to know nothing of it.
+// After a retry, the code asks again for its open operations, as it does after a reset. For each operation, a row 'g'
+// tells apply how to continue it instead of starting it again. So workers need no special handling for this.
 
 // continueWork gives a new run the open work of the run that it retries.
 func (x *execution) continueWork(next *rows.Run, p *runop.RetryPlan) error {
@@ -72,14 +72,15 @@ func (x *execution) continueChild(parent *rows.Run, k *runop.KeptWork) error {
 	if k.Retry != nil {
 		due := int64(0)
 		if k.Mode == runop.KeptUnbegun {
-			due = rows.Later(rows.Now(x.tx), limits.MaxDuration) // until the code tells its delay
+			// beginChild sets the real time when the code asks for the child again.
+			due = rows.Later(rows.Now(x.tx), limits.MaxDuration)
 		}
 		if child, err = x.replace(*k.Retry, due); err != nil {
 			return err
 		}
 	}
 	if k.Mode == runop.KeptAfresh {
-		return disown(x.tx, child) // it only finishes its cleanup
+		return disown(x.tx, child) // The old child only finishes its cleanup.
 	}
 	if err := parent.Opens(); err != nil {
 		return err
@@ -94,7 +95,8 @@ func (x *execution) askAgain(r *rows.Run, o *runop.Record) (bool, error) {
 	case runop.DoSetTimer, runop.DoAwaitEvent, runop.DoStartChild, runop.DoSendRequest, runop.DoSend:
 	default:
 		if string(o.Kind) == workflows.KindStepCompleted || string(o.Kind) == workflows.KindStepFailed {
-			x.waits.ForgetLateEvent() // the next wait may be that of the retried step's branch, which is not late
+			// The next wait may belong to the retried step's branch, which has missed no events.
+			x.waits.ForgetLateEvent()
 		}
 		return false, nil
 	}
@@ -133,7 +135,7 @@ func (x *execution) askAgain(r *rows.Run, o *runop.Record) (bool, error) {
 func (x *execution) beginChild(r *rows.Run, seq uint64, due int64) error {
 	row, err := x.tx.Get(rows.PairKey(rows.KindChild, r.Number, seq))
 	if row == nil || err != nil {
-		return err // it has ended
+		return err // The child has already ended.
 	}
 	number, _, err := rows.ParsePair(row, "child of a run")
 	if err != nil {
@@ -171,12 +173,14 @@ func clearKept(tx *core.Tx, r *rows.Run) error {
 func retryNeeds(tx *core.Tx, e *rows.Entry) bool {
 	switch string(e.Kind) {
 	case workflows.KindSendFailed, workflows.KindSendCompleted, workflows.KindStepResolved:
-		return tx.Feature() >= feature.RetryContinues && len(e.Data) < event.MaxDataBytes-100 // with its kind around it
+		// Leave room for the JSON that wraps the data.
+		return tx.Feature() >= feature.RetryContinues && len(e.Data) < event.MaxDataBytes-100
 	}
 	return false
 }
 
-// restoreAttributes undoes the changes after a cut. A value that the workflow no longer allows is removed.
+// restoreAttributes sets attributes back to their values at the reset point. It removes a value that the workflow no
+// longer allows.
 func (x *execution) restoreAttributes(r *rows.Run, kept *rows.Details, text []byte) error {
 	d, _, err := definitions.Read(x.tx, r.Type)
 	jsonread.Members(text, func(member, given jsonread.Value) {
@@ -197,7 +201,7 @@ func (x *execution) restoreAttributes(r *rows.Run, kept *rows.Details, text []by
 	if c == nil || err != nil || bytes.Equal(c.Key, queues.KeyOf(kept.Attributes[string(d.KeyAttribute)])) {
 		return err
 	}
-	return x.permits.Release(c) // the run asks again when it begins
+	return x.permits.Release(c) // The queue key has changed. The run asks for a new permit when it begins.
 }
 
 // resumer is an Ender that wants to know when a scheduled run that had ended goes on, as a new chain.

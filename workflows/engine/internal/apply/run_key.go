@@ -17,8 +17,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// Workers make the ids of a run's calls from the run's key (package ids). They read it in the
-// history: in the first event, or in that of the last reset.
+// Workers derive the ids of a run's calls from the run's key (see package ids). They read the key from the first event
+// of the history, or from the event of the last reset.
 
 // giveKey gives a new run its key.
 func giveKey(tx *core.Tx, r *rows.Run, o *runop.Start, from origin) error {
@@ -35,20 +35,21 @@ func giveKey(tx *core.Tx, r *rows.Run, o *runop.Start, from origin) error {
 	}
 	r.Key = ids.RunKey(cluster, cause, o.Type, o.Input)
 	if len(r.Correlation) == 0 && from.before == nil && bytes.HasPrefix(r.ID, []byte(ids.DefaultRunPrefix)) {
-		// The correlation is in the run's events, and so in the ids of their deliveries.
+		// The correlation affects the ids of the deliveries of the run's events, so use the key instead of the
+		// generated run id.
 		r.Correlation = []byte(r.Key.String())
 	}
 	return failures.CheckCompensated(tx, r)
 }
 
-// giveFreshKey uses the run's number, which is a new incarnation.
+// giveFreshKey gives a run a unique key. The key is derived from the run's number, which is never reused.
 func giveFreshKey(tx *core.Tx, r *rows.Run) error {
 	cluster, err := tx.Cluster()
 	r.Key = ids.Fresh(cluster, tx.Epoch(), r.Number)
 	return err
 }
 
-// causeOf returns the cause of a start; empty: it has none.
+// causeOf returns the cause of a start, from which the run's key is derived. It is empty if the start has no cause.
 func causeOf(o *runop.Start, from origin) []byte {
 	if from.before != nil {
 		return []byte(ids.ContinuedCause(from.before.PassedKey()))
@@ -75,7 +76,7 @@ func passKey(tx *core.Tx, r, next *rows.Run, retry bool, data *jsonwrite.Object)
 	case retry:
 		next.Key = r.PassedKey()
 		if r.Key.IsZero() {
-			next.SetRules(replayrules.AllInputs) // its first steps may have begun, with counted ids
+			next.SetRules(replayrules.AllInputs) // The first steps may already have started with counted ids.
 		}
 		data.JSON("retry", []byte("true"))
 	default:
@@ -87,7 +88,7 @@ func passKey(tx *core.Tx, r, next *rows.Run, retry bool, data *jsonwrite.Object)
 	return nil
 }
 
-// takeRules takes the rules of a run's first advance.
+// takeRules stores the replay rules that a run's first advance names.
 func takeRules(r *rows.Run, rules uint32) error {
 	if rules == replayrules.HashedIDs && !r.Undecided() && !r.Marked(rows.MarkHashed) {
 		return event.Errorf(event.CodeRevisionConflict, "run %s has counted ids: an older worker may have begun it", r.Name())
@@ -98,7 +99,7 @@ func takeRules(r *rows.Run, rules uint32) error {
 	return nil
 }
 
-// callsAttribute returns the encoded attribute with the hashes that a record brings; nil: it brings none.
+// callsAttribute encodes the call hashes of a record as an event attribute. It returns nil if the record has none.
 func callsAttribute(o *runop.Record) []byte {
 	if len(o.Calls) == 0 {
 		return nil

@@ -9,17 +9,16 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// Ender is a state machine that is told of the ends of runs, to go on where one of its own
-// was awaited.
+// Ender is a state machine that is notified when runs end, such as the scheduler, which waits for its own runs.
 type Ender interface {
-	// Name is that of the state machine.
+	// Name returns the name of the state machine.
 	Name() string
-	// RunEnded is called in apply, with the Ender's own table, when a run has ended that no
-	// other continues; number is that of the first of its chain. An error stops the node.
+	// RunEnded is called in apply when the last run of a chain has ended. tx uses the Ender's own table, and number
+	// identifies the chain's first run. An error stops the node.
 	RunEnded(tx *core.Tx, number uint64) error
 }
 
-// Tell makes an Ender known, before the node is opened.
+// Tell registers an Ender. Call it before the node is opened.
 func (m *Machine) Tell(e Ender) { m.enders = append(m.enders, e) }
 
 // CheckStart checks an edri.v1.StartRun that may be without an id.
@@ -45,7 +44,7 @@ func (m *Machine) StartIn(tx *core.Tx, body []byte, id string, scheduled int64) 
 		o.ID = []byte(id)
 	}
 	if tx.Feature() < feature.ScheduledTime {
-		scheduled = 0 // runs did not know it
+		scheduled = 0 // Below this feature level, runs do not store their scheduled time.
 	}
 	err = m.within(tx.In(rows.Table), func(x *execution) error {
 		r, byThis, err := x.start(o, origin{scheduled: scheduled, granted: tx.Granted()})

@@ -16,7 +16,7 @@ import (
 // The code of a run may start another run, signal one, or have an event appended later. That happens in the
 // commit of its advance, and an entry tells the code how it went.
 
-// Delay makes the machine known that appends events later, before the node is opened.
+// Delay registers the state machine that appends delayed events. Call it before the node is opened.
 func (m *Machine) Delay(by core.Machine) { m.delayer = by.StateMachine() }
 
 func (x *execution) send(r *rows.Run, c runop.Sending) error {
@@ -37,11 +37,12 @@ func (x *execution) send(r *rows.Run, c runop.Sending) error {
 	return nil
 }
 
-// sendOp returns the number of the other run. An *event.Error says that nothing was changed.
+// sendOp executes a send, and returns the number of the run that it has started or signaled. If it returns an
+// *event.Error, nothing was changed.
 func (x *execution) sendOp(r *rows.Run, c *runop.Sending) (uint64, error) {
 	switch c.Op {
 	case ops.StartRun:
-		o, _ := runop.DecodeStart(c.Body) // check has seen it
+		o, _ := runop.DecodeStart(c.Body) // The body was already validated.
 		if string(o.ID) == string(r.ID) {
 			return 0, event.Errorf(event.CodeExists, "run %s cannot start a run with its own id: let it continue as new", r.Name())
 		}
@@ -56,7 +57,7 @@ func (x *execution) sendOp(r *rows.Run, c *runop.Sending) (uint64, error) {
 	case ops.SignalRun:
 		o, _ := runop.DecodeSignalRun(c.Body)
 		other, err := x.find(o.Target)
-		// One error for both, so that it tells nothing about the runs of other workflows.
+		// A missing run and a forbidden run give the same error, so the error reveals nothing about other workflows.
 		if event.CodeOf(err) == event.CodeNotFound || err == nil && !x.tx.Granted().Allows(core.Signal, core.Workflows, string(other.Type)) {
 			err = event.Errorf(event.CodeNotFound, "there is no run %s that this worker may signal", o.ID)
 		}

@@ -12,8 +12,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/unread"
 )
 
-// A reset leaves spawned runs alone, so their ids may be taken when the code spawns them again. The new run
-// has a row 'N' for each spawn that was cut off. Such a spawn gets the run that has its id, instead of an error.
+// A reset does not affect spawned runs, so their ids may be taken when the code spawns them again. The new run has a
+// row 'N' for each spawn that the reset removed from the history. If the code repeats such a spawn, it gets the
+// existing run instead of an error.
 
 func keepSpawns(tx *core.Tx, r *rows.Run, spawns []byte) {
 	for spawn := range slices.Chunk(spawns, runop.SpawnBytes) {
@@ -22,7 +23,7 @@ func keepSpawns(tx *core.Tx, r *rows.Run, spawns []byte) {
 	}
 }
 
-// spawn starts a run that is no child of r.
+// spawn starts an independent run on behalf of r. The new run is not a child of r.
 func (x *execution) spawn(r *rows.Run, seq uint64, o runop.Start) (*rows.Run, error) {
 	if o.Kept != nil && x.tx.Feature() >= feature.SpawnsPassSignals {
 		if err := unread.KeepInherited(x.tx, r, &o); err != nil {

@@ -26,31 +26,31 @@ import (
 
 // origin says where a run comes from.
 type origin struct {
-	parent *rows.Run // that starts it as a child
-	seq    uint64    // of the parent's or the sender's call
-	before *rows.Run // that it continues
-	sender *rows.Run // that starts it, but not as a child
-	// replaces is the ended child of an earlier run whose id it takes.
+	parent *rows.Run // the run that starts the new run as its child
+	seq    uint64    // the sequence number of the start in parent or sender
+	before *rows.Run // the run that continues as the new run
+	sender *rows.Run // the run that spawns the new run
+	// replaces is an ended child from before the parent's repair. The new run takes over its id.
 	replaces *rows.Run
-	// scheduled is the time for which a schedule starts it; 0: none does.
+	// scheduled is the time for which a schedule starts the run, or 0 if no schedule does.
 	scheduled int64
-	// signals were not read by the run that it continues, attributes are those that it had,
-	// ahead are the signals in its inbox already.
+	// These fields come from the run that continues as new: its unread signals, the signals that it has already sent
+	// ahead, and its attributes.
 	signals    []runop.Signal
 	ahead      rows.Carry
 	attributes map[string]attr.Value
-	// anyVersion says that nobody asked for one.
+	// anyVersion is true if the start names no workflow version.
 	anyVersion bool
-	// granted are the rights of whoever starts it, to the last run of its id.
+	// granted holds the caller's rights, which are checked against the latest run with the same id.
 	granted core.Granted
-	// queued says that its workflow has a queue, and refused why that takes no more work.
+	// queued is true if the workflow has a queue. refused is the error if that queue accepts no more work.
 	queued  bool
 	refused error
 	// accepted says that the start was acknowledged earlier, so that a full queue must take it.
 	accepted bool
 }
 
-// prefetchStart names the two rows of a run that lie by its id. The others lie by its number.
+// prefetchStart prefetches the two rows that a start looks up by the run's id. All other rows use the run's number.
 func prefetchStart(p core.Prefetch, o runop.Start) {
 	p.Row(rows.NameKey(rows.KindID, o.ID))
 	p.Stream([]byte(workflows.HistoryStream(string(o.ID))))
@@ -71,8 +71,8 @@ func (x *execution) startOp(o runop.Start) ([]byte, error) {
 	return started(r.Number, byThis), nil
 }
 
-// start starts a run, unless one of its id stands against it. An *event.Error says that
-// nothing was changed.
+// start starts a run, unless an existing run with the same id prevents that. byThis is true if this call has created
+// the run. If it returns an *event.Error, nothing was changed.
 func (x *execution) start(o runop.Start, from origin) (r *rows.Run, byThis bool, err error) {
 	from.anyVersion = o.Version == 0
 	d, err := definitions.ResolveVersion(x.tx, &o)
@@ -105,7 +105,7 @@ func (x *execution) start(o runop.Start, from origin) (r *rows.Run, byThis bool,
 			}
 		}
 	}
-	if from.refused != nil { // only now: a repeated start must learn that its run exists
+	if from.refused != nil { // This check comes last, because a repeated start must learn that its run exists.
 		return nil, false, from.refused
 	}
 	maps.DeleteFunc(values, func(_ string, v attr.Value) bool { return v == nil })
@@ -116,7 +116,7 @@ func (x *execution) start(o runop.Start, from origin) (r *rows.Run, byThis bool,
 	rows.IndexRun(x.tx, r, values)
 	if o.Signal != nil {
 		sender := x.tx.Actor()
-		if from.accepted { // in an earlier commit
+		if from.accepted { // The signal was sent in an earlier commit, not by this commit's actor.
 			sender = ""
 		}
 		err = deliverMail(x.tx, sender, r, workflows.KindSignal, runop.SignalData(o.Signal))
@@ -125,8 +125,8 @@ func (x *execution) start(o runop.Start, from origin) (r *rows.Run, byThis bool,
 	return r, true, err
 }
 
-// resolveIDConflict decides about the last run of a start's id: use it, or an error, or neither: then nothing
-// stands against the start.
+// resolveIDConflict applies a start's policies to other, the latest run with the same id. It returns true if the start
+// uses that run, or an error if the start is refused. Otherwise a new run may start.
 func (x *execution) resolveIDConflict(o *runop.Start, from origin, other *rows.Run) (use bool, err error) {
 	if from.parent != nil {
 		switch made, err := x.madeBeforeReset(other, from.parent); {
@@ -249,7 +249,7 @@ func (x *execution) newRun(o *runop.Start, values map[string]attr.Value, from or
 	return r, x.begin(r)
 }
 
-// begin lets workers have a run, once it has the permit that it needs.
+// begin makes a run available to workers. If the run needs a permit, it first waits in its queue.
 func (x *execution) begin(r *rows.Run) error {
 	if r == nil {
 		return rows.ErrCorrupt
@@ -264,7 +264,7 @@ func (x *execution) begin(r *rows.Run) error {
 	return x.Proceed(r)
 }
 
-// Proceed lets workers have a run.
+// Proceed makes a run available to workers, and starts its timeout.
 func (x *execution) Proceed(r *rows.Run) error {
 	r.Dirty = true
 	r.Set(rows.FlagDelayed, false)
@@ -284,8 +284,8 @@ func mix(a, b uint64) uint64 {
 	return x ^ x>>31
 }
 
-// traceOf returns the encoded attributes for the first event of a new run; nil: it has no valid trace.
-// A run that another run starts has the trace of that run's advance.
+// traceOf returns the encoded trace attributes for the first event of a new run, or nil if there is no valid trace. If
+// another run starts the new run, the default is the trace of that run's advance.
 func (x *execution) traceOf(o *runop.Start, from origin) []byte {
 	t := o.Trace
 	if !t.Given() && cmp.Or(from.parent, from.before, from.sender) != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// complete executes complete_step. A run that failed steps have paused goes on; it is paused again if
-// others of them are left.
+// complete executes complete_step. It resumes a run that failed steps have paused. The run pauses again if other failed
+// steps remain.
 func (x *execution) complete(o runop.Complete) ([]byte, error) {
 	r, err := x.running(o.Target)
 	if err != nil {
@@ -52,12 +52,12 @@ func (x *execution) complete(o runop.Complete) ([]byte, error) {
 	return changed(r), err
 }
 
-// noteStep notes the news that a record has of a step, if there is any, and keeps the rows of failing steps.
+// noteStep reports a step's progress from a record to the node, and updates the rows of failing steps.
 func (x *execution) noteStep(r *rows.Run, o *runop.Record) error {
 	n := note.Step{Number: r.Number}
 	blocks := false
 	switch string(o.Kind) {
-	case workflows.KindTimerCanceled: // of a step that waited for its next attempt, maybe
+	case workflows.KindTimerCanceled: // The timer may be the retry delay of a step.
 		n.Seq = o.Seq
 	case workflows.KindStepCompleted, workflows.KindStepFailed:
 		x.m.Meter.TimeStep(o)
@@ -84,8 +84,8 @@ func (x *execution) noteStep(r *rows.Run, o *runop.Record) error {
 	return failures.DropFailing(x.tx, r, n.Seq)
 }
 
-// retryStep executes retry_step: the timers of failing steps fire now. No other timer can be meant,
-// since a sleep has no row of a failing step.
+// retryStep executes retry_step, which fires the retry timers of failing steps now. It cannot end a sleep, because a
+// sleep is never listed as a failing step.
 func (x *execution) retryStep(o runop.RetryStep) ([]byte, error) {
 	r, err := x.running(o.Target)
 	if err != nil {
@@ -106,7 +106,7 @@ func (x *execution) retryStep(o runop.RetryStep) ([]byte, error) {
 			return nil, err
 		}
 		if timer == nil {
-			continue // its attempt is under way, or it blocks the run
+			continue // The step is running, or it has paused the run.
 		}
 		if err := cmp.Or(x.timers.Cancel(timer), timerFired(x.tx, r, r.Number, seq)); err != nil {
 			return nil, err

@@ -9,13 +9,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A worker may send the end of a run although another signal has been acknowledged meanwhile. By
-// rules 2 such an advance is strict: the cluster refuses it, and the worker calls the code again.
-// Until then the leader holds new signals of the run back. So a steady flow of signals cannot keep
-// the run from its end.
+// A worker may send the end of a run just after the cluster has acknowledged another signal. From replay rules 2 on,
+// such an advance is strict: the cluster refuses it, and the worker calls the code again. Meanwhile the leader holds
+// back new signals for the run, so that a steady flow of signals cannot prevent the run from ending.
 
-// refuseUnseen refuses a strict advance where something has come that the code must see before, and any
-// that has the result of a step to which a person has given another one.
+// refuseUnseen refuses a strict advance if the inbox has an entry that the code must see first. It also refuses any
+// advance with the result of a step that a person has completed in the meantime.
 func refuseUnseen(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	next := o.FirstUnconsumed(r)
 	if next > r.Last || !o.Strict && !r.Marked(rows.MarkRepaired) {
@@ -31,8 +30,8 @@ func refuseUnseen(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 		}
 		switch kind := string(e.Kind); {
 		case kind == workflows.KindStepResolved && !o.Strict && hasResultOf(o, e.Data):
-			// Workers send such an advance again, which those of earlier versions do until the
-			// leader has taken the run from them.
+			// This error code makes the worker send the advance again. Older workers keep doing so until the leader
+			// takes the run from them.
 			return event.Errorf(event.CodeOverloaded, "run %s has another result of step %s, which its code has not seen", r.Name(), jsonread.Member(e.Data, "name").Text())
 		case !o.Strict:
 		case kind == workflows.KindSignal, kind == workflows.KindUpdate, kind == workflows.KindCancelRequested, kind == workflows.KindStepResolved:

@@ -83,10 +83,10 @@ func (m *Machine) table() []core.Row {
 			SinceFor(bulk.LevelOfStart).Needs(bulk.Rights),
 		core.Op(ops.StopBulkRepair, "stop_bulk_repair", bulk.DecodeStop, bulk.Check, execute(m, inTx(bulk.Stop))).Since(feature.ResolveFailures).Spares().Needs(bulk.Rights),
 
-		// Any node's own, see ../queues/erase.go.
+		// Any node proposes this internal operation; see ../queues/erase.go.
 		core.Op(ops.EraseQueueKeys, "erase_queue_keys", queues.DecodeEraseKeys, nil, execute(m, inQueues((*queues.Permits).EraseKeys))).Since(feature.EraseQueueKeys).Spares(),
 
-		// The leader's own.
+		// Only the leader proposes the following operations.
 		core.Op(ops.LoseRuns, "lose_runs", runop.DecodeLose, nil, execute(m, (*execution).lose)),
 		core.Op(ops.Looked, "looked", waits.DecodeFinding, nil, execute(m, (*execution).looked)).Since(feature.AwaitAfter).SinceFor(waits.LevelOfFinding),
 		core.Op(ops.ServeVersion, "serve_version", runop.DecodeVersion, nil, execute(m, inTx(serveVersion))).Since(feature.WorkflowVersions),
@@ -134,8 +134,8 @@ func (m *Machine) checkAdvanceOp(o runop.Advance) error {
 	return markAdvanceError(o.ID, m.checker().Check(o))
 }
 
-// byID wraps an operation whose rights are those of rights.OnRun. If it names no number, a run of another
-// workflow may have taken the id since the rights were checked.
+// byID wraps an operation whose rights come from rights.OnRun, and checks the rights again if it names no run number. A
+// run of another workflow may have taken the id since the first check.
 func byID[T interface{ Named() rows.Target }](verb core.Verb, do func(*execution, T) ([]byte, error)) func(*execution, T) ([]byte, error) {
 	return func(x *execution, o T) ([]byte, error) {
 		if t, granted := o.Named(), x.tx.Granted(); t.Number == 0 && len(granted) > 0 {

@@ -72,7 +72,7 @@ func (x *execution) cancelStepTimer(r *rows.Run, seq uint64) error {
 	key := rows.PairKey(rows.KindTimer, r.Number, seq)
 	row, err := x.tx.Get(key)
 	if row == nil || err != nil {
-		return err // it has fired
+		return err // The timer has already fired.
 	}
 	if err := x.timers.Cancel(row); err != nil {
 		return err
@@ -82,13 +82,14 @@ func (x *execution) cancelStepTimer(r *rows.Run, seq uint64) error {
 	return nil
 }
 
-// timerFired delivers a timer. Its row goes, as the table's has.
+// timerFired tells a run that its timer has fired, and deletes the run's row for the timer.
 func timerFired(tx *core.Tx, r *rows.Run, number, seq uint64) error {
 	tx.Delete(rows.PairKey(rows.KindTimer, number, seq))
 	if r == nil || r.Status != rows.StatusRunning {
 		return fmt.Errorf("%w: timer of run %d, which has ended", rows.ErrCorrupt, number)
 	}
 	r.Open--
-	rows.DeliverFrom(tx, tx.Actor(), r, workflows.KindTimerFired, history.SeqData(seq)) // a person may end a backoff
+	// The actor is recorded because a person may end a retry delay early.
+	rows.DeliverFrom(tx, tx.Actor(), r, workflows.KindTimerFired, history.SeqData(seq))
 	return nil
 }

@@ -43,7 +43,7 @@ func (x *execution) recordSignals(r *rows.Run, kind string, name []byte, count u
 	return x.record(r, workflows.KindUnhandled, rows.Now(x.tx), data.Done())
 }
 
-// passUnread is called at the end of a run. next continues it, or is nil.
+// passUnread passes the unread signals of an ended run to a later run. next is the run that continues r, or nil.
 func (x *execution) passUnread(r, next *rows.Run) error {
 	switch r.Status {
 	case rows.StatusContinued:
@@ -56,8 +56,8 @@ func (x *execution) passUnread(r, next *rows.Run) error {
 	return x.startNext(r)
 }
 
-// startAfterFailure lets the kept starts of a failed run go before a new one. Only the last run of an id
-// can be retried, so nobody else will read their signals.
+// startAfterFailure executes the kept starts of a failed run before a new start takes its id. Only the latest run of an
+// id is normally retried, so no run would read their signals otherwise.
 func (x *execution) startAfterFailure(o *runop.Start) error {
 	if o.Kept == nil {
 		return nil

@@ -37,7 +37,7 @@ func setVersion(tx *core.Tx, o runop.Version) ([]byte, error) {
 	return defined(n.Version(d.Version), nil), nil
 }
 
-// serveVersion takes over which version the leader says that workers serve.
+// serveVersion executes serve_version, which stores the newest version that the connected workers serve.
 func serveVersion(tx *core.Tx, o runop.Version) ([]byte, error) {
 	d, found, err := definitions.Read(tx, o.Type)
 	if err != nil || !found || o.Highest != d.Version {
@@ -71,7 +71,7 @@ func (x *execution) moveRuns(o runop.Move) ([]byte, error) {
 	return nil, nil
 }
 
-// move lets a run begin with another version of its code; 0 is that of new runs.
+// move changes the workflow version of a run that has not begun. If to is 0, it uses the version for new runs.
 func (x *execution) move(r *rows.Run, to uint32) error {
 	d, found, err := definitions.Read(x.tx, r.Type)
 	if err != nil || !found || to > d.Version {
@@ -94,8 +94,7 @@ func (x *execution) move(r *rows.Run, to uint32) error {
 	return x.record(r, workflows.KindMoved, rows.Now(x.tx), data.Done())
 }
 
-// recordMoved says in the history of a run that was reset with which version it goes on, where
-// its first event has another.
+// recordMoved records the workflow version in the history after a reset, if the run was moved to another version.
 func (x *execution) recordMoved(r *rows.Run) error {
 	if !r.Marked(rows.MarkMoved) {
 		return nil

@@ -8,21 +8,22 @@ import (
 	"strings"
 )
 
-// firstLarge is the first float64 that stands for more than one whole number.
+// firstLarge is the smallest float64 to which more than one integer is rounded.
 const firstLarge = 1 << 53
 
-// LargeNumber is a number from firstLarge on, or its negative. It keeps all digits before the point.
-// The index has it under the nearest float64, so a list looks at its neighbours too.
+// LargeNumber is a number whose absolute value is at least firstLarge. It keeps all digits before the decimal point.
+// The index stores it under the nearest float64, so a search also visits runs with neighbouring values.
 //
 // A float64 of that size in a row was stored below feature.ExactNumbers, and may have been rounded.
 type LargeNumber struct {
 	Nearest float64
 	Digits  string
-	// Loose says that a filter has it with an exponent or a point. Then it equals a rounded value too.
+	// Loose is true if the number was written with an exponent or a decimal point. In a filter, it then also matches a
+	// rounded value.
 	Loose bool
 }
 
-// NumberValue returns the value of a decimal number's text, which f is nearest to.
+// NumberValue converts a decimal number to a Value. f is the float64 that is nearest to text.
 func NumberValue(text string, f float64) Value {
 	if math.Abs(f) < firstLarge {
 		return positiveZero(f)
@@ -39,7 +40,7 @@ func NumberValue(text string, f float64) Value {
 	return LargeNumber{Nearest: nearest, Digits: whole.String(), Loose: strings.ContainsAny(text, ".eE")}
 }
 
-// appendJSON uses an exponent only for a long number that loses nothing by it.
+// appendJSON appends the number. It uses an exponent only if the number is very long and no digits are lost.
 func (n LargeNumber) appendJSON(dst []byte) []byte {
 	if math.Abs(n.Nearest) >= 1e21 && strconv.FormatFloat(n.Nearest, 'f', -1, 64) == n.Digits {
 		return strconv.AppendFloat(dst, n.Nearest, 'g', -1, 64)
@@ -47,7 +48,7 @@ func (n LargeNumber) appendJSON(dst []byte) []byte {
 	return append(dst, n.Digits...)
 }
 
-// CompareNumbers returns the order of two values; false: one is no number.
+// CompareNumbers compares two values like cmp.Compare. ok is false if either value is not a number.
 func CompareNumbers(a, b Value) (order int, ok bool) {
 	x, okA := asLarge(a)
 	y, okB := asLarge(b)

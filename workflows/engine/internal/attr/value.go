@@ -67,14 +67,14 @@ func (t Type) Convert(name string, given jsonread.Value, exact bool) (Value, err
 
 var timeText = regexp.MustCompile(`^(\d{4})-(\d\d)-(\d\d)T(\d\d?):(\d\d):(\d\d)(?:[.,](\d+))?(?:Z|([+-])(\d\d):(\d\d))$`)
 
-// readTime reads a time of RFC 3339. Like time.Parse of Go 1.26 it also takes an hour of one
-// digit, and a comma, for the same reason as jsonread.Reader.
+// readTime parses an RFC 3339 time. It avoids time.Parse, so that all Go versions give the same result. Like time.Parse
+// in Go 1.26, it accepts a one-digit hour and a decimal comma.
 func readTime(text string) (time.Time, bool) {
 	part := timeText.FindStringSubmatch(text)
 	if part == nil {
 		return time.Time{}, false
 	}
-	n := func(i int) int { v, _ := strconv.Atoi(part[i]); return v } // digits, or none
+	n := func(i int) int { v, _ := strconv.Atoi(part[i]); return v } // An empty part gives 0.
 	nanos, _ := strconv.Atoi((part[7] + "000000000")[:9])
 	t := time.Date(n(1), time.Month(n(2)), n(3), n(4), n(5), n(6), nanos, time.UTC)
 	year, month, day := t.Date()
@@ -92,8 +92,7 @@ func readTime(text string) (time.Time, bool) {
 	return t.Add(-offset), true
 }
 
-// positiveZero is a number, of whose zeros there is one: they are equal, and must be found
-// as such.
+// positiveZero turns -0 into 0, so that both zeros have the same index key.
 func positiveZero(f float64) float64 {
 	if f == 0 {
 		return 0
@@ -101,10 +100,11 @@ func positiveZero(f float64) float64 {
 	return f
 }
 
+// TypeNames holds the name of each Type, for error messages.
 var TypeNames = [...]string{"string", "number", "bool", "time"}
 
-// AppendOrdered appends a value so that the order of bytes is that of values, and none is
-// the beginning of another.
+// AppendOrdered appends an encoding of v whose byte order is the order of the values. Within one type, no encoded value
+// is a prefix of another.
 func AppendOrdered(dst []byte, v Value) []byte {
 	switch v := v.(type) {
 	case string:
@@ -130,7 +130,7 @@ func AppendOrdered(dst []byte, v Value) []byte {
 	panic("engine: value of another type")
 }
 
-// AppendTextPrefix appends a text as it begins every key of one that begins with it.
+// AppendTextPrefix encodes text like AppendOrdered, but without the terminator. The result serves a prefix search.
 func AppendTextPrefix(dst []byte, text string) []byte {
 	for i := range len(text) {
 		dst = append(dst, text[i])
@@ -158,7 +158,7 @@ func SplitText(b []byte) (text string, rest []byte, ok bool) {
 	return "", nil, false
 }
 
-// JSON returns attributes as they are given and shown, nil without any.
+// JSON returns attributes as a JSON object, or nil if there are none.
 func JSON(values map[string]Value) []byte {
 	if len(values) == 0 {
 		return nil

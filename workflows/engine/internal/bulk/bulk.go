@@ -33,8 +33,8 @@ const MaxKept = 20
 //	only in version 2: accepted risks | for each kind of risk, uvarints: skipped runs, the first of them
 type Repair struct {
 	workflows.BulkProgress
-	Cursor uint64 // the last run that it has reached
-	Note   string // only while it runs
+	Cursor uint64 // the number of the last run that the repair has processed
+	Note   string // stored only while the repair is running
 }
 
 const bulkWithRisks = 2
@@ -104,6 +104,7 @@ func readBulks(it *store.Iterator) (list []*Repair, _ error) {
 	return list, it.Err()
 }
 
+// All returns the bulk repairs of all workflows.
 func All(v *core.View) ([]*Repair, error) {
 	return readBulks(v.Scan(rows.Table, []byte{rows.KindBulk}, []byte{rows.KindBulk + 1}, false))
 }
@@ -160,6 +161,7 @@ func DecodeStop(body []byte) (b Repair, _ error) {
 	return b, f.Err()
 }
 
+// Check validates the start or stop of a bulk repair.
 func Check(b Repair) error {
 	if b.Group != "" && (len(b.Group) != 2*len(failures.Digest{}) || strings.Trim(b.Group, "0123456789abcdef") != "") {
 		return check.Invalid("group: must be 16 hexadecimal digits, as 'edri workflow failures' prints them")
@@ -167,8 +169,10 @@ func Check(b Repair) error {
 	return cmp.Or(runop.CheckType([]byte(b.Workflow)), check.Note("note", []byte(b.Note)))
 }
 
+// LevelOfStart returns the feature level that the start of a bulk repair needs.
 func LevelOfStart(b Repair) uint32 { return levelOfRisks(b.Accept) }
 
+// LevelOfAdvance returns the feature level that a progress report needs.
 func LevelOfAdvance(a Advance) uint32 { return levelOfRisks(a.Skipped.Risks()) }
 
 func levelOfRisks(risks workflows.Risks) uint32 {
@@ -178,6 +182,7 @@ func levelOfRisks(risks workflows.Risks) uint32 {
 	return feature.ResolveFailures
 }
 
+// Rights returns the rights that are needed to start or stop a bulk repair.
 func Rights(b Repair) []core.Right { return rights.On(core.Control, []byte(b.Workflow)) }
 
 // Start executes start_bulk_repair.
@@ -232,21 +237,22 @@ func Stop(tx *core.Tx, o Repair) ([]byte, error) {
 	return nil, err
 }
 
-// Advance is the leader's report on the runs in (from, to].
+// Advance is the leader's progress report for the runs with numbers in (From, To].
 type Advance struct {
 	Workflow              string
 	Number, From, To      uint64
-	Reached, Left         uint64 // runs in the range, and beyond it
+	Reached, Left         uint64 // how many runs are in the range, and how many remain after it
 	Refused, FirstRefused uint64
 	Denied                bool
 	Skipped               workflows.Skipped
 }
 
-// numbers are the fields from 3 on.
+// numbers returns the integer fields of the message in order, starting with field 3.
 func (a *Advance) numbers() []*uint64 {
 	return append([]*uint64{&a.Number, &a.From, &a.To, &a.Reached, &a.Left, &a.Refused, &a.FirstRefused}, skippedNumbers(&a.Skipped)...)
 }
 
+// Encode returns the body of advance_bulk_repair.
 func (a *Advance) Encode() []byte {
 	b := wire.AppendBool(wire.AppendBytes(nil, 1, a.Workflow), 2, a.Denied)
 	for i, n := range a.numbers() {
@@ -255,6 +261,7 @@ func (a *Advance) Encode() []byte {
 	return b
 }
 
+// DecodeAdvance decodes the body of advance_bulk_repair.
 func DecodeAdvance(body []byte) (a Advance, _ error) {
 	f, numbers := wire.Walk(body), a.numbers()
 	for f.Next() {
@@ -296,11 +303,13 @@ func ApplyAdvance(tx *core.Tx, a Advance) ([]byte, error) {
 	return nil, nil
 }
 
+// AddSkipped adds more to a count of skipped runs, and keeps the first run as the example.
 func AddSkipped(to *workflows.SkippedRuns, more workflows.SkippedRuns) {
 	to.Runs += more.Runs
 	to.Number = cmp.Or(to.Number, more.Number)
 }
 
+// Selects reports whether the repair covers a failure with this state and group.
 func (b *Repair) Selects(state workflows.FailureState, group string) bool {
 	return b.Covers(state) && (b.Group == "" || b.Group == group)
 }
@@ -312,7 +321,8 @@ func List(v *core.View, shows func(workflow string) bool) (list []workflows.Bulk
 		if !shows(b.Workflow) {
 			continue
 		}
-		if r, err := rows.ViewRun(v, b.RefusedNumber); err == nil { // else there is none, or it is forgotten
+		// The lookup fails if no run was refused, or if that run is forgotten.
+		if r, err := rows.ViewRun(v, b.RefusedNumber); err == nil {
 			b.RefusedID = string(r.ID)
 		}
 		for kind := range b.Skipped.Risks().Kinds() {

@@ -21,7 +21,7 @@ import (
 // the sequence number takes the place of the hash. The run keeps its calls
 // until it is forgotten, or until a retry passes them on.
 
-// caller is a Requests that knows calls.
+// caller is implemented by a Requests that can group several attempts into one call.
 type caller interface {
 	CallIn(tx *core.Tx, a router.CallAttempt) (event.Position, error)
 	AdoptIn(tx *core.Tx, request event.Position, hash ids.Hash) (adopted bool, _ error)
@@ -47,7 +47,7 @@ func New(tx *core.Tx, requests Requests) Table {
 	return Table{tx: tx, requests: requests}
 }
 
-// caller returns nil while requests are not calls.
+// caller returns the router's interface for calls, or nil if the feature level or the router does not support calls.
 func (t *Table) caller() caller {
 	if t.tx.Feature() < feature.Calls {
 		return nil
@@ -60,9 +60,9 @@ func (t *Table) caller() caller {
 //
 //	version | uvarints: first, sender | text digest
 type runCall struct {
-	first  event.Position // of the first attempt
+	first  event.Position // the position of the first attempt
 	sender uint64         // number of the run that made the last attempt
-	digest ids.Hash       // of the last attempt's content; zero: not known, or not needed
+	digest ids.Hash       // the hash of the last attempt's content, or zero if unknown or not needed
 }
 
 func (c *runCall) row() []byte {
@@ -83,8 +83,8 @@ func readCall(tx *core.Tx, key []byte) (runCall, error) {
 	return c, r.Done(rows.ErrCorrupt, "call of a run")
 }
 
-// continues reports whether c is another attempt of the call with its key. A retry may have given a
-// sequence number to other work.
+// continues reports whether c is another attempt of the earlier call. The same row key does not prove that, because a
+// retry may have given the sequence number to other work.
 func (c *runCall) continues(earlier *runCall) bool {
 	return c.sender == earlier.sender || c.digest == earlier.digest || earlier.digest.IsZero()
 }
@@ -122,7 +122,7 @@ func (t *Table) sendAttempt(r *rows.Run, o *runop.SendRequest) (event.Position, 
 	return position, nil
 }
 
-// countedCall returns the hash of a call whose worker gives none.
+// countedCall computes the hash of a call from its sequence number, for workers that send no hash.
 func countedCall(tx *core.Tx, r *rows.Run, seq uint64, digest ids.Hash) (ids.Hash, error) {
 	cluster, err := tx.Cluster()
 	return ids.CountedCall(r.PassedKey(), cluster, seq, digest), err
@@ -173,6 +173,7 @@ func (t *Table) takeCalls(r *rows.Run, f func(name []byte, c *runCall) error) er
 	return nil
 }
 
+// SendRequest executes send_request: it appends the request, and records that the run waits for the response.
 func (t *Table) SendRequest(r *rows.Run, c runop.SendRequest) error {
 	if row, err := t.tx.Get(rows.PairKey(rows.KindRequest, r.Number, c.Seq)); err != nil {
 		return err
@@ -188,11 +189,12 @@ func (t *Table) SendRequest(r *rows.Run, c runop.SendRequest) error {
 	return r.Opens()
 }
 
+// DropRequest cancels a run's request if it is still open.
 func (t *Table) DropRequest(r *rows.Run, seq uint64) error {
 	key := rows.PairKey(rows.KindRequest, r.Number, seq)
 	row, err := t.tx.Get(key)
 	if row == nil || err != nil {
-		return err // it has its response
+		return err // The request has already ended.
 	}
 	position, _, err := rows.ParsePair(row, "request of a run")
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// AdoptRequest makes a call of an unanswered request that was sent before the feature level rose.
+// AdoptRequest turns an unanswered request into a call, if the request was sent below feature.Calls.
 func (t *Table) AdoptRequest(r *rows.Run, seq uint64, request event.Position) error {
 	calls := t.caller()
 	if calls == nil {

@@ -9,10 +9,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 )
 
+// Invalid returns an error with the code event.CodeInvalid.
 func Invalid(format string, args ...any) *event.Error {
 	return event.Errorf(event.CodeInvalid, format, args...)
 }
 
+// ID checks that id is a valid run id.
 func ID(id []byte) error {
 	if err := event.CheckName("id", id); err != nil {
 		return err
@@ -23,9 +25,10 @@ func ID(id []byte) error {
 	return nil
 }
 
+// Note checks a note or reason. what names the field in the error.
 func Note(what string, note []byte) error { return event.CheckText(what, note, limits.MaxNote) }
 
-// JSON refuses text that is too long, or neither empty nor JSON.
+// JSON checks that b is empty, or is valid JSON within the size limit. what names the field in the error.
 func JSON(what string, b []byte) error {
 	if len(b) > limits.MaxPayload {
 		return event.TooLarge(what+" in bytes", int64(len(b)), limits.MaxPayload)
@@ -36,7 +39,7 @@ func JSON(what string, b []byte) error {
 	return nil
 }
 
-// Text refuses text unless it is JSON that every reader takes.
+// Text checks that b is valid JSON in UTF-8, and is not nested too deeply for other parsers.
 func Text(what string, b []byte) error {
 	r := jsonread.Reader{Rest: b}
 	r.Value()
@@ -51,9 +54,8 @@ func Text(what string, b []byte) error {
 	return nil
 }
 
-// Members refuses an object that apply reads, but that other readers of JSON may read
-// differently: with a name that comes twice, half of a surrogate pair, or a number beyond
-// float64.
+// Members checks a JSON object that apply reads. It refuses content on which JSON parsers disagree: duplicate names,
+// half of a surrogate pair, and numbers outside the range of float64.
 func Members(what string, b []byte) error {
 	var err error
 	names := map[string]bool{}
@@ -81,6 +83,7 @@ func isFloat(number []byte) bool {
 	return err == nil
 }
 
+// Duration checks that d, in nanoseconds, is between 0 and 100 years.
 func Duration(what string, d int64) error {
 	if d < 0 || d > limits.MaxDuration {
 		return Invalid("%s: %d ns is not within 0 and 100 years", what, d)

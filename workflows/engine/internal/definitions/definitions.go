@@ -21,6 +21,7 @@ func Read(tx *core.Tx, name []byte) (d runop.Definition, found bool, err error) 
 	return d, err == nil, err
 }
 
+// Parse decodes the row of a workflow's definition. The result shares memory with row.
 func Parse(row []byte) (runop.Definition, error) {
 	b := wire.ReadRow(row)
 	b.Version(rows.Version)
@@ -35,7 +36,8 @@ func Parse(row []byte) (runop.Definition, error) {
 	return d, err
 }
 
-// ResolveVersion gives a start the version that it asks for.
+// ResolveVersion returns the definition for a start, and checks the requested version. If the start names no version,
+// it sets o.Version to the version for new runs.
 func ResolveVersion(tx *core.Tx, o *runop.Start) (runop.Definition, error) {
 	d, found, err := Read(tx, o.Type)
 	switch {
@@ -53,10 +55,12 @@ func ResolveVersion(tx *core.Tx, o *runop.Start) (runop.Definition, error) {
 	return d, nil
 }
 
+// UnknownWorkflow returns the not_found error for a workflow that was never defined.
 func UnknownWorkflow(typ []byte) *event.Error {
 	return event.Errorf(event.CodeNotFound, "there is no workflow %s: no worker has ever defined it", typ)
 }
 
+// UnknownVersion returns the not_found error for a version above the highest defined version.
 func UnknownVersion(typ []byte, version, highest uint32) *event.Error {
 	return event.Errorf(event.CodeNotFound, "workflow %s has no version %d: the highest is %d", typ, version, highest)
 }

@@ -10,13 +10,15 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A start with the cause and the input of an earlier run gets that run's key, and so its effect ids. If the
-// earlier run has compensated, a bank drops the new charge although it has refunded the first. Another key would
-// be wrong too, since the compensation may have left the charge alone. So a person must look.
+// A start with the same cause and input as an earlier run gets the same key, and so the same effect ids. If the earlier
+// run has compensated, a bank would ignore the new charge as a duplicate, although it has refunded the first charge. A
+// new key would be unsafe too, because the compensation may not have refunded it. So a person must check the run.
 
+// CompensatedWarning is returned to a caller whose new run has the key of a run that has compensated.
 const CompensatedWarning = "an earlier run with this cause and input has compensated. The new run has the same effect ids, " +
 	"so a service may drop work that was undone. Check its result, and give new work a new cause"
 
+// CompensatedKey returns the key of the row that names the last run that has compensated under r.Key.
 func CompensatedKey(r *rows.Run) []byte { return rows.NameKey(rows.KindCompensated, r.Key[:]) }
 
 // NoteCompensated remembers the key of a run if the data of its last event says that it has compensated.
@@ -39,6 +41,7 @@ func CheckCompensated(tx *core.Tx, r *rows.Run) error {
 	return err
 }
 
+// ForgetCompensated deletes the row that NoteCompensated wrote for r, unless a later run has replaced it.
 func ForgetCompensated(tx *core.Tx, r *rows.Run) error {
 	if !r.Marked(rows.MarkCompensated) {
 		return nil

@@ -21,6 +21,7 @@ type FailingStep struct {
 	Error    string
 }
 
+// PutFailing stores the last failure of a step that is retried or has paused its run.
 func PutFailing(tx *core.Tx, r *rows.Run, f FailingStep) {
 	if tx.Feature() < feature.RetryNow || f.Seq == 0 {
 		return
@@ -44,7 +45,8 @@ func DropFailing(tx *core.Tx, r *rows.Run, seq uint64) error {
 	return err
 }
 
-// FailingKeys returns the keys of all failing steps of a run. Each has an event in the history.
+// FailingKeys returns the row keys of all failing steps of a run. Each step has an event in the history, so
+// limits.MaxEvents bounds their number.
 func FailingKeys(tx *core.Tx, r *rows.Run) ([][]byte, error) {
 	if !r.Marked(rows.MarkFailing) {
 		return nil, nil
@@ -53,7 +55,7 @@ func FailingKeys(tx *core.Tx, r *rows.Run) ([][]byte, error) {
 	return rows.KeysIn(tx, lo, hi, limits.MaxEvents)
 }
 
-// ClearFailing deletes the rows of a run that ends.
+// ClearFailing deletes the rows of all failing steps when their run ends.
 func ClearFailing(tx *core.Tx, r *rows.Run) error {
 	keys, err := FailingKeys(tx, r)
 	for _, key := range keys {

@@ -13,7 +13,7 @@ import (
 // Retention also forgets unresolved runs, because a known run pins the journal. One row for each workflow counts
 // them. It has no ids or texts, so an erasure need not reach it.
 
-// ParseForgotten takes the results of a Get.
+// ParseForgotten decodes a workflow's count of forgotten failures. Its arguments are the results of a Get.
 func ParseForgotten(row []byte, err error) (runs, stamp uint64, _ error) {
 	if row == nil || err != nil {
 		return 0, 0, err
@@ -21,8 +21,8 @@ func ParseForgotten(row []byte, err error) (runs, stamp uint64, _ error) {
 	return rows.ParsePair(row, "count of forgotten failures")
 }
 
-// DismissForgotten executes dismiss_forgotten_failures. It refuses more than the count: another person was
-// faster then, and the remaining failures are new.
+// DismissForgotten executes dismiss_forgotten_failures. It refuses to dismiss more failures than are counted. In that
+// case another person has already dismissed them, and the remaining failures are new.
 func DismissForgotten(tx *core.Tx, o runop.DismissForgotten) ([]byte, error) {
 	key := rows.NameKey(rows.KindForgotten, o.Type)
 	runs, stamp, err := ParseForgotten(tx.Get(key))
@@ -38,7 +38,7 @@ func DismissForgotten(tx *core.Tx, o runop.DismissForgotten) ([]byte, error) {
 	return nil, err
 }
 
-// ListForgotten returns the counts of the workflows that shows accepts.
+// ListForgotten returns the counts of forgotten failures, for each workflow for which shows returns true.
 func ListForgotten(v *core.View, shows func(workflow string) bool) (list []workflows.ForgottenFailures, _ error) {
 	it := v.Scan(rows.Table, []byte{rows.KindForgotten}, []byte{rows.KindForgotten + 1}, false)
 	defer it.Close()

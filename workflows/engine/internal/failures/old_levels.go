@@ -9,7 +9,7 @@ import (
 
 // oldErrorCounts is ErrorCounts for a run that failed below feature.KeepFailures.
 func oldErrorCounts(get func(key []byte) ([]byte, error), r *rows.Run) (bool, error) {
-	// It has ended below feature.KeepFailures.
+	// Such a failure counts only while the run is the latest run with its id.
 	last, err := get(rows.NameKey(rows.KindID, r.ID))
 	if len(last) != 8 || rows.LastNumber(last) != r.Number {
 		return false, err
@@ -17,7 +17,7 @@ func oldErrorCounts(get func(key []byte) ([]byte, error), r *rows.Run) (bool, er
 	if r.Parent == 0 || !r.Key.IsZero() {
 		return true, nil
 	}
-	// It may have ended before children got rows.MarkResolved.
+	// The child may have ended before rows.MarkResolved existed. Its failure counts only if the parent ended first.
 	row, err := get(rows.NumberKey(rows.KindRun, r.Parent))
 	if row == nil || err != nil {
 		return false, err
@@ -26,7 +26,8 @@ func oldErrorCounts(get func(key []byte) ([]byte, error), r *rows.Run) (bool, er
 	return parent.Ended != 0 && parent.Ended < r.Ended, err
 }
 
-// IsDismissed also knows a dismissal from below feature.RepairRisks, which has left only its note.
+// IsDismissed reports whether a person has dismissed a run. Below feature.RepairRisks, only the run's note records
+// that.
 func IsDismissed(v *core.View, r *rows.Run) (bool, error) {
 	if r.Marked(rows.MarkDismissed) || !r.Marked(rows.MarkResolved) {
 		return r.Marked(rows.MarkDismissed), nil

@@ -17,6 +17,7 @@ import (
 // fieldUnfinished indexes the ended runs with unfinished work, unless they have failed or timed out.
 const fieldUnfinished = ".unfinished"
 
+// UnfinishedOf returns the stored unfinished work of a run.
 func UnfinishedOf(tx *core.Tx, r *rows.Run) (rows.UnfinishedWork, error) {
 	if !r.Marked(rows.MarkUnfinished) {
 		return nil, nil
@@ -24,7 +25,8 @@ func UnfinishedOf(tx *core.Tx, r *rows.Run) (rows.UnfinishedWork, error) {
 	return rows.ParseUnfinished(tx.Get(rows.NumberKey(rows.KindUnfinished, r.Number)))
 }
 
-// PutUnfinished sets the work of a run. That of an ended run may only shrink, because of its index.
+// PutUnfinished stores a run's unfinished work. For an ended run the list may only shrink, because this function does
+// not add the run to the index.
 func PutUnfinished(tx *core.Tx, r *rows.Run, list rows.UnfinishedWork) {
 	if len(list) == 0 {
 		DropUnfinished(tx, r)
@@ -38,6 +40,7 @@ func PutUnfinished(tx *core.Tx, r *rows.Run, list rows.UnfinishedWork) {
 	tx.Put(rows.NumberKey(rows.KindUnfinished, r.Number), row)
 }
 
+// DropUnfinished deletes a run's unfinished work and its index row.
 func DropUnfinished(tx *core.Tx, r *rows.Run) {
 	if key := UnfinishedIndex(r); key != nil {
 		tx.Delete(key)
@@ -48,7 +51,7 @@ func DropUnfinished(tx *core.Tx, r *rows.Run) {
 	}
 }
 
-// UnfinishedIndex returns the run's key in the index of fieldUnfinished; nil: it has none.
+// UnfinishedIndex returns the run's key in the index of fieldUnfinished, or nil if the run is not in that index.
 func UnfinishedIndex(r *rows.Run) []byte {
 	if !r.LeftUnfinished() || r.Status.IsFailure() {
 		return nil
@@ -56,10 +59,10 @@ func UnfinishedIndex(r *rows.Run) []byte {
 	return rows.IndexKey(fieldUnfinished, true, r.Number)
 }
 
-// TakeUnfinished takes the report of an advance.
+// TakeUnfinished stores the unfinished work that an advance reports.
 func TakeUnfinished(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	if o.Block != nil && len(o.Records) == 0 {
-		return nil // it follows a refused advance, or half a replay
+		return nil // The report is unreliable: it follows a refused advance or an incomplete replay.
 	}
 	before, err := UnfinishedOf(tx, r)
 	if list := append(before.Only(unfinished.CauseCompensated), o.Unfinished...); err == nil && !slices.Equal(list, before) {
@@ -88,8 +91,9 @@ func CountUnreadFailure(tx *core.Tx, r *rows.Run, e *rows.Entry) error {
 	return nil
 }
 
-// PassUnfinished moves the work to the run that takes over, which may be terminated before its first report.
-// A reset may charge again, and its compensations would undo only the new charge. So r stays listed for its debts.
+// PassUnfinished moves r's unfinished work to the run that repairs r, because that run may be terminated before its
+// first report. After a reset, r stays listed for the compensations that it owes. The new run may charge again, and its
+// compensations would undo only the new charge.
 func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
 	list, err := UnfinishedOf(tx, r)
 	hadEnded := next.First == next.Number
@@ -101,7 +105,8 @@ func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
 			moves = append(moves, u)
 		case u.Kind == unfinished.CompensationFailed, u.Kind == unfinished.CallDropped, u.Kind == unfinished.CompensationOwed && keepsDebts:
 			stays = append(stays, u)
-		case u.Kind != unfinished.CauseCompensated || next.Events > 1: // else all work gets new effect ids
+		case u.Kind != unfinished.CauseCompensated || next.Events > 1:
+			// A reset to the start gives all work new effect ids, so this warning no longer applies.
 			moves = append(moves, u)
 		}
 	}

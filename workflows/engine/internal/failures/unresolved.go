@@ -16,7 +16,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// maxGistBytes is well below history.maxErrorNoted, because ids of different lengths move the place where an error is cut.
+// maxGistBytes is how much of an error is used to group failures. It is well below the limit of history.CutText,
+// because ids of different lengths shift the place at which that function cuts an error.
 const maxGistBytes = 180
 
 // Unresolved is a run's failure that nobody has dealt with. The zero value is none.
@@ -25,27 +26,30 @@ type Unresolved struct {
 	Number   uint64
 	Workflow string
 	State    workflows.FailureState
-	Error    string // cut after history.maxErrorNoted bytes
-	Step     string // that fails, in a run that has not ended
+	Error    string // shortened by history.CutText
+	Step     string // the name of the failing step, if the run has not ended
 	// Unfinished describes the work that an ended run has left undone.
 	Unfinished string
-	Time       int64 // by the stamp; 0: its step is being retried
+	Time       int64 // the stamp of the failure, or 0 while the step is being retried
 
-	ErrorType string // of a pause: the class of its exception, or else its reason
-	Blamed    bool   // its step probably kills its worker
+	// ErrorType is the type of the error. For a pause, it is the exception's class, or else the reason for the pause.
+	ErrorType string
+	Blamed    bool // true if the step probably crashes its worker
 }
 
-// Digest names texts without holding them, so an erasure need not reach it.
+// Digest is a short hash of strings. It does not contain the strings, so an erasure can ignore it.
 type Digest [8]byte
 
+// DigestOf hashes a list of strings.
 func DigestOf(texts ...string) Digest {
 	sum := sha256.Sum256([]byte(strings.Join(texts, "\x00")))
 	return Digest(sum[:8])
 }
 
+// String returns the digest in hexadecimal.
 func (d Digest) String() string { return hex.EncodeToString(d[:]) }
 
-// Cause is the same for errors that differ only in ids and numbers.
+// Cause returns a digest that is the same for errors that differ only in ids and numbers.
 func (u *Unresolved) Cause() Digest {
 	text := gist.Of(u.Error)
 	if u.Blamed {
@@ -63,7 +67,7 @@ func (u *Unresolved) Group() string {
 	return DigestOf(u.Workflow, string(u.State), u.Cause().String()+u.Unfinished).String()
 }
 
-// MayFail returns the prefixes of the index that have all runs with unresolved failures.
+// MayFail returns the index prefixes to scan in order to find all runs with unresolved failures.
 func MayFail() (prefixes [][]byte) {
 	for _, s := range [...]rows.Status{rows.StatusRunning, rows.StatusFailed, rows.StatusTimedOut} {
 		prefixes = append(prefixes, rows.IndexPrefix(rows.FieldStatus, s.String()))
@@ -71,7 +75,7 @@ func MayFail() (prefixes [][]byte) {
 	return append(prefixes, rows.IndexPrefix(fieldUnfinished, true))
 }
 
-// FailureState returns how a run fails; empty: it has no unresolved failure.
+// FailureState returns the state of a run's unresolved failure, or "" if the run has none.
 func FailureState(v *core.View, r *rows.Run) (workflows.FailureState, error) {
 	switch {
 	case r.Status == rows.StatusRunning && r.Is(rows.FlagBlocked):
@@ -82,7 +86,7 @@ func FailureState(v *core.View, r *rows.Run) (workflows.FailureState, error) {
 	return EndedState(func(key []byte) ([]byte, error) { return v.Get(rows.Table, key) }, r)
 }
 
-// UnresolvedOf returns the failure of a run, which may be forgotten.
+// UnresolvedOf returns a run's unresolved failure. It returns the zero value if there is none or the run is forgotten.
 func UnresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 	r, err := rows.IfKnown(rows.ViewRun(v, number))
 	if r == nil {
@@ -141,12 +145,12 @@ func hasBlame(v *core.View, r *rows.Run) bool {
 	return false
 }
 
-// PauseEvent is what a history says about a pause.
+// PauseEvent holds the details of the history event that paused a run.
 type PauseEvent struct {
 	stamp  int64
 	reason string
-	Fault  string // of the code, such as an exception; empty: the reason says all
-	Risk   string // that a person can accept, see workflows.Divergence
+	Fault  string // the fault in the code, such as an exception; empty if there is only a reason
+	Risk   string // a risk that a person can accept; see workflows.Divergence
 }
 
 // LastPause reads why a failure has paused a run. A damaged journal has its own alarm, and must not
@@ -178,7 +182,7 @@ func LastPause(v *core.View, r *rows.Run) PauseEvent {
 	return p
 }
 
-// FaultOf returns the fault of its code that has paused a run, or "".
+// FaultOf returns the fault in the workflow's code that has paused a run, or "" if there is none.
 func FaultOf(v *core.View, number uint64, note []byte) (string, error) {
 	if len(note) == 0 || string(note) == history.PausedByStep {
 		return "", nil

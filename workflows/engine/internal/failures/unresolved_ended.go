@@ -33,7 +33,7 @@ func ErrorCounts(get func(key []byte) ([]byte, error), r *rows.Run) (bool, error
 	return oldErrorCounts(get, r)
 }
 
-// KeepFailure notes what a run that has just ended leaves unresolved.
+// KeepFailure marks and indexes a run that has just ended, so that its failure or unfinished work stays listed.
 func KeepFailure(tx *core.Tx, r *rows.Run, expected bool) {
 	if r.Status.IsFailure() && tx.Feature() >= feature.KeepFailures {
 		r.Marks |= rows.MarkOutlives

@@ -15,32 +15,34 @@ type OpenStep struct {
 	Attempt uint64
 }
 
-// Begun are the steps of which a history has something, in the order in which they began.
+// Begun collects the steps that appear in a history, in the order in which they began.
 type Begun struct {
 	Steps []BegunStep
 	BySeq map[uint64]int
 }
 
+// BegunStep is the state of one step in Begun.
 type BegunStep struct {
 	OpenStep
-	last  event.Revision // its last event
-	once  bool           // it runs at most once, and has begun
+	last  event.Revision // the revision of the step's last event
+	once  bool           // true for an at-most-once step whose attempt has started
 	Ended bool
 }
 
-// Add takes the next event of a history, or an entry that is to be one.
+// Add processes the next event of a history, or an inbox entry that will become an event.
 func (s *Begun) Add(at event.Revision, kind string, data []byte) {
 	switch kind {
 	case workflows.KindWorkerLost:
 		for i := range s.Steps {
-			s.Steps[i].Ended = s.Steps[i].Ended || s.Steps[i].once // whether it took effect is not known
+			// An at-most-once step ends here, and nobody knows whether it took effect.
+			s.Steps[i].Ended = s.Steps[i].Ended || s.Steps[i].once
 		}
 	case workflows.KindReset:
 		failures := ReadRecord(data).Failures
 		for i := range s.Steps {
 			s.Steps[i].Ended = s.Steps[i].Ended && !slices.Contains(failures, uint64(s.Steps[i].last))
 		}
-	case workflows.KindTimerCanceled: // that of a step's next attempt, maybe
+	case workflows.KindTimerCanceled: // The timer may be the retry delay of a step.
 		if i, ok := s.BySeq[ReadRecord(data).Seq]; ok {
 			s.Steps[i].Ended = true
 		}

@@ -14,19 +14,19 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// Failure is a workflows.Error.
+// Failure encodes a workflows.Error as JSON.
 func Failure(typ, message string) []byte {
 	var o jsonwrite.Object
 	return o.Text("type", []byte(typ)).Text("message", []byte(message)).Done()
 }
 
-// SeqData is a workflows.Seq.
+// SeqData encodes a workflows.Seq as JSON.
 func SeqData(seq uint64) []byte {
 	var o jsonwrite.Object
 	return o.Number("seq", seq).Done()
 }
 
-// NoteData is a workflows.Note.
+// NoteData encodes a workflows.Note as JSON.
 func NoteData(reason, details []byte) []byte {
 	var o jsonwrite.Object
 	return o.Text("reason", reason).JSON("details", details).Done()
@@ -42,6 +42,7 @@ func SeqOf(data []byte) (seq uint64, ok bool) {
 	return seq, err == nil
 }
 
+// NumberList encodes numbers as a JSON array.
 func NumberList(list []uint64) []byte {
 	b := []byte{'['}
 	for i, n := range list {
@@ -69,7 +70,7 @@ func RefusalData(seq uint64, why *event.Error) []byte {
 	return data.Number("seq", seq).JSON("error", Failure(event.OwnTypePrefix+string(why.Code), why.Message)).Done()
 }
 
-// MaxEventJSON limits an event that becomes a part of another's data, which has 1 MiB.
+// MaxEventJSON limits the size of an event that is embedded in a history event, whose data may have 1 MiB.
 const MaxEventJSON = limits.MaxPayload
 
 // EventJSON returns an encoded event in the JSON of CloudEvents.
@@ -81,20 +82,19 @@ func EventJSON(encoded []byte) ([]byte, error) {
 	return e.AppendJSON(nil), nil
 }
 
-// ParentEnded is why a close policy ends a child.
+// ParentEnded is the reason that is recorded when a close policy ends a child.
 const ParentEnded = "the parent has ended"
 
-// ParentReset is why such a child is canceled.
+// ParentReset is the reason for canceling a child that its parent starts again after a reset.
 const ParentReset = "its parent was reset, and starts it again"
 
-// PausedByStep is the note of a run that is paused because a step has no attempt left: workers say
-// so.
+// PausedByStep is the reason that workers give when they pause a run because a step has no attempts left.
 const PausedByStep = "step failed"
 
-// Unanswered is the message of an update that the run has ended without.
+// Unanswered is the error message for an update that was still open when its run ended.
 const Unanswered = "the run ended before it had an answer"
 
-// maxErrorNoted is how much of a step's error is noted.
+// maxErrorNoted is how many bytes of a step's error are kept for lists and alarms.
 const maxErrorNoted = 300
 
 // ErrorText returns a workflows.Error in JSON as TYPE: MESSAGE.

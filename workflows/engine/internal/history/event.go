@@ -10,10 +10,10 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// sourcePrefix and a workflow's name are the source of a history's events.
+// sourcePrefix, followed by the workflow's name, is the source attribute of history events.
 const sourcePrefix = "/edri/workflows/"
 
-// Fields of io.cloudevents.v1.CloudEvent, of an entry of its attributes, and of a value.
+// Protobuf field numbers of io.cloudevents.v1.CloudEvent, of its attribute map entries, and of attribute values.
 const (
 	ceID          = 1
 	ceSource      = 2
@@ -29,10 +29,10 @@ const (
 	valueTimestamp = 7
 )
 
-// EncodeEvent returns the last event of a run's history, encoded as event.AppendEvent
-// does, with JSON as data and more attributes behind it. It is most of a run's cost to a node.
+// EncodeEvent encodes the newest event of a run's history in the format of event.AppendEvent. data is JSON, and
+// attributes holds further encoded attributes. This encoding is most of the work that a run causes on a node.
 func EncodeEvent(r *rows.Run, again uint64, kind string, at int64, data, attributes []byte) []byte {
-	const rest = 200 // more than the parts of fixed length
+	const rest = 200 // an upper bound for the parts of fixed length
 	b := make([]byte, 0, rest+len(r.ID)+3*len(r.Type)+len(r.Correlated())+len(data)+len(attributes))
 	var space [3 * event.MaxNameBytes]byte
 	b = wire.AppendBytes(b, ceID, appendEventID(space[:0], r, again))
@@ -53,6 +53,7 @@ func EncodeEvent(r *rows.Run, again uint64, kind string, at int64, data, attribu
 	return append(b, attributes...)
 }
 
+// AppendTextAttribute appends a string attribute to an encoded event.
 func AppendTextAttribute(dst []byte, name string, value []byte) []byte {
 	var space [event.MaxNameBytes + 8]byte
 	return appendAttribute(dst, name, wire.AppendMessage(space[:0], valueString, value))
@@ -64,8 +65,7 @@ func appendAttribute(dst []byte, name string, value []byte) []byte {
 	return wire.AppendMessage(dst, ceAttributes, wire.AppendMessage(entry, entryValue, value))
 }
 
-// appendEventID appends the id of the last event of a run's history: run/event, and /again
-// where that is another's.
+// appendEventID appends the id of a run's newest event: RUN/EVENT, or RUN/EVENT/AGAIN if that id was taken.
 func appendEventID(dst []byte, r *rows.Run, again uint64) []byte {
 	dst = append(strconv.AppendUint(dst, r.Number, 10), '/')
 	dst = strconv.AppendUint(dst, r.Events, 10)
@@ -75,8 +75,7 @@ func appendEventID(dst []byte, r *rows.Run, again uint64) []byte {
 	return dst
 }
 
-// AppendSource appends the source of the events of a workflow's runs: its name, with the
-// characters that a URI cannot have as %XX.
+// AppendSource appends the source attribute for a workflow's history events. It percent-encodes the workflow's name.
 func AppendSource(dst, typ []byte) []byte {
 	const upper = "0123456789ABCDEF"
 	dst = append(dst, sourcePrefix...)

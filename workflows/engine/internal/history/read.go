@@ -50,7 +50,7 @@ func FirstEvent(v *core.View, r *rows.Run) (event.Recorded, error) {
 	return event.Recorded{Event: e, Position: got.Position, Revision: got.Revision, Stream: got.Stream, Stamp: time.Unix(0, got.Stamp).UTC()}, err
 }
 
-// Record has the fields of all kinds of records that are looked at.
+// Record holds the fields that the engine reads from the data of history events, for all kinds of events.
 type Record struct {
 	Seq, Asked      uint64
 	Name, ErrorType string
@@ -59,6 +59,7 @@ type Record struct {
 	Failures        []uint64
 }
 
+// ReadRecord extracts a Record from the data of a history event. Missing fields stay zero.
 func ReadRecord(data []byte) (r Record) {
 	jsonread.Members(data, func(name, v jsonread.Value) {
 		switch name.Text() {

@@ -17,13 +17,13 @@ func Members(text []byte, f func(name, v Value)) bool {
 	return r.Ended()
 }
 
-// Member returns the value of a name in an object. The object is one that the machine wrote.
+// Member returns the value of a member of a JSON object. Its Kind is 0 if the member is missing.
 func Member(object []byte, name string) Value {
 	r := Reader{Rest: object}
 	return r.at([]string{name})
 }
 
-// NumberOf returns a whole number of an object, 0 where there is none.
+// NumberOf returns a member of a JSON object as an unsigned integer, or 0 if there is no such integer.
 func NumberOf(object []byte, name string) uint64 {
 	n, _ := strconv.ParseUint(string(Member(object, name).Raw), 10, 64)
 	return n
@@ -37,8 +37,8 @@ func TextIn(data []byte, name string) string {
 	return ""
 }
 
-// Pointed returns the text, number or truth value that a JSON pointer (RFC 6901) leads to.
-// Text behind the first value of the data does not matter.
+// Pointed returns the string, number or boolean at a JSON pointer (RFC 6901). It ignores any bytes after the first JSON
+// value in data.
 func Pointed(data []byte, pointer string) (value string, isNumber, ok bool) {
 	path := strings.Split(pointer[1:], "/")
 	for i, token := range path {

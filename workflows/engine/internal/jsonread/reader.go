@@ -8,18 +8,16 @@ import (
 	"unicode/utf8"
 )
 
-// JSON is read here without encoding/json, whose versions differ: in names that come
-// twice, text that is not UTF-8, halves of surrogate pairs, depth, and the words of an
-// error. Apply must read it alike on all nodes, with whichever Go they were built.
+// This reader avoids encoding/json, whose versions differ in duplicate names, invalid UTF-8, halves of surrogate pairs,
+// nesting depth and error messages. Apply must get the same result on all nodes, whichever Go version built them.
 //
-// The reader takes the JSON that encoding/json of Go 1.26 took, and reads it alike, since logs
-// and rows have such JSON. Package check refuses new JSON that other readers would read differently.
+// The reader accepts and decodes JSON as encoding/json of Go 1.26 does, because existing logs and rows contain such
+// JSON. Package check refuses new JSON that other parsers would read differently.
 
-// maxDepth is how deep the JSON that is read may nest; that of events is anybody's.
+// maxDepth limits how deeply JSON may nest, because event data is untrusted input.
 const maxDepth = 10_000
 
-// Reader reads JSON (RFC 8259), one value after the other. After the first that is
-// none, all others are none.
+// Reader reads JSON values (RFC 8259) one after the other. After a syntax error, all further reads fail.
 type Reader struct {
 	Rest    []byte
 	depth   int
@@ -29,14 +27,14 @@ type Reader struct {
 
 // Value is a value that was read.
 type Value struct {
-	// Kind is its first byte, but '0' for a number and 'n' for null; 0: there is none.
+	// Kind is the value's first byte, except that all numbers have '0'. It is 0 for a missing or invalid value.
 	Kind byte
-	Raw  []byte // as it stands in the text, which it aliases
+	Raw  []byte // the undecoded value; it shares memory with the input
 }
 
 func (r *Reader) fail() { r.Rest, r.bad = nil, true }
 
-// Ended reports whether all was JSON, and nothing is left.
+// Ended reports whether the whole input was read without a syntax error.
 func (r *Reader) Ended() bool {
 	r.peek()
 	return !r.bad && len(r.Rest) == 0
@@ -55,7 +53,7 @@ func (r *Reader) peek() byte {
 	return 0
 }
 
-// accept takes a token of one byte, if that is the next.
+// accept consumes the next token if it is the byte c, and reports whether it did.
 func (r *Reader) accept(c byte) bool {
 	if r.peek() != c {
 		return false
@@ -91,7 +89,7 @@ func (r *Reader) Value() Value {
 	return Value{kind, begin[:len(begin)-len(r.Rest)]}
 }
 
-// object reads an object. member is called with each name, a text, to read its value.
+// object reads an object. It calls member with each name, and member must read the value.
 func (r *Reader) object(member func(name Value)) {
 	r.list('{', '}', func(int) {
 		if r.peek() != '"' {
@@ -107,7 +105,7 @@ func (r *Reader) object(member func(name Value)) {
 	})
 }
 
-// Array reads an array. element is called with each index, to read the value there.
+// Array reads an array. It calls element with each index, and element must read the value.
 func (r *Reader) Array(element func(i int)) { r.list('[', ']', element) }
 
 func (r *Reader) list(begin, end byte, item func(i int)) {
@@ -157,7 +155,7 @@ func (r *Reader) quoted() {
 	r.fail()
 }
 
-// escapeSize returns how long the escape is that b begins with, 0 where it is none.
+// escapeSize returns the length of the escape sequence at the start of b, or 0 if there is no valid sequence.
 func escapeSize(b []byte) int {
 	switch {
 	case len(b) == 0 || b[0] != '\\':
@@ -169,7 +167,7 @@ func escapeSize(b []byte) int {
 	return 0
 }
 
-// hex4 returns the value of four hexadecimal digits, -1 if one is none.
+// hex4 returns the value of four hexadecimal digits, or -1 if a digit is invalid.
 func hex4(b []byte) (r rune) {
 	for _, c := range b {
 		switch {
@@ -185,7 +183,6 @@ func hex4(b []byte) (r rune) {
 	return r
 }
 
-// number reads a number.
 func (r *Reader) number() {
 	one := func(of string) bool {
 		ok := len(r.Rest) > 0 && strings.IndexByte(of, r.Rest[0]) >= 0
@@ -233,7 +230,7 @@ func (v Value) Text() string {
 	return string(out)
 }
 
-// HasHalfPair reports whether a string has half of a surrogate pair, which is no text.
+// HasHalfPair reports whether a string contains half of a surrogate pair, which is not valid Unicode.
 func (v Value) HasHalfPair() bool {
 	for b := v.Raw[1 : len(v.Raw)-1]; len(b) > 0; {
 		escaped := b[0] == '\\' && b[1] == 'u' && utf16.IsSurrogate(hex4(b[2:6]))
@@ -270,8 +267,8 @@ func nextRune(b []byte) (c rune, rest []byte) {
 	return utf8.RuneError, b[6:]
 }
 
-// at reads a value, and returns the one to which a path of names and indexes leads in it. Of a
-// name that comes twice the last counts.
+// at reads a value, and returns the nested value at a path of names and indexes. If a name appears twice, the last
+// occurrence wins.
 func (r *Reader) at(path []string) (found Value) {
 	if len(path) == 0 {
 		return r.Value()

@@ -22,7 +22,7 @@ func errListCursor() *event.Error {
 	return event.Errorf(event.CodeInvalid, "cursor: is none that a list with this filter gave out")
 }
 
-// Cursor returns where a list ended, as base64url without padding of
+// Cursor encodes the place at which a page ended. The cursor is these bytes, in base64url without padding:
 //
 //	0    1  version, 1
 //	1    1  0: a number follows, 1: a key of the index
@@ -37,7 +37,7 @@ func Cursor(filter string, key bool, at []byte) string {
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-// parseListCursor returns where a list of the filter ended, nil for no cursor.
+// parseListCursor returns the place at which the previous page ended, or nil if the cursor is empty.
 func parseListCursor(cursor, filter string, key bool) ([]byte, error) {
 	if cursor == "" {
 		return nil, nil

@@ -27,8 +27,8 @@ const (
 	fieldOfEnded   = "ended"
 	fieldOfVersion = "version"
 	fieldOfPaused  = "paused"
-	// fieldOfError is the type of the error with which a run ended. Workflows may declare an
-	// attribute of that name, which wins: so it has another name within a condition.
+	// fieldOfError is the type of the error with which a run ended. A declared attribute named "error" takes
+	// precedence, so the internal name has a dot to tell the two apart.
 	fieldOfError = ".error"
 	// fieldOfFailing is true for a run with a failing step, and for a run that a failure has paused.
 	// fieldOfLastError is the text of that error, or of the error with which the run ended.
@@ -41,7 +41,7 @@ const (
 	fieldOfGroup      = ".failure_group"
 )
 
-// shadowable are the fields whose words an attribute may take.
+// shadowable lists the built-in fields that a declared attribute with the same name hides.
 var shadowable = []string{fieldOfError, fieldOfFailing, fieldOfLastError, fieldOfUnresolved, fieldOfGroup, fieldOfWaitsIn}
 
 // pausedStatus is the status that commands print for a paused run. A filter finds such a run by
@@ -51,16 +51,15 @@ const pausedStatus = "paused"
 // condition is a filter of runs, or a part of one. Package filter has the syntax.
 type condition struct {
 	op    filter.Op
-	parts []*condition // of and, or, not
+	parts []*condition // the operands of and, or and not
 
 	field string
-	// values are compared with the field: one has to hold. Of an attribute that workflows
-	// declare with more than one type, a text may stand for more than one value.
+	// values are compared with the field, and at least one must match. If workflows declare an attribute with different
+	// types, one literal may give several values.
 	values []attr.Value
 }
 
-// candidate is a run that is held against a filter. Fields that are not in its row are read when
-// they are asked for.
+// candidate is a run that is tested against a filter. Fields outside the run's row are loaded on demand.
 type candidate struct {
 	v    *core.View
 	run  *rows.Run
@@ -208,7 +207,8 @@ func (c *condition) holds(s *candidate) (bool, error) {
 		}
 	}
 	if c.field == fieldOfLastError && s.run.Status == rows.StatusRunning && s.run.Is(rows.FlagBlocked) {
-		fault := failures.LastPause(s.v, s.run).Fault // both the reason "panic" and the exception find the run
+		// A filter may match either the reason "panic" or the text of the exception.
+		fault := failures.LastPause(s.v, s.run).Fault
 		return fault != "" && slices.ContainsFunc(c.values, func(want attr.Value) bool { return compares(c.op, fault, want) }), nil
 	}
 	return false, nil
@@ -226,7 +226,7 @@ func (c *condition) holdsForAQueue(s *candidate) (bool, error) {
 	return false, err
 }
 
-// compares reports whether a value is to another as the operator says.
+// compares evaluates the comparison "have o want".
 func compares(o filter.Op, have, want attr.Value) bool {
 	var order int
 	switch have := have.(type) {
@@ -263,8 +263,7 @@ func compares(o filter.Op, have, want attr.Value) bool {
 	return o.Accepts(order)
 }
 
-// fieldTypes returns the types that a field's values may have, none for a field that
-// there is not.
+// fieldTypes returns the types that a field's values may have, or nil if the field is unknown.
 func fieldTypes(name string, declared map[string][]attr.Type) []attr.Type {
 	switch name {
 	case fieldOfID, fieldOfType, fieldOfStatus, fieldOfError, fieldOfLastError, fieldOfWaitsIn, fieldOfGroup:

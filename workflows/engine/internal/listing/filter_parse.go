@@ -12,16 +12,16 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// ParseFilter reads a filter, nil for an empty one. An error is an *event.Error invalid that
-// names the column, in characters from 1.
+// ParseFilter parses a filter, and returns nil for an empty filter. An error has the code event.CodeInvalid and names
+// the column, counted in characters from 1.
 func ParseFilter(text string, declared map[string][]attr.Type, now time.Time) (*condition, error) {
 	return filter.Parse("filter", text, conditionBuilder{declared, now})
 }
 
-// conditionBuilder gives a filter the fields of runs.
+// conditionBuilder builds conditions on the fields of runs for filter.Parse.
 type conditionBuilder struct {
 	declared map[string][]attr.Type
-	now      time.Time // from which relative times count
+	now      time.Time // the reference for relative times
 }
 
 // Join implements filter.Builder.
@@ -54,7 +54,7 @@ func (b conditionBuilder) addValue(c *condition, t filter.Token, types []attr.Ty
 	}
 	if c.field == fieldOfStatus && c.op == filter.Equal {
 		written := t.Text
-		t.Text = strings.ToLower(t.Text) // the API's JSON has them in capitals
+		t.Text = strings.ToLower(t.Text) // The API's JSON writes statuses in capitals.
 		if t.Text != pausedStatus && !slices.Contains(rows.Statuses[1:], workflows.Status(t.Text)) {
 			return t.Errorf("there is no status %q; there are %s", written, statusNames())
 		}

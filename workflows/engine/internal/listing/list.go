@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// MaxLooked is how many rows one List looks at. Where these hold fewer runs that match
-	// than were asked for, the page is short, and its cursor goes on.
+	// MaxLooked is how many rows one List call scans. If too few of these rows match, the page is short, and its cursor
+	// continues the scan.
 	MaxLooked = 10_000
-	// maxListed is how many bytes the details of a page may have before it is short.
+	// maxListed is the size of run details, in bytes, at which a page ends early.
 	maxListed = 1 << 20
 )
 
@@ -22,17 +22,18 @@ const (
 type Lister struct {
 	View        *core.View
 	Now         time.Time
-	Hides       func(workflow string) bool // nil: none
-	Limit       int                        // runs to take
-	MaxRows     int                        // rows to look at
+	Hides       func(workflow string) bool // selects workflows to leave out; may be nil
+	Limit       int                        // the maximum number of runs on the page
+	MaxRows     int                        // the maximum number of rows to scan
 	OldestFirst bool
 	// Take gets each matching run, and returns how many bytes the run adds to the page.
 	Take func(*rows.Run) (int, error)
 
-	where                *condition // nil: all
+	where                *condition // nil matches all runs
 	taken, looked, bytes int
 }
 
+// List passes the matching runs of one page to Take. It returns the cursor of the next page, or "" at the end.
 func (l *Lister) List(filter, cursor string) (more string, err error) {
 	declared, err := definitions.DeclaredAttributes(l.View)
 	if err != nil {
@@ -42,7 +43,7 @@ func (l *Lister) List(filter, cursor string) (more string, err error) {
 		return "", err
 	}
 	if l.OldestFirst {
-		declared = nil         // so the plan follows no attribute's order
+		declared = nil         // This keeps the plan from scanning in the order of an attribute.
 		filter += "\x00oldest" // a cursor is good for one order only
 	}
 	plan, err := PlanOf(l.View, l.where, declared)
@@ -64,7 +65,7 @@ func (l *Lister) List(filter, cursor string) (more string, err error) {
 	return Cursor(filter, plan.Span != nil, after), nil
 }
 
-// full reports whether the page is at its end.
+// full reports whether the page has reached one of its limits.
 func (l *Lister) full() bool {
 	return l.taken >= l.Limit || l.looked >= l.MaxRows || l.bytes >= maxListed
 }
@@ -76,7 +77,7 @@ func (l *Lister) look(number uint64) error {
 		return err
 	}
 	if l.Hides != nil && l.Hides(string(r.Type)) {
-		return nil // it takes no room on the page: where pages end would tell whether it matches
+		return nil // A hidden run takes no room, because the page's length would reveal whether it matches.
 	}
 	s := &candidate{v: l.View, run: r}
 	if l.where != nil {
@@ -90,8 +91,8 @@ func (l *Lister) look(number uint64) error {
 	return err
 }
 
-// merge goes through the runs of all sources, in the order of the list, beyond the number after
-// (nil: from the begin). It returns where it has come to, nil at the end.
+// merge visits the runs of all sources in list order. It starts after the run number in after, or at the beginning if
+// after is nil. It returns the last number that it has visited, or nil if no runs remain.
 func (l *Lister) merge(p *Plan, after []byte) ([]byte, error) {
 	from, below := p.from, p.below
 	if after != nil {
@@ -133,7 +134,7 @@ func (l *Lister) merge(p *Plan, after []byte) ([]byte, error) {
 	}
 }
 
-// scanSpan is merge for a span of an index, from its end.
+// scanSpan is like merge, but scans a range of an attribute's index backwards.
 func (l *Lister) scanSpan(s *rows.Span, after []byte) ([]byte, error) {
 	hi := s.Hi
 	if after != nil {
@@ -141,7 +142,7 @@ func (l *Lister) scanSpan(s *rows.Span, after []byte) ([]byte, error) {
 			return nil, errListCursor()
 		}
 		if bytes.Compare(after, s.Lo) < 0 {
-			return nil, nil // the filter says how long ago, and so much time has passed since the last page
+			return nil, nil // The filter has a relative time, and its range has moved past the cursor.
 		}
 		hi = after
 	}

@@ -16,7 +16,7 @@ func (u undecided) Unwrap() error { return u.why }
 
 func isUndecided(err error) bool { return errors.As(err, new(undecided)) }
 
-// checkRounded refuses to guess whether a rounded attribute was the number that a filter has.
+// checkRounded returns an error if a stored attribute was rounded, so that it may or may not equal the filter's number.
 func checkRounded(r *rows.Run, name string, have, want attr.Value) error {
 	n, large := want.(attr.LargeNumber)
 	if !large || n.Loose || have != attr.Value(n.Nearest) {

@@ -14,26 +14,25 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// maxSources is how many rows of an index are gone through together.
+// maxSources is how many index scans one list may merge.
 const maxSources = 64
 
-// Plan says which rows are looked at for a filter: those of one span, else those of all
-// sources of numbers in [from, below).
+// Plan says which rows to scan for a filter. If Span is set, the list scans that index range. Otherwise it merges the
+// sources, restricted to run numbers in [from, below).
 type Plan struct {
 	Span        *rows.Span
 	sources     []*source
 	from, below uint64
 }
 
-// source is the runs whose numbers stand behind a prefix, and one newer run
-// that stands elsewhere.
+// source iterates over the run numbers under a key prefix. It may add one newer run that is stored elsewhere.
 type source struct {
 	prefix []byte
-	lone   uint64 // 0: none
+	lone   uint64 // the number of that newer run, or 0
 
 	rows   *store.Iterator
-	number uint64 // 0: at the end
-	ended  bool   // the rows are at their end
+	number uint64 // the current run, or 0 at the end
+	ended  bool   // true when the iterator is exhausted
 	err    error
 }
 
@@ -69,7 +68,7 @@ func (s *source) next() {
 
 func (s *source) close() { s.rows.Close() }
 
-// next returns the highest or the lowest number that a source stands at, 0 if all are at their end.
+// next returns the highest or lowest current run number among the sources, or 0 if all sources are exhausted.
 func (p *Plan) next(lowest bool) (number uint64, err error) {
 	for _, s := range p.sources {
 		if s.err != nil {
@@ -82,9 +81,9 @@ func (p *Plan) next(lowest bool) (number uint64, err error) {
 	return number, nil
 }
 
-// PlanOf chooses where to look: where an id, an attribute, a status or a type is given by
-// equality, there; else along a range of an attribute; else at all runs. Runs are numbered
-// as they start, so times of start bound the numbers.
+// PlanOf chooses the index for a filter. It prefers an equality test on the id, an attribute, the status or the type.
+// The second choice is a range of an attribute, and the last is a scan of all runs. Runs are numbered in start order,
+// so conditions on the start time narrow the range of numbers.
 func PlanOf(v *core.View, c *condition, declared map[string][]attr.Type) (*Plan, error) {
 	p := &Plan{below: math.MaxUint64}
 	sources, rank, err := chooseIndex(v, c)
@@ -110,7 +109,7 @@ func PlanOf(v *core.View, c *condition, declared map[string][]attr.Type) (*Plan,
 	return p, nil
 }
 
-// Ranks of the indexes that may drive a list, by how few runs each is likely to leave.
+// Ranks of the indexes. An index with a higher rank is likely to select fewer runs.
 const (
 	rankNone = iota
 	rankEnded
@@ -120,8 +119,8 @@ const (
 	rankID
 )
 
-// chooseIndex returns sources that have every run which matches, and the rank of their index; rankNone
-// if no index has them.
+// chooseIndex returns sources that cover all matching runs, and the rank of their index. The rank is rankNone if no
+// index fits.
 func chooseIndex(v *core.View, c *condition) (best []*source, rank int, err error) {
 	switch {
 	case c == nil:
@@ -196,7 +195,7 @@ func indexForEqual(v *core.View, c *condition) (sources []*source, rank int, err
 	return sources, rank, nil
 }
 
-// sourceOfID has all runs of an id.
+// sourceOfID returns a source for all runs with an id.
 func sourceOfID(v *core.View, id attr.Value) (*source, error) {
 	text, _ := id.(string)
 	row, err := v.Get(rows.Table, rows.NameKey(rows.KindID, []byte(text)))
@@ -225,13 +224,13 @@ func conjuncts(c *condition) []*condition {
 	return []*condition{c}
 }
 
-// spanOf returns the span of the first attribute that is bounded, nil where none is.
+// spanOf returns the index range of the first attribute that the filter bounds, or nil if there is none.
 func spanOf(c *condition, declared map[string][]attr.Type) *rows.Span {
 	var s *rows.Span
 	field := ""
 	for _, part := range conjuncts(c) {
 		types := declared[part.field]
-		// Values of more than one type are not in one order.
+		// Skip attributes with several types, because their values have no common order.
 		if len(types) != 1 || part.op < filter.Less || part.op == filter.Contains || len(part.values) != 1 || field != "" && field != part.field {
 			continue
 		}
@@ -257,7 +256,7 @@ func spanOf(c *condition, declared map[string][]attr.Type) *rows.Span {
 func (c *condition) keys() (lo, hi []byte) {
 	all := rows.FieldPrefix(c.field)
 	here := rows.IndexPrefix(c.field, c.values[0])
-	_, shared := c.values[0].(attr.LargeNumber) // smaller and larger numbers have the same prefix
+	_, shared := c.values[0].(attr.LargeNumber) // Neighbouring large numbers share an index prefix.
 	switch {
 	case c.op == filter.Less && !shared:
 		return all, here
@@ -268,12 +267,12 @@ func (c *condition) keys() (lo, hi []byte) {
 	case c.op == filter.More, c.op == filter.MoreEqual:
 		return here, rows.KeyAfter(all)
 	}
-	text, _ := c.values[0].(string) // filter.Prefix
+	text, _ := c.values[0].(string) // The only remaining operator is filter.Prefix.
 	begin := attr.AppendTextPrefix(all, text)
 	return begin, rows.KeyAfter(begin)
 }
 
-// bound narrows the numbers to those of runs that started at a time.
+// bound narrows the plan's range of run numbers by a condition on the start time.
 func (p *Plan) bound(v *core.View, c *condition) error {
 	if c.op == filter.Not || c.op == filter.Or || len(c.values) != 1 {
 		return nil
@@ -297,8 +296,8 @@ func (p *Plan) bound(v *core.View, c *condition) error {
 	return nil
 }
 
-// firstStarted returns a number that those of all runs which started at a time or later
-// reach, and none of those before.
+// firstStarted finds the boundary between run numbers for a time. Runs with lower numbers started before at, and all
+// other runs started at that time or later.
 func firstStarted(v *core.View, at int64) (uint64, error) {
 	last, _, err := rows.StartedFrom(v, 0, true)
 	if err != nil {

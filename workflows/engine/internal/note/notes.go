@@ -2,23 +2,23 @@ package note
 
 import "github.com/edri-io/edri/workflows/engine/internal/rows"
 
-// Run says how a run stands after something changed it.
+// Run describes the state of a run after a change.
 type Run struct {
 	Number        uint64
 	Advance       uint64
-	Last          uint64 // entry
+	Last          uint64 // the number of the newest inbox entry
 	Ready, Paused bool
-	Blocked       bool // paused by its own code, or a step of it
+	Blocked       bool // true if the run's code or a failed step has paused it
 	Ended         bool
-	Unfinished    bool          // it has ended with unfinished work
-	Unbegun, Free bool          // see the marks of a run
-	Was, Is       rows.Standing // for the counts
+	Unfinished    bool          // true if the run has ended with unfinished work
+	Unbegun, Free bool          // see rows.MarkUnbegun and rows.MarkFree
+	Was, Is       rows.Standing // the status before and after the change, for the counts of runs
 	Type          string
 	Version       uint32
-	Rules         uint32 // that its worker must know; 0: none
-	Undecided     bool   // see run.undecided
+	Rules         uint32 // the replay rules that a worker must know, or 0
+	Undecided     bool   // see rows.Run.Undecided
 
-	Demanded, Demands rows.Demand // before and after
+	Demanded, Demands rows.Demand // the worker that the run needs, before and after the change
 	Stamped           bool        // the cluster has feature.ReadyStamps
 }
 
@@ -29,7 +29,7 @@ type Forgotten struct {
 	Was    rows.Standing
 }
 
-// Latest says that an ended run is the last of its id again, or is so no more.
+// Latest says that an ended run has become the latest run of its id again, or that it no longer is.
 type Latest struct {
 	Number uint64
 	Is     bool
@@ -38,6 +38,7 @@ type Latest struct {
 // Update says that an update was answered.
 type Update struct{ Number uint64 }
 
+// OfRun returns the note for a run that has changed.
 func OfRun(r *rows.Run) Run {
 	return Run{
 		Rules: r.Needs(), Undecided: r.Undecided(), Was: r.Counted, Is: r.Standing(),
@@ -48,13 +49,13 @@ func OfRun(r *rows.Run) Run {
 	}
 }
 
-// End says that a run has ended, and which goes on in its place.
+// End says that a run has ended. Next is the run that continues it, or 0.
 type End struct{ Number, Next uint64 }
 
-// Look says that a run waits for an event from before.
+// Look says that a run waits for an event that may already be in the journal, so the leader must search for it.
 type Look struct{}
 
-// Step says that an attempt at a step has failed and another follows, or that none does.
+// Step reports on the retries of a step. Again is true if an attempt has failed and another attempt follows.
 type Step struct {
 	Number, Seq uint64
 	Again       bool
@@ -68,9 +69,9 @@ type Bulk struct{}
 // Queue says that a queue has changed.
 type Queue struct{}
 
-// Versions says how the versions of a workflow stand after something changed them.
+// Versions describes the versions of a workflow after a change.
 type Versions struct {
 	Type    string
-	Highest uint32 // that is defined
+	Highest uint32 // the highest defined version
 	rows.NewRuns
 }

@@ -7,14 +7,14 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A rate spreads its permits evenly. Timers are late, so a permit may count as granted a little earlier than it
-// was: by the slack. The gaps are longer by as much. So no span of the length per has more permits than the
-// rate, and a backlog gets at least 32 of 33.
+// A rate limit spreads its permits evenly. Timers fire late, so a grant may be backdated by a small allowance, the
+// slack. To make up for that, the permits are spread over the period plus the slack. So no period has more permits than
+// the limit, and a queue with a backlog reaches at least 32/33 of its rate.
 
-// maxSlack is enough for a timer of a busy cluster.
+// maxSlack covers the delay of a timer in a busy cluster.
 const maxSlack = int64(100 * time.Millisecond)
 
-// Rate is so many permits in a span; 0: any number.
+// Rate is a limit on the permits in each period. If Permits is 0, there is no limit.
 type Rate struct {
 	Permits uint64
 	per     int64
@@ -22,7 +22,7 @@ type Rate struct {
 
 func (r Rate) slack() int64 { return min(r.per/32, maxSlack) }
 
-// Next returns from when on the rate allows a permit.
+// Next returns the earliest time at which the rate allows another permit.
 func (r Rate) Next(p Pace) int64 {
 	if r.Permits == 0 || p.Last == 0 {
 		return 0
@@ -36,19 +36,22 @@ func (r Rate) Take(p *Pace, now int64) {
 	switch {
 	case r.Permits == 0:
 		p.Last = 0
-	case p.Last == 0: // a key's row may have been deleted, so there is no slack
+	case p.Last == 0: // The key's row may have been deleted after an earlier grant, so do not backdate.
 		p.Last = uint64(now)
 	default:
 		p.Last = uint64(max(r.Next(*p), now-r.slack()))
 	}
 }
 
+// Rate returns the rate limit of the whole queue.
 func (q *Queue) Rate() Rate { return Rate{q.Limits[LimitRate], q.Per()} }
 
+// RateOf returns the rate limit of a key. The key's own limit overrides the queue's per-key limit.
 func (q *Queue) RateOf(k *Key) Rate {
 	return Rate{cmp.Or(k.Limits[KeyRate], q.Limits[LimitRatePerKey]), q.Per()}
 }
 
+// AtOnceOf returns the concurrency limit of a key, or 0 if it has none.
 func (q *Queue) AtOnceOf(k *Key) uint64 {
 	return cmp.Or(k.Limits[KeyAtOnce], q.Limits[LimitAtOncePerKey])
 }
@@ -66,7 +69,7 @@ func (q *Queue) HasRoomFor(k *Key, now int64) bool {
 	return !IsFull(k.Held, q.AtOnceOf(k)) && q.RateOf(k).Next(k.Pace) <= now
 }
 
-// FirstPriority returns the highest priority, less one, in which a key waits for its turn; -1: none does.
+// FirstPriority returns the index in Orders of the most urgent priority in which a key waits for its turn, or -1.
 func (q *Queue) FirstPriority() int {
 	for i := range q.Orders {
 		if q.Orders[i].Turns > 0 {
@@ -76,12 +79,14 @@ func (q *Queue) FirstPriority() int {
 	return -1
 }
 
+// Fired clears Timer if that timer was due by now.
 func (p *Pace) Fired(now int64) {
 	if p.Timer <= uint64(now) {
 		p.Timer = 0
 	}
 }
 
+// IsOverdue reports whether the step's total timeout has expired.
 func (c *Claim) IsOverdue() bool { return c.Limited && len(c.Timer) == 0 }
 
 // KeepsOnlyPace reports whether a key has neither work nor limits of its own.

@@ -14,8 +14,8 @@ import (
 // A queue's other rows begin with its id, so that a queue that is made again inherits nothing.
 //
 //	key                                          row
-//	'Q' name                                     permitQueue
-//	'K' BE8 id, key                              queueKey, while it has work, settings or a rate to keep
+//	'Q' name                                     Queue
+//	'K' BE8 id, key                              Key, while it has work, settings or a rate to keep
 //	'A' BE8 id, key 0 priority, BE8 arrival      work that waits, in its key's order: BE8 number, BE8 seq
 //	'O' BE8 id, BE8 arrival                      the same work, in the queue's order: BE8 since
 //	'T' BE8 id, priority, BE8 round, BE8 serial  turn of a key that has waiting work and room: the key
@@ -32,7 +32,7 @@ const (
 	DefaultAlarmAfter = int64(time.Hour)
 )
 
-// The places of the settings in limits. Each is its field's number in edri.v1.QueueLimits, less one.
+// Indexes into Queue.Limits. Each index is the field's number in edri.v1.QueueLimits, minus one.
 const (
 	LimitAtOnce = iota
 	LimitAtOncePerKey
@@ -44,7 +44,7 @@ const (
 	LimitCount
 )
 
-// The same for edri.v1.KeyLimits.
+// Indexes into Key.Limits. Each index is the field's number in edri.v1.KeyLimits, minus one.
 const (
 	KeyAtOnce = iota
 	KeyRate
@@ -52,37 +52,37 @@ const (
 	KeyLimitCount
 )
 
-// Queue is the row of a queue: version | paused | the uvarints of numbers | text: sweep.
+// Queue is the row of a queue. Its layout is: version | paused | the fields in numbers(), as uvarints | text: sweep.
 type Queue struct {
 	Name   []byte
 	ID     uint64
 	Limits [LimitCount]uint64
 	Paused bool
-	// PausedBy stands before the row, see wire.AppendActor.
+	// PausedBy is stored as a prefix of the row; see wire.AppendActor.
 	PausedBy string
 
-	Held, Waiting, Suspended uint64 // claims in these states
+	Held, Waiting, Suspended uint64 // the number of claims in each state
 	Granted                  uint64
-	Serial                   uint64 // the last number of an arrival or a turn
+	Serial                   uint64 // the last serial number given to an arrival or a turn
 	Pace                     Pace
 	Orders                   [Priorities]TurnOrder
-	// Sweep is the key of the next row 'K' to look at after a change of the limits; empty: none.
+	// Sweep is the next key row ('K') to check again after a change of the limits. It is empty if no check is pending.
 	Sweep []byte
 }
 
-// TurnOrder orders the turns of one priority. A key that has had its turn goes to the back of the next round.
-// A key that comes joins this round, so that it waits for no key that has had its share. Once one that came has
-// had its turn, the others join the next round. So new keys cannot starve old ones.
+// TurnOrder is the round-robin state of one priority. A key that has had its turn goes to the back of the next round. A
+// new key joins the current round, so it does not wait for keys that were already served. Once a new key has had its
+// turn, further new keys join the next round. So new keys cannot starve old keys.
 type TurnOrder struct {
-	Turns         uint64 // rows 'T'
-	Round, Serial uint64 // of the last turn that was taken; no row is before it
+	Turns         uint64 // the number of pending turns (rows 'T')
+	Round, Serial uint64 // the last turn that was taken; no pending turn sorts before it
 	Began         uint64 // the queue's serial when the round began
 }
 
 // Pace is the state of a rate.
 type Pace struct {
-	Last  uint64 // when the last permit was due; 0: long ago
-	Timer uint64 // when a timer is due that looks at it again; 0: there is none
+	Last  uint64 // when the last permit was due, or 0 if that no longer matters
+	Timer uint64 // when the next timer checks the rate, or 0 if no timer is set
 }
 
 func (q *Queue) numbers() []*uint64 {
@@ -97,11 +97,13 @@ func (q *Queue) numbers() []*uint64 {
 	return list
 }
 
+// Append appends the encoded row to dst.
 func (q *Queue) Append(dst []byte) []byte {
 	dst = wire.AppendActor(dst, []byte(q.PausedBy))
 	return wire.AppendText(appendNumbers(append(dst, rows.Version, rows.BoolByte(q.Paused)), q.numbers()), q.Sweep)
 }
 
+// ParseQueue decodes the row of a queue.
 func ParseQueue(name, row []byte) (*Queue, error) {
 	pausedBy, row := wire.CutActor(row)
 	b := wire.ReadRow(row)
@@ -112,28 +114,32 @@ func ParseQueue(name, row []byte) (*Queue, error) {
 	return q, b.Done(rows.ErrCorrupt, "queue")
 }
 
+// Per returns the period of the queue's rate limits, in nanoseconds.
 func (q *Queue) Per() int64 { return cmp.Or(int64(q.Limits[LimitPer]), defaultPer) }
 
+// MaxWaiting returns how many claims may wait before the queue refuses new work.
 func (q *Queue) MaxWaiting() uint64 {
 	return cmp.Or(q.Limits[LimitMaxWaiting], defaultMaxWaiting)
 }
 
-// Key is the row of a key in a queue: version | the uvarints of numbers.
+// Key is the row of a key in a queue. Its layout is: version | the fields in numbers(), as uvarints.
 type Key struct {
 	Name   []byte
 	Limits [KeyLimitCount]uint64
 	Held   uint64
 	Pace   Pace
-	Rank   uint64 // of its row 'B'; 0: it has none
+	Rank   uint64 // the rank in the index of busy keys (row 'B'), or 0 if the key is not there
 	Lines  [Priorities]Line
 }
 
-// Line is the work of one key and priority.
+// Line describes the waiting claims of one key at one priority.
 type Line struct {
-	Waiting       uint64 // rows 'A'
-	Head          uint64 // none of them has an earlier arrival
-	Round, Serial uint64 // of its turn. Serial 0: it has none, and its next is not before round
-	Used          uint64 // permits that it got in this turn
+	Waiting uint64 // the number of waiting claims (rows 'A')
+	Head    uint64 // a lower bound for the arrival numbers of these claims
+	// Round and Serial identify the key's pending turn. If Serial is 0, there is none, and Round is the earliest round
+	// for the next turn.
+	Round, Serial uint64
+	Used          uint64 // the permits that the key has got in this turn
 }
 
 func (k *Key) numbers() []*uint64 {
@@ -148,6 +154,7 @@ func (k *Key) numbers() []*uint64 {
 	return list
 }
 
+// Append appends the encoded row to dst.
 func (k *Key) Append(dst []byte) []byte {
 	return appendNumbers(append(dst, rows.Version), k.numbers())
 }
@@ -164,6 +171,7 @@ func ParseKey(name, row []byte) (*Key, error) {
 	return k, b.Done(rows.ErrCorrupt, "key of a queue")
 }
 
+// Waiting returns the number of the key's waiting claims at all priorities.
 func (k *Key) Waiting() (n uint64) {
 	for i := range k.Lines {
 		n += k.Lines[i].Waiting
@@ -171,9 +179,10 @@ func (k *Key) Waiting() (n uint64) {
 	return n
 }
 
-// busyFrom is the waiting work from which on a key has a row 'B'.
+// busyFrom is the number of waiting claims at which a key enters the index of busy keys (rows 'B').
 const busyFrom = 8
 
+// RankNow returns the bit length of the number of waiting claims, or 0 if the key is not busy.
 func (k *Key) RankNow() uint64 {
 	if n := k.Waiting(); n >= busyFrom {
 		return uint64(bits.Len64(n))
@@ -181,7 +190,7 @@ func (k *Key) RankNow() uint64 {
 	return 0
 }
 
-// ClaimState says how far a claim has come.
+// ClaimState says whether a claim waits for a permit, holds it, or is suspended.
 type ClaimState byte
 
 const (
@@ -190,21 +199,22 @@ const (
 	ClaimSuspended // its run is paused, and must not take permits that it cannot use
 )
 
-// Claim is the wish of a run or a step for a permit: version | state | the uvarints of numbers | texts: queue, key.
-// If it is limited, pauses and the text timer follow.
+// Claim is the request of a run or a step for a permit. Its layout is: version | state | the fields in numbers(), as
+// uvarints | texts: queue, key. If Limited is true, Pauses and Timer follow.
 type Claim struct {
-	Number, Seq uint64 // of the row's key
+	Number, Seq uint64 // the run and the step, from the row's key; Seq is 0 for a run's claim
 	State       ClaimState
 	Queue, Key  []byte
-	Priority    uint64 // from 1
+	Priority    uint64 // 1 is the most urgent
 	Arrival     uint64
 	Since       uint64
-	Entry       uint64 // of a step's grant, in its run's inbox
+	Entry       uint64 // the number of the inbox entry that grants a step's permit
 	Limited     bool   // the step has a total timeout
-	Pauses      bool   // which pauses the run
-	Timer       []byte // of that timeout, until it has fired
+	Pauses      bool   // the total timeout pauses the run
+	Timer       []byte // the timer of the total timeout; empty after it has fired
 }
 
+// ClaimKey returns the row key of a step's claim, or of a chain's claim if seq is 0.
 func ClaimKey(number, seq uint64) []byte {
 	if seq == 0 {
 		return rows.PairKey(rows.KindRunClaim, number, 0)
@@ -214,6 +224,7 @@ func ClaimKey(number, seq uint64) []byte {
 
 func (c *Claim) numbers() []*uint64 { return []*uint64{&c.Priority, &c.Arrival, &c.Since, &c.Entry} }
 
+// Append appends the encoded row to dst.
 func (c *Claim) Append(dst []byte) []byte {
 	dst = appendNumbers(append(dst, rows.Version, byte(c.State)), c.numbers())
 	dst = wire.AppendText(wire.AppendText(dst, c.Queue), c.Key)
@@ -223,6 +234,7 @@ func (c *Claim) Append(dst []byte) []byte {
 	return dst
 }
 
+// ParseClaim decodes the row of a claim.
 func ParseClaim(number, seq uint64, row []byte) (*Claim, error) {
 	b := wire.ReadRow(rows.Clone(row))
 	b.Version(rows.Version)
@@ -252,19 +264,23 @@ func readNumbers(b *wire.Row, numbers []*uint64) {
 	}
 }
 
+// KeyRow returns the row key under which a Key is stored.
 func (q *Queue) KeyRow(key []byte) []byte {
 	return append(rows.NumberKey(rows.KindQueueKey, q.ID), key...)
 }
 
-// LineRow is the row of an arrival. A key has no byte 0. i is the priority less one, as in TurnRow.
+// LineRow returns the row key of a waiting claim. i is the priority minus one. A zero byte ends the queue key, which
+// never contains that byte.
 func (q *Queue) LineRow(key []byte, i int, arrival uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(append(rows.NumberKey(rows.KindLine, q.ID), key...), 0, byte(i)), arrival)
 }
 
+// TurnRow returns the row key of a turn. i is the priority minus one.
 func (q *Queue) TurnRow(i int, round, serial uint64) []byte {
 	return append(append(rows.NumberKey(rows.KindTurn, q.ID), byte(i)), rows.Pair(round, serial)...)
 }
 
+// BusyRow returns the row key of an entry in the index of busy keys.
 func (q *Queue) BusyRow(rank uint64, key []byte) []byte {
 	return append(append(rows.NumberKey(rows.KindBusy, q.ID), byte(rank)), key...)
 }

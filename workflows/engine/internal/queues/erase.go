@@ -14,13 +14,13 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// A key often names a person. After its work has ended, its row and a timer stay for as long as its rate
-// forbids the next permit. To delete them would let every key exceed its rate. So an erasure renames such keys
-// to hashes, and new work of a key takes the pace of its hash over. The operation erase_queue_keys names only
-// the timers, so the keys do not enter Raft's log again.
+// A queue key often names a person. After the key's work has ended, its row and a timer stay until its rate allows the
+// next permit. Deleting them would let the key exceed its rate. So an erasure renames such keys to hashes, and new work
+// for a key takes over the rate state of its hash. The operation erase_queue_keys names only the timers, so the keys do
+// not enter Raft's log again.
 
 const (
-	maxErasedKeys = 250 // in one operation
+	maxErasedKeys = 250 // the limit for one operation
 	timerBytes    = 16
 )
 
@@ -32,7 +32,7 @@ func hashedKey(q *queuerows.Queue, name []byte) []byte {
 
 func isHashedKey(name []byte) bool { return len(name) > 0 && name[0] == 0 }
 
-// newKey returns a key that has no row, with the pace of its hash.
+// newKey creates a key that has no row yet. If an erasure has renamed the key, it takes over the stored rate state.
 func (p *Permits) newKey(q *queuerows.Queue, name []byte) (*queuerows.Key, error) {
 	k := &queuerows.Key{Name: rows.Clone(name)}
 	if q.Limits[queuerows.LimitRatePerKey] == 0 {
@@ -73,7 +73,7 @@ func KeyLeftovers(v *core.View) (list []core.Leftover, _ error) {
 	return list, err
 }
 
-// DecodeEraseKeys returns the timers that field 1 has one after the other.
+// DecodeEraseKeys decodes erase_queue_keys, whose field 1 is a packed list of timers.
 func DecodeEraseKeys(b []byte) (list []timers.Timer, _ error) {
 	var packed []byte
 	f := wire.Walk(b)

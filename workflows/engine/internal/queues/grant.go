@@ -11,15 +11,15 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// A claim goes through these states. Operations only change claims and limits. At the end of each, GrantPermits
-// grants what has become possible, so a new leader recounts nothing.
+// A claim goes through the states below. Operations only change claims and limits. At the end of each operation,
+// GrantPermits grants the free permits, so a new leader has nothing to recount.
 //
 //	ask ──▶ waits ──── its turn ───▶ holds ──▶ release
 //	         │  ▲ ◀── too late for its worker ──┘
 //	its turn,▼  │ resume
 //	paused  suspended
 
-// MaxTurns is how many turns, or keys of a sweep, one operation looks at. A timer goes on.
+// MaxTurns is how many turns, or keys of a sweep, one operation processes. A timer continues with the rest.
 const MaxTurns = 256
 
 // Runs gives the queues access to the runs of the current operation.
@@ -28,7 +28,7 @@ type Runs interface {
 	Run(number uint64) (*rows.Run, error)
 	// Chain returns the last run of a chain, or nil if it is not known.
 	Chain(first uint64) (*rows.Run, error)
-	// Proceed lets workers have a run that has got its permit.
+	// Proceed makes a run available to workers after it has got its permit.
 	Proceed(r *rows.Run) error
 }
 
@@ -37,17 +37,17 @@ type Permits struct {
 	tx     *core.Tx
 	timers *runtimers.Timers
 	runs   Runs
-	queues []*queuerows.Queue // in the order in which they were read
+	queues []*queuerows.Queue // the loaded queues, in the order of loading
 	due    *[]string
 }
 
-// New begins an operation. due outlives it: timers add the names of their queues there, and these
-// queues grant nothing until the caller has emptied the list.
+// New returns the Permits for one operation. The list due outlives the operation: fired timers add the names of their
+// queues to it, and these queues grant nothing until the caller has emptied the list.
 func New(tx *core.Tx, timers *runtimers.Timers, runs Runs, due *[]string) Permits {
 	return Permits{tx: tx, timers: timers, runs: runs, due: due}
 }
 
-// queue returns a queue, nil if there is none of the name. GrantPermits writes its row.
+// queue loads a queue, or returns nil if it does not exist. GrantPermits writes the queue's row back.
 func (p *Permits) queue(name []byte) (*queuerows.Queue, error) {
 	for _, q := range p.queues {
 		if string(q.Name) == string(name) {
@@ -89,7 +89,7 @@ func (p *Permits) putClaim(c *queuerows.Claim) {
 	p.tx.Put(queuerows.ClaimKey(c.Number, c.Seq), c.Append(nil))
 }
 
-// ask makes a claim of a run.
+// ask adds a new claim to a queue. It grants the permit at once if the limits allow that and no other claim is ahead.
 func (p *Permits) ask(q *queuerows.Queue, r *rows.Run, c *queuerows.Claim) error {
 	k, err := p.key(q, c.Key)
 	if err != nil {
@@ -98,7 +98,7 @@ func (p *Permits) ask(q *queuerows.Queue, r *rows.Run, c *queuerows.Claim) error
 	q.Serial++
 	c.Arrival, c.Since = q.Serial, uint64(rows.Now(p.tx))
 	if now := rows.Now(p.tx); q.FirstPriority() < 0 && k.Waiting() == 0 && !r.Is(rows.FlagPaused) && q.HasRoom(now) && q.HasRoomFor(k, now) {
-		k.Lines[c.Priority-1].Round = q.Orders[c.Priority-1].Round + 1 // that was its turn
+		k.Lines[c.Priority-1].Round = q.Orders[c.Priority-1].Round + 1 // This grant counts as the key's turn.
 		err = p.grant(q, k, c, r)
 	} else {
 		p.lineUp(q, k, c)
@@ -107,7 +107,7 @@ func (p *Permits) ask(q *queuerows.Queue, r *rows.Run, c *queuerows.Claim) error
 	return err
 }
 
-// changeState takes a claim out of its state, and calls then, which gives it another or deletes it.
+// changeState removes a claim from the counts of its current state. The callback must give it a new state or delete it.
 func (p *Permits) changeState(c *queuerows.Claim, then func(*queuerows.Queue, *queuerows.Key, *queuerows.Claim)) error {
 	q, err := p.queue(c.Queue)
 	if err != nil {
@@ -186,7 +186,8 @@ func (p *Permits) grant(q *queuerows.Queue, k *queuerows.Key, c *queuerows.Claim
 	return err
 }
 
-// putKey writes a key's row, and keeps the rows that follow from it: turns, rank and timer.
+// putKey writes a key's row, and updates the key's turns, rank and timer to match. It deletes a row that is no longer
+// needed.
 func (p *Permits) putKey(q *queuerows.Queue, k *queuerows.Key) {
 	now := rows.Now(p.tx)
 	room := q.HasRoomFor(k, now)
@@ -221,7 +222,7 @@ func (p *Permits) putKey(q *queuerows.Queue, k *queuerows.Key) {
 	p.tx.Put(q.KeyRow(k.Name), k.Append(nil))
 }
 
-// endTurn deletes a key's turn. If the key has used it, its next is in the next round.
+// endTurn deletes a key's turn. If the key has got a permit in this turn, its next turn is in the next round.
 func (p *Permits) endTurn(q *queuerows.Queue, k *queuerows.Key, i int) {
 	l := &k.Lines[i]
 	p.tx.Delete(q.TurnRow(i, l.Round, l.Serial))
@@ -260,7 +261,7 @@ func (p *Permits) GrantPermits() error {
 // takeTurn grants a permit to the first key of a priority.
 func (p *Permits) takeTurn(q *queuerows.Queue, i int) error {
 	order := &q.Orders[i]
-	// Here and below the scan begins behind the deleted rows, which it would have to step over.
+	// This scan and the scan in firstInLine start after the deleted rows, because skipping deleted rows is slow.
 	row, err := p.firstRow(q.TurnRow(i, order.Round, order.Serial), q.TurnRow(i+1, 0, 0))
 	if err != nil {
 		return err
@@ -276,7 +277,7 @@ func (p *Permits) takeTurn(q *queuerows.Queue, i int) error {
 	}
 	order.Round, order.Serial = l.Round, l.Serial
 	if !q.HasRoomFor(k, rows.Now(p.tx)) {
-		return nil // its limit was lowered, and the sweep has not come here yet
+		return nil // The key's limit was lowered, and the sweep has not reached the key yet.
 	}
 	c, r, err := p.firstInLine(q, k, i)
 	if err != nil {
@@ -321,7 +322,7 @@ func (p *Permits) firstInLine(q *queuerows.Queue, k *queuerows.Key, i int) (c *q
 	return c, r, err
 }
 
-// firstRow returns a copy of the first row in [lo, hi), where there must be one.
+// firstRow returns a copy of the first row in [lo, hi). An empty range means that the state is corrupt.
 func (p *Permits) firstRow(lo, hi []byte) ([]byte, error) {
 	it := p.tx.Scan(lo, hi, false)
 	defer it.Close()
@@ -331,7 +332,7 @@ func (p *Permits) firstRow(lo, hi []byte) ([]byte, error) {
 	return nil, cmp.Or(it.Err(), fmt.Errorf("%w: a queue counts a row %q that there is not", rows.ErrCorrupt, lo[0]))
 }
 
-// sweep looks at some keys again, after the limits for keys have changed.
+// sweep checks the next batch of keys again after the per-key limits have changed.
 func (p *Permits) sweep(q *queuerows.Queue) error {
 	if len(q.Sweep) == 0 {
 		return nil

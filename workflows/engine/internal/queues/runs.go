@@ -17,7 +17,8 @@ import (
 // A run of a workflow with a queue waits as a delayed run does, until its chain has a permit. The chain keeps
 // the permit until its last run ends. The key is the value that an attribute has when the run asks.
 
-// Refusal returns why a queue takes no more work of a run or of its child, as an *event.Error. It changes nothing.
+// Refusal returns an *event.Error if a queue cannot accept a step or child of r: the queue is full, or r or an ancestor
+// has a claim there and could deadlock. r may be nil. Refusal changes nothing.
 func (p *Permits) Refusal(name []byte, r *rows.Run) error {
 	for range limits.MaxAncestors {
 		if r == nil || r.Status != rows.StatusRunning {
@@ -59,7 +60,7 @@ func (p *Permits) BeginQueued(r *rows.Run) error {
 		case c == nil:
 		case c.State == queuerows.ClaimHolds:
 			return p.runs.Proceed(r)
-		case c.State == queuerows.ClaimSuspended: // the run before it was paused, and is reset
+		case c.State == queuerows.ClaimSuspended: // The previous run was paused and then reset.
 			return p.waitAgain(c)
 		default:
 			return nil
@@ -69,7 +70,7 @@ func (p *Permits) BeginQueued(r *rows.Run) error {
 	if err != nil {
 		return err
 	}
-	if len(d.Queue.Name) == 0 { // any more
+	if len(d.Queue.Name) == 0 { // The workflow no longer has a queue.
 		return p.runs.Proceed(r)
 	}
 	kept, err := rows.ReadDetails(p.tx, r.Number)
@@ -80,7 +81,7 @@ func (p *Permits) BeginQueued(r *rows.Run) error {
 	if err != nil {
 		return err
 	}
-	if q == nil { // it was deleted. A run that has started is never refused
+	if q == nil { // The queue was deleted. Create it again, because a started run is never refused.
 		q = p.newQueue(&d.Queue)
 	}
 	key := KeyOf(kept.Attributes[string(d.KeyAttribute)])

@@ -32,7 +32,8 @@ func (p *Permits) Declared(o *runop.Queue) (*queuerows.Queue, error) {
 func (p *Permits) newQueue(o *runop.Queue) *queuerows.Queue {
 	q := &queuerows.Queue{Name: rows.Clone(o.Name), ID: p.tx.Incarnation(), Limits: o.Limits.Values}
 	p.queues = append(p.queues, q)
-	p.tx.Put(rows.NameKey(rows.KindQueue, q.Name), q.Append(nil)) // so that it is counted
+	// Write the row now, so that it counts towards maxQueues.
+	p.tx.Put(rows.NameKey(rows.KindQueue, q.Name), q.Append(nil))
 	return q
 }
 

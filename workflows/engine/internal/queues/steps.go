@@ -15,17 +15,17 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A step asks for a permit by a record, and gets it as an entry. The permit ends with the attempt's result, with
-// the record that drops it, with the run's worker, or with the run.
+// A step asks for a permit with a record, and receives it as an inbox entry. The permit is released when the attempt
+// has a result, a record drops the permit, the worker is lost, or the run ends.
 
 // grantTime is how long a worker may use a grant of a queue with a rate. Grants pile up while no worker is
 // there, and must not all be used at once. A worker rejects an older grant, and the step waits again.
 const grantTime = time.Second
 
-// AskPermit executes the command. A refusal is the step's failure, and not the advance's.
+// AskPermit executes a step's request for a permit. If the queue refuses, the step fails but the advance succeeds.
 func (p *Permits) AskPermit(r *rows.Run, c runop.AskPermit, data []byte) error {
 	r.Marks |= rows.MarkNewKinds
-	if err := p.DropPermit(r, c.Seq); err != nil { // of an attempt that was lost
+	if err := p.DropPermit(r, c.Seq); err != nil { // A lost attempt may have left a claim.
 		return err
 	}
 	var q *queuerows.Queue
@@ -59,7 +59,8 @@ func (p *Permits) deliverGrant(r *rows.Run, c *queuerows.Claim, expires bool) {
 	c.Entry = r.Last
 }
 
-// RejectGrant has a step wait again whose grant, the entry that was read last, came too late.
+// RejectGrant puts a step back into its queue because the grant reached the worker too late. e is that grant, and must
+// be the inbox entry that was read last.
 func (p *Permits) RejectGrant(r *rows.Run, e *rows.Entry) error {
 	c, err := p.claim(r.Number, jsonread.NumberOf(e.Data, "seq"))
 	if c == nil || err != nil || c.State != queuerows.ClaimHolds || c.Entry != r.Read {

@@ -15,10 +15,10 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// The record that asks for a permit may say in timeout_ms how much of the step's total time is left. The claim then
-// has a timer, which refuses the permit if the step still waits. While an attempt runs, its worker keeps the time.
+// A record that asks for a permit may give the rest of the step's total timeout in timeout_ms. The claim then gets a
+// timer, which refuses the permit if the step is still waiting. While an attempt runs, the worker enforces the timeout.
 
-// limitClaim sets the timer of a new claim. data is that of its record.
+// limitClaim sets the timeout timer of a new claim. data is the JSON of the record that asks for the permit.
 func (p *Permits) limitClaim(c *queuerows.Claim, data []byte) {
 	if p.tx.Feature() < feature.PermitTimeouts {
 		return
@@ -29,6 +29,7 @@ func (p *Permits) limitClaim(c *queuerows.Claim, data []byte) {
 	}
 }
 
+// ClaimTimerFired handles the total timeout of a step. If the step has no permit yet, the permit is refused.
 func (p *Permits) ClaimTimerFired(r *rows.Run, number, seq uint64) error {
 	c, err := p.claim(number, seq)
 	if err != nil {

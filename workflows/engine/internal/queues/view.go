@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// maxKeysShown is how many keys of a queue are told. They are chosen among those with the most waiting work,
-	// and the first maxKeysRead of the others.
+	// maxKeysShown is how many keys Describe returns. It chooses among the keys with the most waiting work and the
+	// first maxKeysRead keys of the queue.
 	maxKeysShown = 20
 	maxKeysRead  = 1000
 )
@@ -102,7 +102,7 @@ func Describe(v *core.View, name, key string) (workflows.QueueStatus, error) {
 	return s, err
 }
 
-// someKeys returns the names of the keys with the highest ranks, and of the first others, in their order.
+// someKeys returns the sorted names of the busiest keys and of the first keys of a queue.
 func someKeys(q *queuerows.Queue, v *core.View) (names []string, _ error) {
 	for _, kind := range [...]byte{rows.KindBusy, rows.KindQueueKey} {
 		lo, hi := rows.PairsOf(kind, q.ID)
@@ -165,7 +165,7 @@ func ViewClaims(v *core.View, r *rows.Run) (list []*queuerows.Claim, _ error) {
 	return list, nil
 }
 
-// whyWaiting says why a claim has no permit; empty: it has one.
+// whyWaiting explains why a claim has no permit. It returns "" if the claim holds a permit.
 func whyWaiting(c *queuerows.Claim, v *core.View, now int64) (string, error) {
 	if c.State == queuerows.ClaimHolds {
 		return "", nil

@@ -13,19 +13,19 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A child that has cleaned up starts afresh, with new effect ids. One that only stopped has undone nothing,
-// so it goes on from before its cancel.
+// When its parent is retried, a canceled child that has cleaned up starts from the beginning, with new effect ids. A
+// child that only stopped has undone nothing, so it continues from the point before its cancel.
 
 // cancellation reads a history, and finds out whether a cancel made the code do more than stop.
 type cancellation struct {
 	before  event.Revision // the last event before the cancel; 0: there is no cancel
 	time    time.Time
-	asked   uint64          // the highest number of an operation before the cancel
-	exact   bool            // asked includes the steps that were under way
-	cleanup map[uint64]bool // later operations that were not given up
+	asked   uint64          // the highest sequence number before the cancel
+	exact   bool            // true if asked includes the steps that were running
+	cleanup map[uint64]bool // operations that began after the cancel and were not canceled
 }
 
-// add takes an event. last is the event before it that a replay reads.
+// add processes the next event. last is the revision of the previous event that a replay reads.
 func (c *cancellation) add(last event.Revision, e *event.Event) {
 	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
 	if kind == workflows.KindCancelRequested && c.before == 0 {
@@ -37,7 +37,7 @@ func (c *cancellation) add(last event.Revision, e *event.Event) {
 	}
 	switch {
 	case kind == workflows.KindReset && c.before != 0:
-		c.cleanup[0] = true // its cut may hide some
+		c.cleanup[0] = true // The reset may have removed cleanup work, so assume that there was some.
 	case kind == workflows.KindTimerCanceled, kind == workflows.KindEventDropped:
 		delete(c.cleanup, jsonread.NumberOf(e.Data, "seq"))
 	case outcomes[kind], openings[kind] != "":

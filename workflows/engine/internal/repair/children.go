@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// continueChild plans how a child goes on that was open at the cut, or whose failure is forgotten.
+// continueChild plans how to continue a child that was open at the cut, or whose failure the retry forgets.
 func (p *planner) continueChild(parent *rows.Run, open *openWork, o *operation) (runop.KeptWork, error) {
 	child, err := p.childOf(parent, o)
 	if err != nil {
@@ -36,10 +36,11 @@ func (p *planner) continueChild(parent *rows.Run, open *openWork, o *operation) 
 		return runop.KeptWork{}, err
 	}
 	k := runop.KeptWork{Mode: runop.KeptAsIs, OnClose: closePolicyOf(o)}
-	// undone: the failure has made it clean up.
+	// undone is true if the child was canceled in connection with the failure, and so may have cleaned up.
 	undone := child.Is(rows.FlagCanceling) && !o.canceled && (o.givenUp || o.failed || k.OnClose == runop.CloseCancel)
 	closed := child.Status == rows.StatusTerminated && jsonread.TextIn(end.Failure, "message") == history.ParentEnded
-	// One outage fails many children, but the parent ends at the first. Each other one would fail it again.
+	// One outage can fail many children, but the parent ends at the first failure. Retry the other children with the
+	// same type of error too, or each would fail the parent again.
 	retried := o.failed || child.Status == rows.StatusFailed && !o.canceled && p.ask.Step == "" && open.forgets(jsonread.TextIn(end.Failure, "type"))
 	switch {
 	case child.Status == rows.StatusRunning && !undone:
@@ -64,7 +65,7 @@ func (p *planner) continueChild(parent *rows.Run, open *openWork, o *operation) 
 	return p.retryChild(parent, open, o, child, n, k, undone)
 }
 
-// retryChild plans how a child goes on that has failed, timed out or was stopped.
+// retryChild plans how to continue a child that has failed, timed out or was stopped.
 func (p *planner) retryChild(parent *rows.Run, open *openWork, o *operation, child *rows.Run, n *ending, k runop.KeptWork, undone bool) (runop.KeptWork, error) {
 	last, err := rows.FindRun(p.v, rows.Target{ID: child.ID})
 	if err != nil {
@@ -90,7 +91,7 @@ func (p *planner) retryChild(parent *rows.Run, open *openWork, o *operation, chi
 			return p.restartChild(parent, open, o, child, "did more work after its failure")
 		case len(doubtful) > 0:
 			return p.decideChild(parent, open, o, "did more work after its failure, and can only start again from its beginning"), nil
-		default: // by its own code, which may be mended by now
+		default: // The child's own code has failed, and may be fixed by now.
 			cut = n.cutAfter(max(n.input, n.work))
 		}
 	}
@@ -117,7 +118,8 @@ func (p *planner) afresh(o *operation, because string) runop.KeptWork {
 	return runop.KeptWork{Mode: runop.KeptAfresh}
 }
 
-// decideChild leaves a child to the person.
+// decideChild applies the user's decision to repeat a child or to give it a result. Without a decision, the plan lists
+// the child as undecided.
 func (p *planner) decideChild(parent *rows.Run, open *openWork, o *operation, why string) runop.KeptWork {
 	result, repeat := p.decide(parent, o, fmt.Sprintf("child %s %s", o.name, why))
 	if repeat {
@@ -130,7 +132,7 @@ func (p *planner) decideChild(parent *rows.Run, open *openWork, o *operation, wh
 	return runop.KeptWork{}
 }
 
-// childOf returns the last run of a child; nil: it is forgotten, or its start was refused.
+// childOf returns the latest run of a child, or nil if the child is forgotten or its start was refused.
 func (p *planner) childOf(parent *rows.Run, o *operation) (*rows.Run, error) {
 	id := []byte(o.name)
 	older := p.v.Scan(rows.Table, rows.TextKey(rows.KindOlder, id, 0), rows.TextEnd(rows.KindOlder, id), true)
@@ -173,7 +175,7 @@ func (p *planner) checkStillWanted(r, child *rows.Run) error {
 			return err
 		}
 		if parent != nil && next.Pin != parent.Pin {
-			break // it has continued as new, or started afresh
+			break // The parent has continued as new, or has started over.
 		}
 		parent = next
 	}
@@ -220,8 +222,8 @@ func closePolicyOf(child *operation) uint64 {
 	return closePolicies[workflows.ClosePolicy(jsonread.TextIn(child.data, "on_close"))]
 }
 
-// checkNotRestarted refuses the retry of a run below a child that has started afresh, or that will do so when
-// its own parent is retried. That child does the run's work again.
+// checkNotRestarted refuses the retry of r if its ancestor has started over, or will start over when the ancestor's own
+// parent is retried. The ancestor then repeats r's work.
 func (p *planner) checkNotRestarted(r, ancestor *rows.Run) error {
 	if ancestor.Status != rows.StatusFailed || ancestor.Parent == 0 {
 		return nil

@@ -13,17 +13,17 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A history does not say what the work after a failure meant: a fallback, a refund, or only a cleanup.
-// So a person decides about it.
+// A history does not say whether the work after a failure was a fallback, a refund or only a cleanup. So the user must
+// decide whether that work may run again.
 
-// confirm adds a risk unless the person has named the work. The work is undecided until the risk is accepted.
+// confirm adds a risk unless Retry.Repeat names the work. The work is undecided until the user accepts the risk.
 func (p *planner) confirm(kind workflows.Risks, r *rows.Run, name, why string) {
 	if !slices.Contains(p.ask.Repeat, name) && p.need(kind, r, "%s", why) != nil {
 		p.mustName(name, why)
 	}
 }
 
-// mustName leaves work undecided unless the person has named it.
+// mustName lists work as undecided unless Retry.Repeat names it.
 func (p *planner) mustName(name, why string) {
 	if !slices.Contains(p.ask.Repeat, name) {
 		p.plan.Undecided = append(p.plan.Undecided, Undecided{Name: name, Why: why, RepeatOnly: true})
@@ -59,8 +59,8 @@ func (p *planner) whyReplaced(r *rows.Run) string {
 // cleanup is the steps that a run began after its last failure, as in a finally block.
 type cleanup struct {
 	steps []string
-	once  map[string]bool // whether a step runs at most once
-	asked uint64          // they have higher numbers
+	once  map[string]bool // by step name: whether the step runs at most once
+	asked uint64          // the cleanup steps have sequence numbers above this one
 }
 
 // leaveOut removes the steps from the open work. The code asks for them again later, under other numbers.
@@ -72,7 +72,8 @@ func (c *cleanup) leaveOut(open *openWork) {
 	open.later = slices.DeleteFunc(open.later, func(e rows.Entry) bool { return jsonread.NumberOf(e.Data, "seq") > c.asked })
 }
 
-// chooseOrCutCleanup is choose. If that finds no cut, it cuts before a cleanup whose steps the person must name.
+// chooseOrCutCleanup first tries choose. If that finds no cut, it cuts the history before the cleanup steps, and the
+// user must confirm that these steps may run again.
 func (p *planner) chooseOrCutCleanup(r *rows.Run, n *ending, step string) (causes []failedWork, cut event.Revision, err error) {
 	causes, cut = p.choose(r, n, step)
 	doubtful, _ := n.causes(step)

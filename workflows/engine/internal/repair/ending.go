@@ -14,45 +14,46 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 )
 
-// ending reads a history, and finds the failures that a retry can forget and the point at which it cuts.
-// The cut leaves out the code's reaction: it gave up other operations, set attributes, and ended.
+// ending reads a history, and finds the failures that a retry can forget. It also finds the cut, which is the last
+// event that the retry keeps. The cut removes the code's reaction to the failure: canceling other operations, setting
+// attributes, and ending the run.
 //
 //	step.failed 2  step.completed 3  │  [timer.canceled 1]  step.completed 4  [failed]
 //	forgotten      kept             cut                     delivered again
 type ending struct {
-	failures  []failedWork            // that count, oldest first
+	failures  []failedWork            // the failures that still count, oldest first
 	quiet     int                     // failures[quiet:] have no new work after them
-	forgotten map[event.Revision]bool // by earlier retries
+	forgotten map[event.Revision]bool // the failures that retries have forgotten
 	canceled  map[uint64]bool         // children that the code has asked to end
-	names     map[uint64]string       // of requests, children, and steps that asked for a permit
-	cuts      []event.Revision        // the events before reactions
+	names     map[uint64]string       // names of requests, children and queued steps, by sequence number
+	cuts      []event.Revision        // possible cuts: the event before each reaction
 
 	last, input event.Revision // the last event that a replay reads, and the last input
 	work        event.Revision // the last event that no cut may leave out
-	answer      event.Revision // of an update, in the current call
-	highest     uint64         // the highest number of an operation with an event
+	answer      event.Revision // the event that answers an update in the current call of the code
+	highest     uint64         // the highest sequence number in the history so far
 	more        string         // the last new work that followed a failure
 	err         string         // the type of the run's error
 
 	begun, compensated bool
-	// stopping: since the last failure, the run has begun to stop its branches.
+	// stopping is true if the run has begun to stop its branches since the last failure.
 	stopping bool
 
 	cleanup    cleanup
 	cancel     cancellation
-	uncanceled bool // the retry takes the cancel back
+	uncanceled bool // true if the retry undoes the cancel
 }
 
 // failedWork is the last attempt at an operation.
 type failedWork struct {
 	revision        event.Revision
-	time            time.Time // zero if asked is exact
+	time            time.Time // the time of the failure; zero if asked is exact
 	kind, name, err string
 	seq             uint64
 	asked           uint64 // how many operations the code had asked for, at least
 }
 
-// ofStep reports whether it is the failure of a step's attempt. Released workers can forget only those.
+// ofStep reports whether a step's attempt has failed. Older workers can forget only this kind of failure.
 func (f *failedWork) ofStep() bool {
 	return f.kind == workflows.KindStepFailed || f.kind == workflows.KindStepResolved || f.kind == workflows.KindWorkerLost
 }
@@ -96,7 +97,7 @@ func (n *ending) add(revision event.Revision, e *event.Event) error {
 			r := n.addOperation(revision, kind, e)
 			n.names[r.Seq] = cmp.Or(r.Name, jsonread.TextIn(e.Data, "type"), n.names[r.Seq])
 		default:
-			return nil // a note
+			return nil // A replay ignores this event.
 		}
 	}
 	n.begun = n.begun || kind != workflows.KindStarted && kind != workflows.KindReset
@@ -114,7 +115,7 @@ func (n *ending) addReset(revision event.Revision, forgotten []uint64) {
 }
 
 func (n *ending) addInput(revision event.Revision, kind string, e *event.Event) {
-	if n.answer != 0 { // not by the run's end, so its caller has a real answer
+	if n.answer != 0 { // The run continued after answering an update, so the caller has a real answer.
 		n.follow(workflows.KindUpdateCompleted, func(*failedWork) bool { return true })
 		n.work, n.answer = max(n.work, n.answer), 0
 	}
@@ -131,11 +132,11 @@ func (n *ending) addInput(revision event.Revision, kind string, e *event.Event) 
 	n.stopping = n.stopping && f.wasCanceled()
 }
 
-// addOperation takes an event about an operation, for which the code may have asked after a failure.
+// addOperation processes an event about an operation, and notes if the operation is new work after a failure.
 func (n *ending) addOperation(revision event.Revision, kind string, e *event.Event) history.Record {
 	r := history.ReadRecord(e.Data)
 	if n.stopping && kind == workflows.KindStepFailed && r.ErrorType == workflows.ErrorCanceled {
-		return r // the run's end has cut it off
+		return r // The run's end has interrupted this step.
 	}
 	if r.Seq <= n.highest {
 		if kind == workflows.KindTimerSet { // a request's next attempt follows
@@ -151,7 +152,7 @@ func (n *ending) addOperation(revision event.Revision, kind string, e *event.Eve
 	return r
 }
 
-// follow notes that new work came after some failures, and so after all before them.
+// follow records that new work came after each failure for which after returns true, and so after all earlier failures.
 func (n *ending) follow(what string, after func(*failedWork) bool) {
 	for i := n.quiet; i < len(n.failures); i++ {
 		if f := &n.failures[i]; after(f) {
@@ -180,8 +181,8 @@ func (n *ending) cutAfter(revision event.Revision) event.Revision {
 	return 0
 }
 
-// causes returns the failures that may have ended the run, only those of one step unless step is empty.
-// New work has followed the doubtful ones: only the code knows whether that was a reaction.
+// causes returns the failures that may have ended the run. If step is not empty, it considers only that step. A failure
+// is doubtful if new work followed it, because only the code knows whether that work was a reaction.
 func (n *ending) causes(step string) (doubtful, sure []failedWork) {
 	lost := n.err == workflows.ErrorWorkerLost || n.err == workflows.ErrorUnknown
 	// The code may have wrapped the error in one of its own.
@@ -189,7 +190,7 @@ func (n *ending) causes(step string) (doubtful, sure []failedWork) {
 	for i, f := range n.failures {
 		switch {
 		case f.wasCanceled():
-		case f.kind == workflows.KindWorkerLost && !lost: // it ended no step for good
+		case f.kind == workflows.KindWorkerLost && !lost: // The lost worker did not cause the run's error.
 		case step != "" && f.kind != workflows.KindWorkerLost && f.name != step:
 		case i >= n.quiet:
 			sure = append(sure, f)

@@ -16,9 +16,8 @@ import (
 
 // oldFailures serves retries below feature.RetryContinues; ending.go serves the others.
 //
-// It reads the history of a failed run, and finds the steps whose last attempts can be
-// forgotten: those after which the code asked for nothing more, but ended. A replay without these
-// failures comes to the same operations, whose results therefore hold.
+// It reads the history of a failed run, and finds the step failures after which the code started no new work. A retry
+// can forget these failures. A replay without them reaches the same operations, so the recorded results stay valid.
 //
 //	step.completed 1  step.failed 2  step.completed 3   [timer.canceled 4  failed]
 //	                  forgotten      asked for before   the last call: is made again
@@ -35,7 +34,7 @@ type oldFailures struct {
 type failedStep struct {
 	revision event.Revision
 	time     time.Time
-	step     string // empty: a lost worker, whose steps are not named
+	step     string // the step's name; empty for a lost worker
 	asked    uint64 // how many operations the code had asked for
 	canceled bool
 }
@@ -49,7 +48,7 @@ type request struct {
 func (f *oldFailures) add(revision event.Revision, e *event.Event) error {
 	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
 	var r history.Record
-	if kind != workflows.KindAttributesSet { // whose names are the user's
+	if kind != workflows.KindAttributesSet { // The member names of that event come from the user.
 		r = history.ReadRecord(e.Data)
 	}
 	switch kind {
@@ -84,12 +83,12 @@ func (f *oldFailures) add(revision event.Revision, e *event.Event) error {
 	return nil
 }
 
-// seen takes the result of an operation. Where the code asked for it after a failure, it did more
-// than end.
+// seen processes the result of an operation. If the code started the operation after a failure, a retry cannot forget
+// that failure.
 func (f *oldFailures) seen(kind string, r *history.Record) {
 	f.asked = max(f.asked, r.Seq, r.Asked)
 	for i := range f.list {
-		// A worker of an earlier version does not say what was asked for. It did begin the step.
+		// Older workers do not report how many operations the code had started, so use the step's start time.
 		if l := &f.list[i]; r.Seq > l.asked && !r.Started.IsZero() && r.Started.Before(l.time) {
 			l.asked = r.Seq
 		}
@@ -97,8 +96,8 @@ func (f *oldFailures) seen(kind string, r *history.Record) {
 	f.drop(func(l failedStep) bool { return r.Seq > l.asked }, request{kind, r.Seq}, r.Name)
 }
 
-// judge looks at the records that the code asked for in a call. In the last one it may have
-// given up operations, which are asked for again.
+// judge processes the records of one call of the code, and drops the failures that they react to. The last call may
+// cancel operations without that effect, because the retry asks for them again.
 func (f *oldFailures) judge(last bool) {
 	for _, c := range f.calls {
 		f.asked = max(f.asked, c.seq)
@@ -133,7 +132,7 @@ func (f *oldFailures) drop(over func(failedStep) bool, by request, name string) 
 	}
 }
 
-// again returns the failures to forget, those of one step unless it is empty.
+// again returns the failures that the retry forgets. If step is not empty, it considers only that step.
 func (f *oldFailures) again(run, step string) ([]event.Revision, error) {
 	lost := f.err == workflows.ErrorWorkerLost || f.err == workflows.ErrorUnknown
 	var found []event.Revision
@@ -141,7 +140,7 @@ func (f *oldFailures) again(run, step string) ([]event.Revision, error) {
 	for _, l := range f.list {
 		switch {
 		case l.step == "" && !lost:
-			continue // it ended no step for good
+			continue // The lost worker did not cause the run's error.
 		case step != "" && l.step != "" && l.step != step && !l.canceled:
 			continue
 		}
@@ -154,15 +153,14 @@ func (f *oldFailures) again(run, step string) ([]event.Revision, error) {
 	return nil, notRetried(run, step, f.more)
 }
 
-// RetryInfo has the facts about a failed run that its retry must name: a reset that forgets
-// failures.
+// RetryInfo holds the data for retrying a failed run by a reset that forgets failures.
 type RetryInfo struct {
 	ResetInfo
-	Revision event.Revision // the last of its history that holds
+	Revision event.Revision // the last revision that the retry keeps
 	Failures []event.Revision
 }
 
-// Revisions returns the failures as an operation has them.
+// Revisions returns Failures in the form that runop.Reset uses.
 func (i *RetryInfo) Revisions() []uint64 {
 	list := make([]uint64, len(i.Failures))
 	for n, revision := range i.Failures {
@@ -171,9 +169,9 @@ func (i *RetryInfo) Revisions() []uint64 {
 	return list
 }
 
-// RetryInfoOf collects the RetryInfo of a run: number 0 is the last of the id. It is check_failed if
-// the run has not failed, or if its code did more than end after the failure. An empty step means
-// all whose failures ended the run.
+// RetryInfoOf collects the RetryInfo of a run. Number 0 means the latest run with the id, and an empty step means all
+// steps whose failures ended the run. It returns check_failed if the run has not failed, or if its code started new
+// work after the failure.
 func RetryInfoOf(v *core.View, id string, number uint64, step string) (RetryInfo, error) {
 	r, err := rows.FindRun(v, rows.Target{ID: []byte(id), Number: number})
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// Sorts of operations, as people read them.
+// Sorts of operations, as they appear in messages.
 const (
 	sortStep    = "step"
 	sortTimer   = "timer"
@@ -43,24 +43,24 @@ var outcomes = map[string]bool{
 	workflows.KindChildFailed: true, workflows.KindSendCompleted: true, workflows.KindSendFailed: true,
 }
 
-// operation is what a history says of one step, timer, request, wait, child or send.
+// operation is the state of one step, timer, request, wait, child or send, according to the history.
 type operation struct {
 	seq        uint64
 	sort, name string
-	// The record that opened it. A retry keeps these, and a reset makes position 0.
+	// These fields describe the record that opened the operation. A retry keeps them, and a reset sets position to 0.
 	data     []byte
 	position event.Position
 	time     time.Time
 
-	closed   bool   // it ended before the cut
-	settled  bool   // it ended after the cut
-	failed   bool   // it has a failure that is forgotten,
-	err      string // of this type
-	once     bool   // a step that runs at most once,
-	running  bool   // whose attempt has begun,
-	unknown  bool   // and may have taken effect
-	canceled bool   // a child that was asked to end before the cut
-	givenUp  bool   // or after it
+	closed   bool   // the operation ended before the cut
+	settled  bool   // the operation ended after the cut
+	failed   bool   // the operation has a failure that the retry forgets
+	err      string // the error type of that failure
+	once     bool   // the step runs at most once
+	running  bool   // the attempt of an at-most-once step has begun
+	unknown  bool   // that attempt may have taken effect
+	canceled bool   // the child was canceled before the cut
+	givenUp  bool   // the child was canceled after the cut
 
 	succeeded bool
 	refused   bool           // a child that could not be started
@@ -80,7 +80,7 @@ type openWork struct {
 	ops       map[uint64]*operation
 	later     []rows.Entry // outcomes, updates and a cancel after the cut
 	canceling bool
-	continues uint64 // the run before it in its chain
+	continues uint64 // the number of the previous run in the chain
 	// attributes has all values at the cut. changed has these values only for the attributes that were set later.
 	attributes, changed map[string][]byte
 }
@@ -127,7 +127,7 @@ func (w *openWork) add(at *log.Record, kind string, data []byte) {
 	case workflows.KindReset:
 		if jsonread.Member(data, "retry").Kind == 0 && kept {
 			for _, o := range w.ops {
-				if !o.failed { // else the reset has kept its failure, and has not repeated it
+				if !o.failed { // The reset did not repeat an operation whose failure it kept.
 					o.position, o.unknown = 0, false
 				}
 			}
@@ -183,7 +183,7 @@ func (w *openWork) addOpening(at *log.Record, kind string, data []byte) {
 
 func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 	r := history.ReadRecord(data)
-	o := w.operation(sortStep, data) // all others have a record before
+	o := w.operation(sortStep, data) // Only a step can have an outcome without an opening record.
 	if kind == workflows.KindStepResolved && r.Seq == 0 {
 		delete(w.ops, 0)
 		if i := slices.IndexFunc(w.open(), func(o *operation) bool { return o.sort == sortStep && o.name == r.Name }); i >= 0 {
@@ -209,7 +209,7 @@ func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 		kept.Number("seq", o.seq).String("name", o.name).JSON("result", jsonread.Member(data, "result").Raw).JSON("error", jsonread.Member(data, "error").Raw)
 		w.settle(o, at.Stamp, workflows.KindStepResolved, kept.JSON("kept", []byte("true")).Done())
 	case isFailure(kind, &r, data) && (o.givenUp || o.sort == sortRequest || kind == workflows.KindPermitRefused):
-		// It is asked for again.
+		// The code will ask for this operation again.
 	default:
 		w.settle(o, at.Stamp, kind, data)
 	}
@@ -220,15 +220,17 @@ var refusalsOfStart = []string{workflows.ErrorExists, workflows.ErrorNotFound, w
 // leavesDoubt reports whether an attempt that failed with this type of error may have done its work.
 func leavesDoubt(typ string) bool {
 	switch typ {
-	case workflows.ErrorUnknown, workflows.ErrorTimeout, workflows.ErrorCanceled, workflows.ErrorWorkerLost: // it was cut off
+	case workflows.ErrorUnknown, workflows.ErrorTimeout, workflows.ErrorCanceled, workflows.ErrorWorkerLost:
+		// The attempt was interrupted.
 		return true
-	case workflows.ErrorInvalid, workflows.ErrorTooLarge, workflows.ErrorRefused: // its result or effects may be at fault
+	case workflows.ErrorInvalid, workflows.ErrorTooLarge, workflows.ErrorRefused:
+		// The step may have run, and only its result or its effects were refused.
 		return true
 	}
 	return false
 }
 
-// settle ends an operation by an entry for the new run.
+// settle ends an operation, and adds its outcome to the inbox of the new run.
 func (w *openWork) settle(o *operation, at int64, kind string, data []byte) {
 	o.settled = true
 	w.deliver(at, kind, data)
@@ -248,7 +250,7 @@ func (w *openWork) setAttributes(data []byte, kept bool) {
 	})
 }
 
-// restored returns ResetRun.attributes.
+// restored returns ResetRun.attributes: the values at the cut of all attributes that changed later.
 func (w *openWork) restored() []byte {
 	if len(w.changed) == 0 {
 		return nil

@@ -22,33 +22,33 @@ import (
 type Plan struct {
 	// Repeats describes the work that is done again, for people.
 	Repeats []string
-	// Undecided is the work that a retry must name first.
+	// Undecided lists work for which the user must choose between a repeat and a result before the retry.
 	Undecided []Undecided
-	// Warnings says what a retry cannot make up for.
+	// Warnings describes problems that the repair cannot prevent.
 	Warnings []string
-	// Risks has all that could go wrong, and Unaccepted those of them that the person has not accepted.
+	// Risks lists all risks of the plan. Unaccepted lists the risks that the user has not accepted.
 	Risks, Unaccepted []workflows.Risk
 
 	Op      *runop.Reset
-	Refusal error // for a risk that is not accepted
+	Refusal error // set if an unaccepted risk forbids the repair
 }
 
 // Undecided is a step or a child that may have taken effect.
 type Undecided struct {
 	Name string // RUN#SEQ
 	Why  string
-	// RepeatOnly says that it takes no result. Name is then a step's name or a run's id.
+	// RepeatOnly is true if the user cannot supply a result for the work. Name is then a step's name or a run's id.
 	RepeatOnly bool
 }
 
 // Retry asks for the retry of a failed run, as edri.v1.RetryRun does.
 type Retry struct {
 	Run        string
-	Number     uint64 // 0: the last of the id
+	Number     uint64 // 0 means the latest run with the id
 	Step, Note string
 	Repeat     []string
 	Results    map[string]string
-	// Preview says that the plan is only shown, which spares the search for awaited events.
+	// Preview is true if the plan is only displayed. The planner then skips the search for awaited events.
 	Preview bool
 	// Accept has the risks that the person takes. With Strict, any other risk refuses the retry.
 	Accept workflows.Risks
@@ -61,7 +61,8 @@ const trialTimeout = 5 * time.Second
 // Query sends a query to a worker that has the code of a run.
 type Query func(ctx context.Context, id string, number uint64, name string, input []byte) ([]byte, *workflows.Error, error)
 
-// PlanRetry plans the retry of a failed or paused run, on the leader. It is check_failed if the run cannot be retried.
+// PlanRetry plans the retry of a failed or paused run, on the leader. It returns check_failed if the run cannot be
+// retried.
 func PlanRetry(ctx context.Context, view func() *core.View, query Query, ask Retry) (Plan, error) {
 	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
 	defer cancel()
@@ -73,14 +74,14 @@ func PlanRetry(ctx context.Context, view func() *core.View, query Query, ask Ret
 		if len(p.trials) == 0 {
 			return p.done(), err
 		}
-		for _, t := range p.trials { // without a view, which must not wait for the network
+		for _, t := range p.trials { // The view is already closed, because it must not stay open during network calls.
 			answer, refusal, err := query(ctx, t.id, t.number, replayrules.TrialQuery, t.input)
 			verdicts[t.number] = verdict{fit: jsonread.NumberOf(answer, "fit"), unheard: err != nil || refusal != nil}
 		}
 	}
 }
 
-// trial asks a worker which failures of a run its code can do without: see replayrules.TrialQuery.
+// trial asks a worker to replay a run and find out which failures can be forgotten; see replayrules.TrialQuery.
 type trial struct {
 	id     string
 	number uint64
@@ -97,9 +98,9 @@ type verdict struct {
 type planner struct {
 	v        *core.View
 	ask      Retry
-	verdicts map[uint64]verdict // by run
-	trials   []trial            // if there are any, the plan is void
-	counts   map[string]int     // of equal lines of plan.Repeats
+	verdicts map[uint64]verdict // the answers to trials, by run number
+	trials   []trial            // trials that are still needed; after them, planning starts again
+	counts   map[string]int     // how often each line of plan.Repeats occurs
 	resolved []string           // the names in ask.Results that the plan uses
 	depth    int
 	older    bool      // the run's id has had later runs
@@ -107,7 +108,7 @@ type planner struct {
 	plan     Plan
 }
 
-// repeats adds a line for people.
+// repeats adds a line to the plan's description of repeated work.
 func (p *planner) repeats(format string, args ...any) {
 	line := fmt.Sprintf(format, args...)
 	if p.counts[line] == 0 {
@@ -136,7 +137,7 @@ func (p *planner) done() Plan {
 // Reset asks for the reset of a run, as edri.v1.ResetRun does.
 type Reset struct {
 	Run         string
-	Number      uint64 // 0: the last of the id
+	Number      uint64 // 0 means the latest run with the id
 	Revision    event.Revision
 	DropSignals bool
 	Reason      string
@@ -145,7 +146,7 @@ type Reset struct {
 	Strict bool
 }
 
-// PlanReset plans the reset. Its errors are those of ResetInfoOf.
+// PlanReset plans a reset. It returns the same errors as ResetInfoOf.
 func PlanReset(v *core.View, ask Reset) (Plan, error) {
 	p := planner{v: v, ask: Retry{Note: ask.Reason, Accept: ask.Accept | workflows.RiskRepeat, Strict: ask.Strict}, counts: map[string]int{}}
 	r, err := rows.FindRun(v, rows.Target{ID: []byte(ask.Run), Number: ask.Number})
@@ -169,7 +170,7 @@ func PlanReset(v *core.View, ask Reset) (Plan, error) {
 	return p.done(), nil
 }
 
-// planReset also plans a retry below feature.RetryContinues, which is a reset that forgets failures.
+// planReset plans a reset. It also plans a retry below feature.RetryContinues, which is a reset that forgets failures.
 func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bool, failures []uint64) error {
 	n, err := p.ending(r, revision)
 	if err != nil {
@@ -209,7 +210,7 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 	return p.checkRisks(r, o, open, nil)
 }
 
-// ending reads a history up to a revision; 0: to its end.
+// ending reads a history up to the revision through, or to its end if through is 0.
 func (p *planner) ending(r *rows.Run, through event.Revision) (*ending, error) {
 	n := &ending{forgotten: map[event.Revision]bool{}, canceled: map[uint64]bool{}, names: map[uint64]string{}}
 	return n, history.EachEvent(p.v, r, func(at event.Revision, e *event.Event) error {

@@ -15,25 +15,25 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// ResetInfo has the facts about a run that its reset must name.
+// ResetInfo holds the data from a run's history that the reset operation needs.
 type ResetInfo struct {
 	Number  uint64
-	Through event.Revision // where its history ends
-	// Signals are those that are in the history after a revision, also as unhandled; none, if
-	// they are to be dropped.
+	Through event.Revision // the last revision of the run's history
+	// Signals lists the signals after the reset point, including unhandled signals. It is empty if the reset drops
+	// signals.
 	Signals []workflows.Signal
-	// Children are the ends of children that completed although the run was canceled, where it is
-	// reset to right before that: they are not started again.
+	// Children holds the results of children that completed although the run was canceled. It is set only for a reset
+	// to just before the cancel. These children are not started again.
 	Children []string
 }
 
-// maxResetBytes is about the room of a commit: that of a reset has the signals after the
-// revision. Those that the run has not consumed are not in it.
+// maxResetBytes limits the signals and child results that a reset copies from the history, so that they fit in one
+// commit. Signals that are still in the inbox do not count.
 const maxResetBytes = 4<<20 - 128<<10
 
-// ResetInfoOf collects the ResetInfo for a reset of a run to a revision: number 0 is the last of
-// the id. Where the signals are more than a reset can take it is too_large. A revision beyond
-// the history is invalid, and one at which the code has ended: it has nothing to go on with.
+// ResetInfoOf collects the ResetInfo for a reset of a run to a revision. Number 0 means the latest run with the id. It
+// returns too_large if the signals do not fit in a reset. It returns invalid if the revision is beyond the history, or
+// if the code had already ended there.
 func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision, drop bool) (ResetInfo, error) {
 	r, err := rows.FindRun(v, rows.Target{ID: []byte(id), Number: number})
 	if err != nil {
@@ -44,7 +44,7 @@ func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision
 		return ResetInfo{}, event.Errorf(event.CodeInvalid, "revision %d: the history of run %s ends at %d", revision, r.Name(), info.Through)
 	}
 	size := 0
-	children := map[uint64]bool{} // that the code had asked for by then
+	children := map[uint64]bool{} // the children that were started up to the revision
 	isFirst, beforeCancel := v.Feature >= feature.RepairRuns, false
 	err = history.EachEvent(v, r, func(at event.Revision, e *event.Event) error {
 		kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
@@ -90,7 +90,7 @@ func ResetInfoOf(v *core.View, id string, number uint64, revision event.Revision
 	return info, nil
 }
 
-// ends are the kinds of the last that a workflow's code asks for.
+// ends holds the kinds of events with which a workflow's code ends its run.
 var ends = map[string]bool{
 	workflows.KindCompleted: true, workflows.KindFailed: true, workflows.KindCanceled: true, workflows.KindContinued: true,
 }

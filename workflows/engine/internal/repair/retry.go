@@ -63,7 +63,7 @@ func (p *planner) planRetry() error {
 	return err
 }
 
-// planPaused lists the steps that begin anew in a run that they have paused. The plan has no operation.
+// planPaused lists the failed steps that run again when a paused run is retried. The plan's Op stays nil.
 func (p *planner) planPaused(r *rows.Run) error {
 	if len(p.ask.Results) > 0 {
 		return event.Errorf(event.CodeCheckFailed, "run %s has not failed; give its step a result with 'edri workflow complete'", r.Name())
@@ -122,11 +122,12 @@ func (p *planner) checkRetry(r *rows.Run) error {
 	return p.checkStillWanted(r, r)
 }
 
-// choose returns the failures that a retry forgets, and where it cuts the history; 0: it cannot.
+// choose returns the failures that a retry forgets, and the revision at which it cuts the history. cut is 0 if there is
+// no suitable revision.
 func (p *planner) choose(r *rows.Run, n *ending, step string) (causes []failedWork, cut event.Revision) {
 	doubtful, sure := n.causes(step)
 	if steps := slices.DeleteFunc(slices.Clone(sure), func(f failedWork) bool { return !f.ofStep() }); len(steps) > 0 && !r.Marked(rows.MarkHashed) {
-		sure = steps // its workers may be unable to forget the others, which are left to another retry
+		sure = steps // Older workers can forget only step failures. Another retry must handle the rest.
 	}
 	if len(doubtful) > 0 && !n.compensated {
 		others := append(n.canceledBy(doubtful[0].revision), sure...)
@@ -147,7 +148,7 @@ func (p *planner) choose(r *rows.Run, n *ending, step string) (causes []failedWo
 	return append(sure, n.canceledBy(sure[0].revision)...), n.cutAfter(sure[0].revision)
 }
 
-// revisions returns those of the failures up to a cut, in order.
+// revisions returns the sorted revisions of the failures up to cut.
 func revisions(failures []failedWork, cut event.Revision) (list []uint64) {
 	for _, f := range failures {
 		if f.revision <= cut {
@@ -158,7 +159,7 @@ func revisions(failures []failedWork, cut event.Revision) (list []uint64) {
 	return list
 }
 
-// continueRun plans the run that continues r from a cut, without some failures.
+// continueRun plans the run that continues r from cut, and that forgets the failures in causes.
 func (p *planner) continueRun(r *rows.Run, n *ending, causes []failedWork, cut event.Revision) (*runop.Reset, error) {
 	plan := new(runop.RetryPlan)
 	for _, f := range causes {
@@ -207,7 +208,8 @@ func (p *planner) continueRun(r *rows.Run, n *ending, causes []failedWork, cut e
 	return o, p.checkRisks(r, o, open, n.cleanup.steps)
 }
 
-// continueOperation settles an operation, or says how it goes on. Without either, the code's next ask is executed.
+// continueOperation gives an open operation its outcome, or returns how to continue it. If it does neither, the
+// operation starts again when the code asks for it.
 func (p *planner) continueOperation(r *rows.Run, open *openWork, o *operation) (runop.KeptWork, error) {
 	switch {
 	case o.settled && o.sort == sortWait:
@@ -215,7 +217,7 @@ func (p *planner) continueOperation(r *rows.Run, open *openWork, o *operation) (
 	case o.settled:
 	case o.sort == sortStep:
 		p.continueStep(r, open, o)
-	case o.position == 0: // a reset wants it repeated
+	case o.position == 0: // An earlier reset requires the operation to be repeated.
 	case o.sort == sortTimer:
 		after, _ := time.ParseDuration(jsonread.TextIn(o.data, "for"))
 		due := rows.Later(o.time.UnixNano(), max(int64(after), 0))
@@ -233,7 +235,7 @@ func (p *planner) continueOperation(r *rows.Run, open *openWork, o *operation) (
 		p.repeats("request %s, with the same effect id, unless it has been answered", o.name)
 	case o.failed:
 		p.repeats("%s %s, which was refused", o.sort, o.name)
-	default: // it was sent, and an earlier release has not kept the answer
+	default: // The send succeeded, but an older release did not record the outcome.
 		open.settle(o, o.time.UnixNano(), workflows.KindSendCompleted, history.SeqData(o.seq))
 	}
 	return runop.KeptWork{}, nil
@@ -257,7 +259,8 @@ func (p *planner) continueStep(r *rows.Run, open *openWork, o *operation) {
 	p.repeats("step %s, with the same effect id", o.name)
 }
 
-// decide returns what the person has said of work that may have taken effect. Without a word, it is undecided.
+// decide returns the user's decision about work that may have taken effect: a result, or a repeat. Without a decision,
+// it lists the work as undecided.
 func (p *planner) decide(r *rows.Run, o *operation, why string) (result []byte, repeat bool) {
 	exact := fmt.Sprintf("%s#%d", r.ID, o.seq)
 	for _, name := range [...]string{exact, o.name} {
@@ -289,7 +292,7 @@ func (p *planner) repeatsByName(name string, o *operation) bool {
 	return slices.Contains(p.ask.Repeat, name) || name == p.ask.Step && o.failed && p.depth == 0
 }
 
-// continueWait looks for the event now, so that it takes its place in time among the timers.
+// continueWait searches for the awaited event now, so that the new run gets events and timers in time order.
 func (p *planner) continueWait(r *rows.Run, open *openWork, o *operation) (runop.KeptWork, error) {
 	a := waits.Awaited{Filter: jsonread.Member(o.data, "filter").Raw, Match: jsonread.Member(o.data, "match").Raw, Prefix: []byte(jsonread.TextIn(o.data, "stream_prefix"))}
 	typ := jsonread.TextIn(o.data, "type")
@@ -312,9 +315,9 @@ func (p *planner) continueWait(r *rows.Run, open *openWork, o *operation) (runop
 	return runop.KeptWork{Mode: runop.KeptWait, Value: after}, nil
 }
 
-// warnOfWaits warns if a run had other work beside the failed work; see ../waits/retry.go.
+// warnOfWaits warns that the run's other branches may have missed events since the failure; see ../waits/retry.go.
 func (p *planner) warnOfWaits(r *rows.Run, n *ending, open *openWork) {
-	unrecorded := uint64(len(open.ops)) < n.cancel.asked // a step under way has only its id
+	unrecorded := uint64(len(open.ops)) < n.cancel.asked // The history has only the id of a running step.
 	other := slices.ContainsFunc(open.open(), func(o *operation) bool {
 		return !o.failed && (len(n.cleanup.steps) == 0 || o.seq <= n.cleanup.asked)
 	})

@@ -19,8 +19,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// The planner finds a way to go on. This file judges the finished plan of each run, and does not trust the
-// planner: every event that the plan cuts off or forgets is carried over, is harmless, or is a risk.
+// This file checks the finished plan of each run, independently of the planner. Every event that the plan cuts off or
+// forgets must be carried over, be harmless, or be reported as a risk.
 
 // harmless has the kinds of events that say nothing about the world outside, or that the code makes again.
 var harmless = map[string]bool{
@@ -42,7 +42,7 @@ var harmless = map[string]bool{
 // maxRisks bounds the risks of one kind in a plan.
 const maxRisks = 50
 
-// risk adds a risk. It refuses only a strict repair.
+// risk adds a risk to the plan. Such a risk prevents the repair only in strict mode.
 func (p *planner) risk(kind workflows.Risks, r *rows.Run, format string, args ...any) workflows.Risk {
 	risk := workflows.Risk{Kind: kind, Run: string(r.ID), Why: fmt.Sprintf(format, args...)}
 	if alike, _ := (^kind).Left(p.plan.Risks); len(alike) < maxRisks && !slices.Contains(alike, risk) {
@@ -62,7 +62,7 @@ type cutCheck struct {
 	r       *rows.Run
 	op      *runop.Reset
 	open    *openWork
-	cleanup []string        // steps that the planner has asked about
+	cleanup []string        // cleanup steps that the planner has already asked the user about
 	carried map[uint64]bool // operations that a retry goes on with
 
 	retried  []string // steps and requests whose failures the plan forgets
@@ -113,7 +113,7 @@ func (p *planner) checkRisks(r *rows.Run, op *runop.Reset, open *openWork, clean
 		}
 	}
 	if p.depth > 0 {
-		return nil // only the parent knows who has canceled its child
+		return nil // For a child, checkChildDecisions does the rest, because it knows who sent the cancel.
 	}
 	carriesCancel := c.keptCancel || op.Retry != nil && op.Retry.Flags&runop.PlanCanceling != 0
 	if c.cutCancel && !carriesCancel { // after an earlier reset, only the history knows the cancel
@@ -150,7 +150,7 @@ func (c *cutCheck) add(at event.Revision, e *event.Event) error {
 	case !kept:
 		c.risk(workflows.RiskUnknown, c.r, "the history of run %s would lose an event of the unknown kind %s", c.r.ID, kind)
 	}
-	for call := range ids.CallsOf(e) { // a step under way has no other trace
+	for call := range ids.CallsOf(e) { // The history has only the id of a running step.
 		c.addCall(call.Seq)
 	}
 	return nil
@@ -166,7 +166,7 @@ func (c *cutCheck) addCall(seq uint64) {
 // addWork takes an event that begins or ends a step, a request, a child, a send or a wait.
 func (c *cutCheck) addWork(at event.Revision, kind string, data []byte, kept bool) {
 	record := history.ReadRecord(data)
-	work := "step " + record.Name // the open work lacks the steps of a cleanup
+	work := "step " + record.Name // This name serves cleanup steps, which are not in c.open.
 	if o := c.open.ops[record.Seq]; o != nil {
 		work = o.String()
 	}
@@ -192,8 +192,8 @@ func (c *cutCheck) addWork(at event.Revision, kind string, data []byte, kept boo
 	}
 }
 
-// checkUpdates finds the updates whose callers have an answer that the new run does not stand by. The end of
-// a run answers all its open updates with an error.
+// checkUpdates adds a risk for each update whose caller has an answer that the new run may contradict. This includes
+// open updates, because the end of a run answers them with an error.
 func (c *cutCheck) checkUpdates() *runop.Decisions {
 	seen := new(runop.Decisions)
 	for _, u := range c.updates {
@@ -220,7 +220,8 @@ func (c *cutCheck) checkUndone() error {
 	// If the reset keeps the error with which the run has ended, the run will probably end so again.
 	message := jsonread.TextIn(jsonread.Member(c.end, "error").Raw, "message")
 	endsAgain := !c.reaction && slices.ContainsFunc(c.keptErrors, func(kept string) bool { return kept != "" && strings.Contains(message, kept) })
-	// Only the end that the code makes records a compensation. Until then, the worker's report tells of it.
+	// The history records a compensation only when the code ends the run. Until then, only the unfinished work shows
+	// it.
 	owed, err := rows.ParseUnfinished(c.v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, c.r.Number)))
 	switch {
 	case compensated && !endsAgain:
@@ -247,8 +248,8 @@ func (c *cutCheck) checkRepeats() error {
 	return nil
 }
 
-// checkDecisions adds a risk if a person has ended a run or its failure. cancelIsFine says that a cancel is
-// carried over, or was only the parent's.
+// checkDecisions adds a risk if a person has dismissed, terminated or canceled a run. cancelIsFine is true if the
+// repair keeps the cancel, or if only the parent sent it.
 func (p *planner) checkDecisions(r *rows.Run, cancelIsFine bool) error {
 	dismissed, err := failures.IsDismissed(p.v, r)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// cutSpawns returns the spawns that took place, and that a history lacks up to a revision. It also reads the
+// cutSpawns returns the spawns that were executed, but are missing from the history up to through. It also reads the
 // parts of the stream that earlier resets have cut off.
 func (p *planner) cutSpawns(r *rows.Run, through event.Revision) ([]byte, error) {
 	if p.v.Feature < feature.RetryContinues {

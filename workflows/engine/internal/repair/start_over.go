@@ -46,11 +46,11 @@ func (p *planner) restartChild(parent *rows.Run, open *openWork, o *operation, c
 	return p.afresh(o, because), nil
 }
 
-// begunWork is what a run and its descendants have begun.
+// begunWork collects the steps that a run and its descendants have started.
 type begunWork struct {
-	steps []string        // the first few
+	steps []string        // the names of the first few steps
 	once  []string        // at-most-once steps that the person has not named
-	read  map[uint64]bool // runs
+	read  map[uint64]bool // the runs that were already read
 	// forRetry is false in a reset, which is meant to repeat work.
 	forRetry bool
 }
@@ -145,7 +145,7 @@ func (p *planner) readChain(maker *rows.Run, number uint64, work *begunWork) err
 		if r.Status == rows.StatusRunning && maker.Status != rows.StatusRunning && !r.Is(rows.FlagCanceling) && work.forRetry {
 			p.risk(workflows.RiskReplaced, r, "run %s still runs, and its remaining work could be done twice", r.ID)
 		}
-		if r.Status == rows.StatusContinued { // it passes a cancel on, but not a dismissal
+		if r.Status == rows.StatusContinued { // A continued run passes a cancel to its successor, but not a dismissal.
 			if err := p.checkDecisions(r, true); err != nil {
 				return err
 			}

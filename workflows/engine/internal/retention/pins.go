@@ -12,11 +12,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// PinNeeds implements core.StateMachine.Needs. An open run needs all events since it began, because its
-// code may wait for any of them (../waits/lookback.go). A run that has ended needs its history. Either stops a
-// rule at the pin, so a rule that has passed the pin ends nothing of the history.
+// PinNeeds implements core.StateMachine.Needs. A running run needs all events since its start, because its code may
+// wait for any of them (../waits/lookback.go). An ended run needs only its history. In both cases a retention rule
+// stops at the pin, so a rule that is already past the pin cannot affect the history.
 func PinNeeds(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
-	if p.Name[0] == rows.KindBacklog { // it needs the rest, even if a rule has taken the beginning
+	// A backlog needs its remaining events even if a rule has deleted the first events.
+	if p.Name[0] == rows.KindBacklog {
 		return max(p.Position, q.From), nil
 	}
 	if p.Position < q.From {
@@ -53,8 +54,8 @@ func Leftovers(v *core.View, _ event.Position) ([]core.Leftover, error) {
 	return voidSignals(v)
 }
 
-// voidSignals finds void signals (../apply/carry.go), until timers have removed
-// them. They are the entries of a run that neither exists nor is to come.
+// voidSignals reports whether any void signals (../apply/carry.go) still wait for deletion. These are inbox entries of
+// a run that does not exist and will never start.
 func voidSignals(v *core.View) ([]core.Leftover, error) {
 	heirs, err := heirsOf(v)
 	if err != nil {
@@ -75,7 +76,7 @@ func voidSignals(v *core.View) ([]core.Leftover, error) {
 	return nil, it.Err()
 }
 
-// heirsOf returns the numbers of the runs to come that signals went ahead to.
+// heirsOf returns the numbers of the future runs to which signals were sent ahead.
 func heirsOf(v *core.View) (map[uint64]bool, error) {
 	it := v.Scan(rows.Table, []byte{rows.KindCarry}, []byte{rows.KindCarry + 1}, false)
 	defer it.Close()

@@ -9,9 +9,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// CheckPurge keeps histories: one stays whole for as long as its
-// run is known, to be replayed, queried or reset. A run that comes later begins above all
-// that its stream has now, or takes over the history of one that is known.
+// CheckPurge refuses a purge that would delete part of a known run's history, which replays, queries and resets need.
+// Future runs are safe too: they begin after the stream's current end, or take over the history of a known run.
 func CheckPurge(v *core.View, stream string, before event.Revision) error {
 	id, history := strings.CutPrefix(stream, event.RunStreamPrefix)
 	if !history {
@@ -30,8 +29,7 @@ func CheckPurge(v *core.View, stream string, before event.Revision) error {
 	return nil
 }
 
-// runsOf yields the runs of an id that are known, the last first. The sequence ends with
-// an error.
+// runsOf yields the known runs with an id, newest first. It stops after the first error.
 func runsOf(v *core.View, id []byte) iter.Seq2[*rows.Run, error] {
 	return func(yield func(*rows.Run, error) bool) {
 		r, err := rows.FindRun(v, rows.Target{ID: id})

@@ -1,4 +1,5 @@
 // Package rights says which rights each workflow operation needs.
 //
-// A node asks for them where a commit enters. Apply calls MayMeet for the rights that only it can decide.
+// The node that receives a commit checks these rights. Apply calls MayMeet for the rights that depend on the latest
+// state.
 package rights

@@ -19,7 +19,7 @@ func On(verb core.Verb, typ []byte) []core.Right {
 	return []core.Right{{Verb: verb, Object: core.Workflows, Name: string(typ)}}
 }
 
-// OnRun is on for an operation that names a run.
+// OnRun is like On, but looks up the workflow of the run that an operation names.
 func OnRun(verb core.Verb, v *core.View, t rows.Target) ([]core.Right, error) {
 	r, err := rows.FindRun(v, t)
 	if err != nil {
@@ -32,8 +32,8 @@ func OnRun(verb core.Verb, v *core.View, t rows.Target) ([]core.Right, error) {
 	return core.Found(right), nil
 }
 
-// SignalsStarted returns the rights to signal a run that an earlier operation of the commit starts; nil: that
-// operation does not. If apply finds a run of another workflow, apply.byID refuses it.
+// SignalsStarted returns the rights to signal a run that an earlier operation of the same commit starts. It returns nil
+// if that operation does not start the run. If apply finds a run of another workflow, apply.byID refuses the signal.
 func SignalsStarted[T interface{ Named() rows.Target }](v *core.View, o T, earlier uint32, body []byte) []core.Right {
 	t := o.Named()
 	if earlier != ops.StartRun || t.Number != 0 || !v.DefersRights() {
@@ -46,8 +46,8 @@ func SignalsStarted[T interface{ Named() rows.Target }](v *core.View, o T, earli
 	return core.Found(On(core.Signal, start.Type)[0])
 }
 
-// verbTo returns what a start does to the last run of its id. To use that run, to be refused because
-// of it, or to take its id, a caller must be allowed to start runs of its workflow.
+// verbTo returns the permission that a start needs on the latest run with its id. To use that run, to be refused
+// because of it, or to take its id, a caller must be allowed to start runs of its workflow.
 func verbTo(o *runop.Start, running, child bool) core.Verb {
 	switch {
 	case running && o.Conflict == runop.ConflictTerminate:
@@ -58,8 +58,8 @@ func verbTo(o *runop.Start, running, child bool) core.Verb {
 	return core.Start
 }
 
-// ToStart returns the rights of a start. Those to the last run of its id are deferred, see MayMeet: the
-// node may be behind, and a repeated commit meets the run that it started itself.
+// ToStart returns the rights that a start needs. The check of the rights to an existing run with the same id is
+// deferred to MayMeet. This node's view may be stale, and a repeated commit finds the run that it started itself.
 func ToStart(v *core.View, o *runop.Start, child bool) ([]core.Right, error) {
 	rights := append(On(core.Start, o.Type), conflictRights(o, o.Type, "", child)...)
 	if v == nil || len(o.ID) == 0 {
@@ -82,7 +82,7 @@ func ToStart(v *core.View, o *runop.Start, child bool) ([]core.Right, error) {
 	return rights, nil
 }
 
-// conflictRights returns the rights for which apply may ask if the start meets a run of a workflow.
+// conflictRights returns the rights that apply may need if the start's id belongs to a run of the workflow typ.
 func conflictRights(o *runop.Start, typ []byte, of string, child bool) []core.Right {
 	r := core.Right{Verb: core.Start, Object: core.Workflows, Name: string(typ), Of: of, Deferred: true}
 	rights := []core.Right{r}
@@ -105,12 +105,12 @@ func MayMeet(o *runop.Start, granted core.Granted, child bool, other *rows.Run) 
 	return event.Errorf(event.CodeDenied, "run %s is under way, and the start lacks the right {may: [%s], workflows: [%q]}", other.Name(), verb, o.Type)
 }
 
-// ToRun returns the right to do something to a run of a workflow, which the caller has named by its
-// id, and its number or 0.
+// ToRun returns the right to act on one run of a workflow. id and number are as the caller gave them; number may be 0.
 func ToRun(verb core.Verb, workflow, id string, number uint64) core.Right {
 	return core.Right{Verb: verb, Object: core.Workflows, Name: workflow, Of: "run " + id, Missing: rows.NoRun(rows.Target{ID: []byte(id), Number: number})}
 }
 
+// ToControl returns the right to control the run that o names.
 func ToControl(v *core.View, o runop.WithNote) ([]core.Right, error) {
 	return OnRun(core.Control, v, o.Target)
 }
@@ -118,7 +118,7 @@ func ToControl(v *core.View, o runop.WithNote) ([]core.Right, error) {
 // ToAdvance returns the rights of a worker: to work on the run, and to do what its code asks for.
 // It must be allowed to read all streams of which the code awaits events.
 func ToAdvance(delayer *core.StateMachine, v *core.View, o runop.Advance) ([]core.Right, error) {
-	// The events are known, and checked, where the run is not.
+	// Collect the rights for the records even if the run is not found, so that they are still checked.
 	rights, err := OnRun(core.Work, v, o.Target)
 	signals := false
 	for i := range o.Records {
@@ -172,6 +172,7 @@ func ToDefine(d runop.Definition) []core.Right {
 	return append(On(core.Define, d.Name), OnQueue(core.Use, d.Queue.Name)...)
 }
 
+// OnQueue returns the right to act on a queue.
 func OnQueue(verb core.Verb, name []byte) []core.Right {
 	return []core.Right{{Verb: verb, Object: core.Queues, Name: string(name)}}
 }
@@ -186,9 +187,9 @@ func ToReset(v *core.View, o runop.Reset) ([]core.Right, error) {
 	return append(rights, more...), err
 }
 
-// rightsToContinue returns the rights to the ended children of a retry. Who controls a run may let its children
-// go on, since a reset would even repeat them. But any caller can write a plan. So one that gives a child
-// data needs the right to control that child.
+// rightsToContinue returns the rights that a retry needs for its ended children. A caller who controls a run may
+// continue its children, since a reset would even repeat them. But any caller can write a plan. So a plan that gives
+// data to a child needs the right to control that child.
 func rightsToContinue(v *core.View, o *runop.Reset) (rights []core.Right, err error) {
 	for _, k := range o.Retry.Work {
 		if k.Retry == nil {
@@ -203,7 +204,7 @@ func rightsToContinue(v *core.View, o *runop.Reset) (rights []core.Right, err er
 		case child.Parent == 0 || child.Parent != o.Number:
 			rights = append(rights, right)
 		case givesData(k.Retry):
-			right.Missing = nil // the parent's history names it
+			right.Missing = nil // The child's existence is no secret, because the parent's history names it.
 			rights = append(rights, right)
 		}
 		more, err := rightsToContinue(v, k.Retry)
@@ -247,7 +248,7 @@ func maySignal(typ []byte) core.Right {
 
 // signalsToNewRuns returns the rights to signal the children and other runs that records start.
 func signalsToNewRuns(records []runop.Record) (rights []core.Right) {
-	for i := range records { // check has decoded them
+	for i := range records { // The commands were already validated, so decoding cannot fail.
 		switch r := &records[i]; r.Do {
 		case runop.DoStartChild:
 			c, _ := runop.DecodeStartChild(r.Command)

@@ -7,20 +7,22 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Carry describes the signals that went ahead of a run's end: version | BE8 number of the run to
-// come | uvarints: signals, their bytes.
+// Carry describes the signals that a run has sent ahead to its successor, whose number is Heir. Its layout is: version
+// | BE8 heir | uvarints: signals, bytes.
 type Carry struct {
 	Heir, Signals, Bytes uint64
 }
 
+// Append appends the encoded row to dst.
 func (c *Carry) Append(dst []byte) []byte {
 	dst = binary.BigEndian.AppendUint64(append(dst, Version), c.Heir)
 	return binary.AppendUvarint(binary.AppendUvarint(dst, c.Signals), c.Bytes)
 }
 
+// ParseCarry decodes a Carry. A nil row gives the zero value.
 func ParseCarry(row []byte) (Carry, error) {
 	if row == nil {
-		return Carry{}, nil // nothing did
+		return Carry{}, nil // No signals were sent ahead.
 	}
 	b := wire.ReadRow(row)
 	b.Version(Version)
@@ -28,6 +30,7 @@ func ParseCarry(row []byte) (Carry, error) {
 	return c, b.Done(ErrCorrupt, "carry of a run")
 }
 
+// CarryOf reads the description of the signals that r has sent ahead.
 func CarryOf(tx *core.Tx, r *Run) (Carry, error) {
 	row, err := tx.Get(NumberKey(KindCarry, r.Number))
 	if err != nil {

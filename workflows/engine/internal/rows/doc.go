@@ -3,17 +3,17 @@
 // A row that belongs to one feature has its codec in that feature's package. The table below lists all rows. A
 // released layout never changes: add a version instead.
 //
-// Integers are big-endian (BE8: 8 bytes) or uvarints; layouts stand beside the types.
-// A text in a key is ended so that none is the beginning of another (attr.AppendOrdered).
+// Integers are big-endian (BE8: 8 bytes) or uvarints. Each type's comment gives its layout. A string inside a key has a
+// terminator, so that no string is a prefix of another (see attr.AppendOrdered).
 //
 //	key                                row
 //	'd' type                           definition of a workflow: edri.v1.DefineWorkflow
 //	'n' type                           with which version its new runs begin, see ../apply/versions.go
 //	'i' id                             BE8 number of the last run of an id
-//	'h' id 0 BE8 number                run of the id before that
+//	'h' id 0 BE8 number                an earlier run with the id
 //	'r' BE8 number                     run
-//	'f' BE8 number                     BE8 number of the last run of a chain, by that of the
-//	                                   first; only while the chain runs and is of several
+//	'f' BE8 number                     BE8 number of the last run of a chain, keyed by its
+//	                                   first run; only while the chain runs and has several runs
 //	'm' BE8 number                     details of a run: attributes, memo, note, parent,
 //	                                   scheduled
 //	'o' BE8 number                     outcome of a run: result, error
@@ -26,7 +26,7 @@
 //	'F' BE8 number, BE8 seq            step that is retried or blocks its run, see ../failures/failing.go
 //	'q' BE8 number, BE8 seq            open request: BE8 position
 //	'C' BE8 number, hash or BE8 seq    call: position of its first request, see ../calls/calls.go
-//	'p' BE8 position                   the same by its position: BE8 number, BE8 seq
+//	'p' BE8 position                   open request by its position: BE8 number, BE8 seq
 //	'c' BE8 number, BE8 seq            child: BE8 number, BE8 close policy
 //	'g' BE8 number, BE8 seq            work that a retry has kept: BE8 mode, BE8 value; see ../apply/retry.go
 //	'L' BE8 number, BE8 seq            a late wait: BE8 selector, BE8 position, BE8 pause; see ../waits/retry.go
@@ -41,7 +41,7 @@
 //	'H' BE8 number                     earlier events that a run or its successor may read, see ../waits/backlog.go
 //	'x' field 0 value BE8 number       index, see index.go
 //	'z' type 0 BE8 when, BE8 number    run of the type that has ended
-//	'y' type                           BE8 number of these
+//	'y' type                           BE8 count of the type's ended runs
 //	'X' type 0 BE8 number              bulk repair, see ../bulk/bulk.go
 //	'D' BE8 number                     unfinished work of a run, see ../failures/unfinished.go
 //	'E' key of a run                   BE8 number of its last run that has compensated, see ../failures/compensated.go

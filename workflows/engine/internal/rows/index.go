@@ -12,23 +12,24 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/attr"
 )
 
-// Fields of the index beside the attributes, whose names cannot have a dot.
+// The built-in fields of the index. They cannot collide with attributes, whose names never contain a dot.
 const (
 	FieldStatus = ".status"
 	FieldType   = ".type"
 )
 
-// IndexKey is the row by which a run is found: kind, field, 0, value in the order of
-// values, BE8 number.
+// IndexKey returns the key of an index row: kind | field | 0 | value, encoded by attr.AppendOrdered | BE8 run number.
 func IndexKey(field string, v attr.Value, number uint64) []byte {
 	return binary.BigEndian.AppendUint64(IndexPrefix(field, v), number)
 }
 
+// IndexPrefix returns the key prefix of all runs whose field has the value v.
 func IndexPrefix(field string, v attr.Value) []byte { return attr.AppendOrdered(FieldPrefix(field), v) }
 
+// FieldPrefix returns the key prefix of a field's whole index.
 func FieldPrefix(field string) []byte { return append(append([]byte{KindIndex}, field...), 0) }
 
-// IndexRun makes a new run one that is found.
+// IndexRun adds a new run to the indexes of status, type and attributes.
 func IndexRun(tx *core.Tx, r *Run, values map[string]attr.Value) {
 	IndexStatus(tx, r)
 	tx.Put(IndexKey(FieldType, string(r.Type), r.Number), []byte{Version})
@@ -37,15 +38,17 @@ func IndexRun(tx *core.Tx, r *Run, values map[string]attr.Value) {
 	}
 }
 
+// IndexStatus adds a run to the index of its current status.
 func IndexStatus(tx *core.Tx, r *Run) {
 	tx.Put(IndexKey(FieldStatus, r.Status.String(), r.Number), []byte{Version})
 }
 
+// UnindexStatus removes a run from the index of its current status. Call it before the status changes.
 func UnindexStatus(tx *core.Tx, r *Run) {
 	tx.Delete(IndexKey(FieldStatus, r.Status.String(), r.Number))
 }
 
-// UnindexRun makes a run one that is not found any more.
+// UnindexRun removes a run from the indexes of status, type and attributes.
 func UnindexRun(tx *core.Tx, r *Run, values map[string]attr.Value) {
 	UnindexStatus(tx, r)
 	tx.Delete(IndexKey(FieldType, string(r.Type), r.Number))
@@ -54,8 +57,8 @@ func UnindexRun(tx *core.Tx, r *Run, values map[string]attr.Value) {
 	}
 }
 
-// AppendValues is the row of attributes: count, each name, type, value as in the index.
-// The type is that which the workflow declared when the value was set.
+// AppendValues encodes attributes: their count, and then the name, type and value of each. A value keeps the type that
+// the workflow declared when the value was set.
 func AppendValues(dst []byte, values map[string]attr.Value) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(values)))
 	for _, name := range slices.Sorted(maps.Keys(values)) {
@@ -106,7 +109,7 @@ func readValues(b *wire.Row) map[string]attr.Value {
 // storedLarge marks an attr.LargeNumber in a row, in the place of an attr.Type.
 const storedLarge = 4
 
-// KeyAfter returns the first key behind all that begin with a prefix, which is not all 255.
+// KeyAfter returns the first key after all keys with a prefix. The prefix must have a byte below 255.
 func KeyAfter(prefix []byte) []byte {
 	next := bytes.Clone(prefix)
 	for i := len(next) - 1; i > 0; i-- {
@@ -119,5 +122,5 @@ func KeyAfter(prefix []byte) []byte {
 	return next[:1]
 }
 
-// Span is a part of an index in the order of an attribute's values: keys in [lo, hi).
+// Span is the key range [Lo, Hi) in the index of one attribute.
 type Span struct{ Lo, Hi []byte }

@@ -2,6 +2,7 @@ package rows
 
 import "encoding/binary"
 
+// Table is the name of the engine's state machine and of its table.
 const Table = "workflows"
 
 // Kinds of rows, see doc.go.
@@ -58,33 +59,37 @@ const (
 	KindForgotten   = 'Y'
 )
 
+// NameKey returns the key: kind | name.
 func NameKey(kind byte, name []byte) []byte { return append([]byte{kind}, name...) }
 
+// NumberKey returns the key: kind | BE8 number.
 func NumberKey(kind byte, number uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 9), kind), number)
 }
 
+// PairKey returns the key: kind | BE8 number | BE8 second.
 func PairKey(kind byte, number, second uint64) []byte {
 	key := binary.BigEndian.AppendUint64(append(make([]byte, 0, 17), kind), number)
 	return binary.BigEndian.AppendUint64(key, second)
 }
 
-// PairsOf returns the bounds of the rows of a kind and a number.
+// PairsOf returns the range [lo, hi) of all keys that begin with a kind and a number.
 func PairsOf(kind byte, number uint64) (lo, hi []byte) {
 	return NumberKey(kind, number), NumberKey(kind, number+1)
 }
 
+// UpdateKey returns the row key of a run's update.
 func UpdateKey(number uint64, id []byte) []byte {
 	return append(NumberKey(KindUpdate, number), id...)
 }
 
-// TextKey is a key of a kind, a text, and a number behind it.
+// TextKey returns the key: kind | text | 0 | BE8 number.
 func TextKey(kind byte, text []byte, number uint64) []byte {
 	key := append(append(make([]byte, 0, len(text)+10), kind), text...)
 	return binary.BigEndian.AppendUint64(append(key, 0), number)
 }
 
-// TextEnd is beyond every TextKey of a text.
+// TextEnd returns an exclusive upper bound for all TextKey keys with this kind and text.
 func TextEnd(kind byte, text []byte) []byte {
 	return append(append([]byte{kind}, text...), 1)
 }
@@ -102,7 +107,7 @@ func PrefixEnd(prefix []byte) []byte {
 	return end
 }
 
-// EndedKey is the row by which the run that ended first is found.
+// EndedKey returns a run's key in the index that sorts a workflow's ended runs by their end time.
 func EndedKey(r *Run) []byte {
 	return append(append(NameKey(KindEnded, r.Type), 0), Pair(uint64(r.Ended), r.Number)...)
 }

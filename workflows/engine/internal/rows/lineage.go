@@ -31,7 +31,7 @@ func readLineage(b *wire.Row) Lineage {
 	l := Lineage{Original: b.Uvarint()}
 	for range b.Uvarint() {
 		r := workflows.Range{From: event.Revision(b.Uvarint()), To: event.Revision(b.Uvarint())}
-		if r.From == 0 { // also at the end of a damaged row
+		if r.From == 0 { // A read past the end of a corrupt row also gives 0.
 			b.Fail()
 			break
 		}

@@ -6,16 +6,19 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
+// Pair encodes two numbers as 8 big-endian bytes each.
 func Pair(a, b uint64) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(make([]byte, 0, 16), a), b)
 }
 
+// ParsePair decodes the result of Pair. what names the row in the error.
 func ParsePair(row []byte, what string) (first, second uint64, err error) {
 	b := wire.ReadRow(row)
 	first, second = b.BE8(), b.BE8()
 	return first, second, b.Done(ErrCorrupt, what)
 }
 
+// BoolByte returns 1 for true and 0 for false.
 func BoolByte(on bool) byte {
 	if on {
 		return 1
@@ -23,10 +26,10 @@ func BoolByte(on bool) byte {
 	return 0
 }
 
-// LastNumber is the last number of a key.
+// LastNumber returns the last 8 bytes of a key as a big-endian number.
 func LastNumber(key []byte) uint64 { return binary.BigEndian.Uint64(key[len(key)-8:]) }
 
-// Later adds a duration to a time, and returns the highest time if the sum is beyond it.
+// Later adds a duration to a time. On overflow it returns the highest possible time.
 func Later(t, d int64) int64 {
 	if sum := t + d; sum >= t {
 		return sum
@@ -34,4 +37,5 @@ func Later(t, d int64) int64 {
 	return 1<<63 - 1
 }
 
+// Clone copies b. Unlike bytes.Clone, it returns nil for any empty slice.
 func Clone(b []byte) []byte { return append([]byte(nil), b...) }

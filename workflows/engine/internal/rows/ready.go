@@ -7,9 +7,9 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// The row 'b' of a run that needs a worker is: version | from feature.ReadyStamps on, BE8 stamp.
-// The stamp says when the run came to need one, or was last noted as lost. No step was under way then.
-
+// PutReady writes the row 'b', which says that a run needs a worker. Its layout is: version | BE8 stamp (from
+// feature.ReadyStamps on). The stamp says when the run began to need a worker, or last lost its worker. No step was
+// running at that time.
 func PutReady(tx *core.Tx, r *Run) {
 	row := append(make([]byte, 0, 9), Version)
 	if tx.Feature() >= feature.ReadyStamps {
@@ -18,18 +18,20 @@ func PutReady(tx *core.Tx, r *Run) {
 	tx.Put(NumberKey(KindReady, r.Number), row)
 }
 
-// Restamp is called when a run has lost its worker.
+// Restamp renews the stamp in a run's row 'b' when the run has lost its worker.
 func Restamp(tx *core.Tx, r *Run) {
 	if tx.Feature() >= feature.ReadyStamps && r.Is(FlagReady) {
 		PutReady(tx, r)
 	}
 }
 
-// RunRange are those of runs in [from, below).
+// RunRange is the range [From, Below) of run numbers.
 type RunRange struct{ From, Below uint64 }
 
+// IsEmpty reports whether the range contains no numbers.
 func (n *RunRange) IsEmpty() bool { return n.From >= n.Below }
 
+// Include widens the range so that it contains number.
 func (n *RunRange) Include(number uint64) {
 	if n.IsEmpty() {
 		*n = RunRange{number, number}
@@ -37,7 +39,8 @@ func (n *RunRange) Include(number uint64) {
 	n.From, n.Below = min(n.From, number), max(n.Below, number+1)
 }
 
-// TakeReady calls f for the first runs that need a worker, and takes them off the range. A row without a stamp has 0.
+// TakeReady calls f for up to most runs in the range that need a worker, and moves From past them. The stamp is 0 if
+// the row has none.
 func (n *RunRange) TakeReady(v *core.View, most int, f func(r *Run, stamp int64)) error {
 	it := v.Scan(Table, NumberKey(KindReady, n.From), NumberKey(KindReady, n.Below), false)
 	defer it.Close()

@@ -13,13 +13,15 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 )
 
-// Version begins the rows that may get another layout one day, and runVersion that of a
-// run, which was of version 1 when updates were not counted, and of version 2 when signals
-// that were not received were not. awaitingVersion is that of a run whose code waits for
-// signals, from feature level 2 on, and markedVersion that of a run with marks, from there on
-// too. keyedVersion is that of a run with a key. A run's details have rootedVersion if the run is a child,
-// scheduledVersion if a schedule started it (from feature level 2 on), and rankedVersion
-// if it has a priority. From feature level 6 on, they have lineageVersion after a retry or reset.
+// Layout versions, which are stored in the first byte of a row. Most rows use Version.
+//
+// In a run's row, version 2 adds the counts of updates, and runVersion adds the counts of unreceived signals. From
+// feature level 2 on, a run has awaitingVersion if its code waits for signals, and markedVersion if it has marks. A run
+// with a key has keyedVersion.
+//
+// A run's details have rootedVersion if the run is a child, scheduledVersion if a schedule started it (from feature
+// level 2 on), rankedVersion if it has a priority, and actorsVersion if they name who paused or canceled it. From
+// feature level 6 on, they have lineageVersion after a retry or reset.
 const (
 	Version          = 1
 	runVersion       = 3
@@ -33,6 +35,7 @@ const (
 	lineageVersion   = 6
 )
 
+// ErrCorrupt is the error for a row that cannot be decoded or that breaks an invariant.
 var ErrCorrupt = fmt.Errorf("%w: row of a workflow", store.ErrCorrupt)
 
 // Status is a RunStatus of the schema.
@@ -48,61 +51,62 @@ const (
 	StatusContinued  Status = 7
 )
 
+// Statuses maps each Status to its public name.
 var Statuses = [...]workflows.Status{
 	"", workflows.Running, workflows.Completed, workflows.Failed, workflows.Canceled,
 	workflows.Terminated, workflows.TimedOut, workflows.Continued,
 }
 
-// String is the status' name, by which runs are found.
+// String returns the name of the status, which is also its value in the index.
 func (s Status) String() string { return string(Statuses[s]) }
 
 // Flags of a run.
 const (
-	FlagBusy      = 1 << iota // steps are under way, or its code is to be called
-	FlagPaused                // it is not given to workers
-	FlagDelayed               // its begin is still to come
-	FlagCanceling             // it was asked to end
-	FlagReady                 // it has a row 'b'
-	FlagTimed                 // it has a timer of its own: row 't', seq 0
-	FlagUpdated               // it has rows 'u'
-	FlagBlocked               // it is paused by its own code, or a step of it
+	FlagBusy      = 1 << iota // steps are running, or the code must be called
+	FlagPaused                // the run is not given to workers
+	FlagDelayed               // the run waits for its start delay or its permit
+	FlagCanceling             // the run was asked to end
+	FlagReady                 // the run needs a worker (row 'b')
+	FlagTimed                 // the run has a delay, timeout or retention timer (row 't', seq 0)
+	FlagUpdated               // the run has received updates (rows 'u')
+	FlagBlocked               // the run's code or a failed step has paused it
 )
 
-// Marks of a run, which say how it stands to its version, and by which rules its code is called.
-// Only runs that began or were reset at feature level 2 or above have them.
+// Marks are further flags of a run, for example about its workflow version and replay rules. They exist from feature
+// level 2 on.
 const (
-	MarkUnbegun  = 1 << iota // no worker has committed an advance of it
-	MarkFree                 // nobody asked for its version, and its code was never called
-	MarkMoved                // its version is not that of its first event
-	MarkRules1               // it has rules 1, even before its first advance
-	MarkRules2               // the worker that began it calls the code by rules 2
+	MarkUnbegun  = 1 << iota // no worker has committed an advance of the run
+	MarkFree                 // the start named no version, and the code was never called
+	MarkMoved                // the run's version differs from the version in its first event
+	MarkRules1               // the run uses replay rules 1, even before its first advance
+	MarkRules2               // the run's first worker chose replay rules 2
 	MarkRepaired             // only workers that know rules 3 can replay its history
-	MarkFailing              // it has rows 'F'
+	MarkFailing              // the run has failing steps (rows 'F')
 	MarkQueued               // its chain may have a claim of a permit
 	MarkNewKinds             // only workers that know rules 4 can replay its history
-	MarkHashed               // its calls have hashed ids, by rules 5
-	MarkRetried              // it may have the rows of apply.clearKept
+	MarkHashed               // the run's calls have hashed ids (replay rules 5)
+	MarkRetried              // the run may have rows from a repair, which apply.clearKept deletes
 	MarkForgets              // only workers that know replayrules.Forgets can replay its history
 
-	MarkCancelCarried // the run before it has seen a cancel, and has continued
-	MarkResolved      // it has failed, and a person has dismissed that, or its parent has the error
-	MarkDismissed     // a person has dismissed it
-	MarkOldChain      // it has a row 'I'
+	MarkCancelCarried // the previous run saw a cancel, and still continued as new
+	MarkResolved      // the failure was dismissed or passed to the parent, or a new run repeats the work
+	MarkDismissed     // a person has dismissed the run
+	MarkOldChain      // the run uses the answered updates of an earlier chain (row 'I')
 )
 
 // Marks from feature.KeepFailures on.
 const (
-	MarkUnfinished  = 1 << (16 + iota) // it has a row 'D'
+	MarkUnfinished  = 1 << (16 + iota) // the run has unfinished work (row 'D')
 	MarkOutlives                       // its failure stays unresolved when its id has a later run
 	MarkExpected                       // it has failed with an error that its workflow expects
-	MarkCompensated                    // it may have a row 'E'
+	MarkCompensated                    // the run has compensated, and may have a row 'E'
 )
 
-// MarkKept are those that hold for good.
+// MarkKept holds the marks that an advance does not clear.
 const MarkKept = MarkMoved | MarkRetried | MarkForgets | MarkRules1 | MarkRules2 | MarkRepaired | MarkFailing | MarkQueued | MarkNewKinds | MarkHashed |
 	MarkUnfinished | MarkCancelCarried | MarkOldChain
 
-// Run is the row of a run, all that an advance changes:
+// Run is the main row of a run, with the fields that an advance changes. Its layout is:
 //
 //	version | status | flags | uvarints: version, advance, nonce, last, read, mail, bytes,
 //	events, started, ended, parent, seq, first, next, pin, open, from version 2 on updates,
@@ -115,47 +119,50 @@ type Run struct {
 	Flags   byte
 	Marks   uint32
 	Version uint32
-	Key     ids.Hash // zero: it began below feature.RunKeys
+	Key     ids.Hash // the source of effect ids; zero if the run began below feature.RunKeys
 
-	Advance uint64 // the last one
-	Nonce   uint64 // of it
+	Advance uint64 // the number of the last advance
+	Nonce   uint64 // the nonce of the last advance
 
-	Last, Read uint64 // entries that have come, that were consumed
-	Mail       uint64 // signals and updates among those that were not consumed nor carried,
-	MailBytes  uint64 // and their data
+	Last, Read uint64 // the numbers of the last inbox entries that arrived and were consumed
+	Mail       uint64 // unconsumed signals and updates, without signals from the previous run
+	MailBytes  uint64 // the size of the entries that Mail counts
 
-	Events         uint64 // of its history
+	Events         uint64 // the number of events in the history
 	History        []workflows.Range
-	Started, Ended int64 // nanoseconds since 1970, by the stamp
+	Started, Ended int64 // commit stamps, in nanoseconds since 1970
 	Parent, Seq    uint64
-	First, Next    uint64         // of its chain, see ../apply/chain.go
-	Pin            event.Position // of its first event
-	Open           uint64         // timers, requests, events and children that it waits for, and claims of its steps
+	First, Next    uint64         // the chain's first run, and this run's successor; see ../apply/chain.go
+	Pin            event.Position // the position of the history's first event
+	Open           uint64         // the number of open timers, requests, waits, children and step claims
 
-	Updates   uint64 // rows 'u'
-	Answers   uint64 // bytes in them
-	Uncounted bool   // the row does not say how many these are
+	Updates   uint64 // the number of stored updates (rows 'u')
+	Answers   uint64 // the total size of the answers to updates
+	Uncounted bool   // true for an old row that lacks Updates and Answers
 
-	// Signals of its history that its code has not received, as the last advance says, and
-	// about their bytes. Before the first advance they are those of the run before.
+	// Unreceived counts the signals in the history that the code has not received, as of the last advance.
+	// UnreceivedBytes is their approximate size. Before the first advance, both describe the signals from the previous
+	// run.
 	Unreceived, UnreceivedBytes uint64
 
 	ID, Type, Correlation []byte
-	Signals               [][]byte // names of those that its code waits for, as the last advance says
+	Signals               [][]byte // the signal names that the code waits for, as of the last advance
 
 	Dirty   bool
-	Was     byte     // flags of the row as it stands
-	Counted Standing // of the row as it stands; zero: there is none yet
-	Came    uint64   // last, before the advance in execution
+	Was     byte     // Flags when the row was loaded
+	Counted Standing // Standing() when the row was loaded; zero for a new run
+	Came    uint64   // the value of Last before the current advance
 
-	Demanded Demand // of the row as it stands
+	Demanded Demand // Demand() when the row was loaded
 }
 
+// Is reports whether the run has any of the given flags.
 func (r *Run) Is(flag byte) bool { return r.Flags&flag != 0 }
 
+// Marked reports whether the run has any of the given marks.
 func (r *Run) Marked(mark uint32) bool { return r.Marks&mark != 0 }
 
-// Rules are those by which the run's code is called; 0: its first advance says it.
+// Rules returns the run's replay rules, or 0 if the first advance has yet to choose them.
 func (r *Run) Rules() uint32 {
 	switch {
 	case r.Marked(MarkHashed):
@@ -168,7 +175,7 @@ func (r *Run) Rules() uint32 {
 	return 0
 }
 
-// Needs are the rules that a worker must know to have the run; 0: any worker does.
+// Needs returns the replay rules that a worker must know to execute the run, or 0 if any worker can.
 func (r *Run) Needs() uint32 {
 	switch {
 	case r.Marked(MarkHashed):
@@ -185,6 +192,7 @@ func (r *Run) Needs() uint32 {
 	return 0
 }
 
+// Set sets or clears a flag. It does not set Dirty.
 func (r *Run) Set(flag byte, on bool) {
 	r.Flags &^= flag
 	if on {
@@ -192,10 +200,10 @@ func (r *Run) Set(flag byte, on bool) {
 	}
 }
 
-// Unread reports whether something has come that was not consumed.
+// Unread reports whether the inbox has unconsumed entries.
 func (r *Run) Unread() bool { return r.Last > r.Read }
 
-// Correlated returns the correlation by which the run's events are found together.
+// Correlated returns the correlation id of the run's events. The default is the run's id.
 func (r *Run) Correlated() []byte {
 	if len(r.Correlation) == 0 {
 		return r.ID
@@ -206,6 +214,7 @@ func (r *Run) Correlated() []byte {
 // Name returns the run's name for others: ID/number.
 func (r *Run) Name() string { return fmt.Sprintf("%s/%d", r.ID, r.Number) }
 
+// Append appends the encoded row to dst.
 func (r *Run) Append(dst []byte) []byte {
 	layout := byte(runVersion)
 	switch {
@@ -246,7 +255,7 @@ func (r *Run) Append(dst []byte) []byte {
 	return dst
 }
 
-// ParseRun reads a row. The run aliases it.
+// ParseRun decodes a run's row. The result shares memory with row.
 func ParseRun(number uint64, row []byte) (*Run, error) {
 	b := wire.ReadRow(row)
 	layout := b.Byte()

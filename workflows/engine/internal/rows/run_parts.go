@@ -16,17 +16,18 @@ import (
 type Details struct {
 	Timeout    int64
 	Memo       []byte         // JSON
-	Note       []byte         // why it is paused, or was ended from outside
+	Note       []byte         // why the run is paused, or who dismissed it
 	Parent     []byte         // ID/number
-	Root       event.Position // of the first event of the parent's history; 0: not known
-	Scheduled  int64          // the time for which a schedule started it; 0: none did
-	Priority   uint64         // in queues; 0: the default
+	Root       event.Position // the position of the parent's first event, or 0 if unknown
+	Scheduled  int64          // the time for which a schedule started the run, or 0
+	Priority   uint64         // the run's priority in queues, or 0 for the default
 	Attributes map[string]attr.Value
-	// PausedBy and CanceledBy are principals; empty: nobody with a name.
+	// PausedBy and CanceledBy name the principals who paused or canceled the run. They are empty if none is known.
 	PausedBy, CanceledBy string
 	Lineage              Lineage
 }
 
+// Append appends the encoded row to dst.
 func (d *Details) Append(dst []byte) []byte {
 	layout := byte(Version)
 	switch {
@@ -63,9 +64,10 @@ func (d *Details) Append(dst []byte) []byte {
 	return AppendValues(dst, d.Attributes)
 }
 
+// ParseDetails decodes a run's details. A nil row gives the zero value.
 func ParseDetails(row []byte) (Details, error) {
 	if row == nil {
-		return Details{}, nil // nothing was said
+		return Details{}, nil // A run without details has no row.
 	}
 	b := wire.ReadRow(row)
 	layout := b.Byte()
@@ -94,12 +96,15 @@ func ParseDetails(row []byte) (Details, error) {
 // Outcome is how a run ended: version | texts: result, error, both JSON.
 type Outcome struct{ Result, Failure []byte }
 
+// Size returns the total bytes of the result and the error.
 func (o Outcome) Size() uint64 { return uint64(len(o.Result) + len(o.Failure)) }
 
+// Append appends the encoded row to dst.
 func (o Outcome) Append(dst []byte) []byte {
 	return wire.AppendText(wire.AppendText(append(dst, Version), o.Result), o.Failure)
 }
 
+// ParseOutcome decodes a run's outcome. A nil row gives the zero value.
 func ParseOutcome(row []byte) (Outcome, error) {
 	if row == nil {
 		return Outcome{}, nil
@@ -113,18 +118,20 @@ func ParseOutcome(row []byte) (Outcome, error) {
 // Entry is a row of a run's inbox: version | flags | BE8 time | texts: kind, data.
 type Entry struct {
 	Mail       bool // a signal or an update
-	Carried    bool // a signal, from the run before, see ../apply/carry.go: not counted as mail
+	Carried    bool // a signal from the previous run (../apply/carry.go); Run.Mail does not count it
 	Time       int64
 	Kind, Data []byte
-	Actor      string // who has sent it; stands before the row, see wire.AppendActor
+	Actor      string // the sender; stored as a prefix of the row, see wire.AppendActor
 }
 
+// Append appends the encoded row to dst.
 func (e *Entry) Append(dst []byte) []byte {
 	dst = append(wire.AppendActor(dst, []byte(e.Actor)), Version, BoolByte(e.Mail)|BoolByte(e.Carried)<<1)
 	dst = binary.BigEndian.AppendUint64(dst, uint64(e.Time))
 	return wire.AppendText(wire.AppendText(dst, e.Kind), e.Data)
 }
 
+// ParseEntry decodes an inbox entry. The result shares memory with row.
 func ParseEntry(row []byte) (Entry, error) {
 	actor, row := wire.CutActor(row)
 	b := wire.ReadRow(row)
@@ -140,11 +147,13 @@ type Update struct {
 	Outcome
 }
 
+// Append appends the encoded row to dst.
 func (u *Update) Append(dst []byte) []byte {
 	dst = append(dst, Version, BoolByte(u.Done))
 	return wire.AppendText(wire.AppendText(dst, u.Result), u.Failure)
 }
 
+// ParseUpdate decodes the row of an update. The result shares memory with row.
 func ParseUpdate(row []byte) (Update, error) {
 	b := wire.ReadRow(row)
 	b.Version(Version)
@@ -152,7 +161,7 @@ func ParseUpdate(row []byte) (Update, error) {
 	return u, b.Done(ErrCorrupt, "update of a run")
 }
 
-// timer is the row of a timer: BE8 due, BE8 number in the table of timers.
+// ParseTimer decodes the row of a timer: BE8 due | BE8 number in the table of timers.
 func ParseTimer(row []byte) (due int64, number uint64, err error) {
 	b := wire.ReadRow(row)
 	due, number = int64(b.BE8()), b.BE8()

@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/limits"
 )
 
-// Opens counts one more thing that the run waits for.
+// Opens counts one more open operation of the run. It fails if the run has reached limits.MaxOpen.
 func (r *Run) Opens() error {
 	if r.Open >= limits.MaxOpen {
 		return event.Errorf(event.CodeQuotaExceeded, "run %s waits for %d timers, requests, events and children, the most there may be", r.Name(), r.Open)
@@ -23,6 +23,7 @@ func (r *Run) ReadNext() []byte {
 	return PairKey(KindEntry, r.Number, r.Read)
 }
 
+// Standing returns the status under which the run is counted.
 func (r *Run) Standing() Standing {
 	if r.Status == StatusRunning && r.Is(FlagPaused) {
 		return StandingPaused
@@ -33,6 +34,7 @@ func (r *Run) Standing() Standing {
 // Standing is a run's status, or StandingPaused.
 type Standing byte
 
+// StandingPaused is the Standing of a running run that is paused.
 const StandingPaused = Standing(len(Statuses))
 
 // Demand says which worker a run needs. It is zero if the run needs none.
@@ -41,6 +43,7 @@ type Demand struct {
 	Version, Rules         uint32
 }
 
+// Demand returns which kind of worker the run needs now.
 func (r *Run) Demand() Demand {
 	if !r.Is(FlagReady) {
 		return Demand{}
@@ -78,10 +81,12 @@ func (r *Run) SetRules(rules uint32) {
 	}
 }
 
+// LeftUnfinished reports whether the run has ended with unfinished work.
 func (r *Run) LeftUnfinished() bool { return r.Marked(MarkUnfinished) && r.Status != StatusRunning }
 
-// Unbegun reports whether the run's code has recorded nothing yet. Runs from before there were
-// marks must not even have been paused.
+// Unbegun reports whether the run's code has recorded nothing yet. An old run without marks qualifies only if its
+// history has just the start event, so not after a pause.
 func (r *Run) Unbegun() bool { return r.Marked(MarkUnbegun) || r.Advance == 0 && r.Events == 1 }
 
+// IsFailure reports whether the status is failed or timed out.
 func (s Status) IsFailure() bool { return s == StatusFailed || s == StatusTimedOut }

@@ -14,7 +14,7 @@ type Target struct {
 // Named returns the run that an operation names.
 func (t Target) Named() Target { return t }
 
-// Field takes one of the fields that every operation on a run begins with.
+// Field decodes the current protobuf field if it is the run's id or number, and reports whether it did.
 func (t *Target) Field(f *wire.Fields) bool {
 	switch f.Number {
 	case 1:
@@ -27,6 +27,7 @@ func (t *Target) Field(f *wire.Fields) bool {
 	return true
 }
 
+// NoRun returns the not_found error for a run.
 func NoRun(t Target) *event.Error {
 	if t.Number == 0 {
 		return event.Errorf(event.CodeNotFound, "there is no run %s", t.ID)

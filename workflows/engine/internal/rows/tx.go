@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-// Now is the time of the entry, as that of an event.
+// Now returns the time of the current log entry. It is never negative, so it is valid as the time of an event.
 func Now(tx *core.Tx) int64 { return max(tx.Now(), 0) }
 
 // LatestRun returns the number of the last run of an id, 0 if there is none.
@@ -28,7 +28,7 @@ func ReadNumber(tx *core.Tx, key []byte) (uint64, error) {
 	return LastNumber(row), nil
 }
 
-// KeysIn returns the first keys in [lo, hi), to be changed while no iterator is open.
+// KeysIn returns copies of up to limit keys in [lo, hi). It closes its iterator, so the caller may change these rows.
 func KeysIn(tx *core.Tx, lo, hi []byte, limit int) ([][]byte, error) {
 	it := tx.Scan(lo, hi, false)
 	defer it.Close()
@@ -39,6 +39,7 @@ func KeysIn(tx *core.Tx, lo, hi []byte, limit int) ([][]byte, error) {
 	return keys, it.Err()
 }
 
+// ReadDetails returns a copy of a run's details.
 func ReadDetails(tx *core.Tx, number uint64) (Details, error) {
 	row, err := tx.Get(NumberKey(KindDetails, number))
 	if err != nil {
@@ -61,11 +62,12 @@ func Deliver(tx *core.Tx, r *Run, kind string, data []byte) {
 	Enter(tx, r, Entry{Kind: []byte(kind), Data: data})
 }
 
-// DeliverFrom is Deliver for an entry that somebody has asked for.
+// DeliverFrom is like Deliver, but also records who sent the entry.
 func DeliverFrom(tx *core.Tx, actor string, r *Run, kind string, data []byte) {
 	Enter(tx, r, Entry{Actor: actor, Kind: []byte(kind), Data: data})
 }
 
+// Enter appends e to a run's inbox with the current time. It checks no limits.
 func Enter(tx *core.Tx, r *Run, e Entry) {
 	r.Dirty = true
 	r.Last++
@@ -87,4 +89,5 @@ func Audit(tx *core.Tx, done, kind, name string) error {
 	return tx.AuditAct(core.Act{Done: done, Kind: kind, Name: name})
 }
 
+// PrincipalOf returns the principal of the commit, or "anonymous".
 func PrincipalOf(tx *core.Tx) string { return cmp.Or(tx.Principal(), "anonymous") }

@@ -29,7 +29,7 @@ func (list UnfinishedWork) Summary() string {
 	return strings.Join(texts, "; ")
 }
 
-// ParseUnfinished takes the results of a Get.
+// ParseUnfinished decodes a run's unfinished work. Its arguments are the results of a Get.
 func ParseUnfinished(row []byte, err error) (list UnfinishedWork, _ error) {
 	if row == nil || err != nil {
 		return nil, err

@@ -8,16 +8,19 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// NewRuns is the row of the version with which new runs of a workflow begin: version |
-// uvarints: served, set. Without a row they begin with the highest version that is defined.
+// NewRuns is the row that selects the workflow version for new runs. Without this row, they use the highest defined
+// version. Its layout is: version | uvarints: served, set.
 type NewRuns struct {
-	Served uint32 // the newest that workers serve, as the leader said last, or one defined since; 0: it said none
-	Set    uint32 // by a person; 0: none
+	// Served is the newest version that workers serve, as the leader last reported, or a version that was defined since
+	// then. It is 0 if the leader has reported none.
+	Served uint32
+	Set    uint32 // the version that a person has chosen, or 0
 }
 
-// Version returns with which version new runs begin, where highest is defined.
+// Version returns the workflow version for new runs. highest is the highest defined version.
 func (n NewRuns) Version(highest uint32) uint32 { return cmp.Or(n.Set, n.Served, highest) }
 
+// Append appends the encoded row to dst.
 func (n NewRuns) Append(dst []byte) []byte {
 	dst = binary.AppendUvarint(append(dst, Version), uint64(n.Served))
 	return binary.AppendUvarint(dst, uint64(n.Set))
@@ -33,6 +36,7 @@ func parseNewRuns(row []byte) (NewRuns, error) {
 	return n, b.Done(ErrCorrupt, "version of new runs")
 }
 
+// ReadNewRuns reads a workflow's NewRuns in apply.
 func ReadNewRuns(tx *core.Tx, typ []byte) (NewRuns, error) {
 	row, err := tx.Get(NameKey(KindNewRuns, typ))
 	if err != nil {
@@ -41,6 +45,7 @@ func ReadNewRuns(tx *core.Tx, typ []byte) (NewRuns, error) {
 	return parseNewRuns(row)
 }
 
+// ViewNewRuns reads a workflow's NewRuns from a view.
 func ViewNewRuns(v *core.View, typ []byte) (NewRuns, error) {
 	row, err := v.Get(Table, NameKey(KindNewRuns, typ))
 	if err != nil {

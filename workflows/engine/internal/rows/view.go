@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
+// ViewRun reads a run from a view. It returns not_found if the run does not exist.
 func ViewRun(v *core.View, number uint64) (*Run, error) {
 	row, err := v.Get(Table, NumberKey(KindRun, number))
 	if err != nil {
@@ -20,7 +21,7 @@ func ViewRun(v *core.View, number uint64) (*Run, error) {
 	return ParseRun(number, bytes.Clone(row))
 }
 
-// FindRun returns the run that is meant: the last one of the id, without a number.
+// FindRun returns the run that t names. If t has no number, this is the latest run with the id.
 func FindRun(v *core.View, t Target) (*Run, error) {
 	number := t.Number
 	if number == 0 {
@@ -40,7 +41,7 @@ func FindRun(v *core.View, t Target) (*Run, error) {
 	return r, err
 }
 
-// IfKnown returns nil for a run that is not found.
+// IfKnown wraps a lookup of a run, and turns a not_found error into a nil run.
 func IfKnown(r *Run, err error) (*Run, error) {
 	if event.CodeOf(err) == event.CodeNotFound {
 		return nil, nil
@@ -48,6 +49,7 @@ func IfKnown(r *Run, err error) (*Run, error) {
 	return r, err
 }
 
+// OutcomeOf reads a run's outcome from a view. It returns the zero value if the run has none.
 func OutcomeOf(v *core.View, number uint64) (Outcome, error) {
 	row, err := v.Get(Table, NumberKey(KindOutcome, number))
 	if err != nil {
@@ -63,7 +65,7 @@ const (
 	maxEntriesBytes = 4 << 20
 )
 
-// EntriesOf returns the entries of a run from one on, as many as a worker is sent at once.
+// EntriesOf returns one batch of a run's inbox entries for its worker, starting at the entry from.
 func EntriesOf(v *core.View, number, from uint64) ([]workflows.Entry, error) {
 	_, hi := PairsOf(KindEntry, number)
 	it := v.Scan(Table, PairKey(KindEntry, number, from), hi, false)
@@ -81,8 +83,8 @@ func EntriesOf(v *core.View, number, from uint64) ([]workflows.Entry, error) {
 	return list, it.Err()
 }
 
-// StartedFrom returns the first run that has a number or a higher one, or the last of
-// these, and when it started; 0 for none.
+// StartedFrom returns the number and start time of the first run whose number is at least number. If last is true, it
+// uses the last such run. It returns 0 if there is none.
 func StartedFrom(v *core.View, number uint64, last bool) (uint64, int64, error) {
 	it := v.Scan(Table, NumberKey(KindRun, number), []byte{KindRun + 1}, last)
 	defer it.Close()

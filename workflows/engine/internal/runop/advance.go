@@ -13,18 +13,18 @@ type Advance struct {
 	Records        []Record
 	Busy           bool
 	Block          *Block
-	// Carry are signals for the run that is to continue this one, and CarryFrom how many went
-	// before them.
+	// Carry holds signals for the run that will continue this run. CarryFrom is how many signals earlier advances have
+	// sent.
 	Carry     []Signal
 	CarryFrom uint64
-	// Unreceived are the signals of the history that the code has not received.
+	// Unreceived counts the signals in the history that the code has not received, and UnreceivedBytes is their size.
 	Unreceived, UnreceivedBytes uint64
-	Signals                     [][]byte // names of those that the code waits for
-	Rules                       uint32   // by which the code is called; 0: as before
-	Version                     uint32   // of the code, with rules
+	Signals                     [][]byte // the signal names that the code waits for
+	Rules                       uint32   // the replay rules; 0 leaves them unchanged
+	Version                     uint32   // the workflow version; set only together with Rules
 	Strict                      bool     // see ../apply/strict.go
 	Trace                       Trace
-	Unread                      []UnreadName // unreceived, by name
+	Unread                      []UnreadName // the counts of unreceived signals, by name
 	Unfinished                  rows.UnfinishedWork
 }
 
@@ -50,11 +50,11 @@ type Record struct {
 	Calls      []byte // see ids.CallsAttribute
 	Time       int64
 	Do         CommandKind
-	Seq        uint64 // of do
-	Command    []byte // message of do, or its text
+	Seq        uint64 // the operation that a cancel or drop command refers to
+	Command    []byte // the encoded command, or the JSON for DoSetAttributes
 }
 
-// CommandKind is which of RunRecord.do is set: its field number.
+// CommandKind identifies the command of a record by its field number in RunRecord.do.
 type CommandKind uint32
 
 const (
@@ -75,6 +75,7 @@ const (
 	DoSend          CommandKind = 23
 )
 
+// DecodeAdvance decodes an edri.v1.AdvanceRun.
 func DecodeAdvance(b []byte) (Advance, error) {
 	var o Advance
 	f := wire.Walk(b)
@@ -195,7 +196,7 @@ func decodeDo(f *wire.Fields, r *Record) {
 type UnreadName struct {
 	Name      []byte
 	InHistory uint64
-	Kept      uint64 // rows of kept starts, for the last signals in history and inbox
+	Kept      uint64 // how many of the newest signals in history and inbox have an unread.KeptStart row
 }
 
 // decodeUnreadName decodes an edri.v1.UnreadSignals.

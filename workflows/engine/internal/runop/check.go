@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// within says of an error where it is, and keeps its code.
+// within prefixes an error with the name of a field, and keeps the error's code.
 func within(what string, err error) error {
 	return event.Errorf(event.CodeOf(err), "%s: %v", what, err)
 }
@@ -45,6 +45,7 @@ func checkSignals(list []Signal) error {
 	return nil
 }
 
+// CheckStart validates the fields of an edri.v1.StartRun.
 func CheckStart(o Start) error {
 	switch {
 	case o.Reuse > ReuseNever:
@@ -68,6 +69,7 @@ func CheckStart(o Start) error {
 	return err
 }
 
+// CheckType checks a workflow's name, which must also fit in the source attribute of its events.
 func CheckType(typ []byte) error {
 	if err := event.CheckName("type", typ); err != nil {
 		return err
@@ -75,6 +77,7 @@ func CheckType(typ []byte) error {
 	return event.CheckName("source of the events of type "+string(typ), string(history.AppendSource(nil, typ)))
 }
 
+// CheckAttributes checks the size and JSON syntax of attributes. Apply checks them against the definition.
 func CheckAttributes(b []byte) error {
 	switch {
 	case len(b) == 0:
@@ -85,10 +88,12 @@ func CheckAttributes(b []byte) error {
 	return cmp.Or(check.Text("attributes", b), check.Members("attributes", b))
 }
 
+// CheckUpdate validates the fields of an edri.v1.UpdateRun.
 func CheckUpdate(o Update) error {
 	return cmp.Or(checkTarget(o.Target), event.CheckName("update_id", o.UpdateID), event.CheckName("name", o.Name), check.JSON("input", o.Input))
 }
 
+// CheckReset validates the fields of an edri.v1.ResetRun.
 func CheckReset(o Reset) error {
 	switch {
 	case o.Revision == 0:
@@ -114,6 +119,7 @@ func CheckReset(o Reset) error {
 	return cmp.Or(checkTarget(o.Target), check.Note("reason", o.Reason), check.JSON("attributes", o.Attributes), checkPlan(o.Retry))
 }
 
+// CheckDefinition validates the fields of an edri.v1.DefineWorkflow.
 func CheckDefinition(d Definition) error {
 	switch {
 	case d.Version == 0:
@@ -144,7 +150,7 @@ func CheckDefinition(d Definition) error {
 	return cmp.Or(CheckType(d.Name), check.Note("description", d.description))
 }
 
-// reserved are the words of filters, and their names for the fields of every run.
+// reserved lists the keywords and built-in field names of filters, which attributes must not use.
 var reserved = []string{"id", "type", "status", "started", "ended", "version", "paused", "and", "or", "not", "in", "prefix"}
 
 func checkAttributeName(name string) error {
@@ -156,6 +162,7 @@ func checkAttributeName(name string) error {
 	return nil
 }
 
+// CheckSignalRun validates the fields of an edri.v1.SignalRun.
 func CheckSignalRun(o SignalRun) error {
 	if o.Signal == nil {
 		return check.Invalid("signal: is missing")
@@ -163,12 +170,15 @@ func CheckSignalRun(o SignalRun) error {
 	return cmp.Or(checkTarget(o.Target), checkSignal(o.Signal))
 }
 
+// CheckReason checks the run id and the note of an operation.
 func CheckReason(o WithNote) error {
 	return cmp.Or(checkTarget(o.Target), check.Note("reason", o.Note))
 }
 
+// CheckPause validates the fields of an edri.v1.PauseRun.
 func CheckPause(o Pause) error { return cmp.Or(checkTarget(o.Target), check.Note("note", o.Note)) }
 
+// CheckVersion validates the fields of an edri.v1.SetWorkflowVersion.
 func CheckVersion(o Version) error {
 	if o.Highest != 0 {
 		return check.Invalid("decode operation: unknown field 3")

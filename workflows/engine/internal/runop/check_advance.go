@@ -16,7 +16,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// kinds are those of the records that workers make.
+// kinds maps each kind of record that workers may send to the command that belongs to it.
 var kinds = map[string]CommandKind{
 	workflows.KindStepStarted: DoNothing, workflows.KindStepHeartbeat: DoNothing, workflows.KindStepCompleted: DoNothing, workflows.KindStepFailed: DoSetTimer,
 	workflows.KindTimerSet: DoSetTimer, workflows.KindTimerCanceled: DoCancelTimer,
@@ -36,6 +36,7 @@ type AdvanceChecker struct {
 	Delayer *core.StateMachine // checks the events that a run appends later
 }
 
+// Check validates an advance with all its records and commands.
 func (a AdvanceChecker) Check(o Advance) error {
 	switch {
 	case o.Advance == 0:
@@ -163,6 +164,7 @@ func (a AdvanceChecker) checkRequest(c SendRequest) error {
 	return cmp.Or(checkSeq(c.Seq), event.CheckStream("stream", stream), event.CheckUnreserved(stream, h.Type))
 }
 
+// CheckAwait validates the fields of an edri.v1.AwaitRunEvent.
 func CheckAwait(c AwaitEvent) error {
 	if size := len(c.Filter) + len(c.Match); size > limits.MaxWaited {
 		return event.TooLarge("filter and match in bytes", int64(size), limits.MaxWaited)
@@ -217,7 +219,8 @@ func checkEnd(kind string, c *EndRun) error {
 	return cmp.Or(check.JSON("result", c.Outcome.Result), check.JSON("error", c.Outcome.Failure))
 }
 
-// checkNext checks how a run goes on, as the start that it is. Id and type are the run's.
+// checkNext checks the start in a continue-as-new. The next run inherits its id and type, so placeholders stand in
+// here.
 func checkNext(o Start) error {
 	if o.Signal != nil {
 		return check.Invalid("signal: signals go with the end")
@@ -226,7 +229,7 @@ func checkNext(o Start) error {
 	return CheckStart(o)
 }
 
-// sendings are the operations that go with the kinds of records.
+// sendings maps each kind of send record to the operation that it must carry.
 var sendings = map[string]uint32{
 	workflows.KindRunStarted: ops.StartRun, workflows.KindSignalSent: ops.SignalRun, workflows.KindEventDelayed: ops.AppendLater,
 }

@@ -20,6 +20,7 @@ type SetTimer struct {
 	After int64
 }
 
+// DecodeSetTimer decodes an edri.v1.SetRunTimer.
 func DecodeSetTimer(b []byte) (SetTimer, error) {
 	var c SetTimer
 	f := wire.Walk(b)
@@ -42,9 +43,10 @@ type SendRequest struct {
 	Stream  []byte
 	Event   []byte
 	Timeout int64
-	Call    ids.Hash // zero: the run has counted ids
+	Call    ids.Hash // the hash of the call; zero if the run has counted ids
 }
 
+// DecodeSendRequest decodes an edri.v1.SendRunRequest.
 func DecodeSendRequest(b []byte) (SendRequest, error) {
 	var c SendRequest
 	f := wire.Walk(b)
@@ -77,9 +79,10 @@ type AwaitEvent struct {
 	Seq                 uint64
 	Type, Filter, Match []byte
 	After               uint64
-	Prefix              []byte // of streams
+	Prefix              []byte // only streams with this prefix match
 }
 
+// DecodeAwaitEvent decodes an edri.v1.AwaitRunEvent.
 func DecodeAwaitEvent(b []byte) (AwaitEvent, error) {
 	var c AwaitEvent
 	f := wire.Walk(b)
@@ -118,6 +121,7 @@ type StartChild struct {
 	OnClose uint32
 }
 
+// DecodeStartChild decodes an edri.v1.StartChildRun.
 func DecodeStartChild(b []byte) (StartChild, error) {
 	var c StartChild
 	f := wire.Walk(b)
@@ -148,6 +152,7 @@ type CancelChild struct {
 	Reason []byte
 }
 
+// DecodeCancelChild decodes an edri.v1.CancelChildRun.
 func DecodeCancelChild(b []byte) (CancelChild, error) {
 	var c CancelChild
 	f := wire.Walk(b)
@@ -167,6 +172,7 @@ func DecodeCancelChild(b []byte) (CancelChild, error) {
 // FinishUpdate is an edri.v1.FinishUpdate.
 type FinishUpdate struct{ ID, Result, Failure []byte }
 
+// DecodeFinishUpdate decodes an edri.v1.FinishUpdate.
 func DecodeFinishUpdate(b []byte) (FinishUpdate, error) {
 	var c FinishUpdate
 	f := wire.Walk(b)
@@ -193,13 +199,14 @@ type EndRun struct {
 	Signals  []Signal
 	Insist   bool
 	Expected bool
-	Carried  uint64 // signals that went ahead, see ../apply/carry.go
-	// Not of the message. kind is that of the event which says so, where that is not in the
-	// history already, with the reason; reset: another run takes over.
+	Carried  uint64 // how many signals were sent ahead; see ../apply/carry.go
+	// These fields are not part of the message. If Kind is set, apply records a final event of that kind, with Reason.
+	// Reset is true if the run ends because a reset replaces it.
 	Kind, Reason string
 	Reset        bool
 }
 
+// DecodeEnd decodes an edri.v1.EndRun.
 func DecodeEnd(b []byte) (EndRun, error) {
 	var c EndRun
 	f := wire.Walk(b)
@@ -248,6 +255,7 @@ type AskPermit struct {
 	Priority uint32
 }
 
+// DecodeAskPermit decodes an edri.v1.AskPermit.
 func DecodeAskPermit(b []byte) (AskPermit, error) {
 	var c AskPermit
 	f := wire.Walk(b)
@@ -275,6 +283,7 @@ type Sending struct {
 	Body []byte
 }
 
+// DecodeSending decodes an edri.v1.RunSend.
 func DecodeSending(b []byte) (Sending, error) {
 	var c Sending
 	f := wire.Walk(b)
@@ -292,8 +301,8 @@ func DecodeSending(b []byte) (Sending, error) {
 	return c, f.Err()
 }
 
-// ParseMatch reads the values that an event must have, a JSON object of texts. The first in the
-// order of names is the one by which the run is found.
+// ParseMatch parses a JSON object of strings with the values that an awaited event must have. name and want are the
+// first member in sorted order, under which the wait is indexed.
 func ParseMatch(text []byte) (match map[string]string, name, want string, err error) {
 	if noMatch(text) {
 		return nil, "", "", nil
@@ -318,7 +327,7 @@ func ParseMatch(text []byte) (match map[string]string, name, want string, err er
 	return nil, "", "", nil
 }
 
-// noMatch reports whether an event may have any values.
+// noMatch reports whether a match is empty or null, and so accepts every event.
 func noMatch(text []byte) bool {
 	r := jsonread.Reader{Rest: text}
 	return len(text) == 0 || r.Value().Kind == 'n' && r.Ended()

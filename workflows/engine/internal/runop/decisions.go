@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// Decisions says what the plan of a retry or a reset knew of people's decisions and of updates. Apply refuses
-// the plan if a decision has come since. It is ResetRun.decisions, in protobuf:
+// Decisions records the dismissal, cancel and updates that the planner of a retry or reset has seen. Apply refuses the
+// plan if the run was dismissed or canceled since then. It is ResetRun.decisions, in protobuf:
 //
 //	1 always true | 2 dismissed | 3 canceling | 4 repeated reopened | 5 repeated dropped | 6 older
 type Decisions struct {

@@ -13,6 +13,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
+// DefaultRetention is how long ended runs are kept if their workflow sets no retention age.
 const DefaultRetention = 7 * 24 * time.Hour
 
 // Definition is an edri.v1.DefineWorkflow, and the row of a workflow: version, then the
@@ -24,10 +25,10 @@ type Definition struct {
 	Attributes     []Attribute
 	retentionAge   int64
 	RetentionCount uint64
-	Queue          Queue // without a name: none
+	Queue          Queue // the name is empty if the workflow has no queue
 	KeyAttribute   []byte
 
-	QueueField []byte // the message of queue; nil: it is absent
+	QueueField []byte // the encoded field queue, or nil if the message lacks it
 	Wire       []byte
 }
 
@@ -37,7 +38,7 @@ func (d *Definition) ParseAttributes(text []byte, exact bool) (map[string]attr.V
 	if len(text) == 0 {
 		return nil, nil
 	}
-	given := map[string]jsonread.Value{} // of a name that comes twice the last counts
+	given := map[string]jsonread.Value{} // If a name appears twice, the last value wins.
 	if !jsonread.Members(text, func(name, v jsonread.Value) { given[name.Text()] = v }) {
 		return nil, check.Invalid("attributes: is no JSON object")
 	}
@@ -45,8 +46,7 @@ func (d *Definition) ParseAttributes(text []byte, exact bool) (map[string]attr.V
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		typ, ok := d.Attribute(name)
 		if !ok {
-			// %+q, since the characters that %q takes for printable differ by version of
-			// Unicode.
+			// Use %+q, because the output of %q depends on the Unicode version, and all nodes must agree.
 			return nil, check.Invalid("attributes: workflow %s declares no attribute %+q", d.Name, name)
 		}
 		v, err := typ.Convert(name, given[name], exact)
@@ -68,11 +68,11 @@ func (d *Definition) Attribute(name string) (attr.Type, bool) {
 	return 0, false
 }
 
-// Keep is how long an ended run is known.
+// Keep returns the retention period of ended runs, in nanoseconds.
 func (d *Definition) Keep() int64 { return cmp.Or(d.retentionAge, int64(DefaultRetention)) }
 
-// KeepQueue adds the queue of the definition before to d's message. It also adds the key's attribute, because
-// a start with an undeclared attribute is refused.
+// KeepQueue copies the queue of the previous definition into d's message. It also copies the declaration of the key
+// attribute, because a start with an undeclared attribute is refused.
 func (d *Definition) KeepQueue(before *Definition) {
 	key := before.KeyAttribute
 	d.Wire = wire.AppendBytes(wire.AppendMessage(rows.Clone(d.Wire), 7, before.QueueField), 8, key)
@@ -82,11 +82,13 @@ func (d *Definition) KeepQueue(before *Definition) {
 	}
 }
 
+// Attribute declares a search attribute of a workflow.
 type Attribute struct {
 	Name []byte
 	Type attr.Type
 }
 
+// DecodeDefinition decodes an edri.v1.DefineWorkflow.
 func DecodeDefinition(b []byte) (Definition, error) {
 	d := Definition{Wire: b}
 	f := wire.Walk(b)

@@ -11,6 +11,7 @@ type DismissForgotten struct {
 	Runs uint64
 }
 
+// DecodeDismissForgotten decodes an edri.v1.DismissForgottenFailures.
 func DecodeDismissForgotten(b []byte) (o DismissForgotten, _ error) {
 	f := wire.Walk(b)
 	for f.Next() {
@@ -26,6 +27,7 @@ func DecodeDismissForgotten(b []byte) (o DismissForgotten, _ error) {
 	return o, f.Err()
 }
 
+// CheckDismissForgotten validates the fields of an edri.v1.DismissForgottenFailures.
 func CheckDismissForgotten(o DismissForgotten) error {
 	if o.Runs == 0 {
 		return check.Invalid("runs: must be at least 1; give the count that 'edri workflow failures' prints")

@@ -11,6 +11,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
+// LevelOfDefinition returns the feature level that an edri.v1.DefineWorkflow needs.
 func LevelOfDefinition(d Definition) uint32 {
 	if d.QueueField != nil {
 		return feature.Queues
@@ -18,6 +19,7 @@ func LevelOfDefinition(d Definition) uint32 {
 	return feature.First
 }
 
+// LevelOfStart returns the feature level that an edri.v1.StartRun needs.
 func LevelOfStart(o Start) uint32 {
 	if o.Kept != nil {
 		return feature.UnreadSignals
@@ -34,6 +36,7 @@ func LevelOfStart(o Start) uint32 {
 	return feature.First
 }
 
+// LevelOfAdvance returns the feature level that an edri.v1.AdvanceRun needs.
 func LevelOfAdvance(o Advance) uint32 {
 	level := uint32(feature.First)
 	switch {
@@ -54,7 +57,8 @@ func LevelOfAdvance(o Advance) uint32 {
 	return level
 }
 
-// levelOfRecord ignores errors of decoding, since check refuses such a record.
+// levelOfRecord returns the feature level that a record needs. It ignores decoding errors, which AdvanceChecker
+// reports.
 func levelOfRecord(r *Record) uint32 {
 	var end EndRun
 	if r.Do == DoEnd {
@@ -100,6 +104,7 @@ func levelOfRecord(r *Record) uint32 {
 	return feature.First
 }
 
+// LevelOfReset returns the feature level that an edri.v1.ResetRun needs.
 func LevelOfReset(o Reset) uint32 {
 	if o.hasDecisions() {
 		return feature.RepairRisks
@@ -113,12 +118,13 @@ func LevelOfReset(o Reset) uint32 {
 	return feature.First
 }
 
-// Repairs reports whether only workers that know rules 3 can replay the run that takes over.
+// Repairs reports whether the new run needs a worker that knows replayrules.Repaired.
 func (o *Reset) Repairs() bool {
 	return len(o.Failures) > 0 || len(o.Children) > 0 || o.Retry != nil && len(o.Retry.Entries) > 0
 }
 
-// hasDecisions looks at the children too, since any caller can write a plan.
+// hasDecisions reports whether the plan or a child's plan has Decisions. Any caller can write a plan, so the two may
+// differ.
 func (o *Reset) hasDecisions() bool {
 	return o.Decisions != nil || o.Retry != nil && slices.ContainsFunc(o.Retry.Work, func(k KeptWork) bool { return k.Retry != nil && k.Retry.hasDecisions() })
 }

@@ -18,7 +18,7 @@ const (
 	maxPer    = uint64(366 * 24 * time.Hour)
 )
 
-// Settings are an edri.v1.QueueLimits or KeyLimits: the fields that are present, by their numbers less one.
+// Settings is an edri.v1.QueueLimits or KeyLimits. The index of a value is its field number minus one.
 type Settings struct {
 	Values [queuerows.LimitCount]uint64
 	given  [queuerows.LimitCount]bool
@@ -40,6 +40,7 @@ func (s *Settings) decode(f *wire.Fields, count uint32) {
 	f.Fail(g.Err())
 }
 
+// ApplyTo overwrites the limits that the message sets, and leaves the other limits unchanged.
 func (s *Settings) ApplyTo(limits []uint64) {
 	for i := range limits {
 		if s.given[i] {
@@ -75,6 +76,7 @@ func (o *Queue) declare(f *wire.Fields) {
 	f.Fail(err)
 }
 
+// DecodeQueue decodes an edri.v1.SetQueue.
 func DecodeQueue(b []byte) (Queue, error) { return decodeQueueFields(b, 4) }
 
 func decodeQueueFields(b []byte, fields uint32) (Queue, error) {
@@ -97,6 +99,7 @@ func decodeQueueFields(b []byte, fields uint32) (Queue, error) {
 	return o, f.Err()
 }
 
+// CheckQueue validates the fields of an edri.v1.SetQueue.
 func CheckQueue(o Queue) error {
 	switch {
 	case (len(o.Key) == 0) != (o.KeyLimits == Settings{}):
@@ -122,6 +125,7 @@ type PauseQueue struct {
 	Paused bool
 }
 
+// DecodePauseQueue decodes an edri.v1.PauseQueue.
 func DecodePauseQueue(b []byte) (PauseQueue, error) {
 	var o PauseQueue
 	f := wire.Walk(b)
@@ -138,8 +142,10 @@ func DecodePauseQueue(b []byte) (PauseQueue, error) {
 	return o, f.Err()
 }
 
+// CheckPauseQueue validates the fields of an edri.v1.PauseQueue.
 func CheckPauseQueue(o PauseQueue) error { return event.CheckName("queue", o.Name) }
 
+// CheckDeleteQueue validates the fields of an edri.v1.DeleteQueue.
 func CheckDeleteQueue(o PauseQueue) error {
 	if o.Paused {
 		return check.Invalid("decode operation: unknown field 2")

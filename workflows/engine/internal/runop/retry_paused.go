@@ -15,6 +15,7 @@ type RetryPaused struct {
 	accept []string
 }
 
+// DecodeRetryPaused decodes an edri.v1.RetryRun.
 func DecodeRetryPaused(b []byte) (RetryPaused, error) {
 	var o RetryPaused
 	f := wire.Walk(b)
@@ -33,11 +34,13 @@ func DecodeRetryPaused(b []byte) (RetryPaused, error) {
 	return o, f.Err()
 }
 
+// CheckRetryPaused validates the fields of an edri.v1.RetryRun.
 func CheckRetryPaused(o RetryPaused) error {
 	_, err := workflows.ParseRisks(o.accept...)
 	return cmp.Or(CheckReason(o.WithNote), err)
 }
 
+// LevelOfRetryPaused returns the feature level that an edri.v1.RetryRun needs.
 func LevelOfRetryPaused(o RetryPaused) uint32 {
 	if len(o.accept) > 0 {
 		return feature.ProtectedCalls
@@ -45,9 +48,9 @@ func LevelOfRetryPaused(o RetryPaused) uint32 {
 	return feature.First
 }
 
-// Details returns those of the event that ends the pause. A replay reads the accepted risks there.
+// Details returns the details for the event that ends the pause. A replay reads the accepted risks from them.
 func (o RetryPaused) Details() []byte {
-	risks, _ := workflows.ParseRisks(o.accept...) // they were checked
+	risks, _ := workflows.ParseRisks(o.accept...) // CheckRetryPaused has validated the risks.
 	if risks == 0 {
 		return nil
 	}

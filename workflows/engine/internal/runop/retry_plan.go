@@ -18,31 +18,32 @@ import (
 type RetryPlan struct {
 	Flags   uint64
 	Work    []KeptWork
-	Entries []rows.Entry // what has happened since the cut, oldest first
+	Entries []rows.Entry // inbox entries for the events after the cut, oldest first
 }
 
 const (
 	planIsRetry   = 1 << iota // always set, so that no plan is empty
-	PlanNewRules              // it forgets a failure that is not of a step's attempt
+	PlanNewRules              // the plan forgets a failure other than a failed step attempt
 	PlanCanceling             // the kept history has a cancel
 )
 
 // KeptWork is an operation that was open at the cut.
 type KeptWork struct {
 	Seq, Mode, Value uint64
-	// Of a wait whose event has come: see waits.SelectorOf. It was for events after the position value.
+	// Selector is set for a wait whose event has arrived; see waits.SelectorOf. Value is then the position after which
+	// the wait began.
 	Selector uint64
-	// Of a child that goes on: its number, and its own retry if it has ended.
+	// These fields describe a child that continues: its number, its close policy, and its own retry if it has ended.
 	Child, OnClose uint64
 	Retry          *Reset
 }
 
 // Modes say what happens when the code asks for the operation again.
 const (
-	KeptAsIs    = iota + 1 // nothing: its end is in the inbox, or it is a child that goes on
-	KeptTimer              // it is due at value
-	KeptWait               // it is for events after the position value
-	KeptUnbegun            // the child begins when its delay has passed since value
+	KeptAsIs    = iota + 1 // nothing happens: the outcome is in the inbox, or the child continues
+	KeptTimer              // the timer is due at the time Value
+	KeptWait               // the wait matches events after the position Value
+	KeptUnbegun            // the child begins at the time Value plus its delay
 	KeptAfresh             // the child starts with a fresh key, unless the earlier one completes
 )
 
@@ -114,7 +115,7 @@ func decodePlan(field *wire.Fields, depth int) *RetryPlan {
 			f.Fail(err)
 			p.Work = append(p.Work, k)
 		case f.Number == 3 && f.WantBytes():
-			pair, err := decodeSignal(f.Bytes) // which has the same two fields
+			pair, err := decodeSignal(f.Bytes) // An entry has the same two fields as a signal.
 			f.Fail(err)
 			p.Entries = append(p.Entries, rows.Entry{Kind: pair.Name, Data: pair.Input})
 		default:
@@ -177,9 +178,10 @@ func checkPlan(p *RetryPlan) error {
 	return nil
 }
 
+// SpawnBytes is the length of the hash that SpawnOf returns.
 const SpawnBytes = 8
 
-// SpawnOf names a spawn by its workflow and id.
+// SpawnOf returns a short hash that identifies a spawn by its workflow and id.
 func SpawnOf(typ, id string) string {
 	sum := ids.Sum("spawn", event.Epoch{}, []byte(typ), []byte(id))
 	return string(sum[:SpawnBytes])

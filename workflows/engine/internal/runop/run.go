@@ -16,7 +16,7 @@ const (
 	ConflictTerminate = 2
 )
 
-// Start is an edri.v1.StartRun. Here and below, bytes alias the message.
+// Start is an edri.v1.StartRun. Its byte slices share memory with the encoded message.
 type Start struct {
 	ID, Type                []byte
 	Version                 uint32
@@ -33,10 +33,10 @@ type Start struct {
 // Signal is an edri.v1.RunSignal.
 type Signal struct {
 	Name, Input []byte
-	Actor       string // of a signal that a reset takes from an inbox
+	Actor       string // the sender; set only if a reset takes the signal from an inbox
 }
 
-// WithNote is one of the operations with a run and a text: cancel, terminate, retry, delete.
+// WithNote is an operation that consists of a run and a note: cancel, terminate, retry, dismiss or delete.
 type WithNote struct {
 	rows.Target
 	Note []byte
@@ -67,16 +67,17 @@ type Reset struct {
 	Revision   uint64
 	Reason     []byte
 	Drop       bool
-	Signals    []Signal   // that were received after revision
-	Through    uint64     // the history's end when they were collected
-	Failures   []uint64   // revisions of failures that count no more
-	Children   [][]byte   // data of the ends of children that are not started again
-	Attributes []byte     // that changed after revision, with their values there
-	Spawns     []byte     // that are cut off; see ../apply/spawn.go
-	Retry      *RetryPlan // nil: it is a reset
+	Signals    []Signal   // the signals that arrived after Revision
+	Through    uint64     // the history's last revision when Signals was collected
+	Failures   []uint64   // the revisions of the failures that a replay must ignore
+	Children   [][]byte   // the completion data of children that are not started again
+	Attributes []byte     // the values at Revision of the attributes that changed later
+	Spawns     []byte     // the spawns that the reset cuts off; see ../apply/spawn.go
+	Retry      *RetryPlan // nil for a plain reset
 	Decisions  *Decisions // nil below feature.RepairRisks
 }
 
+// DecodeStart decodes an edri.v1.StartRun.
 func DecodeStart(b []byte) (Start, error) {
 	var o Start
 	f := wire.Walk(b)
@@ -150,6 +151,7 @@ func decodeSignal(b []byte) (Signal, error) {
 	return s, f.Err()
 }
 
+// DecodeSignalRun decodes an edri.v1.SignalRun.
 func DecodeSignalRun(b []byte) (SignalRun, error) {
 	var o SignalRun
 	f := wire.Walk(b)
@@ -171,6 +173,7 @@ func DecodeSignalRun(b []byte) (SignalRun, error) {
 	return o, f.Err()
 }
 
+// DecodeUpdate decodes an edri.v1.UpdateRun.
 func DecodeUpdate(b []byte) (Update, error) {
 	var o Update
 	f := wire.Walk(b)
@@ -190,7 +193,7 @@ func DecodeUpdate(b []byte) (Update, error) {
 	return o, f.Err()
 }
 
-// DecodeNote reads an edri.v1.CancelRun, TerminateRun, RetryRun or DeleteRun.
+// DecodeNote reads an edri.v1.CancelRun, TerminateRun, DismissRun or DeleteRun.
 func DecodeNote(b []byte) (WithNote, error) {
 	var o WithNote
 	f := wire.Walk(b)
@@ -206,6 +209,7 @@ func DecodeNote(b []byte) (WithNote, error) {
 	return o, f.Err()
 }
 
+// DecodePause decodes an edri.v1.PauseRun.
 func DecodePause(b []byte) (Pause, error) {
 	var o Pause
 	f := wire.Walk(b)
@@ -223,6 +227,7 @@ func DecodePause(b []byte) (Pause, error) {
 	return o, f.Err()
 }
 
+// DecodeReset decodes an edri.v1.ResetRun.
 func DecodeReset(b []byte) (Reset, error) { return decodeResetAt(b, 0) }
 
 func decodeResetAt(b []byte, depth int) (Reset, error) {
@@ -265,10 +270,10 @@ func decodeResetAt(b []byte, depth int) (Reset, error) {
 	return o, f.Err()
 }
 
-// Lost names a run whose worker is gone, as it was then.
+// Lost names a run whose worker is gone, with the run's last advance at the time of the loss.
 type Lost struct{ Number, Advance uint64 }
 
-// EncodeLose makes the body of the leader's operation: field 1, repeated, a message each.
+// EncodeLose encodes the leader's operation lose_runs. Field 1 is repeated, with one message for each run.
 func EncodeLose(list []Lost) []byte {
 	var b []byte
 	for _, l := range list {
@@ -277,6 +282,7 @@ func EncodeLose(list []Lost) []byte {
 	return b
 }
 
+// DecodeLose decodes the result of EncodeLose.
 func DecodeLose(b []byte) ([]Lost, error) {
 	var list []Lost
 	f := wire.Walk(b)
@@ -307,4 +313,5 @@ func DecodeLose(b []byte) ([]Lost, error) {
 // workers read it. It makes no span.
 type Trace struct{ Parent, State []byte }
 
+// Given reports whether the operation carries a trace context.
 func (t Trace) Given() bool { return len(t.Parent)+len(t.State) > 0 }

@@ -8,6 +8,7 @@ type SetRules struct {
 	Rules uint32
 }
 
+// Encode returns the body of the operation, in protobuf.
 func (o *SetRules) Encode() []byte {
 	var b []byte
 	for _, number := range o.Runs {
@@ -16,6 +17,7 @@ func (o *SetRules) Encode() []byte {
 	return wire.AppendUint(b, 2, uint64(o.Rules))
 }
 
+// DecodeSetRules decodes the body of set_run_rules.
 func DecodeSetRules(b []byte) (SetRules, error) {
 	var o SetRules
 	f := wire.Walk(b)

@@ -8,11 +8,13 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
+// SignalData encodes a signal as the JSON data of an inbox entry or history event.
 func SignalData(s *Signal) []byte {
 	var o jsonwrite.Object
 	return o.Text("name", s.Name).JSON("input", s.Input).Done()
 }
 
+// SignalList encodes signals as a JSON array.
 func SignalList(list []Signal) []byte {
 	b := []byte{'['}
 	for i := range list {
@@ -33,7 +35,8 @@ func ParseSignal(data []byte) (Signal, error) {
 	return Signal{Name: []byte(name.Text()), Input: rows.Clone(jsonread.Member(data, "input").Raw)}, nil
 }
 
-// KeptFor returns the start to keep for a run, or nil. A later start has no rights to another workflow's run.
+// KeptFor returns the encoded start to keep with r, or nil. It returns nil if r belongs to another workflow, because
+// the start would have no rights to r when it is executed later.
 func (o *Start) KeptFor(r *rows.Run) []byte {
 	if string(o.Type) != string(r.Type) {
 		return nil

@@ -15,12 +15,13 @@ import (
 type Complete struct {
 	rows.Target
 	Step         []byte
-	Seq          uint64 // 0: the first open step of the name
-	rows.Outcome        // of the step
+	Seq          uint64 // 0 means the first open step with the name
+	rows.Outcome        // the step's result or error
 	Note         []byte
-	Through      uint64 // where the history ended when the step was found to be open; 0: it was not looked for
+	Through      uint64 // the history's last revision when the step was seen open; 0 skips this check
 }
 
+// DecodeComplete decodes an edri.v1.CompleteStep.
 func DecodeComplete(b []byte) (Complete, error) {
 	var o Complete
 	f := wire.Walk(b)
@@ -46,6 +47,7 @@ func DecodeComplete(b []byte) (Complete, error) {
 	return o, f.Err()
 }
 
+// CheckComplete validates the fields of an edri.v1.CompleteStep.
 func CheckComplete(o Complete) error {
 	if (len(o.Result) == 0) == (len(o.Failure) == 0) {
 		return check.Invalid("result and error: one of them is needed")
@@ -85,9 +87,10 @@ func checkFailure(b []byte) error {
 // RetryStep is an edri.v1.RetryStep.
 type RetryStep struct {
 	rows.Target
-	Seq uint64 // 0: all
+	Seq uint64 // the step to retry, or 0 for all failing steps
 }
 
+// DecodeRetryStep decodes an edri.v1.RetryStep.
 func DecodeRetryStep(b []byte) (RetryStep, error) {
 	var o RetryStep
 	f := wire.Walk(b)
@@ -103,4 +106,5 @@ func DecodeRetryStep(b []byte) (RetryStep, error) {
 	return o, f.Err()
 }
 
+// CheckRetryStep validates the fields of an edri.v1.RetryStep.
 func CheckRetryStep(o RetryStep) error { return checkTarget(o.Target) }

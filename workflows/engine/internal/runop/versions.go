@@ -2,19 +2,21 @@ package runop
 
 import "github.com/edri-io/edri/internal/format/wire"
 
-// Version is an edri.v1.SetWorkflowVersion, and the leader's operation with the newest
-// version that workers serve. That has the highest version too which the leader knew: if another
-// was defined since, its workers are about to come, and the leader looks again.
+// Version is an edri.v1.SetWorkflowVersion. It is also the leader's operation serve_version, which reports the newest
+// version that workers serve. There, Highest is the highest version that the leader knew. If a higher version was
+// defined since then, its workers are about to connect, so apply ignores the report and the leader checks again.
 type Version struct {
 	Type             []byte
 	Version, Highest uint32
 }
 
+// Encode returns the body of the operation, in protobuf.
 func (o Version) Encode() []byte {
 	b := wire.AppendUint(wire.AppendBytes(nil, 1, o.Type), 2, uint64(o.Version))
 	return wire.AppendUint(b, 3, uint64(o.Highest))
 }
 
+// DecodeVersion decodes an edri.v1.SetWorkflowVersion.
 func DecodeVersion(b []byte) (Version, error) {
 	var o Version
 	f := wire.Walk(b)
@@ -33,17 +35,17 @@ func DecodeVersion(b []byte) (Version, error) {
 	return o, f.Err()
 }
 
-// Move is the leader's operation that gives runs another version, which their code was not
-// called in yet.
+// Move is the leader's operation that changes the workflow version of runs that have not begun.
 type Move struct {
 	Runs []uint64
-	// Version is set where a person moves them; 0: they go where new runs begin, unless
-	// somebody asked for the version that they have.
+	// Version is set if a person moves the runs. If it is 0, the runs get the version for new runs, unless their start
+	// named a version.
 	Version uint32
-	// Keep: they stay, since their code was called.
+	// Keep pins the runs to their current version, because their code was already called.
 	Keep bool
 }
 
+// Encode returns the body of the operation, in protobuf.
 func (o *Move) Encode() []byte {
 	var b []byte
 	for _, number := range o.Runs {
@@ -52,6 +54,7 @@ func (o *Move) Encode() []byte {
 	return wire.AppendBool(wire.AppendUint(b, 2, uint64(o.Version)), 3, o.Keep)
 }
 
+// DecodeMove decodes the body of move_runs.
 func DecodeMove(b []byte) (Move, error) {
 	var o Move
 	f := wire.Walk(b)

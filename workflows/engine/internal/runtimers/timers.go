@@ -11,15 +11,15 @@ const (
 	Step     = 't' // BE8 number, BE8 seq: a timer of the run's code
 	Delay    = 'd' // BE8 number, BE8 0: the run begins
 	Timeout  = 'o' // BE8 number, BE8 0: the run's time is over
-	Close    = 'c' // BE8 number, BE8 0: children of a run that has ended
+	Close    = 'c' // BE8 number, BE8 0: close the children of an ended run
 	Forget   = 'f' // BE8 number, BE8 0: a run that has ended is forgotten
-	Match    = 'w' // see ../waits/match.go
+	Match    = 'w' // deliver an event to further waits; see ../waits/match.go
 	Stamped  = 'W' // Match with the event's revision and stamp
-	Void     = 'v' // BE8 number, BE8 0: the inbox of a run that never came
-	Queue    = 'Q' // texts: queue, nothing: it may grant again
+	Void     = 'v' // BE8 number, BE8 0: delete the inbox of a run that never started
+	Queue    = 'Q' // texts: queue, empty key: the queue may grant permits again
 	Key      = 'K' // texts: queue, key: the key's rate allows a permit
 	Claim    = 'P' // BE8 number, BE8 seq: the total time of a step with a claim is over
-	DropKeys = 'D' // BE8 id, BE8 0: the keys of a queue that was deleted
+	DropKeys = 'D' // BE8 id, BE8 0: delete the keys of a deleted queue
 )
 
 // Timers sets and cancels the engine's timers in one transaction.
@@ -34,12 +34,13 @@ func New(tx *core.Tx, table *timers.Table, owner timers.Owner) Timers {
 	return Timers{tx: tx, table: table, owner: owner}
 }
 
-// Set sets a timer of the table, and returns its row.
+// Set sets a timer. It returns an encoded reference, which the caller can store and later pass to Cancel.
 func (t *Timers) Set(due int64, kind byte, number, seq uint64) []byte {
 	set := t.SetPayload(max(due, 0), append([]byte{kind}, rows.Pair(number, seq)...))
 	return rows.Pair(uint64(set.Due), set.Number)
 }
 
+// Cancel cancels a timer, given the reference that Set returned.
 func (t *Timers) Cancel(row []byte) error {
 	due, number, err := rows.ParseTimer(row)
 	if err == nil {
@@ -48,21 +49,21 @@ func (t *Timers) Cancel(row []byte) error {
 	return err
 }
 
-// SetOwn sets the timer of a run itself, of which it has one at a time.
+// SetOwn sets a run's own timer, for its delay, timeout or retention. A run has at most one such timer.
 func (t *Timers) SetOwn(r *rows.Run, after int64, kind byte) {
 	r.Dirty = true
 	r.Set(rows.FlagTimed, true)
 	t.tx.Put(rows.PairKey(rows.KindTimer, r.Number, 0), t.Set(rows.Later(rows.Now(t.tx), after), kind, r.Number, 0))
 }
 
-// OwnFired is called when it has fired: the table has it no more.
+// OwnFired deletes the row of a run's own timer after the timer has fired.
 func (t *Timers) OwnFired(r *rows.Run) {
 	r.Dirty = true
 	r.Set(rows.FlagTimed, false)
 	t.tx.Delete(rows.PairKey(rows.KindTimer, r.Number, 0))
 }
 
-// CancelOwn cancels it, if it is set.
+// CancelOwn cancels a run's own timer, if it is set.
 func (t *Timers) CancelOwn(r *rows.Run) error {
 	if !r.Is(rows.FlagTimed) {
 		return nil

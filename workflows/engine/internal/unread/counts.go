@@ -11,15 +11,15 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A signal enters the history before the code reads it, and apply cannot read the history. So each
-// advance counts the unread signals by name. Code reads the signals of a name in order, so the unread
-// signals are the last of their name. The end of the run names them.
+// A signal enters the history before the code reads it, and apply cannot read the history. So each advance counts the
+// unread signals by name. Code reads the signals of one name in order, so the unread signals are always the newest.
+// When the run ends, apply records the counts in the history.
 
 // Counts is the row of a run that has unread signals:
 //
 //	version | uvarints: list, number of names | for each: text name, uvarints inHistory, kept
 type Counts struct {
-	List  uint64 // names the rows of the kept starts, see starts.go; 0: there are none
+	List  uint64 // the id in the keys of the kept starts (see starts.go), or 0 if there are none
 	Names []runop.UnreadName
 }
 
@@ -33,6 +33,7 @@ func (u *Counts) of(name []byte) *runop.UnreadName {
 	return &u.Names[i]
 }
 
+// Of reads the counts of a run's unread signals.
 func Of(tx *core.Tx, r *rows.Run) (Counts, error) {
 	return Parse(tx.Get(rows.NumberKey(rows.KindUnread, r.Number)))
 }
@@ -49,7 +50,7 @@ func ByName(v *core.View, number uint64) (map[string]uint64, error) {
 	return counts, err
 }
 
-// Parse takes the results of a Get.
+// Parse decodes a row of Counts. Its arguments are the results of a Get.
 func Parse(row []byte, err error) (u Counts, _ error) {
 	if row == nil || err != nil {
 		return u, err
@@ -76,13 +77,13 @@ func putUnread(tx *core.Tx, r *rows.Run, u Counts) {
 	tx.Put(rows.NumberKey(rows.KindUnread, r.Number), row)
 }
 
-// Count takes the counts of an advance, before its records are executed.
+// Count stores the counts of unread signals that an advance reports. Call it before the advance's records are executed.
 func Count(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	if r.Unreceived+o.Unreceived == 0 && !r.Unread() && r.Advance > 0 || tx.Feature() < feature.UnreadSignals {
 		return nil
 	}
 	if o.Block != nil && len(o.Records) == 0 {
-		return nil // its counts come from a refused advance, or from half a replay
+		return nil // The counts are unreliable: they follow a refused advance or an incomplete replay.
 	}
 	u, err := Of(tx, r)
 	if err != nil || len(u.Names)+len(o.Unread) == 0 {
@@ -101,7 +102,7 @@ func Count(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	return nil
 }
 
-// Move gives the row to the run that goes on in the place of r.
+// Move transfers r's counts and kept starts to the run that replaces r.
 func Move(tx *core.Tx, r, next *rows.Run) error {
 	u, err := Of(tx, r)
 	if len(u.Names) > 0 {
@@ -111,7 +112,7 @@ func Move(tx *core.Tx, r, next *rows.Run) error {
 	return err
 }
 
-// Forget deletes the row and the kept starts.
+// Forget deletes a run's counts and kept starts.
 func Forget(tx *core.Tx, r *rows.Run) error {
 	u, err := Of(tx, r)
 	if err != nil || len(u.Names) == 0 {

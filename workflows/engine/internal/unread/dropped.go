@@ -13,16 +13,19 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// WatchFirstSignal gives the signal that starts a run a KeptStart row without a start, so the signal is never passed on.
-// The row's order is also the number of its list, which distinguishes it from the row of a plain signal.
-// Code need not read a signal that only repeats the run's input, as the signal of a subscription does.
+// WatchFirstSignal tracks the signal that starts a run, so that it is reported if the code never reads it. The signal's
+// KeptStart row has no start, so the signal is never passed on. The row's order equals the number of its list, which
+// distinguishes it from the row of a plain signal.
+//
+// A signal that only repeats the run's input, as the signal of a subscription does, is not tracked.
 func WatchFirstSignal(tx *core.Tx, r *rows.Run, o *runop.Start) {
 	if o.Kept != nil && !bytes.Equal(o.Input, o.Signal.Input) && tx.Feature() >= feature.DroppedSignals {
 		putKeptStart(tx, r, Counts{}, o.Signal.Name, nil)
 	}
 }
 
-// ReportDroppedSignals adds the signals with pass_signal that no run will read to the unfinished work of an ending run.
+// ReportDroppedSignals counts the signals that were sent with pass_signal, but that no run will read. It adds this
+// count to the unfinished work of the ending run.
 func ReportDroppedSignals(tx *core.Tx, r *rows.Run, end rows.Status) error {
 	if end == rows.StatusFailed || tx.Feature() < feature.DroppedSignals { // a retry reads the signals
 		return nil

@@ -21,13 +21,15 @@ import (
 // The start that makes a run is not kept, because its data is the run's input too. So each run uses
 // at least one event, even if its code reads no signal. dropped.go reports the signals that no run gets.
 
-// KeptStart is a row: version | edri.v1.StartRun. A plain signal behind a kept start of the same name
-// has a row without a start, so that the rows stand for the last signals of the name.
+// KeptStart is a start whose signal is still unread. Its layout is: version | edri.v1.StartRun. A plain signal that
+// follows a kept start with the same signal name gets a row without a start. So the rows always correspond to the
+// newest signals of that name.
 type KeptStart struct {
 	order uint64
 	Start runop.Start
 }
 
+// KeptPrefix returns the part of the row key that all kept starts with one list and signal name share.
 func KeptPrefix(list uint64, name []byte) []byte {
 	return append(binary.BigEndian.AppendUint64(nil, list), name...)
 }
@@ -98,7 +100,7 @@ func dropReadStarts(tx *core.Tx, r *rows.Run, u *Counts, from uint64) error {
 	return nil
 }
 
-// trimStarts deletes all but the last rows of a name.
+// trimStarts deletes the oldest kept starts of a signal name, until at most last rows remain.
 func trimStarts(tx *core.Tx, list uint64, n *runop.UnreadName, last uint64) error {
 	if n.Kept <= last {
 		return nil

@@ -12,39 +12,37 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// Runs that wait for an event are found by its type and one of the values that they want
-// it to have: so an event costs only the waits that it matches, however many runs wait.
+// A wait is indexed by the event type and by one of the values that the event must have. So the cost of an event
+// depends only on the waits under its values, not on the total number of waits.
 //
 //	'W'                                         how many runs wait for any event
-//	'k' text(type) name                         how many wait for the type and, by this
-//	                                            name, for a value
+//	'k' text(type) name                         how many waits for the type are indexed by this name
 //	'w' text(type) text(name) text(value)       a wait: filter, match
 //	    BE8 number BE8 seq
 //	'v' BE8 number BE8 seq                      the key of its 'w'
-//	'j' BE8 number BE8 seq                      that it is for events from before, see lookback.go
+//	'j' BE8 number BE8 seq                      the range of earlier events to search, see lookback.go
 //	'l' type, name, value as in 'w'             BE8 positions of the events that have not
 //	                                            reached all who wait so, each with a timer
 //
-// A text is as in the index, so that none is the beginning of another.
+// Strings are encoded by attr.AppendOrdered, so that no string is a prefix of another.
 
-// backVersion is that of a wait for which the leader looks at events from before, from
-// feature level 2 on.
+// backVersion is the row layout of a wait for which the leader searches earlier events. It needs feature level 2.
 const backVersion = 2
 
-// prefixVersion and prefixBackVersion are those of the same two kinds of waits, for events of
-// streams that begin with a prefix, from feature level 3 on.
+// prefixVersion and prefixBackVersion are the row layouts of waits with a stream prefix, without and with a search of
+// earlier events. They need feature level 3.
 const (
 	prefixVersion     = 3
 	prefixBackVersion = 4
 )
 
-// Awaited is the row of a wait: version | uvarint position | texts: filter, match, both
-// JSON, and from version 3 on the prefix of streams. It is for events behind the position.
+// Awaited is the row of a wait for events after a position. Its layout is: version | uvarint position | texts: filter
+// and match (both JSON), and from version 3 on the stream prefix.
 type Awaited struct {
-	Back          bool // and for some before it, see lookback.go
+	Back          bool // true while the leader searches earlier events; see lookback.go
 	behind        event.Position
 	Filter, Match []byte
-	Prefix        []byte // empty: all streams
+	Prefix        []byte // the stream prefix; empty matches all streams
 }
 
 func (a *Awaited) append(dst []byte) []byte {
@@ -65,6 +63,7 @@ func (a *Awaited) append(dst []byte) []byte {
 	return dst
 }
 
+// ParseAwaited decodes the row of a wait. The result shares memory with row.
 func ParseAwaited(row []byte) (Awaited, error) {
 	b := wire.ReadRow(row)
 	layout := b.Byte()
@@ -81,10 +80,12 @@ func ParseAwaited(row []byte) (Awaited, error) {
 	return a, b.Done(rows.ErrCorrupt, "wait for an event")
 }
 
+// WantedKey returns the key of the row that counts the waits for an event type that are indexed by name.
 func WantedKey(typ []byte, name string) []byte {
 	return append(attr.AppendOrdered([]byte{rows.KindWanted}, string(typ)), name...)
 }
 
+// WaiterPrefix returns the key prefix of the waits for events of a type in which name has the value want.
 func WaiterPrefix(typ []byte, name, want string) []byte {
 	return attr.AppendOrdered(attr.AppendOrdered(attr.AppendOrdered([]byte{rows.KindWaiter}, string(typ)), name), want)
 }
@@ -122,7 +123,7 @@ func Open(tx *core.Tx, r *rows.Run, c runop.AwaitEvent) error {
 	return r.Opens()
 }
 
-// Drop ends a wait, unless it has ended.
+// Drop cancels a wait if it is still open.
 func Drop(tx *core.Tx, r *rows.Run, seq uint64) error {
 	key, err := tx.Get(rows.PairKey(rows.KindAwait, r.Number, seq))
 	if key == nil || err != nil {
@@ -172,7 +173,7 @@ func SplitWaiter(key []byte) (typ, name, want string, ok bool) {
 	return typ, name, want, len(rest) == 0
 }
 
-// addToCount changes a row that is a number, and is not there when it is 0.
+// addToCount adds by to a counter row, and deletes the row when the count reaches 0.
 func addToCount(tx *core.Tx, key []byte, by int64) error {
 	row, err := tx.Get(key)
 	if err != nil {

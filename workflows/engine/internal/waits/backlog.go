@@ -14,32 +14,37 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A run pins the events since its start. If it reads events one by one and continues as new, the next run
-// needs earlier ones. Only the code knows which, and it may keep several positions. So a chain remembers
-// for each type of event where its waits last ended, and the next run pins all events from the lowest of these.
+// A run pins the events since its start, so that retention keeps them. If it reads events one by one and continues as
+// new, the next run needs events from before its own start. Only the code knows which, and it may keep several
+// positions. So a chain remembers where its waits last ended for each event type, and the next run pins all events from
+// the lowest of these positions.
 
 const (
-	// BacklogKept is how long a chain remembers a type without waiting for it. Its code may have stopped reading.
+	// BacklogKept is how long a chain remembers an event type for which it no longer waits. The code may have stopped
+	// reading that type for good.
 	BacklogKept = 7 * 24 * time.Hour
 	// maxReadTypes is how many types a chain tells apart. All further ones count as otherTypes.
 	maxReadTypes = 16
 	otherTypes   = 0
 )
 
-// Backlog is the row 'H': BE8 held | BE8 began | for each type: BE8 hash | BE8 at | BE8 since.
+// Backlog says which earlier events a chain of runs may still read (row 'H'). Its layout is: BE8 held | BE8 began | for
+// each type: BE8 hash | BE8 at | BE8 since.
 type Backlog struct {
-	Held  event.Position // is pinned while the run is under way; 0: it has inherited nothing
-	began event.Position // the start of the chain, whose first run may be forgotten; 0: this run's start
+	Held event.Position // the position that the run pins while it runs, or 0
+	// began is where the chain started, because its first run may be forgotten. It is 0 in the first run.
+	began event.Position
 	types []readType
 }
 
 // readType says how far the last run that waited for a type of event has read.
 type readType struct {
 	hash  uint64
-	at    event.Position // the lowest at which one of these waits has ended
-	since int64          // when that run ended; 0: it is this run
+	at    event.Position // the lowest position at which a wait of that run has ended
+	since int64          // when that run ended, or 0 if it is the current run
 }
 
+// ParseBacklog decodes a Backlog. Its arguments are the results of a Get.
 func ParseBacklog(row []byte, err error) (Backlog, error) {
 	if row == nil || err != nil {
 		return Backlog{}, err
@@ -52,6 +57,7 @@ func ParseBacklog(row []byte, err error) (Backlog, error) {
 	return b, r.Done(rows.ErrCorrupt, "backlog of a run")
 }
 
+// IsEmpty reports whether the backlog has nothing to store.
 func (b *Backlog) IsEmpty() bool { return b.began == 0 && len(b.types) == 0 }
 
 // read records the end of a wait, and reports whether that changes the row.
@@ -70,7 +76,7 @@ func (b *Backlog) read(hash uint64, at event.Position) bool {
 	return true
 }
 
-// BacklogKey is also the name of the pin.
+// BacklogKey returns the key of a run's Backlog row, which is also the name of its pin.
 func BacklogKey(r *rows.Run) []byte { return rows.NumberKey(rows.KindBacklog, r.Number) }
 
 func readBacklog(tx *core.Tx, r *rows.Run) (Backlog, error) {
@@ -86,7 +92,8 @@ func putBacklog(tx *core.Tx, r *rows.Run, b Backlog) {
 	tx.Put(BacklogKey(r), row)
 }
 
-// noteRead is called before a wait is removed. at is the position of its event; 0: it got none.
+// noteRead records in the backlog how far a wait has read, before the wait is removed. at is the position of the wait's
+// event, or 0 if it got none.
 func noteRead(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte, at event.Position) error {
 	if tx.Feature() < feature.ChainBacklogs {
 		return nil
@@ -117,7 +124,7 @@ func searchedTo(tx *core.Tx, r *rows.Run, seq uint64) (event.Position, error) {
 	return event.Position(after), err
 }
 
-// PassBacklog is called when a run has ended. next continues it, or is nil.
+// PassBacklog unpins the backlog of an ended run. If next is not nil, next inherits the backlog.
 func PassBacklog(tx *core.Tx, r, next *rows.Run) error {
 	b, err := readBacklog(tx, r)
 	if err != nil {
@@ -140,7 +147,7 @@ func PassBacklog(tx *core.Tx, r, next *rows.Run) error {
 	return holdBacklog(tx, next, passed)
 }
 
-// CopyBacklog is for a reset or a retry, whose run may read all of it again.
+// CopyBacklog gives r's backlog to the run that resets or retries r, which may read all these events again.
 func CopyBacklog(tx *core.Tx, r, next *rows.Run) error {
 	b, err := readBacklog(tx, r)
 	if err != nil {
@@ -162,6 +169,7 @@ func holdBacklog(tx *core.Tx, r *rows.Run, b Backlog) error {
 	return nil
 }
 
+// ForgetBacklog deletes a run's Backlog row.
 func ForgetBacklog(tx *core.Tx, r *rows.Run) error {
 	row, err := tx.Get(BacklogKey(r))
 	if row != nil {
@@ -170,7 +178,8 @@ func ForgetBacklog(tx *core.Tx, r *rows.Run) error {
 	return err
 }
 
-// chainStart returns the position after which a run must not miss a deleted event in silence: the start of its chain.
+// chainStart returns the position at which a run's chain started. If a matching event after this position was purged,
+// the wait must fail instead of skipping the event.
 func chainStart(v *core.View, r *rows.Run) (event.Position, error) {
 	b, err := ParseBacklog(v.Get(rows.Table, BacklogKey(r)))
 	if err != nil {

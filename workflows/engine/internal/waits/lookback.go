@@ -9,31 +9,31 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A run may wait for an event from an earlier position on (AwaitRunEvent.after). Apply does
-// not read the journal. So the leader looks there for the first event that is meant, and
-// proposes its finding. Until then the wait has a row 'j': the positions behind which and up to
-// which the leader looks.
+// A run may wait for an event after an earlier position (AwaitRunEvent.after). Apply cannot read the journal, so the
+// leader searches for the first matching event and proposes a Finding. Until then the wait has a row 'j' with the range
+// of positions to search.
 //
 //	await_event, after A, journal ends at N      'j' A … N
-//	an event that is meant is appended, at M     'j' A … M: it has to wait for its turn
-//	looked: there is none up to T                'j' T … M, or, where T is M, a wait as any other
+//	a matching event is appended at M            'j' A … M: it has to wait for its turn
+//	looked: there is none up to T                'j' T … M, or, if T is M, an ordinary wait
 //	looked: there is one                         entry of the inbox, the wait is over
 //
-// A finding is a fact of the journal. It holds whoever proposes it, and however often. So a lost
-// leader costs only its search since the last proposal.
+// A finding depends only on the journal, so any node may propose it, any number of times. A change of leader loses only
+// the search since the last proposal.
 
-// Finding is the leader's finding for a wait: the data of an event, why the wait fails, both as
-// an entry has them, or that there is nothing up to a position.
+// Finding is the result of the leader's search for one wait. Data holds the matching event, or Failed holds the wait's
+// error. If both are empty, no event matches up to the position Through.
 type Finding struct {
-	Number, Seq  uint64 // of the wait
+	Number, Seq  uint64 // the waiting run, and the wait's sequence number
 	Through      uint64
-	position     uint64 // of the event
-	revision     uint64 // of the event; 0 below feature.AwaitedStamps
-	Stamp        int64  // of the event; it is proposed only with a revision
+	position     uint64 // the position of the matching event
+	revision     uint64 // the event's revision; 0 below feature.AwaitedStamps
+	Stamp        int64  // the event's stamp; encoded only together with a revision
 	stream       []byte
 	Data, Failed []byte // JSON
 }
 
+// Encode returns the body of the operation "looked".
 func (o *Finding) Encode() []byte {
 	b := wire.AppendUint(wire.AppendUint(wire.AppendUint(nil, 1, o.Number), 2, o.Seq), 3, o.Through)
 	b = wire.AppendBytes(wire.AppendUint(b, 4, o.position), 5, o.stream)
@@ -44,6 +44,7 @@ func (o *Finding) Encode() []byte {
 	return b
 }
 
+// LevelOfFinding returns the feature level that a finding needs.
 func LevelOfFinding(o Finding) uint32 {
 	if o.revision != 0 {
 		return feature.AwaitedStamps
@@ -56,6 +57,7 @@ func (o *Finding) Appended() *core.Appended {
 	return &core.Appended{Stream: string(o.stream), Position: event.Position(o.position), Revision: event.Revision(o.revision), Stamp: o.Stamp}
 }
 
+// DecodeFinding decodes the body of the operation "looked".
 func DecodeFinding(b []byte) (Finding, error) {
 	var o Finding
 	f := wire.Walk(b)
@@ -86,13 +88,13 @@ func DecodeFinding(b []byte) (Finding, error) {
 	return o, f.Err()
 }
 
-// lookBack has the leader look for events that a wait of a run is for, those behind a position.
+// lookBack asks the leader to search the positions (after, through] for an event that matches a wait.
 func lookBack(tx *core.Tx, r *rows.Run, seq uint64, after, through event.Position) {
 	tx.Put(rows.PairKey(rows.KindLook, r.Number, seq), rows.Pair(uint64(after), uint64(through)))
 	tx.Note(note.Look{})
 }
 
-// lookFurther is called when an event is appended that such a wait is for.
+// lookFurther extends the range of a pending search to a matching event that was just appended.
 func lookFurther(tx *core.Tx, number, seq uint64, through event.Position) error {
 	key := rows.PairKey(rows.KindLook, number, seq)
 	row, err := tx.Get(key)
@@ -106,11 +108,12 @@ func lookFurther(tx *core.Tx, number, seq uint64, through event.Position) error 
 	return err
 }
 
+// ParseLook decodes a row 'j', which holds the positions (after, through] that the leader must search.
 func ParseLook(row []byte) (after, through uint64, err error) {
 	return rows.ParsePair(row, "wait for an event from before")
 }
 
-// TakeFinding takes the leader's finding, unless the wait is over.
+// TakeFinding applies the result of the leader's search, unless the wait has already ended.
 func (m *Matcher) TakeFinding(o Finding) ([]byte, error) {
 	key := rows.PairKey(rows.KindLook, o.Number, o.Seq)
 	row, err := m.tx.Get(key)

@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// The leader looks through so many events, or bytes of them, for a wait before it proposes
-	// how far it has come and others have their turn.
+	// MaxLookEvents and maxLookBytes limit one search for one wait. The leader then proposes its progress, so that
+	// other waits get their turn.
 	MaxLookEvents = 10_000
 	maxLookBytes  = 16 << 20
 )
 
-// Search returns a query for the events behind a position that the wait may be for, and the test of each.
+// Search returns a query for the wait's candidate events after a position, and a function that tests each candidate.
 func (o *Finding) Search(v *core.View, after event.Position) (query log.Query, selects func(*log.Record) (bool, error), _ error) {
 	waiter, err := v.Get(rows.Table, rows.PairKey(rows.KindAwait, o.Number, o.Seq))
 	if err != nil {
@@ -39,7 +39,7 @@ func (o *Finding) Search(v *core.View, after event.Position) (query log.Query, s
 	return o.SearchFor(typ, &a, after, v.Feature)
 }
 
-// SearchFor is search for a wait that has no row.
+// SearchFor is like Search, but takes the wait as an argument instead of reading its row.
 func (o *Finding) SearchFor(typ string, a *Awaited, after event.Position, level uint32) (query log.Query, selects func(*log.Record) (bool, error), _ error) {
 	match, _, _, err := runop.ParseMatch(a.Match)
 	if err != nil {
@@ -58,7 +58,7 @@ func (o *Finding) SearchFor(typ string, a *Awaited, after event.Position, level 
 	}, nil
 }
 
-// lookIn looks for the first event behind a position that the wait is for.
+// lookIn searches for the first event after a position that matches the wait.
 func (o *Finding) lookIn(v *core.View, after event.Position) error {
 	query, selects, err := o.Search(v, after)
 	if err != nil {
@@ -76,7 +76,7 @@ func (o *Finding) lookIn(v *core.View, after event.Position) error {
 	})
 }
 
-// Find executes a search. If events are missing, the wait fails.
+// Find executes a search, and stores the result in o. If needed events were deleted, it sets o.Failed.
 func (o *Finding) Find(v *core.View, query log.Query, selects func(*log.Record) (bool, error)) error {
 	err := v.Journal().CheckFrom(query, query.From)
 	if err == nil {
@@ -89,8 +89,8 @@ func (o *Finding) Find(v *core.View, query log.Query, selects func(*log.Record) 
 	return err
 }
 
-// findFirst takes the first event that is selected. The error is compacted if that event came after the run's
-// chain began, and was purged.
+// findFirst stores the first matching event in o. It returns event.CodeCompacted if that event was appended after the
+// run's chain started, and has been purged.
 func (o *Finding) findFirst(v *core.View, query log.Query, selects func(*log.Record) (bool, error)) error {
 	r, err := rows.ViewRun(v, o.Number)
 	if err != nil {
@@ -146,9 +146,11 @@ func compactedEvents(err error, first event.Position) []byte {
 	return failure.JSON("details", details.Done()).JSON("final", []byte("true")).Done()
 }
 
-// maxLooks is how many waits it looks for at a time.
+// maxLooks is how many waits one call of LookFrom handles.
 const maxLooks = 100
 
+// LookFrom searches the journal for up to maxLooks waits, starting at the row key from. last is the key at which to
+// continue, or nil if no waits remain.
 func LookFrom(v *core.View, from []byte) (found []Finding, last []byte, err error) {
 	it := v.Scan(rows.Table, from, []byte{rows.KindLook + 1}, false)
 	defer it.Close()

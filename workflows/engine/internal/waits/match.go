@@ -17,11 +17,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// MaxMatched is how many runs one event reaches in its own transaction. The others are
-// reached by a timer that is due at once.
+// MaxMatched is how many waits an event is delivered to in one transaction. A timer that is due at once delivers it to
+// the remaining waits.
 const MaxMatched = 1000
 
-// MaxMatchedBytes likewise limits the bytes that it puts into their inboxes.
+// MaxMatchedBytes limits the bytes that an event adds to inboxes in one transaction.
 const MaxMatchedBytes = 16 << 20
 
 // Runs gives the waits access to the runs of the current operation.
@@ -39,17 +39,18 @@ type Matcher struct {
 	lateEvent uint64
 }
 
-// NewMatcher begins an operation.
+// NewMatcher returns the Matcher for one operation.
 func NewMatcher(tx *core.Tx, timers *runtimers.Timers, runs Runs) Matcher {
 	return Matcher{tx: tx, timers: timers, runs: runs}
 }
 
-// Reacts reports whether a run waits for an event.
+// Reacts reports whether any run waits for an event.
 func Reacts(tx *core.Tx) (bool, error) {
 	row, err := tx.Get([]byte{rows.KindWants})
 	return row != nil, err
 }
 
+// Appended delivers a newly appended event to the runs that wait for it.
 func (m *Matcher) Appended(e core.Appended, h event.Header) error {
 	prefix := attr.AppendOrdered([]byte{rows.KindWanted}, string(h.Type))
 	names, err := rows.KeysIn(m.tx, prefix, rows.PrefixEnd(prefix), math.MaxInt)
@@ -76,8 +77,8 @@ func (m *Matcher) Appended(e core.Appended, h event.Header) error {
 	return nil
 }
 
-// match gives an event to the runs whose waits begin with a prefix, behind those events
-// that have not reached all of them yet.
+// match delivers an event to the waits under a key prefix. If earlier events have not reached all these waits yet, the
+// event is queued behind them.
 func (m *Matcher) match(e *core.Appended, h *event.Header, prefix []byte) error {
 	late, err := readLate(m.tx, prefix)
 	if err != nil {
@@ -123,12 +124,12 @@ func putLate(tx *core.Tx, prefix []byte, list []uint64) {
 	tx.Put(LateKey(prefix), row)
 }
 
-// LateKey is the row of late events for the waits of a prefix, which is of 'w'.
+// LateKey returns the key of the row that lists the events still to be delivered to the waits under a WaiterPrefix.
 func LateKey(prefix []byte) []byte { return rows.NameKey(rows.KindLate, prefix[1:]) }
 
-// matchLater sets a timer by which an event reaches waits behind a key, that is due at once.
+// matchLater sets a timer, due at once, that delivers an event to the waits whose keys follow after.
 func (m *Matcher) matchLater(e *core.Appended, prefix, after []byte) {
-	// The event's bytes go along: apply does not read the journal.
+	// The payload includes the whole event, because apply cannot read the journal.
 	payload := wire.AppendText([]byte{runtimers.Match}, prefix)
 	payload = wire.AppendText(payload, after)
 	payload = wire.AppendText(payload, e.Stream)
@@ -140,8 +141,8 @@ func (m *Matcher) matchLater(e *core.Appended, prefix, after []byte) {
 	m.timers.SetPayload(rows.Now(m.tx), append(payload, e.Event...))
 }
 
-// matchFrom gives an event to the runs whose waits begin with a prefix, those after a key
-// alone where one is given, and reports whether there are more, for which it has set a timer.
+// matchFrom delivers an event to one batch of the waits under a key prefix. If after is set, it starts after that key.
+// If more waits may remain, it sets a timer for them and returns true.
 func (m *Matcher) matchFrom(e *core.Appended, h *event.Header, prefix, after []byte) (more bool, err error) {
 	lo := prefix
 	if len(after) > 0 {
@@ -202,7 +203,8 @@ func (m *Matcher) matchFrom(e *core.Appended, h *event.Header, prefix, after []b
 	return true, nil
 }
 
-// receivedEvent returns an event as an entry has it, or why it cannot, both JSON.
+// receivedEvent returns an event as JSON for an inbox entry. If the event is too large, failed holds a JSON error
+// instead.
 func receivedEvent(e *core.Appended, h *event.Header) (data, failed []byte, err error) {
 	if data, err = history.EventJSON(e.Event); err != nil {
 		return nil, nil, err
@@ -237,7 +239,7 @@ func ReceivedEntry(seq uint64, e *core.Appended, data, failed []byte) []byte {
 	return received.Done()
 }
 
-// MatchOn goes on where matchFrom left.
+// MatchOn handles a timer from matchLater, and delivers its event to the next batch of waits.
 func (m *Matcher) MatchOn(kind byte, payload []byte) error {
 	b := wire.ReadRow(rows.Clone(payload))
 	prefix, after := b.Text(), b.Text()
@@ -260,7 +262,7 @@ func (m *Matcher) MatchOn(kind byte, payload []byte) error {
 	if len(late) == 0 {
 		return fmt.Errorf("%w: the event at %d is not late", rows.ErrCorrupt, e.Position)
 	}
-	if late[0] != uint64(e.Position) { // it is not its turn
+	if late[0] != uint64(e.Position) { // An earlier event must be delivered first.
 		m.matchLater(&e, prefix, after)
 		return nil
 	}
@@ -271,7 +273,7 @@ func (m *Matcher) MatchOn(kind byte, payload []byte) error {
 	return err
 }
 
-// tooLargeEvent is the error of a wait for an event that is more than a history can take.
+// tooLargeEvent returns the JSON error for an awaited event that is too large for a history.
 func tooLargeEvent(e *core.Appended, h *event.Header, size int) []byte {
 	var details, failure jsonwrite.Object
 	details.Number("position", uint64(e.Position)).Text("stream", []byte(e.Stream)).Text("type", []byte(h.Type))

@@ -13,8 +13,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A retried run is late for the events that came while it was failed. If its next wait began now, it would
-// miss all but the first. So a wait without a position begins after a late event, and is late itself, if:
+// A late event is an event that arrived between a run's failure and its retry. If the run's next wait began now, the
+// run would miss all late events but the first. So a wait without a position begins after the last late event, and is
+// called a late wait, if:
 //
 //   - the advance that consumes the event opens it, or
 //   - it selects the same events as the wait before. If the code took some time between the two, the wait
@@ -23,10 +24,10 @@ import (
 // This ends when a late wait finds no event in the journal. A history does not say to which branch any other
 // wait belongs. Such a wait begins now, and the plan warns of it.
 
-// LateWait is the row 'L'.
+// LateWait is the row 'L' of a wait that catches up on events from before a retry.
 type LateWait struct {
 	Selector uint64
-	After    uint64 // a position; 0: the wait is not late
+	After    uint64 // the position after which the wait begins, or 0 if the wait is not late
 	pause    int64  // nanoseconds from that event to the beginning of the wait
 }
 
@@ -39,7 +40,7 @@ func parseLateWait(row []byte, err error) (LateWait, error) {
 	return l, b.Done(rows.ErrCorrupt, "late wait for an event")
 }
 
-// SelectorOf is equal for the records of waits that select the same events.
+// SelectorOf hashes the record of a wait. Waits with the same type, filter, match and stream prefix get the same hash.
 func SelectorOf(data []byte) uint64 {
 	var b []byte
 	for _, part := range [...]string{"type", "filter", "match", "stream_prefix"} {
@@ -49,7 +50,7 @@ func SelectorOf(data []byte) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// AwaitNext executes await_event. data is that of its record.
+// AwaitNext executes await_event. data is the JSON of the command's record.
 func (m *Matcher) AwaitNext(r *rows.Run, c runop.AwaitEvent, data []byte) error {
 	if !r.Marked(rows.MarkRetried) || c.After != 0 {
 		return Open(m.tx, r, c)
@@ -72,6 +73,7 @@ func (m *Matcher) AwaitNext(r *rows.Run, c runop.AwaitEvent, data []byte) error 
 	return Open(m.tx, r, c)
 }
 
+// PutLateWait stores l, unless the wait is not late.
 func PutLateWait(tx *core.Tx, r *rows.Run, seq uint64, l LateWait) {
 	if l.After != 0 {
 		tx.Put(rows.PairKey(rows.KindLateWait, r.Number, seq), binary.BigEndian.AppendUint64(rows.Pair(l.Selector, l.After), uint64(l.pause)))
@@ -82,7 +84,8 @@ func putNextWait(tx *core.Tx, r *rows.Run, selector, after uint64, since int64) 
 	tx.Put(rows.PairKey(rows.KindNextWait, r.Number, selector), rows.Pair(uint64(since), after))
 }
 
-// PassLateEvent is called before an entry is consumed, which may be the event of a late wait.
+// PassLateEvent is called before an inbox entry is consumed. If the entry is the event of a late wait, it records that
+// the next wait must begin after this event.
 func (m *Matcher) PassLateEvent(r *rows.Run, number uint64) error {
 	if !r.Marked(rows.MarkRetried) {
 		return nil
@@ -104,7 +107,7 @@ func (m *Matcher) PassLateEvent(r *rows.Run, number uint64) error {
 	return err
 }
 
-// DropLateWait leaves the events of a late wait, which the code has given up, to the next wait.
+// DropLateWait is called when the code cancels a wait. If it is a late wait, the next wait begins at the same position.
 func DropLateWait(tx *core.Tx, r *rows.Run, seq uint64) error {
 	if !r.Marked(rows.MarkRetried) {
 		return nil
@@ -117,7 +120,7 @@ func DropLateWait(tx *core.Tx, r *rows.Run, seq uint64) error {
 	return err
 }
 
-// catchUp is called when the journal has no event for a wait.
+// catchUp turns a late wait into an ordinary wait when the journal has no event for it.
 func catchUp(tx *core.Tx, number, seq uint64) error {
 	l, err := parseLateWait(tx.Get(rows.PairKey(rows.KindLateWait, number, seq)))
 	if l.After != 0 {
@@ -127,7 +130,7 @@ func catchUp(tx *core.Tx, number, seq uint64) error {
 	return err
 }
 
-// beginning returns the stamp before which a late wait takes no events; 0: there is none.
+// beginning returns the earliest stamp that a late wait accepts, or 0 if there is no such limit.
 func (o *Finding) beginning(v *core.View) (int64, error) {
 	l, err := parseLateWait(v.Get(rows.Table, rows.PairKey(rows.KindLateWait, o.Number, o.Seq)))
 	if l.pause == 0 || err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// wants reports whether an event is the awaited one, at a feature level.
+// wants reports whether an event comes after the wait's position and matches the wait.
 func (a *Awaited) wants(e *core.Appended, h *event.Header, level uint32) (bool, error) {
 	if e.Position <= a.behind {
 		return false, nil
@@ -19,7 +19,7 @@ func (a *Awaited) wants(e *core.Appended, h *event.Header, level uint32) (bool, 
 	return a.selects(e, h, level)
 }
 
-// selects is wants wherever the event stands.
+// selects reports whether an event matches the wait, regardless of the event's position.
 func (a *Awaited) selects(e *core.Appended, h *event.Header, level uint32) (bool, error) {
 	if !strings.HasPrefix(e.Stream, string(a.Prefix)) {
 		return false, nil
