@@ -9,6 +9,7 @@ import (
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/format/spans"
 	"github.com/edri-io/edri/internal/frames"
+	"github.com/edri-io/edri/internal/worker/hosted"
 	"github.com/edri-io/edri/managers"
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
@@ -90,6 +91,15 @@ func (m *member) work(w worker) {
 }
 
 func (m *member) handle(d *delivery) managers.Settlement {
+	if m.gate != nil {
+		if !d.IsRecorded() {
+			m.gate.Pin() // an unrecorded request waits only briefly for a member to return
+		}
+		if !m.gate.Enter() {
+			return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
+		}
+		defer m.gate.Leave()
+	}
 	base := context.Context(&d.ctx)
 	if m.consumer.Await != nil {
 		base = m.consumer.Await(base, d.Delivery)

@@ -12,6 +12,7 @@ import (
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/format/spans"
+	"github.com/edri-io/edri/internal/worker/foreign"
 	"github.com/edri-io/edri/managers"
 )
 
@@ -27,6 +28,8 @@ import (
 // settlements that have no result, twice that. So a settlement's frame carries the credit
 // for the next delivery, which need not wait for the commit.
 type member struct {
+	gate *foreign.Gate // nil unless a host runs the member for a worker in another language
+
 	client       *Client
 	subscription string
 	consumer     managers.Consumer
@@ -35,8 +38,8 @@ type member struct {
 	base         context.Context // of all handles
 	stopHandles  context.CancelCauseFunc
 	handles      sync.WaitGroup
-	// epoch is that of the cluster in which it has all this; zero: it was nowhere yet. moved:
-	// the cluster has another one by now. Both belong to run.
+	// epoch is the cluster's epoch for the member's deliveries, or zero before the first stream. moved means
+	// that the cluster now has another epoch. Both fields belong to run.
 	epoch event.Epoch
 	moved bool
 	// wake has a token when the stream's sender should look.
@@ -51,8 +54,8 @@ type member struct {
 	waiting []*delivery
 	busy    int      // workers that have a delivery
 	idle    []worker // the other workers; renew ends them
-	// unanswered are the settlements without a result, by id. Of these, out are to be written
-	// now, again after a pause.
+	// unanswered has the settlements without a result, by id. The settlements in out are sent now, and the
+	// settlements in again after a pause.
 	unanswered map[uint64]*delivery
 	out, again []*delivery
 	setbacks   timing.Backoff // grows while settlements are written again, since the last result
@@ -64,8 +67,8 @@ type member struct {
 	late       bool // Grace is over: a handle that fails had not enough time
 }
 
-// delivery is one that the member has or had. The member's mu guards the fields, unless
-// a field says otherwise.
+// delivery is an event that the member holds or has held. The member's mu guards the fields, unless a
+// field says otherwise.
 type delivery struct {
 	managers.Delivery             // not under mu; Lease alone changes, and not once it is handed out
 	ctx, limited      lazyContext // not under mu; limited is the handle's, with its deadline
@@ -91,6 +94,7 @@ func newMember(c *Client, asked, life context.Context, subscription string, k ma
 	m := &member{
 		setbacks: timing.Backoff{First: againPause, Max: longestPause},
 		client:   c, subscription: subscription, consumer: k, asked: asked, life: life, epoch: k.Epoch,
+		gate:       foreign.GateOf(asked),
 		wake:       make(chan struct{}, 1),
 		held:       make(map[event.Position]*delivery),
 		unanswered: make(map[uint64]*delivery),
@@ -100,7 +104,7 @@ func newMember(c *Client, asked, life context.Context, subscription string, k ma
 	return m
 }
 
-// end lets nothing more begin.
+// end stops the member from beginning further deliveries.
 func (m *member) end() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -112,8 +116,8 @@ func (m *member) end() {
 	wakeup.Send(m.wake)
 }
 
-// endingLocked reports whether nothing more begins: no credit leaves after asked has
-// ended, though end is called a moment later.
+// endingLocked reports whether the member is stopping. It also checks asked, so that no credit is sent in
+// the moment before end is called.
 func (m *member) endingLocked() bool { return m.ending || m.asked.Err() != nil }
 
 func (m *member) giveBackLocked(d *delivery) {
@@ -211,7 +215,7 @@ func (m *member) takeCreditsLocked(dst []byte) []byte {
 	return wire.AppendMemberCredits(dst, uint32(free))
 }
 
-// writeAgain makes the settlements that have waited be written again.
+// writeAgain queues the failed settlements for sending, after their pause.
 func (m *member) writeAgain() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -225,11 +229,11 @@ func (m *member) writeAgain() {
 	m.setbacks.Next()
 }
 
-// minLook is how often leases are looked after at most.
+// minLook is the least time between two checks of the leases.
 const minLook = 10 * time.Millisecond
 
-// renew makes the leases last that have used up half of their time. It returns when
-// to look again; 0: when there is something. It also ends the idle workers.
+// renew extends the leases that have used up half of their time, and ends the idle workers. It returns the
+// time until the next check, or 0 if no lease needs one.
 func (m *member) renew(now time.Time) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()

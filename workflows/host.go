@@ -16,6 +16,7 @@ import (
 	"github.com/edri-io/edri/internal/base/release"
 	"github.com/edri-io/edri/internal/base/timing"
 	"github.com/edri-io/edri/internal/format/replayrules"
+	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
 const (
@@ -47,6 +48,7 @@ type host struct {
 	// each input.
 	alwaysReplays bool
 
+	gate  *foreign.Gate // nil for a worker in Go
 	clock clock
 	turns *turnPool // the goroutines that process runs and queries
 	tasks sync.WaitGroup
@@ -77,6 +79,7 @@ func newHost(r *Runner, c Cluster) *host {
 // work connects to the leader and serves runs. It reconnects until ctx ends or an error is permanent.
 func (h *host) work(ctx context.Context) error {
 	h.base, h.stop = context.WithCancelCause(context.WithoutCancel(ctx))
+	h.gate = foreign.GateOf(ctx)
 	defer h.stop(errShutdown)
 	defer h.leave()
 	pauses := timing.Backoff{First: firstRetry, Max: longestRetry}
@@ -244,6 +247,9 @@ func (h *host) finishTasks(s Session, ended <-chan struct{}, tick *time.Ticker) 
 	}
 	grace := time.NewTimer(h.cfg.Grace)
 	defer grace.Stop()
+	if h.gate.IsClosed() {
+		grace.Stop() // a move to another host cancels no step
+	}
 	for patience := 2; patience > 0; {
 		select {
 		case <-h.emptied:

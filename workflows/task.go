@@ -172,6 +172,9 @@ func (t *task) run() {
 	growStack()
 	defer close(t.returned)
 	defer t.cancel(nil)
+	if gate := t.r.h.gate; gate != nil {
+		defer t.passGate(gate)()
+	}
 	if t.after > 0 && timing.Sleep(t.ctx, t.after) != nil {
 		t.endsUnbegun()
 		return

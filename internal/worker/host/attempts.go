@@ -141,6 +141,7 @@ func (c *conn) Hold(number uint64, id, workflow string, version uint32) foreign.
 	defer c.mu.Unlock()
 	r := &run{c: c, number: number, id: id, workflow: workflows.Workflow{Type: workflow, Version: version}, claims: c.held[number]}
 	delete(c.held, number)
+	c.unclaimed += len(r.claims)
 	return r
 }
 
@@ -167,6 +168,7 @@ func (r *run) Claim(a *foreign.Attempt) (age time.Duration, ok bool) {
 	}
 	cl := r.claims[best]
 	r.claims = slices.Delete(r.claims, best, best+1)
+	r.c.unclaimed--
 	r.keepLocked(a, cl.key)
 	if !cl.at.IsZero() {
 		cl.age += time.Since(cl.at)
@@ -191,6 +193,7 @@ func (r *run) ForgetUnclaimed() {
 	for _, cl := range r.claims {
 		r.c.forget(cl.key, true)
 	}
+	r.c.unclaimed -= len(r.claims)
 	r.claims = nil
 }
 

@@ -6,6 +6,7 @@
 //	          └── watch: pings, silence, the budget
 //	Serve ────┬── Runner.Run, on a cluster that session.go wraps
 //	          ├── watchCluster: sends the worker on if the host is cut off
+//	          ├── serveMoves: lets the worker leave for a better host
 //	          └── Members.Run, for each subscription
 //
 // Serve owns these goroutines and waits for them.
@@ -14,7 +15,7 @@
 //
 //  1. A connection's life ends before anybody learns that the SDK is gone. From then on, nothing that the
 //     runner says reaches the cluster, and its sessions are aborted. Otherwise it would commit failures
-//     that never happened. Only the SDK's bye makes a graceful stop.
+//     that never happened. Only the SDK's bye or move makes a graceful stop.
 //  2. The SDK keeps an attempt until its result is committed or not needed. A key names one call of a
 //     function, and is never used again.
 //  3. All that the SDK makes the host keep is counted (budget.go). A line is checked before it is decoded.

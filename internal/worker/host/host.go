@@ -81,6 +81,8 @@ type conn struct {
 	pulse  pulse
 	// starved says that credits are held back, and leaving that the SDK has said bye.
 	starved, leaving atomic.Bool
+	gate             foreign.Gate
+	wantsMove        chan struct{} // has a token after the SDK has said move
 
 	hello   *hello
 	members foreign.Members[managers.Cluster] // nil: the hello names no subscription
@@ -91,11 +93,12 @@ type conn struct {
 	// replays has a token for each replay of a large history.
 	replays chan struct{}
 
-	mu       sync.Mutex
-	last     uint64 // number of a copy or an attempt
-	copies   map[uint64]*codeCopy
-	calls    map[uint64]*call // attempts without a result, by id
-	attempts int              // that the SDK keeps for the assigned runs
+	mu        sync.Mutex
+	last      uint64 // number of a copy or an attempt
+	copies    map[uint64]*codeCopy
+	calls     map[uint64]*call // attempts without a result, by id
+	attempts  int              // that the SDK keeps for the assigned runs
+	unclaimed int              // attempts from another host whose run is assigned, but has not claimed them yet
 	// takesHeld says that the hello has attempts which are not in held yet.
 	takesHeld bool
 	held      map[uint64][]claim // attempts from another host, until their run is assigned
@@ -116,7 +119,7 @@ func (h *Host) Serve(ctx context.Context, socket io.ReadWriteCloser, cluster wor
 	c := &conn{
 		host: h, socket: socket, began: time.Now(), name: rand.Text()[:6], replays: make(chan struct{}, largeReplays), welcomed: make(chan struct{}),
 		copies: map[uint64]*codeCopy{}, calls: map[uint64]*call{}, held: map[uint64][]claim{},
-		inboxes: map[uint64]*inbox{}, sessions: map[*budgetedSession]struct{}{},
+		inboxes: map[uint64]*inbox{}, sessions: map[*budgetedSession]struct{}{}, wantsMove: make(chan struct{}, 1),
 	}
 	c.out.init()
 	c.life, c.end = context.WithCancelCause(context.WithoutCancel(ctx))
@@ -135,7 +138,8 @@ func (h *Host) Serve(ctx context.Context, socket io.ReadWriteCloser, cluster wor
 		if len(c.hello.Workflows) > 0 {
 			tasks.Go(func() { c.watchCluster(cluster) })
 		}
-		err = c.work(c.stopping, cluster)
+		tasks.Go(c.serveMoves)
+		err = c.work(foreign.WithGate(c.stopping, &c.gate), cluster)
 	}
 	c.end(err)
 	tasks.Wait()

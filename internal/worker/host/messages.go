@@ -15,7 +15,7 @@ import (
 const protocol = 1
 
 // features names the options that a host of the first version of the protocol would ignore.
-var features = []string{"queues", "sends", "digests", "memo", "passSignal"}
+var features = []string{"queues", "sends", "digests", "memo", "passSignal", "move"}
 
 // Limits of a hello.
 const (
@@ -39,6 +39,7 @@ type message struct {
 	Crash  *foreign.Crash  `json:"crash"`
 	Ping   *ping           `json:"ping"`
 	Bye    *struct{}       `json:"bye"`
+	Move   *struct{}       `json:"move"`
 	// Progress says that a handler has read a piece of an upload.
 	Progress *beat `json:"progress"`
 	// forMembers says that the line is one of the worker protocol, and not decoded yet.
@@ -83,6 +84,7 @@ type hostBye struct {
 	Message      string     `json:"message,omitempty"`
 	Retry        bool       `json:"retry,omitempty"`
 	Subscription string     `json:"subscription,omitempty"`
+	Moved        bool       `json:"moved,omitempty"`
 }
 
 // decode reads a line. The message does not share its memory.
@@ -95,7 +97,7 @@ func decode(line []byte) (m message, err error) {
 		return message{forMembers: true}, foreign.CheckItems(line, 3) // the effects
 	case "nak", "park", "skip", "get", "frame", "end", "window":
 		return message{forMembers: true}, nil
-	case "hello", "did", "result", "beat", "crash", "ping", "bye", "progress":
+	case "hello", "did", "result", "beat", "crash", "ping", "bye", "move", "progress":
 	default:
 		return m, errors.New("it is no known message")
 	}
@@ -106,7 +108,7 @@ func decode(line []byte) (m message, err error) {
 		return m, err
 	}
 	set := 0
-	for _, is := range []bool{m.Hello != nil, m.Did != nil, m.Result != nil, m.Beat != nil, m.Crash != nil, m.Ping != nil, m.Bye != nil, m.Progress != nil} {
+	for _, is := range []bool{m.Hello != nil, m.Did != nil, m.Result != nil, m.Beat != nil, m.Crash != nil, m.Ping != nil, m.Bye != nil, m.Move != nil, m.Progress != nil} {
 		if is {
 			set++
 		}

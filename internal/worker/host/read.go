@@ -9,6 +9,7 @@ import (
 
 	"github.com/edri-io/edri/event"
 	"github.com/edri-io/edri/internal/base/pace"
+	"github.com/edri-io/edri/internal/base/wakeup"
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
@@ -147,6 +148,8 @@ func (c *conn) take(line []byte) (answers bool, err error) {
 		c.beat(m.Beat)
 	case m.Ping != nil:
 		c.pulse.debug.Store(m.Ping.Debug)
+	case m.Move != nil:
+		wakeup.Send(c.wantsMove)
 	case m.Bye != nil:
 		c.leaving.Store(true)
 		c.leave()

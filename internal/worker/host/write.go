@@ -146,8 +146,10 @@ func (c *conn) write() {
 	if cause != errDone {
 		lines = nil
 	}
-	bye, _ := json.Marshal(map[string]hostBye{"bye": byeOf(cause)}) // it has only texts
-	_, _ = c.socket.Write(append(append(lines, bye...), '\n'))      // the SDK may be gone
+	last := byeOf(cause)
+	last.Moved = cause == errDone && c.gate.IsClosed()
+	bye, _ := json.Marshal(map[string]hostBye{"bye": last})    // it has only texts
+	_, _ = c.socket.Write(append(append(lines, bye...), '\n')) // the SDK may be gone
 }
 
 // logger returns a logger whose warnings and errors go to the SDK. They are about the user's code, and
