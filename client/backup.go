@@ -42,7 +42,7 @@ func (c *Client) Backup(ctx context.Context, o BackupOptions, begin func() (io.W
 		request.Since = append(request.Since, earlier)
 	}
 	var failed error // the writer's error, which a retry at another node cannot fix
-	err := c.ask(ctx, func(ctx context.Context, n *server) error {
+	err := c.askFrom(ctx, c.servers.inOrder, func(ctx context.Context, n *server) error {
 		w, err := begin()
 		if err != nil {
 			failed = err

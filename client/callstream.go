@@ -23,18 +23,18 @@ type (
 )
 
 const (
-	// fewCalls is up to how many calls at a time go by themselves.
+	// fewCalls is how many concurrent calls use separate HTTP requests. Further calls share a stream.
 	fewCalls = 4
-	// callsIdle is after how long without a call the stream ends.
+	// callsIdle is how long the stream stays open without a call.
 	callsIdle = 10 * time.Second
-	// streamlessTime is how long calls go by themselves after a stream without any result: the server may
-	// be of an earlier version, or behind a proxy that holds streams back.
+	// streamlessTime is how long calls use separate requests after a stream has ended without any result. The
+	// server may be an older release, or behind a proxy that buffers streams.
 	streamlessTime = 30 * time.Second
 )
 
-// calls are those that a client has under way at a server. Many share a stream, which costs both sides far
-// less than a request of HTTP for each. If the stream breaks, its calls fail as if their own connections
-// had broken.
+// calls tracks a client's open calls at one server. Concurrent calls share a stream, which costs both
+// sides far less than one HTTP request for each call. If the stream breaks, its calls fail as if their own
+// connections had broken.
 type calls struct {
 	client *Client
 	server *server
@@ -90,7 +90,8 @@ func (c *calls) call(ctx context.Context, request *sendFrame) ([]byte, error) {
 	}
 }
 
-// join puts a call on the stream; nil: it goes by itself, and leave must follow.
+// join puts a call on the stream. If result is nil, the caller must send a separate request, and then call
+// leave.
 func (c *calls) join(request []byte) (id uint64, result chan callResult) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -41,7 +41,7 @@ type Client struct {
 	cancel  context.CancelCauseFunc
 	running sync.WaitGroup // lanes, reads of keys, and the watch of the members
 
-	// watchInterval, firstPatience and leastPatience, but in tests.
+	// These are watchInterval, firstPatience and leastPatience, unless a test changes them.
 	watchEvery, silenceAfter, monitorPatience time.Duration
 
 	mu       sync.Mutex
@@ -144,7 +144,7 @@ func (c *Client) until(ctx context.Context) (_ context.Context, end func()) {
 	return ctx, func() { stop(); cancel(nil) }
 }
 
-// streamEnd is why a stream that was to stay open has ended.
+// streamEnd returns the error for a stream that should have stayed open.
 func streamEnd(err error) *event.Error {
 	if errors.Is(err, io.EOF) {
 		return event.Errorf(event.CodeUnavailable, "server closed the stream")

@@ -16,8 +16,8 @@ import (
 	"github.com/edri-io/edri/internal/base/silence"
 )
 
-// refusals are the servers with which no connection comes about until a person changes
-// something, such as one with a certificate for other hosts.
+// refusals records the servers that the client cannot connect to until a person changes something, such as
+// a certificate for the wrong host.
 type refusals struct {
 	mu   sync.Mutex
 	last map[string]bool // by the base URLs of servers, always with a port
@@ -51,7 +51,7 @@ func (r *refusals) of(server string) bool {
 	return r.last[u.Scheme+"://"+net.JoinHostPort(u.Hostname(), port)]
 }
 
-// tlsDialer connects by TLS, with the certificates of the moment.
+// tlsDialer connects by TLS, and loads the current certificates for each connection.
 type tlsDialer struct {
 	dialer   *net.Dialer
 	source   func() (*tls.Config, error) // nil: the system's authorities
@@ -136,7 +136,8 @@ type plainDialer struct {
 	asked time.Time // when a server was asked last
 }
 
-// askInterval is how seldom servers are asked: they may end connections because they are busy.
+// askInterval is the least time between two checks for TLS. A server may also close connections because it
+// is busy.
 const askInterval = time.Second
 
 func (d *plainDialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
@@ -147,7 +148,7 @@ func (d *plainDialer) dial(ctx context.Context, network, address string) (net.Co
 	return silence.Wrap(&plainConn{Conn: &quietWriter{Conn: conn}, dialer: d, address: address}), nil
 }
 
-// speaksTLS asks a server by the beginning of a handshake.
+// speaksTLS starts a handshake to find out whether a server expects TLS.
 func (d *plainDialer) speaksTLS(address string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -163,7 +164,7 @@ func (d *plainDialer) speaksTLS(address string) bool {
 	if err := conn.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
 		return false
 	}
-	// No name fits this one, and nothing is sent: any certificate is an answer.
+	// No certificate matches this name, so no data is sent. Any certificate proves that the server uses TLS.
 	err = tls.Client(conn, &tls.Config{MinVersion: tls.VersionTLS12, ServerName: "edri.invalid"}).Handshake()
 	unverified := (*tls.CertificateVerificationError)(nil)
 	secured := err == nil || errors.As(err, &unverified) || isAlert(err)

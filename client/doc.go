@@ -80,6 +80,10 @@
 // member must have the epoch that the configured servers reported last. Otherwise its URL now
 // belongs to another cluster, and the client stops using it.
 //
+// Commits, deliveries and workers go to the leader. Other calls begin at the first configured server.
+// If that server is over 1 ms away, the client measures the configured servers in the background. It
+// then moves to the leader, or to a follower that is much nearer; see distance.go.
+//
 // # After a restore
 //
 // A restored cluster gives old revisions to new changes. A client that finds another epoch logs a

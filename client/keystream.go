@@ -2,10 +2,13 @@ package client
 
 import (
 	"context"
+	"errors"
 
 	"github.com/edri-io/edri/api/edriv1/wire"
 	"github.com/edri-io/edri/internal/format/duplex"
 )
+
+var errBetterServer = errors.New("the client has chosen a better server")
 
 // run sends reads until the client is closed. It opens a new stream whenever reads are waiting and no stream is open.
 func (r *keyReads) run() {
@@ -25,6 +28,10 @@ func (r *keyReads) run() {
 		if ctx.Err() != nil {
 			return
 		}
+		if f.err == nil {
+			r.rewind()
+			continue
+		}
 		if progress {
 			pause.succeeded()
 		}
@@ -40,7 +47,8 @@ func (r *keyReads) run() {
 	}
 }
 
-// serve sends reads and receives their results over one stream until it breaks. f says why it broke.
+// serve sends reads and receives answers over one stream, and returns why the stream has ended. It
+// returns no error if the client has chosen a better server. Unanswered reads are then sent again.
 func (r *keyReads) serve(ctx context.Context) (progress bool, f failure) {
 	r.client.learnMembers()
 	n := r.client.servers.any()
@@ -52,6 +60,13 @@ func (r *keyReads) serve(ctx context.Context) (progress bool, f failure) {
 	f = streamFailure(n, duplex.Run(ctx, abort, keysGetStream.open(ctx, n), duplex.User{
 		Take: func(dst []byte) ([]byte, bool) { return duplex.IfAny(r.take(dst)) },
 		Wake: r.wake,
+		Idle: func() bool {
+			r.client.servers.markUsed()
+			if chosen := r.client.servers.chosen.Load(); chosen != nil && chosen != n {
+				abort(errBetterServer)
+			}
+			return false
+		},
 		Accept: func(frame []byte) (err error) {
 			if found, err = wire.SplitFound(found[:0], frame); err != nil {
 				return err
@@ -67,6 +82,9 @@ func (r *keyReads) serve(ctx context.Context) (progress bool, f failure) {
 		},
 		Watch: silenceWatch{n, r.client.silenceAfter, r.owed, &r.patience}.watch,
 	}))
+	if errors.Is(context.Cause(ctx), errBetterServer) {
+		return progress, failure{}
+	}
 	r.client.lost(n, f.err, f.answered)
 	return progress, f
 }

@@ -190,7 +190,7 @@ func (l *lane) assignLocked(c *call) {
 	l.assigned++
 }
 
-// drain lets the stream run dry, and drained reports that it is.
+// drain stops writing to the stream. drained then reports whether all results have come.
 func (l *lane) drain() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -203,17 +203,17 @@ func (l *lane) drained() bool {
 	return l.sent == 0
 }
 
-// hearsOut reports whether to read on although the stream is given up: for a refused
-// commit, while others are under way behind it. They are not executed before it, but the
-// server's answer to each is certain on the stream that carried it first. On the next one
-// a refusal would be an outcome_unknown.
+// hearsOut reports whether to keep reading a stream after the server has refused a commit, because later
+// commits are still unanswered. The server does not execute them before the refused commit. But only the
+// stream that first carried a commit gives a certain answer. On the next stream, a refusal would be an
+// outcome_unknown.
 func (l *lane) hearsOut() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.refused && slices.ContainsFunc(l.queue[:l.sent], func(c *call) bool { return !c.finished && c.heard < c.sends })
 }
 
-// sequence returns the next to be given.
+// sequence returns the next commit's sequence number.
 func (l *lane) sequence() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -13,18 +13,17 @@ import (
 )
 
 const (
-	// locateTimeout bounds the question who leads.
+	// locateTimeout limits a request for a node's status.
 	locateTimeout = 1 * time.Second
-	// watchInterval is how often a lane that is used asks whether another node
-	// leads by now: the old one forwards, which costs more.
+	// watchInterval is how often a busy lane checks whether the leader has changed. A former leader still
+	// forwards commits, but that is slower.
 	watchInterval = 2 * time.Second
-	// maxWatch is how seldom it asks where the leader cannot be reached from here.
+	// maxWatch is the longest pause between these checks, if the client cannot reach the leader.
 	maxWatch = 1 * time.Minute
 )
 
-// locate asks who leads, and returns the epoch of the server that it returns. Where the
-// leader is not known, or not to be reached from here, the server that answered will do:
-// it forwards. With an error it returns the server that it asked.
+// locate returns the leader and its epoch. If the leader is unknown or unreachable, locate returns the
+// server that answered, which forwards calls. With an error it returns the server that it asked.
 func (c *Client) locate(ctx context.Context) (*server, []byte, *event.Error) {
 	n := c.servers.towardsLeader()
 	status, err := c.consult(ctx, n)
@@ -58,7 +57,7 @@ func (c *Client) Epoch(ctx context.Context) (epoch event.Epoch, err error) {
 	return epoch, err
 }
 
-// checkEpoch refuses a cluster that does not have the epoch which a caller means; zero: any.
+// checkEpoch refuses a cluster whose epoch is not want. A zero want accepts every epoch.
 func checkEpoch(want event.Epoch, got []byte) *event.Error {
 	if want.IsZero() || bytes.Equal(want[:], got) {
 		return nil
@@ -66,8 +65,8 @@ func checkEpoch(want event.Epoch, got []byte) *event.Error {
 	return event.Errorf(event.CodeEpochChanged, "the cluster's epoch is no longer %s: it was restored or replaced", want)
 }
 
-// consult asks a server for its status and takes over its view of the cluster. After an
-// error others are asked next.
+// consult asks a server for its status and adopts its view of the cluster. After an error, the next call
+// goes to another server.
 func (c *Client) consult(ctx context.Context, n *server) (*edriv1.StatusResponse, *event.Error) {
 	status, err := n.askStatus(ctx)
 	if err != nil {
@@ -77,7 +76,7 @@ func (c *Client) consult(ctx context.Context, n *server) (*edriv1.StatusResponse
 	return status, c.servers.heed(n, status)
 }
 
-// vet consults a server, before it is called, if another cluster's may stand at its URL.
+// vet checks a server before a call, if its URL may now belong to another cluster.
 func (c *Client) vet(ctx context.Context, n *server) *event.Error {
 	if !c.servers.doubts(n) {
 		return nil
@@ -86,8 +85,8 @@ func (c *Client) vet(ctx context.Context, n *server) *event.Error {
 	return err
 }
 
-// learnMembers makes the client ask for the cluster's members from its first read
-// on: one that only reads is to outlive the servers that it was told of.
+// learnMembers starts the background work that discovers the members and chooses a server. Reads call it,
+// so that a client that only reads also survives the replacement of its configured servers.
 func (c *Client) learnMembers() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -96,10 +95,11 @@ func (c *Client) learnMembers() {
 	}
 	c.learning = true
 	c.running.Go(c.keepLearning)
+	c.running.Go(c.keepChoosing)
 }
 
-// keepLearning asks the server that is read from, at once and then from time to
-// time, until the client is closed.
+// keepLearning asks the current server for the members, at once and then periodically, until the client is
+// closed.
 func (c *Client) keepLearning() {
 	for {
 		wait := c.watchEvery
@@ -130,8 +130,8 @@ func askStatusVia(ctx context.Context, n *server, via connect.HTTPClient) (*edri
 	return response, nil
 }
 
-// lost notes that a server did not serve, and who leads if it said so. answered:
-// the error is the server's own, so that it lives, and may serve in a moment.
+// lost records that a call failed at a server, and the leader if the error names one. answered means that
+// the server itself sent the error, so it is alive and may recover in a moment.
 func (c *Client) lost(n *server, err *event.Error, answered bool) {
 	switch err.Code {
 	case event.CodeUnavailable:
@@ -146,8 +146,8 @@ func (c *Client) lost(n *server, err *event.Error, answered bool) {
 	}
 }
 
-// watch returns the leader's URL when it is another than n's and answers, empty
-// when ctx ends.
+// watch waits until a reachable node other than n leads, and returns that node's URL. It returns "" when
+// ctx ends.
 func (l *lane) watch(ctx context.Context, n *server) string {
 	looks := timing.Backoff{First: l.client.watchEvery, Max: maxWatch}
 	seen := l.sequence()

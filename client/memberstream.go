@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// againPause is how long a settlement that the cluster could not commit waits, twice
-	// as long each time while none can be, up to longestPause.
+	// againPause is the wait before the member resends a settlement that the cluster could not commit. It
+	// doubles with each failure, up to longestPause.
 	againPause   = 20 * time.Millisecond
 	longestPause = time.Second
 	// farewell is how long a member or a worker that leaves may take to end its stream.
@@ -115,7 +115,7 @@ func (s *memberStream) accept(frame []byte) error {
 	return nil
 }
 
-// pause is how long the settlements wait that are to be written again; 0: there are none.
+// pause returns the wait before failed settlements are resent, or 0 if there are none.
 func (m *member) pause() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()

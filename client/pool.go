@@ -17,8 +17,8 @@ type pool struct {
 
 	mu    sync.Mutex
 	lanes []*lane
-	// waiting are the calls that no lane had room for, in order. Bounded by the
-	// number of callers, each of whom waits for his own.
+	// waiting has the calls that no lane had room for, in order. The number of callers bounds it, because each
+	// caller waits for its call.
 	waiting []*call
 	closed  bool
 }
@@ -71,7 +71,7 @@ func (p *pool) placeLocked(c *call) bool {
 	return l.offer(c)
 }
 
-// refill moves waiting calls to the lanes: one has room again.
+// refill moves waiting calls to the lanes, after a lane has made room.
 func (p *pool) refill() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

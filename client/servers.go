@@ -41,8 +41,9 @@ type server struct {
 	http connect.HTTPClient
 	base string // URL before the procedures' names; for a socket it differs from url
 	// clients has a *connect.Client for each procedure that was called, by name.
-	clients sync.Map
-	monitor *monitor // nil: its requests are not watched
+	clients  sync.Map
+	monitor  *monitor // nil: its requests are not watched
+	distance distance // belongs to the chooser
 
 	beginCalls sync.Once
 	calls      *calls // see callsOf
@@ -53,32 +54,34 @@ func newServer(callers callers, address string) *server {
 	return &server{url: address, http: h, base: base}
 }
 
-// shunTime is how long a leader that could not be reached is not tried on
-// another server's word: until the others notice, they still name it.
+// shunTime is how long the client ignores a leader that it could not reach. The other nodes keep naming a
+// failed leader until they notice the failure.
 const shunTime = 1 * time.Second
 
-// heedTime is how long a member that serves is taken to be of the same cluster still.
+// heedTime is how long the client trusts that a discovered member still belongs to its cluster.
 const heedTime = 5 * time.Second
 
-// servers knows the configured nodes, the members that these told of, and who was
-// named as leader.
+// servers tracks the configured nodes, the members that they have reported, and the leader.
 //
-// The configured say which cluster is meant, also when it was restored and has another
-// epoch. The others only count while they have the epoch that these said last: a member
-// may have moved, and another cluster's stand at its old URL.
+// The configured nodes identify the cluster, even after a restore has changed its epoch. A discovered
+// member counts only while it has the epoch that a configured node reported last. The member may have
+// moved, and a node of another cluster may now use its old URL.
 type servers struct {
 	cfg     Config
 	callers callers
-	// level is the feature level that a server has said last, and levelAsked when tracesRuns has asked for it.
+	// level is the feature level that a server reported last. levelAsked is when tracesRuns last asked for it.
 	level      atomic.Uint32
 	levelAsked atomic.Pointer[time.Time]
 	client     *Client // runs the monitors; nil in tests
+	// chosen is the server that the chooser prefers, until that server fails; nil: none.
+	chosen atomic.Pointer[server]
+	used   atomic.Bool // a call was made since the chooser's last review
 
 	mu    sync.Mutex
 	epoch []byte // of the cluster; nil: no server has said it
 	known map[string]*server
-	// urls are all to ask: the configured, then the other members. Without these a
-	// client would lose a cluster whose nodes are replaced one after the other.
+	// urls lists the configured nodes, and then the discovered members. Without the members, a client would
+	// lose a cluster whose nodes are replaced one after the other.
 	urls   []string
 	next   int    // index in urls to ask next
 	leader string // the last that was said to lead; "" when not known
@@ -110,7 +113,8 @@ func (s *servers) atLocked(url string) *server {
 	return n
 }
 
-// heed takes over a server's view of its cluster. After an error others are asked next.
+// heed adopts the epoch, members and feature level from a server's status. After an error, the next call
+// goes to another server.
 func (s *servers) heed(n *server, status *edriv1.StatusResponse) *event.Error {
 	if err := s.speaksForCluster(n, status); err != nil {
 		s.failedAt(n)
@@ -124,8 +128,7 @@ func (s *servers) heed(n *server, status *edriv1.StatusResponse) *event.Error {
 	return nil
 }
 
-// speaksForCluster returns why a server's view of its cluster is not to be followed, nil
-// if it is.
+// speaksForCluster returns an error if the server has not started, or belongs to another cluster.
 func (s *servers) speaksForCluster(n *server, status *edriv1.StatusResponse) *event.Error {
 	if len(status.Epoch) == 0 {
 		return event.Errorf(event.CodeUnavailable, "server %s has not started yet: %s", n.url, status.Reason)
@@ -146,7 +149,7 @@ func (s *servers) doubts(n *server) bool {
 	return !slices.Contains(s.cfg.Servers, n.url) && time.Since(n.heeded) > heedTime
 }
 
-// learn takes over where the members can be asked.
+// learn records the members' URLs.
 func (s *servers) learn(members []*edriv1.Member) {
 	urls := slices.Clip(s.cfg.Servers)
 	for _, m := range members {
@@ -177,26 +180,67 @@ func (s *servers) allAmong(urls []string) bool {
 
 func (s *servers) nextLocked() string { return s.urls[s.next%len(s.urls)] }
 
-// any returns the server to read from: the first configured until it fails.
+// currentLocked returns the chosen server, or else the next server in order.
+func (s *servers) currentLocked() *server {
+	if n := s.chosen.Load(); n != nil {
+		return n
+	}
+	return s.atLocked(s.nextLocked())
+}
+
+func (s *servers) markUsed() { s.used.Store(true) }
+
+// any returns the server for a call that every node can answer.
 func (s *servers) any() *server {
+	s.markUsed()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.currentLocked()
+}
+
+// alternatives returns the server that any would return, and the other configured servers.
+func (s *servers) alternatives() (current *server, others []*server) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	current = s.currentLocked()
+	for _, url := range s.cfg.Servers {
+		if n := s.atLocked(url); n != current && !slices.Contains(others, n) {
+			others = append(others, n)
+		}
+	}
+	return current, others
+}
+
+// forgetLeaderUnless forgets the known leader if a node has named a different one.
+func (s *servers) forgetLeaderUnless(url string) {
+	base, err := s.cfg.memberURL(url)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err == nil && base != s.leader {
+		s.leader = ""
+	}
+}
+
+// inOrder returns the first configured server until it fails. It is for calls whose answer describes the node.
+func (s *servers) inOrder() *server {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.atLocked(s.nextLocked())
 }
 
-// towardsLeader returns the server to ask who leads: the leader as last known,
-// else the next of all.
+// towardsLeader returns the last known leader, or else the same server as any.
 func (s *servers) towardsLeader() *server {
+	s.markUsed()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.leader != "" && s.epoch != nil {
 		return s.atLocked(s.leader)
 	}
-	return s.atLocked(s.nextLocked())
+	return s.currentLocked()
 }
 
-// named records who is said to lead and returns its server; nil where url is
-// empty or did not answer a moment ago.
+// named records the leader's URL and returns its server. It returns nil if url is empty, or if that server
+// failed within shunTime.
 func (s *servers) named(url string) *server {
 	if url == "" {
 		return nil
@@ -220,7 +264,7 @@ func (s *servers) failedAt(n *server) {
 	defer s.mu.Unlock()
 	s.failed[n.url] = time.Now()
 	s.passLocked(n)
-	// Nodes come and go; one that is no member and did not fail lately is forgotten.
+	// Forget a node that is no longer a member and has not failed recently.
 	for url, at := range s.failed {
 		if time.Since(at) > shunTime {
 			delete(s.failed, url)
@@ -248,8 +292,8 @@ func (s *servers) leave(n *server, leaderURL string) {
 	s.named(leaderURL)
 }
 
-// passOver makes others be asked next. Where they name n as the leader, it is:
-// a leader that has just been elected says for a moment that it cannot serve.
+// passOver sends the next call to another server. Unlike failedAt, it lets the client return to n at once
+// if n is named as the leader, because a new leader is unavailable for a moment.
 func (s *servers) passOver(n *server) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -258,6 +302,7 @@ func (s *servers) passOver(n *server) {
 
 func (s *servers) passLocked(n *server) {
 	n.heeded = time.Time{}
+	s.chosen.CompareAndSwap(n, nil)
 	if s.leader == n.url {
 		s.leader = ""
 	}

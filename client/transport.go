@@ -40,8 +40,8 @@ func newHTTPClient(source func() (*tls.Config, error)) *http.Client {
 		HTTP2: &http.HTTP2Config{
 			SendPingTimeout: pingAfter,
 			PingTimeout:     silence.PingTimeout, // see limitSilence
-			// Not the connection's, whose default is 1 GiB: a tail that is not read
-			// would keep the results of commits from coming.
+			// Limit each stream, and leave the connection's buffer at its default of 1 GiB. Otherwise an unread tail
+			// would block the results of commits.
 			MaxReceiveBufferPerStream: 1 << 20,
 		},
 	}
@@ -76,7 +76,7 @@ func limitSilence(conn net.Conn) {
 	silence.Allow(conn, pingAfter+pingTimeout)
 }
 
-// ownTransport says why a server ends its connections at once.
+// ownTransport adds the reason to the error if a server closes a connection at once.
 type ownTransport struct {
 	*http.Transport
 	refusals *refusals

@@ -35,6 +35,7 @@ func TestTypeScriptWorkers(t *testing.T) {
 		"options":      func(t *testing.T) { sdk.run(t, "node", "--test-reporter=spec", "test/options.mjs") },
 		"reference":    func(t *testing.T) { sdk.run(t, "node", "test/reference.mjs", filepath.Join(pythonSDK(t), "../..")) },
 		"lost host":    sdk.keepsAttempts,
+		"distance":     sdk.movesToLeader,
 		"check":        sdk.isChecked,
 		"faults":       sdk.survivesFaults,
 		"signals":      sdk.stopsAtSignals,

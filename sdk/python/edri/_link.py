@@ -11,6 +11,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
 
+from ._distance import REVIEW_SECONDS, Chooser
 from ._errors import Error, NoToken
 from ._inputs import Inputs
 from ._io import Blocking
@@ -48,6 +49,7 @@ class Link:
         self.connected = threading.Event()
         """Set when the first host has answered."""
         self._servers, self._parts, self._wire = list(servers), parts, wire
+        self._chooser = Chooser(servers)
         self._takers = {kind: part for part in parts for kind in part.kinds}
         name = f"{socket.gethostname()}/{os.getpid()}"
         sdk = f"python {__version__}"
@@ -82,15 +84,45 @@ class Link:
         while not self._closed.is_set() and not self.fetching:
             welcomes = self._welcomes
             try:
-                if connection := self._connect(_HURRIED_SECONDS if welcomes and not failures else _SILENCE_SECONDS):
+                if connection := self._connect_to_best(_HURRIED_SECONDS if welcomes and not failures else _SILENCE_SECONDS):
                     with watching(Blocking(), connection.server, self._servers, connection.interrupt):
-                        self._exchange(connection)
-                    return
+                        moved = self._exchange(connection)
+                    if not moved or self._stopping:
+                        return
+                    failures = 0
             except OSError as error:
                 failures = 0 if self._welcomes > welcomes else failures + 1
                 if not self._closed.is_set() and failures % 30 in (0, 3):
                     logger.warning("worker: connecting again: %s", error)
             self._closed.wait(min(1, 0.025 * 2 ** min(failures, 6)) * random.uniform(0.5, 1) if failures else 0.005)
+
+    def _connect_to_best(self, timeout: float) -> WebSocket | None:
+        """Only the first connection waits for a measurement. After a loss, the worker's runs cannot wait."""
+        if connection := self._open_better(timeout):
+            return connection
+        connection = self._connect(timeout)
+        if connection and not self._welcomes:
+            self._chooser.review(connection.server)
+            if better := self._open_better(_HURRIED_SECONDS):
+                connection.close()
+                return better
+        return connection
+
+    def _open_better(self, timeout: float) -> WebSocket | None:
+        server = self._chooser.better
+        self._chooser.better = None
+        if server:
+            self._servers.sort(key=lambda other: other is server)  # after a loss, the lost host comes last
+            with suppress(OSError, Refused, NoToken):
+                return self._open(server, timeout)
+        return None
+
+    def _ask_to_move(self, server: Server, outbox: Outbox, ended: threading.Event) -> None:
+        """Repeats the request while another node is better. The host agrees when no work is running."""
+        while not ended.wait(REVIEW_SECONDS):
+            self._chooser.review(server)
+            if self._chooser.better not in (None, server) and "move" in self._wire.features:
+                outbox.send("move", {})
 
     def _connect(self, timeout: float) -> WebSocket | None:
         """Tries each server once. Raises OSError if another round may help."""
@@ -114,7 +146,7 @@ class Link:
         return None
 
     def _open(self, server: Server, timeout: float) -> WebSocket:
-        return WebSocket(server, "/v1/work", server.headers(), timeout)
+        return WebSocket(server, "/v1/work", server.headers(), timeout + 2 * server.round_trip)
 
     def _raise_if_fatal(self, failures: dict[str, Exception]) -> None:
         """Raises why no server took the connection, unless the parts go on without a host."""
@@ -133,8 +165,8 @@ class Link:
         else:
             raise Error("invalid", f"no server takes a WebSocket: {_PROXY_HINT}; {reasons}")
 
-    def _exchange(self, connection: WebSocket) -> None:
-        """Returns after the host's last goodbye. Raises OSError if the connection is lost."""
+    def _exchange(self, connection: WebSocket) -> bool:
+        """Returns after the host's goodbye, whether the worker is to move. Raises OSError if the connection is lost."""
         self._socket, outbox = connection, Outbox(partial(self._offer, connection))
         connection.set_timeout(_SILENCE_SECONDS)
         hello = dict(self._hello)
@@ -142,13 +174,19 @@ class Link:
             hello.update(part.hello())
         outbox.send("hello", hello)  # before the writer starts, since the host refuses a ping that comes first
         writer = start_thread("writer", lambda: self._write(connection, outbox), pausable=False)
+        ended = threading.Event()
+
+        def on_hello() -> None:
+            if len(self._servers) > 1:
+                start_thread("distance", partial(self._ask_to_move, connection.server, outbox, ended), pausable=False)
+
         try:
             self._wire.outbox = outbox
             if self._stopping:
                 outbox.send("bye", {})
-            if not self._closed.is_set():
-                self._read(connection)
+            return not self._closed.is_set() and self._read(connection, on_hello)
         finally:
+            ended.set()
             outbox.close()
             connection.interrupt()
             writer.join()
@@ -171,7 +209,7 @@ class Link:
                     lines += b'{"ping":{"debug":true}}\n' if debugging else b'{"ping":{}}\n'
                 connection.send(lines)
 
-    def _read(self, connection: WebSocket) -> None:
+    def _read(self, connection: WebSocket, on_hello: Callable[[], None]) -> bool:
         pieces: list[bytes] = []
         while True:
             pieces.append(connection.receive())
@@ -187,11 +225,13 @@ class Link:
                     part.receive(kind, message)
                 elif kind == "hello":
                     self._take_hello(message)
+                    on_hello()
                     logger.info("worker: connected to %s", connection.url)
                 elif kind == "log":
                     _log(message)
                 elif kind == "bye":
-                    return _end(message)
+                    _end(message)
+                    return bool(message.get("moved"))
 
     def _take_hello(self, hello: Message) -> None:
         self._wire.features = frozenset(hello.get("features") or ())

@@ -85,7 +85,7 @@ class _NodeMonitor:
         self._tasks: set[asyncio.Task[None]] = set()
         self._id = ""  # empty until the node has answered
         self._heard = 0.0
-        self._round_trip = _STATUS_SECONDS
+        self._round_trip = max(_STATUS_SECONDS, 2 * place[0].round_trip)  # a status needs a new connection
 
     def start(self, work: Callable[[], Coroutine[Any, Any, None]]) -> bool:
         """Runs work as a task of the loop. Without a loop, it runs on a thread."""

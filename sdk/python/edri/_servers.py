@@ -31,6 +31,9 @@ _CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE---
 class Server:
     """One node."""
 
+    round_trip = 0.0
+    """The shortest measured round trip in seconds, or 0 before the first measurement."""
+
     def __init__(self, url: str, tls: TLS | None, token: Token | None) -> None:
         bare = "://" not in url
         parts = urlsplit(("https://" if tls else "http://") + url if bare else url)

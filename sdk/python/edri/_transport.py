@@ -11,6 +11,7 @@ from contextlib import suppress
 from functools import partial
 from typing import TypeVar
 
+from ._distance import Chooser, least_patience
 from ._epochs import Epochs
 from ._errors import Error, NoToken, OutcomeUnknown
 from ._http import Response, request
@@ -96,11 +97,12 @@ class Tries:
 
 
 class Transport:
-    """Stays with one node until that one fails."""
+    """Stays with one node until that node fails, or the chooser finds a better one."""
 
     def __init__(self, servers: list[Server], timeout: float, io: IO) -> None:
         self.servers, self.timeout, self.io = servers, timeout, io
         self.current = servers[0]
+        self.chooser = Chooser(servers)
         self.epochs = Epochs()
 
     async def call(
@@ -162,8 +164,12 @@ class Attempt:
 
     def __init__(self, transport: Transport, tries: Tries) -> None:
         self._transport, self._tries = transport, tries
+        current = transport.current
+        self._server = transport.chooser.choose(current)
+        if self._server is not current:
+            transport.current = self._server
         # A silent node must leave time for another.
-        self._server, self._patience = transport.current, max(0.1, min(_PATIENCE_SECONDS, tries.left() / 2))
+        self._patience = max(least_patience(self._server), min(_PATIENCE_SECONDS, tries.left() / 2))
         self._process = this_process()  # a reader may be forked before its response ends
         self._connection: Connection | None = None
         self._response: Response | None = None
@@ -236,7 +242,8 @@ class Attempt:
     ) -> T:
         """Repeats a step until it has a result. Each repeat takes up to longest seconds."""
         began, servers = time.monotonic(), self._transport.servers
-        if (result := await step(limit if len(servers) == 1 else min(_GLANCE_SECONDS, limit))) is not None:
+        glance = _GLANCE_SECONDS + self._server.round_trip
+        if (result := await step(limit if len(servers) == 1 else min(glance, limit))) is not None:
             return result
         with watching(self._transport.io, self._server, servers, connection.interrupt) as lost:
             while result is None and not lost.is_set() and (left := began + limit - time.monotonic()) > 0:

@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import { setImmediate } from "node:timers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
+import { Chooser, reviewMs } from "./distance.js";
 import { describe, EdriError, NoToken } from "./errors.js";
 import type { Settings } from "./hosts.js";
 import { InputStore } from "./inputs.js";
@@ -42,6 +43,8 @@ interface Ending extends Closed {
   worked?: boolean;
   /** The node leads, and was left for a follower. */
   leads?: boolean;
+  /** The node was left before the hello, for a node that is measured to be better. */
+  far?: boolean;
 }
 
 export class Link {
@@ -50,13 +53,19 @@ export class Link {
   readonly inputs = new InputStore();
   readonly #shared = new Int32Array(new SharedArrayBuffer(12));
   readonly #stopping = new AbortController();
+  readonly #chooser: Chooser;
+  /** Only the first connection waits for a measurement. After a loss, the worker's runs cannot wait. */
+  #measuresFirst: boolean;
   #thread?: Worker;
   #open = false;
   #lines = "";
   #flushIsDue = false;
   #onMessage: (message: FromThread) => void = () => {};
 
-  constructor(private readonly settings: Settings) {}
+  constructor(private readonly settings: Settings) {
+    this.#chooser = new Chooser(settings.hosts);
+    this.#measuresFirst = settings.hosts.length > 1;
+  }
 
   /** Drops the line if there is no connection. */
   send(line: string): void {
@@ -115,6 +124,7 @@ export class Link {
       });
     } finally {
       ended.abort();
+      this.#chooser.close();
       this.#open = false;
       this.#onMessage = () => {};
       clearInterval(looking);
@@ -141,21 +151,27 @@ export class Link {
     let mayLead = servers.length === 1;
     let renewed = false;
     while (!ended.aborted && (!this.#stopping.signal.aborted || worker.busy())) {
+      if (this.#chooser.better) {
+        index = servers.indexOf(this.#chooser.better);
+        this.#chooser.better = undefined;
+        mayLead = true;
+      }
       const server = servers[index++ % servers.length];
       const rounds = Math.floor(failures / servers.length);
-      const { reason, answer, bye, worked, leads } = await this.#serve(
+      const { reason, answer, bye, worked, leads, far } = await this.#serve(
         server,
         worker,
         mayLead || rounds > 0,
-        Math.min(1000 << Math.min(rounds, 4), 10_000),
+        Math.min(1000 << Math.min(rounds, 4), 10_000) + 2 * server.roundTripMs,
         ended,
       );
-      if (bye && !bye.code) return;
+      if (bye && !bye.code && !bye.moved) return;
       if (worked) {
         failures = 0;
         mayLead = true;
         renewed = false;
       }
+      if (far || bye?.moved) continue;
       const error = bye
         ? new EdriError(bye.code, bye.message ?? "")
         : answer
@@ -198,7 +214,13 @@ export class Link {
     }
     const ending: Partial<Ending> = {};
     const unwatch = watchNode(server, this.settings.hosts, () => this.#post({}));
-    ended.addEventListener("abort", unwatch);
+    const over = new AbortController();
+    const end = () => {
+      unwatch();
+      over.abort();
+    };
+    ended.addEventListener("abort", end);
+    void this.#askToMove(server, ending, over.signal);
     const closed = await new Promise<Closed>((resolve, reject) => {
       const take = (message: FromThread) => {
         if (typeof message === "string") return this.#open && this.#receive(message, worker, ending);
@@ -210,9 +232,7 @@ export class Link {
         }
         ending.leads = message.opened?.leads && !mayLead;
         if (ending.leads) return this.#post({});
-        this.#open = true;
-        this.send(JSON.stringify({ hello: worker.hello() }));
-        if (this.#stopping.signal.aborted) this.send('{"bye":{}}');
+        this.#greet(server, worker, ending, over.signal).catch(reject);
       };
       this.#onMessage = (message) => {
         try {
@@ -223,10 +243,35 @@ export class Link {
       };
       this.#post({ address, timeoutMs });
     }).finally(() => {
-      unwatch();
-      ended.removeEventListener("abort", unwatch);
+      end();
+      ended.removeEventListener("abort", end);
     });
     return { ...ending, ...closed, reason: `${address.url}: ${closed.reason}` };
+  }
+
+  /** Says hello on a new connection, or closes the first connection if another node is better. */
+  async #greet(server: Server, worker: Served, ending: Partial<Ending>, over: AbortSignal): Promise<void> {
+    if (this.#measuresFirst) {
+      this.#measuresFirst = false;
+      await this.#chooser.review(server);
+      if (over.aborted) return;
+      ending.far = this.#chooser.better !== undefined;
+      if (ending.far) return this.#post({});
+    }
+    this.#open = true;
+    this.send(JSON.stringify({ hello: worker.hello() }));
+    if (this.#stopping.signal.aborted) this.send('{"bye":{}}');
+  }
+
+  /** Repeats the request while another node is better. The host agrees when no work is running. */
+  async #askToMove(server: Server, ending: Partial<Ending>, over: AbortSignal): Promise<void> {
+    for (;;) {
+      await sleep(reviewMs, undefined, { signal: over }).catch(() => {});
+      if (over.aborted) return;
+      await this.#chooser.review(server);
+      const isWorse = (this.#chooser.better ?? server) !== server;
+      if (isWorse && ending.worked && !over.aborted && this.features.has("move")) this.send('{"move":{}}');
+    }
   }
 
   #receive(lines: string, worker: Served, ending: Partial<Ending>): void {

@@ -88,7 +88,7 @@ class NodeMonitor {
       }
     });
     // In steps, so that a program which blocks its thread does not use up the node's time.
-    const stepMs = (statusMs + 2 * this.#roundTripMs) / 5;
+    const stepMs = (statusMs + 2 * Math.max(this.#roundTripMs, this.server.roundTripMs)) / 5;
     for (let step = 0; step < 5 && this.server.heard < began; step++) await sleep(stepMs, undefined, { ref: false });
     if (this.server.heard >= began) await Promise.race([asked, sleep(stepMs, undefined, { ref: false })]);
     return this.server.heard >= began;

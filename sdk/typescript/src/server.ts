@@ -56,6 +56,8 @@ export interface Address {
 export class Server {
   /** When the node last began an answer. */
   heard = 0;
+  /** The shortest measured round trip, or 0 before the first measurement. */
+  roundTripMs = 0;
   readonly #requests = new Set<http.ClientRequest>();
   readonly url: string;
   readonly #protocol: typeof http;

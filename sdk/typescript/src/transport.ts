@@ -1,6 +1,7 @@
 // Calls with retries and failover. Any node takes any call.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { Chooser, leastPatienceMs } from "./distance.js";
 import { Epochs } from "./epochs.js";
 import { EdriError, hasCode, NoToken } from "./errors.js";
 import { refuseClient } from "./guards.js";
@@ -53,9 +54,10 @@ interface CallOptions {
   signal?: AbortSignal;
 }
 
-/** Stays with one node until that one fails. */
+/** Stays with one node until that node fails, or the chooser finds a better one. */
 export class Transport {
   readonly epochs: Epochs;
+  readonly #chooser: Chooser;
   #current = 0;
 
   constructor(
@@ -63,6 +65,7 @@ export class Transport {
     readonly timeoutMs: number,
     readonly warn: (message: string, error: unknown) => void,
   ) {
+    this.#chooser = new Chooser(servers);
     this.epochs = new Epochs(warn);
   }
 
@@ -101,8 +104,10 @@ export class Transport {
     options: CallOptions & { tries: Tries; headers: Record<string, string> },
   ): AsyncGenerator<string> {
     const { tries, headers, waitMs = 0, signal } = options;
+    this.#current = this.servers.indexOf(this.#chooser.choose(this.server));
+    const leastMs = leastPatienceMs(this.server);
     // A silent node must leave time for another.
-    const silenceMs = Math.max(100, Math.min(patienceMs, tries.leftMs / 2)) + Math.min(waitMs, tries.leftMs);
+    const silenceMs = Math.max(leastMs, Math.min(patienceMs, tries.leftMs / 2)) + Math.min(waitMs, tries.leftMs);
     const index = this.#current;
     const unwatch = watchNode(this.servers[index], this.servers, () => this.servers[index].abandon());
     try {
@@ -143,6 +148,7 @@ export class Transport {
   }
 
   close(): void {
+    this.#chooser.close();
     for (const server of this.servers) server.close();
   }
 }

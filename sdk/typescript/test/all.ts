@@ -2,6 +2,7 @@
 // They share its proxy, so they run in one process, one after the other.
 import "./calls.js";
 import "./consume.js";
+import "./distance.js";
 import "./values.js";
 import "./waits.js";
 import "./features.js";

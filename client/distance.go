@@ -1,0 +1,181 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/internal/base/timing"
+)
+
+// The SDKs for Python and TypeScript choose their node by the same rule and the same values (ADR 124).
+const (
+	// nearRoundTrip is the distance up to which a client stays with its node.
+	nearRoundTrip = time.Millisecond
+	// firstReview delays the first measurement, so that a short program makes none.
+	firstReview = 500 * time.Millisecond
+	// reviewInterval is how often a client in use asks its node who leads.
+	reviewInterval = 5 * time.Second
+	// Load can spoil a survey of the servers. So a survey that finds nothing better is repeated, after
+	// pauses that double up to surveyInterval.
+	firstSurveyPause = 4 * time.Second
+	surveyInterval   = time.Minute
+	// A measurement takes minSamples round trips, and up to maxSamples if they fit into sampleTime.
+	minSamples = 2
+	maxSamples = 30
+	sampleTime = 100 * time.Millisecond
+)
+
+// distance is what the client has measured at one address.
+type distance struct {
+	// shortest has the shortest round trip ever measured, by node id. Load cannot raise a minimum, so
+	// load never moves a client.
+	shortest map[string]time.Duration
+	lastID   string
+	// balanced says that nodes take turns at this address, so the address does not lead to the leader.
+	balanced bool
+}
+
+// add records a round trip, and returns the node's shortest round trip.
+func (d *distance) add(id string, roundTrip time.Duration) time.Duration {
+	if before, seen := d.shortest[id]; seen {
+		roundTrip = min(roundTrip, before)
+		d.balanced = d.balanced || id != d.lastID
+	}
+	if d.shortest == nil {
+		d.shortest = map[string]time.Duration{}
+	}
+	d.shortest[id], d.lastID = roundTrip, id
+	return roundTrip
+}
+
+// candidate is a node that has answered a measurement.
+type candidate struct {
+	server    *server
+	status    *edriv1.StatusResponse
+	roundTrip time.Duration
+	leads     bool
+}
+
+// cost doubles a follower's distance, because a follower passes most calls on to the leader.
+func (c *candidate) cost() time.Duration {
+	if c.leads {
+		return c.roundTrip
+	}
+	return 2 * c.roundTrip
+}
+
+// better returns the cheapest other node if it saves at least a quarter, and else nil. Items of others may be nil.
+func (c *candidate) better(others []*candidate) (best *server) {
+	limit := c.cost() * 3 / 4
+	for _, other := range others {
+		if other == nil || !bytes.Equal(other.status.Epoch, c.status.Epoch) || other.status.Version != c.status.Version {
+			continue
+		}
+		if other.cost() < limit {
+			best, limit = other.server, other.cost()
+		}
+	}
+	return best
+}
+
+// chooser moves a client's reads and requests to the best configured server. One goroutine owns it.
+type chooser struct {
+	servers    *servers
+	leaderID   string // at the last survey
+	nextSurvey time.Time
+	pauses     timing.Backoff
+}
+
+// keepChoosing reviews the choice of server while the client is in use.
+func (c *Client) keepChoosing() {
+	// At a socket the client is a different caller, with different rights.
+	if len(c.cfg.Servers) < 2 || c.checking || slices.ContainsFunc(c.cfg.Servers, isSocket) {
+		return
+	}
+	ch := chooser{servers: c.servers}
+	for pause := firstReview; timing.Sleep(c.ctx, pause) == nil; pause = reviewInterval {
+		if c.servers.used.Swap(false) {
+			ch.review(c.ctx)
+		}
+	}
+}
+
+// review measures the configured servers if the leader has changed or the last survey is old.
+func (ch *chooser) review(ctx context.Context) {
+	current, others := ch.servers.alternatives()
+	own := current.probe(ctx)
+	if own == nil || own.status.LeaderId == ch.leaderID && time.Now().Before(ch.nextSurvey) {
+		return
+	}
+	if own.status.LeaderId != ch.leaderID {
+		ch.pauses = timing.Backoff{First: firstSurveyPause, Max: surveyInterval}
+	}
+	ch.leaderID, ch.nextSurvey = own.status.LeaderId, time.Now().Add(surveyInterval)
+	own.sample(ctx, nearRoundTrip)
+	ch.servers.forgetLeaderUnless(own.status.LeaderUrl)
+	if own.roundTrip <= nearRoundTrip {
+		return
+	}
+	found := make([]*candidate, len(others))
+	var measuring sync.WaitGroup
+	for i, n := range others {
+		measuring.Go(func() {
+			found[i] = n.probe(ctx)
+			if found[i] != nil {
+				found[i].sample(ctx, 0)
+			}
+		})
+	}
+	measuring.Wait()
+	if best := own.better(found); best != nil {
+		ch.servers.cfg.Logger.Debug("moving to a better node", "from", current.url, "to", best.url)
+		ch.servers.chosen.Store(best)
+		return
+	}
+	ch.nextSurvey = time.Now().Add(ch.pauses.Next())
+}
+
+// probe asks a server for its status. It returns nil unless the node is ready.
+func (n *server) probe(ctx context.Context) *candidate {
+	began := time.Now()
+	status, err := askStatusVia(ctx, n, n.http)
+	if err != nil || !status.Ready {
+		return nil
+	}
+	roundTrip := n.distance.add(status.NodeId, time.Since(began))
+	return &candidate{n, status, roundTrip, status.NodeId == status.LeaderId && !n.distance.balanced}
+}
+
+// sample times the node's cheapest route on the open connection. It stops at a round trip that is short enough.
+func (c *candidate) sample(ctx context.Context, enough time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, locateTimeout)
+	defer cancel()
+	first := time.Now()
+	for i := range maxSamples {
+		began := time.Now()
+		if c.roundTrip <= enough || i >= minSamples && began.Sub(first) > sampleTime || !c.server.isLive(ctx) {
+			return
+		}
+		c.roundTrip = c.server.distance.add(c.status.NodeId, time.Since(began))
+	}
+}
+
+func (n *server) isLive(ctx context.Context) bool {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.base+"/livez", nil)
+	if err != nil {
+		return false
+	}
+	response, err := n.http.Do(request)
+	if err != nil {
+		return false
+	}
+	defer response.Body.Close()
+	_, err = io.Copy(io.Discard, response.Body)
+	return err == nil && response.StatusCode == http.StatusOK
+}

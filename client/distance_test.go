@@ -1,0 +1,161 @@
+package client
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edri-io/edri/api/edriv1"
+	"github.com/edri-io/edri/api/edriv1/wire"
+)
+
+// zones is a network in virtual time, with the nodes a, b and c. The client begins at a.
+type zones struct {
+	mu       sync.Mutex
+	ms       [3]float64 // the round trips; 0: the node is down
+	leader   string
+	changeC  func(*edriv1.StatusResponse)
+	requests int
+}
+
+func (z *zones) RoundTrip(r *http.Request) (*http.Response, error) {
+	id := r.URL.Hostname()
+	z.mu.Lock()
+	z.requests++
+	ms := z.ms[id[0]-'a']
+	status := &edriv1.StatusResponse{NodeId: id, LeaderId: cmp.Or(z.leader, "c"), Ready: true, Epoch: []byte("e")}
+	if id == "c" && z.changeC != nil {
+		z.changeC(status)
+	}
+	z.mu.Unlock()
+	if ms == 0 {
+		return nil, errors.New("down")
+	}
+	time.Sleep(time.Duration(ms * float64(time.Millisecond)))
+	body, err := proto.Marshal(status)
+	w := httptest.NewRecorder()
+	w.Header().Set("Content-Type", r.Header.Get("Content-Type"))
+	_, _ = w.Write(body)
+	return w.Result(), err
+}
+
+func (z *zones) with(change func()) {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	change()
+}
+
+func (z *zones) client(t *testing.T) *Client {
+	c, err := New(Config{Servers: []string{"http://a:1", "http://b:1", "http://c:1"}, HTTPClient: &http.Client{Transport: z}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	c.launch(c.keepChoosing)
+	return c
+}
+
+// wantNodes uses a client for some time, and checks the sequence of its nodes.
+func wantNodes(t *testing.T, c *Client, d time.Duration, want string) {
+	t.Helper()
+	var used []byte
+	for began := time.Now(); time.Since(began) < d; time.Sleep(100 * time.Millisecond) {
+		used = append(used, c.servers.any().url[len("http://")])
+	}
+	if got := string(slices.Compact(used)); got != want {
+		t.Errorf("got the nodes %s, want %s", got, want)
+	}
+}
+
+func TestAClientChoosesItsNodeByDistance(t *testing.T) {
+	t.Parallel()
+	far := [3]float64{20, 20, 20}
+	for name, test := range map[string]struct {
+		zones *zones
+		want  string
+	}{
+		"all near":          {&zones{ms: [3]float64{0.9, 0.1, 0.1}}, "a"},
+		"all far":           {&zones{ms: far}, "ac"},
+		"beside a follower": {&zones{ms: [3]float64{20, 2, 20}}, "ab"},
+		"small gain":        {&zones{ms: [3]float64{20, 16, 32}}, "a"},
+		"leader is down":    {&zones{ms: [3]float64{20, 20, 0}}, "a"},
+		"not ready":         {&zones{ms: far, changeC: func(s *edriv1.StatusResponse) { s.Ready = false }}, "a"},
+		"another cluster":   {&zones{ms: far, changeC: func(s *edriv1.StatusResponse) { s.Epoch = []byte("x") }}, "a"},
+		"another release":   {&zones{ms: far, changeC: func(s *edriv1.StatusResponse) { s.Version = "old" }}, "a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { wantNodes(t, test.zones.client(t), 3*time.Minute, test.want) })
+		})
+	}
+}
+
+func TestAClientFollowsElectionsButNotLoad(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		z := &zones{ms: [3]float64{20, 20, 20}}
+		c := z.client(t)
+		wantNodes(t, c, 400*time.Millisecond, "a")
+		z.with(func() {
+			if z.requests > 0 {
+				t.Errorf("a short program made %d measurements", z.requests)
+			}
+		})
+		wantNodes(t, c, time.Second, "ac")
+		c.servers.failedAt(c.servers.any())
+		wantNodes(t, c, 50*time.Second, "a")
+		z.with(func() { z.leader = "b" })
+		wantNodes(t, c, 6*time.Second, "ab")
+		z.with(func() { z.ms[1] = 300 })
+		wantNodes(t, c, 3*time.Minute, "b")
+	})
+}
+
+func TestALoadBalancerDoesNotCountAsTheLeader(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		z := &zones{ms: [3]float64{20, 20, 20}}
+		c := z.client(t)
+		for _, id := range []string{"a", "b", "a", "c"} {
+			z.with(func() { z.changeC = func(s *edriv1.StatusResponse) { s.NodeId = id } })
+			wantNodes(t, c, 2*time.Minute, "a")
+		}
+	})
+}
+
+func TestReadsOfKeysMoveToTheChosenServer(t *testing.T) {
+	t.Parallel()
+	cluster := newFakeCluster(t, 2)
+	var once sync.Once
+	moved := make(chan struct{})
+	cluster.found = func(n *fakeNode, keys []string) ([]wire.KeyFound, error) {
+		if n.index == 1 {
+			once.Do(func() { close(moved) })
+		}
+		return foundKeys(keys...), nil
+	}
+	c, ctx := cluster.client(t, Config{}), testContext(t)
+	_, others := c.servers.alternatives()
+	for i := range 100 {
+		if _, err := c.Bucket("b").Get(ctx, strconv.Itoa(i), KeyReadOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		c.servers.chosen.Store(others[0])
+	}
+	select {
+	case <-moved:
+	default:
+		t.Error("the stream of keys has stayed at the first server")
+	}
+	if status, err := c.Status(ctx); err != nil || status.NodeID != "n0" {
+		t.Errorf("got the status of %q, %v, want the status of the first server", status.NodeID, err)
+	}
+}
