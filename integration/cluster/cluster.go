@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/edri-io/edri/integration/line"
 	"github.com/edri-io/edri/internal/base/timing"
 )
 
@@ -28,12 +29,15 @@ type Config struct {
 	Args []string
 	// Env are further environment variables, as NAME=value.
 	Env []string
+	// RoundTrip is a delay that proxies add between the first nodes. By default there are no proxies.
+	RoundTrip time.Duration
 }
 
 // Cluster is a set of nodes of which each knows the others as its peers.
 type Cluster struct {
 	cfg   Config
 	nodes []*Node
+	line  *line.Line // between the nodes; nil without Config.RoundTrip
 }
 
 // pollInterval is how often a condition that nothing announces is looked at.
@@ -68,16 +72,36 @@ func New(cfg Config) (*Cluster, error) {
 		return nil, fmt.Errorf("start cluster: %w", err)
 	}
 	c := &Cluster{cfg: cfg}
-	var peers []string
+	var reachedAt, peers []string
 	for i := range cfg.Nodes {
 		n := c.newNode(addresses[2*i], addresses[2*i+1])
 		c.nodes = append(c.nodes, n)
-		peers = append(peers, n.Name+"="+n.Raft)
+		reachedAt = append(reachedAt, n.Raft)
 	}
-	for _, n := range c.nodes {
+	if cfg.RoundTrip > 0 {
+		if c.line, err = line.Open(reachedAt...); err != nil {
+			return nil, fmt.Errorf("start cluster: %w", err)
+		}
+		c.line.Set(line.Fault{Delay: cfg.RoundTrip / 2})
+		reachedAt = c.line.Addresses()
+	}
+	for i, n := range c.nodes {
+		peers = append(peers, n.Name+"="+reachedAt[i])
+	}
+	for i, n := range c.nodes {
 		n.args = c.arguments(n, "--peers", strings.Join(peers, ","))
+		if c.line != nil {
+			n.args = append(n.args, "--raft-advertise", reachedAt[i])
+		}
 	}
 	return c, nil
+}
+
+// BreakConnections closes the open connections between the nodes. It does nothing without Config.RoundTrip.
+func (c *Cluster) BreakConnections() {
+	if c.line != nil {
+		c.line.Break()
+	}
 }
 
 // newNode returns the node after those that there are.
@@ -183,7 +207,12 @@ func (c *Cluster) KillAll() error {
 }
 
 // Close kills the nodes that still run. It may be called more than once.
-func (c *Cluster) Close() error { return c.KillAll() }
+func (c *Cluster) Close() error {
+	if c.line != nil {
+		defer c.line.Close()
+	}
+	return c.KillAll()
+}
 
 // WaitReady waits until every node that runs says that it is ready.
 func (c *Cluster) WaitReady(ctx context.Context) error {
