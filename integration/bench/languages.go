@@ -15,11 +15,12 @@ import (
 	"github.com/edri-io/edri/integration/cluster"
 )
 
-// A language's program has three roles, by its arguments:
+// A language's program has four roles, by its arguments:
 //
 //	work                              is a worker of the workflow $BENCH_WORKFLOW, by default bench-steps
 //	append SECONDS                    appends with 64 calls under way, and prints the rate
 //	handle SECONDS SUBSCRIPTION MOST  handles 64 events at a time, up to MOST in all, and prints the rate
+//	trips SECONDS                     prints the latencies of distant.callLatencies, as a JSON array of nanoseconds
 //
 // Go's side runs in this process.
 type language struct {
@@ -72,6 +73,13 @@ func (l *languageBench) rateOf(ctx context.Context, lang language, role string, 
 
 // withWorker calls f while a worker in a language is connected to some servers.
 func (l *languageBench) withWorker(ctx context.Context, lang language, servers []string, f func() error) error {
+	if lang.command == nil { // a worker in Go connects to the leader's advertised address
+		w, err := l.work(ctx, stepsInGo)
+		if err != nil {
+			return err
+		}
+		return errors.Join(f(), w.stop())
+	}
 	log := filepath.Join(l.dir, "worker.log")
 	p := cluster.NewProcess(lang.name, log, lang.command[0], lang.environment(servers), lang.command[1], "work")
 	if err := p.Start(); err != nil {

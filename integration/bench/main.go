@@ -154,6 +154,7 @@ var all = []struct {
 	{"growth", (*bench).growth, "space, cold start, queries and appends at each of -sizes; the defaults need 20 GB"},
 	{"followers", (*bench).followers, "delay of a tail at a follower divided by that at the leader; beside etcd after 'make peers'"},
 	{"peers", (*bench).peers, "appends and deliveries beside those of NATS and etcd, after 'make peers'"},
+	{"distance", (*bench).distance, "round trips of calls and steps, and rates at a round trip of 2 ms, beside NATS and etcd; after 'make peers'"},
 	{"large", (*bench).largeEvents, "appends of 16 KiB beside NATS, after 'make peers'"},
 	{"scattered", (*bench).scattered, "puts of random keys at 700,000 keys, divided by the first 100,000; beside etcd after 'make peers'"},
 	{"capped", (*bench).capped, "writes with a state four times a node's memory, divided by the same with memory to spare; beside etcd after 'make peers'; needs 6 GB and the right to make cgroups"},
@@ -187,6 +188,8 @@ type bench struct {
 	settings
 	dir     string
 	cluster *cluster.Cluster
+	// roundTrip is the delay that proxies add in front of the other systems' servers; 0: no proxies.
+	roundTrip time.Duration
 }
 
 // edri runs the command line, its output being this command's.

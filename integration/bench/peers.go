@@ -16,6 +16,7 @@ import (
 
 	measured "github.com/edri-io/edri/bench"
 	"github.com/edri-io/edri/integration/cluster"
+	"github.com/edri-io/edri/integration/line"
 )
 
 // peerNodes are the servers of each system that edri is compared with.
@@ -193,7 +194,10 @@ type peer struct {
 	name, dir string
 	clients   []string // addresses for clients
 	others    []string // addresses for each other
-	servers   []*cluster.Process
+	// The servers listen at these addresses. They differ from clients and others if line is set.
+	clientsListen, othersListen []string
+	line                        *line.Line
+	servers                     []*cluster.Process
 }
 
 // start starts the servers, each with the arguments that it is given.
@@ -206,7 +210,14 @@ func (b *bench) start(name, binary string, args func(p *peer, i int) ([]string, 
 	if err != nil {
 		return nil, err
 	}
-	p := &peer{name: name, dir: dir, clients: addresses[:peerNodes], others: addresses[peerNodes:]}
+	p := &peer{name: name, dir: dir, clientsListen: addresses[:peerNodes], othersListen: addresses[peerNodes:]}
+	if b.roundTrip > 0 {
+		if p.line, err = openLine(b.roundTrip, addresses...); err != nil {
+			return nil, err
+		}
+		addresses = p.line.Addresses()
+	}
+	p.clients, p.others = addresses[:peerNodes], addresses[peerNodes:]
 	for i := range peerNodes {
 		own, err := args(p, i)
 		if err == nil {
@@ -226,6 +237,9 @@ func (p *peer) path(i int, what string) string { return filepath.Join(p.dir, p.s
 
 // end kills the servers that run.
 func (p *peer) end() error {
+	if p.line != nil {
+		defer p.line.Close()
+	}
 	var errs []error
 	for _, s := range p.servers {
 		if s.Running() {
@@ -246,9 +260,9 @@ func (b *bench) startNATSAs(name string, more func(i int) string) (*peer, error)
 		config := fmt.Sprintf(`server_name: %s
 listen: %q
 jetstream: { domain: %s, store_dir: %q, sync_interval: always, max_file_store: 100GB }
-cluster: { name: %[3]s, listen: %[5]q, routes: ["nats-route://%s"] }
+cluster: { name: %[3]s, listen: %[5]q, advertise: %q, routes: ["nats-route://%s"] }
 %s
-`, p.server(i), p.clients[i], name, p.path(i, "data"), p.others[i], strings.Join(p.others, `", "nats-route://`), more(i))
+`, p.server(i), p.clientsListen[i], name, p.path(i, "data"), p.othersListen[i], p.others[i], strings.Join(p.others, `", "nats-route://`), more(i))
 		return []string{"--config", p.path(i, "conf")}, os.WriteFile(p.path(i, "conf"), []byte(config), 0o600)
 	})
 }
@@ -282,8 +296,8 @@ func (b *bench) startEtcd() (*peer, error) {
 		client, other := "http://"+p.clients[i], "http://"+p.others[i]
 		return []string{
 			"--name", p.server(i), "--data-dir", p.path(i, "data"), "--log-level", "warn",
-			"--listen-client-urls", client, "--advertise-client-urls", client,
-			"--listen-peer-urls", other, "--initial-advertise-peer-urls", other,
+			"--listen-client-urls", "http://" + p.clientsListen[i], "--advertise-client-urls", client,
+			"--listen-peer-urls", "http://" + p.othersListen[i], "--initial-advertise-peer-urls", other,
 			"--initial-cluster", strings.Join(members, ","),
 		}, nil
 	})

@@ -5,7 +5,8 @@
 //	peers nats deliver HOST:PORT,... CLIENTS DURATION
 //	peers nats copy LEAF:PORT,...,HUB:PORT,... CLIENTS DURATION
 //	peers nats catchup LEAF:PORT,...,HUB:PORT,... CLIENTS DURATION
-//	peers etcd append HOST:PORT,... CLIENTS DURATION
+//	peers nats spaced-append HOST:PORT,... CLIENTS DURATION
+//	peers etcd append|get|spaced-append|spaced-get HOST:PORT,... CLIENTS DURATION
 //	peers dbos workflow POSTGRES-URL CLIENTS DURATION
 //
 // It is a module of its own, and so deep that make test-all does not build it: the client

@@ -16,24 +16,40 @@ import (
 	"github.com/edri-io/edri/internal/base/sample"
 )
 
-// etcdAppend puts each event under a key of its own.
-func etcdAppend(ctx context.Context, servers []string, clients int, duration time.Duration) (bench.Figure, error) {
-	leader, err := etcdLeader(ctx, servers)
-	if err != nil {
-		return bench.Figure{}, fmt.Errorf("find etcd's leader: %w", err)
-	}
-	connections := make([]*clientv3.Client, min(clients, maxConnections))
-	for i := range connections {
-		if connections[i], err = openEtcd(leader); err != nil {
+// etcdPut puts an event under a key of its own.
+func etcdPut(ctx context.Context, c *clientv3.Client, prefix string, client, n int) error {
+	_, err := c.Put(ctx, fmt.Sprintf("%s/%d/%d", prefix, client, n), string(sample.Order(eventBytes)))
+	return err
+}
+
+// etcdGet is a linearizable read of one small key.
+func etcdGet(ctx context.Context, c *clientv3.Client, prefix string, _, _ int) error {
+	_, err := c.Get(ctx, prefix)
+	return err
+}
+
+// etcdLoad repeats a call at the leader. The call gets a new prefix for its keys, which is also an existing key.
+func etcdLoad(repeat loop, do func(ctx context.Context, c *clientv3.Client, prefix string, client, n int) error) load {
+	return func(ctx context.Context, servers []string, clients int, duration time.Duration) (bench.Figure, error) {
+		leader, err := etcdLeader(ctx, servers)
+		if err != nil {
+			return bench.Figure{}, fmt.Errorf("find etcd's leader: %w", err)
+		}
+		connections := make([]*clientv3.Client, min(clients, maxConnections))
+		for i := range connections {
+			if connections[i], err = openEtcd(leader); err != nil {
+				return bench.Figure{}, err
+			}
+			defer connections[i].Close()
+		}
+		prefix := "bench/" + rand.Text()[:10]
+		if _, err := connections[0].Put(ctx, prefix, "1"); err != nil {
 			return bench.Figure{}, err
 		}
-		defer connections[i].Close()
+		return repeat(ctx, clients, duration, func(ctx context.Context, client, n int) error {
+			return do(ctx, connections[client%len(connections)], prefix, client, n)
+		})
 	}
-	run := rand.Text()[:10]
-	return bench.Loop(ctx, clients, warmup, duration, func(ctx context.Context, client, n int) error {
-		_, err := connections[client%len(connections)].Put(ctx, fmt.Sprintf("bench/%s/%d/%d", run, client, n), string(sample.Order(eventBytes)))
-		return err
-	})
 }
 
 func openEtcd(server string) (*clientv3.Client, error) {

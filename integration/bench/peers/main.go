@@ -14,6 +14,7 @@ import (
 
 	"github.com/edri-io/edri/bench"
 	"github.com/edri-io/edri/integration/bench/internal/delay"
+	"github.com/edri-io/edri/integration/bench/internal/spaced"
 )
 
 const (
@@ -30,13 +31,37 @@ const (
 // load does one kind of work on a server.
 type load func(ctx context.Context, servers []string, clients int, duration time.Duration) (bench.Figure, error)
 
+// call makes a client's call number n.
+type call = func(ctx context.Context, client, n int) error
+
+// loop has clients repeat a call.
+type loop func(ctx context.Context, clients int, duration time.Duration, do call) (bench.Figure, error)
+
+func closedLoop(ctx context.Context, clients int, duration time.Duration, do call) (bench.Figure, error) {
+	return bench.Loop(ctx, clients, warmup, duration, do)
+}
+
+// spacedLoop measures only the median latency, of calls at random times.
+func spacedLoop(ctx context.Context, clients int, duration time.Duration, do call) (bench.Figure, error) {
+	if _, err := spaced.Median(ctx, clients, 0, spaced.Timed(do)); err != nil { // opens the connections
+		return bench.Figure{}, err
+	}
+	median, err := spaced.Median(ctx, clients, duration, spaced.Timed(do))
+	return bench.Figure{P50: median}, err
+}
+
 var loads = map[string]load{
-	"nats append":  natsAppend(eventBytes),
-	"nats large":   natsAppend(largeBytes),
+	"nats append":  natsAppend(closedLoop, eventBytes),
+	"nats large":   natsAppend(closedLoop, largeBytes),
 	"nats deliver": natsDeliver,
 	"nats copy":    natsCopy,
 	"nats catchup": natsCatchUp,
-	"etcd append":  etcdAppend,
+	"etcd append":  etcdLoad(closedLoop, etcdPut),
+	"etcd get":     etcdLoad(closedLoop, etcdGet),
+
+	"nats spaced-append": natsAppend(spacedLoop, eventBytes),
+	"etcd spaced-append": etcdLoad(spacedLoop, etcdPut),
+	"etcd spaced-get":    etcdLoad(spacedLoop, etcdGet),
 
 	"etcd scattered":      etcdScattered,
 	"etcd watch-leader":   etcdWatch(delay.Leader),
@@ -57,7 +82,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) != 5 || loads[args[0]+" "+args[1]] == nil {
-		return errors.New("usage: peers nats|etcd append|large|deliver|copy|catchup|scattered|watch-leader|watch-follower HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
+		return errors.New("usage: peers nats|etcd append|get|spaced-append|spaced-get|large|deliver|copy|catchup|scattered|watch-leader|watch-follower HOST:PORT,... CLIENTS DURATION, or peers dbos workflow POSTGRES-URL CLIENTS DURATION")
 	}
 	clients, err := strconv.Atoi(args[3])
 	if err != nil || clients < 1 {

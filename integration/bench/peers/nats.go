@@ -111,14 +111,14 @@ func (s *natsStream) publish(size int) func(ctx context.Context, client, n int) 
 }
 
 // natsAppend appends events with data of a size.
-func natsAppend(size int) load {
+func natsAppend(repeat loop, size int) load {
 	return func(ctx context.Context, servers []string, clients int, duration time.Duration) (bench.Figure, error) {
 		s, err := openNATS(ctx, servers, "append", min(clients, maxConnections))
 		if err != nil {
 			return bench.Figure{}, err
 		}
 		defer s.close()
-		return bench.Loop(ctx, clients, warmup, duration, s.publish(size))
+		return repeat(ctx, clients, duration, s.publish(size))
 	}
 }
 

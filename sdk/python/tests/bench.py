@@ -4,7 +4,8 @@ import asyncio
 import os
 import sys
 import time
-from random import getrandbits
+from random import getrandbits, uniform
+from statistics import median_high
 
 import edri
 from edri import flow
@@ -69,9 +70,37 @@ def handle(seconds, subscription, most):
     app.run()
 
 
+async def median_nanoseconds(clients, seconds, call):
+    latencies, end = [], time.monotonic() + seconds
+
+    async def repeat(client):
+        while time.monotonic() < end:
+            await asyncio.sleep(uniform(0, seconds / 10))
+            began = time.monotonic_ns()
+            await call(client)
+            latencies.append(time.monotonic_ns() - began)
+
+    await asyncio.gather(*map(repeat, clients))
+    return median_high(latencies)
+
+
+async def trips(seconds):
+    clients = [edri.AsyncClient() for _ in range(32)]
+    await median_nanoseconds(clients, 3, lambda client: client.put("bench.trip", 1))  # they choose their node
+    calls = (
+        lambda client: client.append("bench/0", edri.Event("bench.language", order())),
+        lambda client: client.get("bench.trip"),
+        lambda client: client.call(edri.Event("bench.trip", 1)),
+    )
+    print([await median_nanoseconds(some, seconds, call) for call in calls for some in (clients[:1], clients)])
+    await asyncio.gather(*(client.close() for client in clients))
+
+
 if sys.argv[1] == "work":
     work()
 elif sys.argv[1] == "append":
     asyncio.run(append(float(sys.argv[2])))
+elif sys.argv[1] == "trips":
+    asyncio.run(trips(float(sys.argv[2])))
 else:
     handle(float(sys.argv[2]), sys.argv[3], int(sys.argv[4]))

@@ -1,5 +1,6 @@
 // TypeScript's side of `make bench ARGS='-only steps,versions'`. integration/bench/languages.go explains the roles.
 import { argv, env } from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Client, eventType, handler, step, work, workflow } from "edri";
 
 const underWay = 64;
@@ -54,4 +55,38 @@ function handle(): Promise<void> {
   return work({ handlers: [take], signal: stop.signal });
 }
 
-await (role === "work" ? workflows() : role === "append" ? append() : handle());
+type Call = (client: Client) => Promise<unknown>;
+
+async function medianNanoseconds(clients: Client[], duration: number, call: Call): Promise<number> {
+  const latencies: number[] = [];
+  const first = performance.now();
+  const repeat = async (client: Client) => {
+    while (since(first) < duration) {
+      await sleep(Math.random() * duration * 100);
+      const began = performance.now();
+      await call(client);
+      latencies.push(Math.round(since(began) * 1e9));
+    }
+  };
+  await Promise.all(clients.map(repeat));
+  return latencies.sort((a, b) => a - b)[Math.floor(latencies.length / 2)];
+}
+
+async function trips(): Promise<void> {
+  const clients = Array.from({ length: 32 }, () => new Client());
+  await medianNanoseconds(clients, 3, (client) => client.put("bench.trip", 1)); // they choose their node
+  const calls: Call[] = [
+    (client) => client.append("bench/0", { type: "bench.language", data: order() }),
+    (client) => client.get("bench.trip"),
+    (client) => client.call({ type: "bench.trip" }),
+  ];
+  const medians = [];
+  for (const call of calls) {
+    for (const some of [clients.slice(0, 1), clients]) medians.push(await medianNanoseconds(some, Number(seconds), call));
+  }
+  console.log(JSON.stringify(medians));
+  await Promise.all(clients.map((client) => client.close()));
+}
+
+const roles: Record<string, () => Promise<void>> = { work: workflows, append, handle, trips };
+await roles[role]();
