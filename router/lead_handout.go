@@ -18,6 +18,7 @@ func (d *dispatcher) take(v *core.View, q *queue, rec *log.Record, h *event.Head
 	case ok && claimed.member != nil:
 		q.takeKey(it)
 		d.hold(q, it, claimed)
+		it.lease.charge(len(rec.Event))
 	case it.position <= q.start:
 		// The previous leader may have delivered this event and crashed because of it. Commit its pending row first,
 		// so that the next leader counts this attempt.

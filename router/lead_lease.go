@@ -104,6 +104,7 @@ func (d *dispatcher) adopt(q *queue, m *Member, h Held) bool {
 		return false
 	}
 	d.hold(q, it, l)
+	d.chargeResumed(q, it)
 	return true
 }
 

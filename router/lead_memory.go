@@ -29,13 +29,28 @@ type pushMemory struct {
 
 func (q *queue) pushes() bool { return q.Config.Target != nil && q.Config.Target.Push != "" }
 
-// charge adds the memory of a new push to its member's total. The node keeps the event twice: decoded, and as the
+// charge adds the memory of a push to its member's total. The node keeps the event twice: decoded, and as the
 // request's body.
 func (l *lease) charge(eventBytes int) {
 	if m := l.member; m.queue.pushes() && m.fetch == nil {
 		l.memory = requestBytes + 2*int64(eventBytes)
 		m.addMemory(l.memory)
 	}
+}
+
+// chargeResumed charges a lease that a member has resumed. The event's size comes from the journal, because another
+// leader may have delivered the event.
+func (d *dispatcher) chargeResumed(q *queue, it *item) {
+	if !q.pushes() {
+		return
+	}
+	v := d.node.View()
+	defer v.Close()
+	eventBytes := 0 // If the event cannot be read, for example after a purge, only the request counts.
+	if rec, err := v.Journal().Get(it.position); err == nil {
+		eventBytes = len(rec.Event)
+	}
+	it.lease.charge(eventBytes)
 }
 
 // refund undoes charge. A second call does nothing.

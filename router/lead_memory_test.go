@@ -64,3 +64,29 @@ func TestEachEndOfALeaseFreesItsMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestAResumedLeaseUsesAsMuchMemoryAsBefore(t *testing.T) {
+	t.Parallel()
+	for name, interrupt := range map[string]func(*stage, *seat){
+		"second connection": func(*stage, *seat) {},
+		"broken connection": func(_ *stage, m *seat) { m.m.Leave(false) },
+		"election":          func(s *stage, _ *seat) { s.elect() },
+	} {
+		for _, hasRows := range []bool{false, true} {
+			s := pushStage(t)
+			m := s.join("s", "n1", 3)
+			s.run()
+			if hasRows {
+				m.acks(1)
+				s.run()
+			}
+			want := s.d.pushMemory.used["n1"]
+			interrupt(s, m)
+			s.rejoin(m, "s", 0)
+			s.run()
+			if got := s.d.pushMemory.used["n1"]; got != want || got == 0 {
+				t.Errorf("%s, pending rows %v: the node uses %d bytes, want %d", name, hasRows, got, want)
+			}
+		}
+	}
+}
