@@ -49,13 +49,19 @@ func note(s string) string {
 
 // cut returns valid UTF-8 of at most n bytes.
 func cut(s string, n int) string {
+	// A replacement character can be longer than the bytes that it replaces, so truncate a second time.
+	return truncate(strings.ToValidUTF8(truncate(s, n), "\uFFFD"), n)
+}
+
+// truncate returns at most n bytes of s, without splitting a character.
+func truncate(s string, n int) string {
 	if len(s) > n {
 		for n > 0 && !utf8.RuneStart(s[n]) {
 			n--
 		}
 		s = s[:n]
 	}
-	return strings.ToValidUTF8(s, "\uFFFD")
+	return s
 }
 
 // check returns an error if the cluster would refuse the start.
