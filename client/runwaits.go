@@ -26,16 +26,16 @@ type (
 // request for each run.
 type RunWaiter struct {
 	client *Client
+	ctx    context.Context // ends when the waiter or its client is closed
+	cancel context.CancelCauseFunc
 
 	mu     sync.Mutex
 	stream *waitStream // nil until the first wait
-	closed bool
 }
 
 // waitStream is one stream of the WaitMany procedure.
 type waitStream struct {
-	abort context.CancelCauseFunc
-	wake  chan struct{} // wakes the sender when there is something to send
+	wake chan struct{} // wakes the sender when there is something to send
 
 	mu    sync.Mutex
 	tags  uint64
@@ -50,47 +50,51 @@ type waited struct {
 }
 
 // RunWaiter returns a new waiter. Close it after use.
-func (c *Client) RunWaiter() *RunWaiter { return &RunWaiter{client: c} }
+func (c *Client) RunWaiter() *RunWaiter {
+	ctx, cancel := context.WithCancelCause(c.ctx)
+	return &RunWaiter{client: c, ctx: ctx, cancel: cancel}
+}
 
 // Wait works like Client.WaitRun.
 func (w *RunWaiter) Wait(ctx context.Context, run RunID) (RunOutcome, error) {
+	waiting, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(w.ctx, cancel)()
 	var m *edriv1.RunOutcome
-	err := w.client.await(ctx, w.client.servers.towardsLeader, func(ctx context.Context, n *server) error {
+	err := w.client.await(waiting, w.client.servers.towardsLeader, func(ctx context.Context, n *server) error {
 		s, err := w.open(n)
-		if err != nil {
-			return err
+		if err == nil {
+			m, err = s.wait(ctx, run)
 		}
-		m, err = s.wait(ctx, run)
+		if w.ctx.Err() != nil {
+			cancel() // AfterFunc may not have run yet, and await must not blame the node.
+		}
 		return err
 	})
+	if err != nil && w.ctx.Err() != nil {
+		return RunOutcome{}, withCause(event.Errorf(event.CodeUnavailable, "cannot wait for the run"), ErrClosed)
+	}
 	if err != nil {
 		return RunOutcome{}, notEnded(ctx, run, err)
 	}
 	return newOutcomeOf(run.ID, m)
 }
 
-// Close ends the waits that are under way.
-func (w *RunWaiter) Close() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.closed = true
-	if w.stream != nil {
-		w.stream.abort(nil)
-	}
-}
+// Close ends the waits that are under way. These waits and all later waits return an error that wraps ErrClosed.
+func (w *RunWaiter) Close() { w.cancel(ErrClosed) }
 
 // open returns the current stream. If no stream is open, it opens a stream to n.
 func (w *RunWaiter) open(n *server) (*waitStream, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.closed {
-		return nil, withCause(event.Errorf(event.CodeUnavailable, "cannot wait for the run"), ErrClosed)
+	if w.ctx.Err() != nil {
+		return nil, ErrClosed
 	}
 	if w.stream != nil && !w.stream.ended() {
 		return w.stream, nil
 	}
-	ctx, abort := context.WithCancelCause(w.client.ctx)
-	s := &waitStream{abort: abort, wake: make(chan struct{}, 1), waits: map[uint64]chan waited{}}
+	ctx, abort := context.WithCancelCause(w.ctx)
+	s := &waitStream{wake: make(chan struct{}, 1), waits: map[uint64]chan waited{}}
 	w.stream = s
 	go func() {
 		s.end(duplex.Run(ctx, abort, workflowsWaitMany.open(ctx, n), duplex.User{
