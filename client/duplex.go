@@ -44,4 +44,8 @@ func (a *alarm) rang() bool {
 	return true
 }
 
-func (a *alarm) stop() { a.timer.Stop() }
+// stop disarms the alarm.
+func (a *alarm) stop() {
+	a.timer.Stop()
+	a.armed = false
+}

@@ -7,6 +7,7 @@ import (
 	"runtime/pprof"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/edri-io/edri/api/edriv1/edriv1connect"
@@ -110,4 +111,18 @@ func runsAStream(t *testing.T) bool {
 		}
 	}
 	return false
+}
+
+func TestAStoppedAlarmCanBeSetAgain(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		a := newAlarm(func() {})
+		a.set(time.Hour)
+		a.stop()
+		a.set(time.Second)
+		time.Sleep(time.Minute)
+		if !a.rang() {
+			t.Error("the alarm did not ring")
+		}
+	})
 }
