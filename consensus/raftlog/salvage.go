@@ -100,7 +100,7 @@ func (s *salvage) intact(info types.SegmentInfo, tail bool) (part salvagedPart, 
 		first := info.BaseIndex
 		for at := int64(fileHeader); err != nil; {
 			// There is damage after the offset at. Retry from the next batch.
-			begin, index := s.nextBatch(b, at)
+			begin, index := s.nextBatch(b, at, info.BaseIndex)
 			if begin == 0 {
 				return err
 			}
@@ -141,8 +141,8 @@ func (s *salvage) sound(path string, b []byte, info types.SegmentInfo, found sca
 }
 
 // nextBatch returns the offset and first index of the next batch after an offset. It returns zeros if no such batch
-// begins at or before the index s.applied+1.
-func (s *salvage) nextBatch(b []byte, after int64) (begin int64, index uint64) {
+// begins between the segment's base index and the index s.applied+1.
+func (s *salvage) nextBatch(b []byte, after int64, base uint64) (begin int64, index uint64) {
 	for at := (after + 7) &^ 7; at+frameHeader < int64(len(b)); at += frameHeader {
 		f, ok := parseFrame(b[at:])
 		if !ok || f.kind != frameEntry || f.length < recordHeader+recordTrailer || f.end(at) > int64(len(b)) {
@@ -152,7 +152,7 @@ func (s *salvage) nextBatch(b []byte, after int64) (begin int64, index uint64) {
 		if size, ok := recordLength(record); !ok || size != len(record) || checkRecord(record) != nil {
 			continue
 		}
-		if i, _ := recordBatch(record); i == recordIndex(record) && i <= s.applied+1 {
+		if i, _ := recordBatch(record); i == recordIndex(record) && base <= i && i <= s.applied+1 {
 			return at, i
 		}
 	}

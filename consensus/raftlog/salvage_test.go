@@ -130,3 +130,25 @@ func TestSalvageKeepsWhatTheStateLacks(t *testing.T) {
 		}
 	}
 }
+
+// A misdirected write can put intact batches of an earlier segment into a later segment.
+func TestSalvageSkipsBatchesOfAnEarlierSegment(t *testing.T) {
+	t.Parallel()
+	d := damageDirs(t)["closed"]
+	segments, err := filepath.Glob(filepath.Join(d.dir, "*.wal"))
+	if err != nil || len(segments) < 2 {
+		t.Fatalf("got the segments %q, %v", segments, err)
+	}
+	earlier, err := os.ReadFile(segments[0])
+	later, err2 := os.ReadFile(segments[1])
+	if err := errors.Join(err, err2); err != nil {
+		t.Fatal(err)
+	}
+	copy(later[fileHeader:], earlier[fileHeader:][:2*damageEntryBytes])
+	if err := os.WriteFile(segments[1], later, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if !trySalvage(t, d, d.dir, 120) { // the entry 120 is in the second segment
+		t.Error("the intact end of the log was not salvaged")
+	}
+}
