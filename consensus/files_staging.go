@@ -119,6 +119,7 @@ func (s *staging) clear() error {
 
 func (s *staging) clearLocked() error {
 	clear(s.sound)
+	clear(s.good) // A segment may be damaged by the time of the next transfer.
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
 		return fmt.Errorf("list staged segments: %w", err)

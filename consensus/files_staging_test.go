@@ -98,3 +98,13 @@ func TestAFileIsLinkedOrCopied(t *testing.T) {
 		t.Errorf("got %q, %v", b, err)
 	}
 }
+
+func TestALaterTransferChecksTheNodesOwnSegmentsAgain(t *testing.T) {
+	t.Parallel()
+	s := newStaging(t.TempDir(), nil)
+	segment := transport.Segment{First: 5}
+	s.setOwnChecked(segment)
+	if err := s.clear(); err != nil || s.isOwnChecked(segment) {
+		t.Errorf("the segment still counts as checked, or %v", err)
+	}
+}
