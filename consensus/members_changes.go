@@ -16,6 +16,9 @@ const (
 	// changePatience is how long a membership change waits for a node that does not answer. Then the change is
 	// abandoned, so that another can begin.
 	changePatience = time.Minute
+	// anyConfiguration tells Raft not to check which configuration a step is based on. Only the leader's driver changes
+	// the configuration, and it reads the configuration anew before each step.
+	anyConfiguration = 0
 )
 
 // driver executes membership changes while this node leads. Its fields are valid for one term, and losing them is
@@ -127,11 +130,11 @@ func (d *driver) take(c core.Change, known knownMembers, s step) error {
 	newID, oldID := raft.ServerID(c.New), raft.ServerID(c.Old)
 	switch s.do {
 	case stepAdd:
-		return d.configure(r.AddNonvoter(newID, raft.ServerAddress(newID), known.index, enqueueTimeout))
+		return d.configure(r.AddNonvoter(newID, raft.ServerAddress(newID), anyConfiguration, enqueueTimeout))
 	case stepPromote:
-		return d.configure(r.AddVoter(newID, raft.ServerAddress(newID), known.index, enqueueTimeout))
+		return d.configure(r.AddVoter(newID, raft.ServerAddress(newID), anyConfiguration, enqueueTimeout))
 	case stepRemoveOld:
-		return d.configure(r.RemoveServer(oldID, known.index, enqueueTimeout))
+		return d.configure(r.RemoveServer(oldID, anyConfiguration, enqueueTimeout))
 	case stepHandOver:
 		ctx, cancel := context.WithTimeout(ms.lifetime, 2*time.Second)
 		defer cancel()
@@ -160,7 +163,7 @@ func (d *driver) wait(c core.Change, known knownMembers, s step) error {
 		return nil
 	}
 	if id := raft.ServerID(c.New); known.suffrage(id) == raft.Nonvoter {
-		if err := d.configure(d.members.raft.Load().RemoveServer(id, known.index, enqueueTimeout)); err != nil {
+		if err := d.configure(d.members.raft.Load().RemoveServer(id, anyConfiguration, enqueueTimeout)); err != nil {
 			return err
 		}
 	}

@@ -17,7 +17,6 @@ const deadAfter = 2 * time.Second
 // knownMembers has the cluster's members and any membership change in progress.
 type knownMembers struct {
 	servers  []raft.Server
-	index    uint64 // the configuration's index as Raft reports it; always 0 in raft 1.7.3
 	pending  *core.Change
 	expected map[string]string
 	removed  map[string]bool
@@ -28,7 +27,7 @@ func (ms *members) knownMembers() (knownMembers, error) {
 	if err := future.Error(); err != nil {
 		return knownMembers{}, fmt.Errorf("read configuration: %w", err)
 	}
-	k := knownMembers{servers: future.Configuration().Servers, index: future.Index(), removed: map[string]bool{}}
+	k := knownMembers{servers: future.Configuration().Servers, removed: map[string]bool{}}
 	v := ms.core.View()
 	defer v.Close()
 	members, err := v.Members()
