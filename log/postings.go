@@ -3,6 +3,7 @@ package log
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	"github.com/edri-io/edri/event"
 )
@@ -104,7 +105,7 @@ func decodePostings(dst []event.Position, key, value []byte) ([]event.Position, 
 	}
 	b = b[n:]
 	last := p + event.Position(span)
-	dst = append(dst, p)
+	dst = append(slices.Grow(dst, int(count)), p)
 	for range count - 1 {
 		if len(b) == 0 {
 			return nil, errPostings
@@ -118,7 +119,7 @@ func decodePostings(dst []event.Position, key, value []byte) ([]event.Position, 
 		}
 		b = b[n:]
 		p += event.Position(d)
-		dst = append(dst, p)
+		dst = append(slices.Grow(dst, int(count)), p)
 	}
 	if p != last || len(b) != 0 {
 		return nil, errPostings
