@@ -50,9 +50,12 @@ func without(list []*queue, q *queue) []*queue {
 func (m *matcher) matching(h *event.Header, stream string, stamp int64) iter.Seq[*queue] {
 	return func(yield func(*queue) bool) {
 		var cache filter.Cache
-		for q := range m.candidates(h) {
-			if matches(&q.Subscription, h, stream, stamp, &cache) && !yield(q) {
-				return
+		// A nested loop over m.candidates would move h to the heap, which costs an allocation for each delivery.
+		for _, list := range [...][]*queue{m.byType[string(h.Type)], m.others} {
+			for _, q := range list {
+				if matches(&q.Subscription, h, stream, stamp, &cache) && !yield(q) {
+					return
+				}
 			}
 		}
 	}
