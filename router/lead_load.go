@@ -136,7 +136,7 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 		if err := old.loadBarriers(v); err != nil {
 			return err
 		}
-		d.refilter(old)
+		d.dropAhead(old) // The filter may have changed.
 		d.matcher.add(old)
 		for _, m := range slices.Clone(old.members) {
 			if err := m.superseded(old); err != nil {
@@ -168,8 +168,8 @@ func (d *dispatcher) reload(v *core.View, name string) error {
 	return nil
 }
 
-// refilter drops the events that were read ahead with the old filter, so that their positions are read again.
-func (d *dispatcher) refilter(q *queue) {
+// dropAhead drops the events that were read ahead, so that their positions are read again.
+func (d *dispatcher) dropAhead(q *queue) {
 	q.matched = q.position(d.live)
 	d.setLive(q, false)
 	q.more = false

@@ -42,6 +42,8 @@ type queue struct {
 	// ahead holds the matching events in (matched, aheadTo] that were read but not yet delivered.
 	ahead   []log.Record
 	aheadTo event.Position
+	// deletions has the purges and retention rules that applied when ahead was read.
+	deletions log.Deletions
 
 	// start is the last position that a previous leader may have delivered without committing a pending row.
 	start event.Position

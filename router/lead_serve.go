@@ -10,6 +10,13 @@ import (
 	"github.com/edri-io/edri/log"
 )
 
+// Starting a read of the journal costs much more than reading one more event. So a queue with few credits reads up to
+// readAheadEvents events at a time, as long as they fit into readAheadBytes together.
+const (
+	readAheadEvents = 32
+	readAheadBytes  = 16 << 10
+)
+
 // feed reads new events once, and passes them to all queues that have caught up.
 func (d *dispatcher) feed() (more bool, err error) {
 	v := d.node.View()
@@ -175,6 +182,12 @@ func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 	if q.live || q.full() {
 		return nil
 	}
+	if d.liveQueues == 0 {
+		d.live = v.Mark.Last // feed does not update d.live while no queue is live.
+	}
+	if j := v.Journal(); len(q.ahead) > 0 && (q.deletions != j.Deletions() || q.ahead[0].Position < j.First()) {
+		d.dropAhead(q) // Some of these events may have been deleted since they were read.
+	}
 	if len(q.ahead) == 0 {
 		if err := d.read(v, q); err != nil {
 			return err
@@ -207,14 +220,11 @@ func (d *dispatcher) serveFresh(v *core.View, q *queue) error {
 	return nil
 }
 
-// read fills q.ahead with the matching events after q.matched, as many as there are credits for. Without credits, it
-// only scans up to the next match.
+// read fills q.ahead with the matching events after q.matched, as many as there are credits for. If these events are few
+// and small, it reads some more; see readAheadEvents. Without credits, it only scans up to the next match.
 func (d *dispatcher) read(v *core.View, q *queue) error {
 	if q.more && q.free() == 0 && q.claimsTo <= q.matched {
 		return nil
-	}
-	if d.liveQueues == 0 {
-		d.live = v.Mark.Last // feed does not update d.live while no queue is live.
 	}
 	query := queryOf(&q.Config)
 	// Retention or a purge may have deleted the next events. The read then starts after them.
@@ -224,6 +234,7 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 		want = batchEvents
 	}
 	q.more, q.aheadTo = false, max(q.matched, query.To)
+	q.deletions = v.Journal().Deletions()
 	if query.From > query.To {
 		return nil
 	}
@@ -248,12 +259,13 @@ func (d *dispatcher) read(v *core.View, q *queue) error {
 		if !selected {
 			continue
 		}
-		if len(q.ahead) >= want || aheadBytes >= pushAheadBytes && q.pushes() {
+		fitsAhead := want > 0 && len(q.ahead) < readAheadEvents && aheadBytes+len(rec.Event) <= readAheadBytes
+		if len(q.ahead) >= want && !fitsAhead || aheadBytes >= pushAheadBytes && q.pushes() {
 			q.more, q.aheadTo = true, rec.Position-1
 			return nil
 		}
 		if len(q.ahead) == 0 {
-			q.ahead = make([]log.Record, 0, min(want, int(query.To-rec.Position)+1))
+			q.ahead = make([]log.Record, 0, min(max(want, readAheadEvents), int(query.To-rec.Position)+1))
 		}
 		q.ahead = append(q.ahead, rec.Clone())
 		aheadBytes += len(rec.Event)
