@@ -153,9 +153,9 @@ func (b *bench) keyRates(ctx context.Context, c contender, found rates) error {
 
 func (b *bench) deliveryRates(ctx context.Context, c contender, found rates) error {
 	var r report.DeliverReport
-	err := b.once(ctx, c, &r, "deliver --credits 1,64 --max-backlog 50000 --live-duration 100ms --append-duration "+b.duration.String())
+	err := b.once(ctx, c, &r, "deliver --credits 1,64,256 --max-backlog 50000 --live-duration 100ms --append-duration "+b.duration.String())
 	for _, d := range r.Drains {
-		found[fmt.Sprintf("deliveries, %2d credits", d.Credits)] = d.PerSecond
+		found[fmt.Sprintf("deliveries, %3d credits", d.Credits)] = d.PerSecond
 	}
 	found["requests, 1 caller"] = r.Request.Request.PerSecond
 	return err
