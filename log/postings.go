@@ -119,7 +119,7 @@ func decodePostings(dst []event.Position, key, value []byte) ([]event.Position, 
 		}
 		b = b[n:]
 		p += event.Position(d)
-		dst = append(slices.Grow(dst, int(count)), p)
+		dst = append(dst, p)
 	}
 	if p != last || len(b) != 0 {
 		return nil, errPostings
