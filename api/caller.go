@@ -197,6 +197,7 @@ func Identify(rights Rights, refusals *Refusals, next http.Handler) http.Handler
 			return
 		}
 		c.refused(err)
+		c.shutOut(err)
 		refuse(w, r, err)
 	})
 }

@@ -9,8 +9,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/edri-io/edri/api/edriv1/edriv1connect"
 	"github.com/edri-io/edri/core"
 	"github.com/edri-io/edri/event"
+	"github.com/edri-io/edri/internal/worker/host"
 )
 
 const (
@@ -27,6 +29,9 @@ type Refusals struct {
 	// names its object is refused. granted reports whether the principal has got the right since. If the commit had a
 	// handler's effects, settles is the right to consume the handler's subscription.
 	Lacked func(principal string, right, settles core.Right, granted func() bool)
+	// ShutOut, if set before the first request, is called when a worker or a consumer is refused before it has named
+	// its workflows or subscriptions: it has no role, or no valid credential.
+	ShutOut func(serves core.Object)
 
 	total  *prometheus.CounterVec
 	logger *slog.Logger
@@ -91,5 +96,26 @@ func (c caller) lackedIn(right, settles core.Right) {
 	granted := func() bool { return c.needs(right) == nil }
 	if c.refusals != nil && c.refusals.Lacked != nil && !granted() {
 		c.refusals.Lacked(c.principal, right, settles, granted)
+	}
+}
+
+// servedBy has the paths that workers and consumers call when they connect, and the kinds of work that they serve.
+var servedBy = map[string][]core.Object{
+	host.Path:                                   {core.Workflows, core.Subscriptions},
+	edriv1connect.ClusterStatusProcedure:        {core.Workflows}, // a Go worker first asks for the epoch
+	edriv1connect.WorkflowsDefineProcedure:      {core.Workflows},
+	edriv1connect.WorkflowsWorkProcedure:        {core.Workflows},
+	edriv1connect.SubscriptionsCreateProcedure:  {core.Subscriptions},
+	edriv1connect.SubscriptionsDeliverProcedure: {core.Subscriptions},
+	edriv1connect.SubscriptionsFetchProcedure:   {core.Subscriptions},
+}
+
+// shutOut reports a worker or a consumer that may not call at all.
+func (c caller) shutOut(err *event.Error) {
+	if c.refusals == nil || c.refusals.ShutOut == nil || err.Code != event.CodeDenied && err.Code != event.CodeUnauthenticated {
+		return
+	}
+	for _, object := range servedBy[c.path] {
+		c.refusals.ShutOut(object)
 	}
 }

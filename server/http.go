@@ -32,6 +32,7 @@ func (s *Server) openHTTP(hosts []string) error {
 		return err
 	}
 	refusals.Lacked = s.lockouts.Refused
+	refusals.ShutOut = s.lockouts.ShutOut
 	streams, endStreams := context.WithCancel(context.Background()) // ended by stop
 	handler, err := api.Handler(api.Config{
 		Node:        s.node,

@@ -103,6 +103,48 @@ func TestWorkThatAMissingPermissionBlocksSaysSo(t *testing.T) {
 	g.shows("", func() (string, error) { return g.alarmsFor(g.admin), nil })
 }
 
+func TestWorkOfAProgramWithoutARoleOrValidTokenSaysSo(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	const cause = "a program without a role or a valid credential was refused"
+	for _, as := range []string{"nobody", "expired"} {
+		t.Run(as, func(t *testing.T) {
+			t.Parallel()
+			g := newGate(t)
+			g.bind("nobody", access.Worker)
+			g.fine(g.admin.UnbindRole(g.ctx, "token/nobody", access.Worker))
+			g.tokens["expired"] = "expired"
+			flow := workflows.Define("order", 1, speak.Do)
+			g.startFlow(flow, "order", "")
+			for _, name := range []string{"idle", "mail"} {
+				g.subscribe(access.Admin, event.Subscription{Name: name, StreamPrefix: name + "/"})
+			}
+			g.put("mail/1", "mail.wanted", "1")
+			serveAs := func(name string) {
+				g.workAs(name, flow)
+				c := g.as(name)
+				g.background(func(ctx context.Context) error {
+					_ = c.Consume(ctx, "mail", managers.Consumer{Handle: func(context.Context, managers.Delivery) (s managers.Settlement) { return s }})
+					return nil
+				})
+			}
+			serveAs(as)
+			await(g.ctx, t, cause, func() bool { return strings.Count(g.alarmsFor(g.admin), cause) == 2 })
+			g.fine(g.admin.BindRole(g.ctx, access.Anonymous, access.Reader)) // so that the console needs no login
+			pages := g.withConsole(http.NotFoundHandler())
+			for path, want := range map[string]bool{"run?id=order": true, "subscription?name=mail": true, "subscription?name=idle": false} {
+				page := httptest.NewRecorder()
+				pages.ServeHTTP(page, httptest.NewRequestWithContext(g.ctx, http.MethodGet, "/console/"+path, nil))
+				if strings.Contains(page.Body.String(), cause) != want {
+					t.Errorf("the page %s is:\n%s", path, page.Body)
+				}
+			}
+			serveAs(access.Admin)
+			g.shows("", func() (string, error) { return g.alarmsFor(g.admin), nil })
+		})
+	}
+}
+
 func TestRefusedEffectsOfAFetchedEventAreAnAlarmUntilItIsSettled(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

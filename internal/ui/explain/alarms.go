@@ -33,8 +33,8 @@ const (
 	adviceToRepair = "Fix the cause, then retry the runs. Dismiss failed runs that need no retry."
 )
 
-// lacksPermission follows the name in an alarm about a missing permission.
-const lacksPermission = " is blocked by a missing permission: "
+// lacksPermission is a part of every alarm about a missing permission.
+const lacksPermission = " blocked by a missing permission: "
 
 // alarmKinds sorts alarms by their texts, which nodes of every release send. The first match counts.
 // The group of a pattern is the name, and follows the command.
@@ -42,9 +42,9 @@ var alarmKinds = []struct {
 	pattern               *regexp.Regexp
 	kind, advice, command string
 }{
-	{regexp.MustCompile(`^subscription (".*?")` + lacksPermission), "subscription", adviceToGrant, "edri subscriptions show"},
-	{regexp.MustCompile(`^workflow (.+?)` + lacksPermission), "workflow", adviceToGrant, "edri workflow versions"},
-	{regexp.MustCompile(`^schedule (.+?)` + lacksPermission), "schedule", "Give its runs another id, or update it as a principal with the permission.", "edri schedule show"},
+	{regexp.MustCompile(`^subscription (".*?") (?:is|may be)` + lacksPermission), "subscription", adviceToGrant, "edri subscriptions show"},
+	{regexp.MustCompile(`^workflow (.+?) (?:is|may be)` + lacksPermission), "workflow", adviceToGrant, "edri workflow versions"},
+	{regexp.MustCompile(`^schedule (.+?) is` + lacksPermission), "schedule", "Give its runs another id, or update it as a principal with the permission.", "edri schedule show"},
 	{regexp.MustCompile(`^subscription (".*?") has been stuck .*; its target [^"]*$`), "subscription", "Check its target.", "edri subscriptions show"},
 	{regexp.MustCompile(`^subscription (".*?") has been stuck .*it has no members`), "subscription", "Start the program that consumes it.", "edri subscriptions show"},
 	{regexp.MustCompile(`^subscription (".*?") has been stuck `), "subscription", "Look at its oldest pending event. Fix the handler, or skip the event.", "edri subscriptions show"},

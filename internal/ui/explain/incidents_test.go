@@ -44,6 +44,7 @@ var alarmsByIncident = map[string][]string{
 		`workflow w: step s has failed`,
 		`workflow w, version 1: 2 [runs wait] for a worker`,
 		`2 [more workflow alarms are] about runs`,
+		`workflow w may be blocked by a missing permission: runs wait`,
 		`workflow w is blocked by a missing permission: runs wait`,
 		`schedule s is blocked by a missing permission: [its last action was refused]`,
 		`queue q: 2 runs and steps wait; [edri queues show names]`,

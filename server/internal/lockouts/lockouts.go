@@ -3,6 +3,7 @@ package lockouts
 import (
 	"context"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -34,6 +35,7 @@ type Node interface {
 
 // Leader knows the workers and the consumers.
 type Leader interface {
+	Subscriptions(ctx context.Context, prefix string, consistency client.Consistency) iter.Seq2[client.SubscriptionInfo, error]
 	WorkflowVersions(ctx context.Context, workflow string) ([]client.WorkflowVersions, error)
 	SubscriptionBacklog(ctx context.Context, name string, pending int, consistency client.Consistency) (client.SubscriptionInfo, error)
 }
@@ -41,8 +43,9 @@ type Leader interface {
 // Watcher has the last refusal for each workflow and subscription. The zero Watcher is ready to use.
 type Watcher struct {
 	mu       sync.Mutex
-	refusals map[string]refusal // by the subject of the alarm
-	checked  map[string]backlog // the result of the last check
+	refusals map[string]refusal        // by the subject of the alarm
+	checked  map[string]backlog        // the result of the last check
+	shutOut  map[core.Object]time.Time // when ShutOut was last called
 }
 
 type refusal struct {
@@ -52,6 +55,8 @@ type refusal struct {
 	ofEffects bool
 	// fetched is the event whose effects were refused, if the consumer has fetched it. Such an attempt just times out.
 	fetched event.Position
+	// guessed is true if the caller did not name its work. Then principal, right and granted are not set.
+	guessed bool
 
 	principal string
 	right     core.Right
@@ -74,6 +79,11 @@ func (w *Watcher) Refused(principal string, right, settles core.Right, granted f
 	} else if !neededToConnect(right) {
 		return
 	}
+	w.add(r)
+}
+
+// add stores a refusal if there is room. A guess never replaces a refusal whose caller has named its work.
+func (w *Watcher) add(r refusal) {
 	subject := alarmKind + string(r.object) + " " + r.name
 	if r.ofEffects {
 		subject = alarmKind + "the effects of " + r.name
@@ -83,7 +93,11 @@ func (w *Watcher) Refused(principal string, right, settles core.Right, granted f
 	if w.refusals == nil {
 		w.refusals = map[string]refusal{}
 	}
-	if _, known := w.refusals[subject]; known || len(w.refusals) < maxRefusals || w.makeRoomLocked() {
+	before, known := w.refusals[subject]
+	if known && r.guessed && !before.guessed {
+		return
+	}
+	if known || len(w.refusals) < maxRefusals || w.makeRoomLocked() {
 		w.refusals[subject] = r
 	}
 }
@@ -118,6 +132,7 @@ func (w *Watcher) Run(ctx context.Context, node Node, leader Leader) {
 
 // check raises an alarm for each backlog that is the same as at the last check.
 func (w *Watcher) check(ctx context.Context, node Node, leader Leader) {
+	w.guessNames(ctx, leader)
 	w.mu.Lock()
 	refusals, before := maps.Clone(w.refusals), w.checked
 	w.mu.Unlock()
@@ -125,7 +140,7 @@ func (w *Watcher) check(ctx context.Context, node Node, leader Leader) {
 	for subject, r := range refusals {
 		b, err := r.backlog(ctx, leader)
 		switch {
-		case r.granted(), event.CodeOf(err) == event.CodeNotFound, err == nil && !b.waits && time.Since(r.at) > forgetAfter:
+		case event.CodeOf(err) == event.CodeNotFound, r.isOver(err == nil && !b.waits):
 			w.forget(subject, r.at)
 			node.ClearAlarm(subject)
 		case err != nil: // the alarm stays as it is until the leader answers
@@ -140,6 +155,15 @@ func (w *Watcher) check(ctx context.Context, node Node, leader Leader) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.checked = backlogs
+}
+
+// isOver reports whether the refusal can be forgotten. idle says that no work waits.
+func (r refusal) isOver(idle bool) bool {
+	old := time.Since(r.at) > forgetAfter
+	if r.guessed {
+		return idle || old
+	}
+	return r.granted() || idle && old
 }
 
 // forget deletes a refusal, unless a newer refusal has replaced it.
@@ -164,11 +188,18 @@ func (r refusal) backlog(ctx context.Context, leader Leader) (backlog, error) {
 		return backlog{unserved && (s.Pending > 0 || s.Backlog != nil && s.Backlog.Matching > 0), s.Cursor, s.OldestPosition}, err
 	}
 	list, err := leader.WorkflowVersions(ctx, r.name)
-	unserved := func(v client.VersionUse) bool { return v.Workers == 0 && v.Waiting > 0 }
-	return backlog{waits: len(list) > 0 && slices.ContainsFunc(list[0].Versions, unserved)}, err
+	return backlog{waits: slices.ContainsFunc(list, runsWait)}, err
+}
+
+// runsWait reports whether runs wait for a version of the workflow that has no worker.
+func runsWait(workflow client.WorkflowVersions) bool {
+	return slices.ContainsFunc(workflow.Versions, func(v client.VersionUse) bool { return v.Workers == 0 && v.Waiting > 0 })
 }
 
 func (r refusal) alarm() core.PrivateAlarm {
+	if r.guessed {
+		return r.guessedAlarm()
+	}
 	what := fmt.Sprintf("workflow %s is blocked by a missing permission: runs wait, and a worker was refused", r.name)
 	if r.ofEffects {
 		what = fmt.Sprintf("subscription %q is blocked by a missing permission: its handler's effects were refused", r.name)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/edri-io/edri/client"
 	"github.com/edri-io/edri/core"
@@ -20,10 +22,10 @@ func (a alarms) ClearAlarm(subject string)                            { delete(a
 type blockedOrders struct{ Leader }
 
 func (blockedOrders) WorkflowVersions(_ context.Context, workflow string) ([]client.WorkflowVersions, error) {
-	if workflow != "order" {
+	if workflow != "order" && workflow != "" {
 		return nil, nil
 	}
-	return []client.WorkflowVersions{{Versions: []client.VersionUse{{Waiting: 1}}}}, nil
+	return []client.WorkflowVersions{{Workflow: "order", Versions: []client.VersionUse{{Waiting: 1}}}}, nil
 }
 
 func TestHarmlessRefusalsDoNotCrowdOutAnAlarm(t *testing.T) {
@@ -54,4 +56,28 @@ func TestAnAlarmAboutEffectsHidesNamesThatTheHandlerDidNotSend(t *testing.T) {
 	if strings.Contains(text, right.Name) || !strings.Contains(text, right.Of) {
 		t.Errorf("the subscription's readers see %q", text)
 	}
+}
+
+func TestAGuessEndsAfterAnHourAndNeverReplacesANamedRefusal(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var w Watcher
+		raised := alarms{}
+		expect := func(want string) {
+			t.Helper()
+			for range 2 {
+				w.check(t.Context(), raised, blockedOrders{})
+			}
+			if got := fmt.Sprint(raised); !strings.Contains(got, want) {
+				t.Errorf("the alarms are %s, want %q", got, want)
+			}
+		}
+		w.ShutOut(core.Workflows)
+		expect("order may be blocked")
+		time.Sleep(forgetAfter + time.Second)
+		expect("map[]")
+		w.Refused("token/team", core.Right{Verb: core.Work, Object: core.Workflows, Name: "order"}, core.Right{}, func() bool { return false })
+		w.ShutOut(core.Workflows)
+		expect("token/team lacks")
+	})
 }
