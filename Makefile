@@ -234,6 +234,7 @@ buckets: ## Install SeaweedFS and Garage, the S3 servers that make soak tries be
 soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hours)
 	if command -v micromamba; then $(MAKE) pandas; fi
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v ./integration $(ARGS)
+	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h -v -run 'NothingIsLost|UnderFaults' ./integration -round-trip 10ms
 	EDRI_SOAK=1 $(GO) test -count=1 -timeout 3h ./integration/meetings ./integration/recipes ./store ./log ./consensus/raftlog ./cron ./router/connector ./server
 	if command -v micromamba; then $(MAKE) spark buckets; fi
 	EDRI_SOAK=1 $(GO) test -count=1 -v -run Bucket ./internal/base/objects

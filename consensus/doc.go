@@ -43,6 +43,8 @@
 //   - A majority of the voters, including the leader, must have their disk reserve free. Otherwise the leader refuses
 //     commits that store data with no_space, before it proposes them (health_space.go). Everything else continues. If
 //     only the leader lacks space, it transfers the leadership.
+//   - The round-trip times to the members decide how many entries and read rounds are in flight, and how long
+//     the node waits for answers (health_distances.go).
 //   - The cluster's feature level rises when every member's binary supports a higher level (health_feature.go).
 //   - The hashes of the state at every 10,000th entry (core/statehash.go) are compared:
 //     a node that differs from a majority stops (health_agreement.go).

@@ -129,6 +129,7 @@ func (h *health) check() {
 	}
 	servers := r.GetConfiguration().Configuration().Servers
 	reports := h.reports.all()
+	h.checkDistances(servers, reports)
 	h.checkClocks(servers, reports)
 	h.checkSpace(servers, reports)
 	h.checkFeatureLevel(servers, reports)
@@ -179,6 +180,10 @@ func (h *health) askPulse(member raft.ServerID) {
 		h.reports.take(member, func(r *report) {
 			r.pulse, r.at, r.failed = p, time.Now(), time.Time{}
 			r.checkpoints = core.AddCheckpoint(r.checkpoints, p.checkpoint)
+			r.addTrip(took)
+			if len(r.trips) < minTripSamples {
+				h.pulseSoon()
+			}
 			if took <= maxClockError*2 {
 				r.clockAt, r.anchor = r.at, p.clock+int64(took/2)-h.clocks.elapsed()
 			}
@@ -214,6 +219,7 @@ func (h *health) pulse() pulse {
 		checkpoint: state.Meta().Checkpoint,
 		erased:     state.Erased(),
 		tailed:     h.tailed(),
+		roundTrips: h.distances.all(),
 	}
 	h.archive.tellArchive(&p)
 	return p

@@ -127,7 +127,7 @@ func (h *health) awaitClocks(r *raft.Raft) {
 		voters, known, down := h.countClocks(servers, reports, began)
 		patience := clockPatience
 		if known > voters/2 {
-			patience = allClocksPatience
+			patience = allClocksPatience + h.distances.toFarthest()
 			if known+down == voters {
 				patience = 0
 			}

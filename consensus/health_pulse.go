@@ -2,6 +2,9 @@ package consensus
 
 import (
 	"fmt"
+	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/edri-io/edri/consensus/internal/archiver"
 	"github.com/edri-io/edri/core"
@@ -20,6 +23,7 @@ import (
 //	11 free space fell below the reserve and has not recovered yet
 //	12 the last erasure that the node has carried out   13 readers wait for new events
 //	14 the archive's progress, if the node has an archive
+//	15 repeated: a message with 1 a member's server id and 2 the round-trip time to it in nanoseconds
 type pulse struct {
 	serverID string
 	clock    int64 // the node's clock when it answered, nanoseconds since 1970
@@ -33,6 +37,8 @@ type pulse struct {
 
 	archives bool // the node has an archive
 	archive  archiver.Progress
+
+	roundTrips map[raft.ServerID]time.Duration // from the node to the other members
 }
 
 // pulseVersion goes up when the meaning of a field changes, which it never
@@ -56,6 +62,9 @@ func (p *pulse) append(dst []byte) []byte {
 	dst = wire.AppendBool(dst, 13, p.tailed)
 	if p.archives {
 		dst = wire.AppendMessage(dst, 14, p.archive.Append(nil))
+	}
+	for member, trip := range p.roundTrips {
+		dst = wire.AppendMessage(dst, 15, wire.AppendUint(wire.AppendBytes(nil, 1, string(member)), 2, uint64(trip)))
 	}
 	return dst
 }
@@ -98,6 +107,10 @@ func decodePulse(b []byte) (pulse, error) {
 				return pulse{}, fmt.Errorf("decode pulse: %w", err)
 			}
 			p.archives, p.archive = true, progress
+		case f.Number == 15 && !f.Varint:
+			if err := p.decodeRoundTrip(f.Bytes); err != nil {
+				return pulse{}, fmt.Errorf("decode pulse: %w", err)
+			}
 		}
 	}
 	if err := f.Err(); err != nil {
@@ -107,4 +120,23 @@ func decodePulse(b []byte) (pulse, error) {
 		return pulse{}, fmt.Errorf("decode pulse: version %d, server id %q", version, p.serverID)
 	}
 	return p, nil
+}
+
+func (p *pulse) decodeRoundTrip(b []byte) error {
+	var member raft.ServerID
+	var trip time.Duration
+	f := wire.Walk(b)
+	for f.Next() {
+		switch {
+		case f.Number == 1 && !f.Varint:
+			member = raft.ServerID(f.Bytes)
+		case f.Number == 2 && f.Varint:
+			trip = time.Duration(f.Value)
+		}
+	}
+	if p.roundTrips == nil {
+		p.roundTrips = map[raft.ServerID]time.Duration{}
+	}
+	p.roundTrips[member] = trip
+	return f.Err()
 }

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"reflect"
 	"testing"
 	"time"
 
@@ -13,14 +14,15 @@ import (
 func TestPulseSurvivesTheWire(t *testing.T) {
 	t.Parallel()
 	want := pulse{serverID: "n1.00ff", clock: 1 << 60, stalled: true, disk: diskSpace{7, 8, 9, true}, tailed: true,
-		archives: true, archive: archiver.Progress{Index: 3, Until: 4, Current: true, Base: "b", Stopped: true, Key: [4]byte{5}, Gap: true}}
+		roundTrips: map[raft.ServerID]time.Duration{"n2.01": time.Second, "n3.02": 0},
+		archives:   true, archive: archiver.Progress{Index: 3, Until: 4, Current: true, Base: "b", Stopped: true, Key: [4]byte{5}, Gap: true}}
 	got, err := decodePulse(want.append(nil))
-	if err != nil || got != want {
+	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("decoded %+v, %v; want %+v", got, err, want)
 	}
 	// Fields that a later version adds are ignored.
 	longer := wire.AppendBytes(wire.AppendUint(want.append(nil), 200, 7), 201, []byte("later"))
-	if got, err := decodePulse(longer); err != nil || got != want {
+	if got, err := decodePulse(longer); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("with unknown fields: decoded %+v, %v; want %+v", got, err, want)
 	}
 	for name, b := range map[string][]byte{
@@ -43,7 +45,7 @@ func FuzzPulse(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again, err := decodePulse(p.append(nil)); err != nil || again != p {
+		if again, err := decodePulse(p.append(nil)); err != nil || !reflect.DeepEqual(again, p) {
 			t.Errorf("%+v became %+v, %v", p, again, err)
 		}
 	})

@@ -36,6 +36,9 @@ type report struct {
 
 	// checkpoints has the member's reported state hashes, oldest first. The slice is replaced, never changed in place.
 	checkpoints []core.Checkpoint
+
+	// trips are the durations of the last requests for a pulse, oldest first. The slice is replaced, never changed.
+	trips []time.Duration
 }
 
 func newReports() *reports {

@@ -485,6 +485,7 @@ func simulateMembership(t *testing.T, seed uint64) {
 	c := onlyFirst(t, "n1")
 	defer c.endAll()
 	c.letLeave()
+	c.net.trip = tripOf(seed)
 	rng := rand.New(rand.NewPCG(seed, 7))
 	l := &simLedger{acked: map[string]event.Position{}}
 	stop := make(chan struct{})

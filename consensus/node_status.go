@@ -38,6 +38,10 @@ type Status struct {
 	Scrub        Scrub
 	// PrivateAlarms has those of Alarms that need a right, by their index.
 	PrivateAlarms map[int]core.PrivateAlarm
+	// RoundTrips has the round-trip times between the members, as far as they are measured.
+	RoundTrips []RoundTrip
+	// Warnings describe settings that do not suit this cluster. Unlike alarms, they report no fault.
+	Warnings []string
 }
 
 // MemberStatus is one member of the cluster.
@@ -120,7 +124,10 @@ func (n *Node) addMembers(s *Status, r *raft.Raft) error {
 	}
 	reports, now := n.health.reports.all(), time.Now()
 	leading := s.Role == "leader"
-	for _, server := range r.GetConfiguration().Configuration().Servers {
+	servers := r.GetConfiguration().Configuration().Servers
+	s.RoundTrips = n.health.roundTrips(servers, reports)
+	s.Warnings = n.cfg.timeoutWarnings(s.RoundTrips)
+	for _, server := range servers {
 		m := MemberStatus{
 			ServerID:    string(server.ID),
 			RaftAddress: n.members.PeerAddress(server.ID),

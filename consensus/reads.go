@@ -38,7 +38,10 @@ func newReads(s shared, cfg Config, peers readsNetwork, files *files, succession
 
 // begin makes it ready for the questions of a Raft that is about to start.
 func (r *reads) begin(own leadership) {
-	r.indexes = &readIndexes{raft: own, rounds: r.peers, ask: r.askTerm, local: r.serverID, established: r.progress.lastTerm, tasks: &r.tasks}
+	r.indexes = &readIndexes{
+		raft: own, rounds: r.peers, ask: r.askTerm, local: r.serverID, established: r.progress.lastTerm,
+		distances: r.distances, tasks: &r.tasks,
+	}
 }
 
 // Await returns once this node may answer a read: it has applied position min,

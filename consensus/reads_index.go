@@ -14,7 +14,7 @@ import (
 // errLeadershipChanged: answers of a round count only for the term it began in.
 var errLeadershipChanged = errors.New("leadership changed during the read round")
 
-// A round that is not answered is begun again after this time, by heartbeats too: its
+// If the answers of a round are this late, the leader asks again and also sends heartbeats. Its first
 // messages may have been lost with a connection.
 const askAgain = 100 * time.Millisecond
 
@@ -54,7 +54,8 @@ type rounds interface {
 // in the round count too. Heartbeats are provoked if an answer does not come or is an
 // error, as from a node that does not know the question yet.
 //
-// Reads that arrive while a round is under way share the next one.
+// Reads that arrive during a round share the next round. If the quorum is distant, that round starts
+// before the earlier rounds have ended.
 type readIndexes struct {
 	raft   leadership
 	rounds rounds
@@ -62,11 +63,13 @@ type readIndexes struct {
 	ask         func(id raft.ServerID, done func(term uint64, err error))
 	local       raft.ServerID
 	established func() uint64 // the term of the last command that was applied here
+	distances   *distances
 	tasks       *sync.WaitGroup
 
-	mu      sync.Mutex
-	running bool
-	waiting []chan readIndex
+	mu          sync.Mutex
+	running     bool // run has not returned
+	overlapping int  // rounds that have their own goroutine
+	waiting     []chan readIndex
 }
 
 type readIndex struct {
@@ -107,11 +110,29 @@ func (r *readIndexes) run() {
 			r.mu.Unlock()
 			return
 		}
-		r.mu.Unlock()
-		index, err := r.round()
-		for _, result := range batch {
-			result <- readIndex{index, err}
+		count, gap := r.distances.overlap()
+		if r.overlapping >= 2*count { // the quorum is near, or much slower than measured
+			r.mu.Unlock()
+			r.answer(batch)
+			continue
 		}
+		r.overlapping++
+		r.mu.Unlock()
+		r.tasks.Go(func() {
+			r.answer(batch)
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.overlapping--
+		})
+		time.Sleep(gap)
+	}
+}
+
+// answer gives some reads the result of one round.
+func (r *readIndexes) answer(reads []chan readIndex) {
+	index, err := r.round()
+	for _, result := range reads {
+		result <- readIndex{index, err}
 	}
 }
 
@@ -138,20 +159,24 @@ func (r *readIndexes) round() (uint64, error) {
 	return index, nil
 }
 
+// maxAnswers bounds the answers that a round has not read yet.
+const maxAnswers = 8
+
 func (r *readIndexes) awaitQuorum(round, term uint64) error {
 	timeout := time.NewTimer(maxRound)
 	defer timeout.Stop()
 	confirmed := map[raft.ServerID]bool{r.local: true}
+	answers := make(chan answeredTerm, maxAnswers)
 	for first := true; ; first = false {
 		voters, err := r.voters()
 		if err != nil {
 			return err
 		}
-		answers := r.askVoters(voters)
+		r.askVoters(voters, answers)
 		if !first {
 			_ = r.raft.VerifyLeader() // for its heartbeats; its own verdict is not used
 		}
-		again := time.NewTimer(askAgain)
+		again := time.NewTimer(askAgain + r.distances.toQuorum())
 		for waiting := true; waiting; {
 			changed := r.rounds.Changed()
 			if r.quorum(voters, confirmed, round) {
@@ -187,15 +212,20 @@ type answeredTerm struct {
 	err  error
 }
 
-// askVoters asks all but this node. The channel has room for all answers.
-func (r *readIndexes) askVoters(voters []raft.ServerID) <-chan answeredTerm {
-	answers := make(chan answeredTerm, len(voters))
+// askVoters asks the other voters for their terms. An answer that finds the channel full is dropped:
+// the round has ended, or will ask again.
+func (r *readIndexes) askVoters(voters []raft.ServerID, answers chan<- answeredTerm) {
 	for _, id := range voters {
-		if id != r.local {
-			r.ask(id, func(term uint64, err error) { answers <- answeredTerm{id, term, err} })
+		if id == r.local {
+			continue
 		}
+		r.ask(id, func(term uint64, err error) {
+			select {
+			case answers <- answeredTerm{id, term, err}:
+			default:
+			}
+		})
 	}
-	return answers
 }
 
 // quorum reports whether a majority of the voters has answered in the round. This node

@@ -81,7 +81,7 @@ func (s *readStage) round() (uint64, error) {
 	}
 	s.term, s.state = 3, raft.Leader
 	var tasks sync.WaitGroup
-	r := &readIndexes{raft: s, rounds: s, ask: s.ask, local: "n1", established: func() uint64 { return 3 }, tasks: &tasks}
+	r := &readIndexes{raft: s, rounds: s, ask: s.ask, local: "n1", established: func() uint64 { return 3 }, distances: &distances{}, tasks: &tasks}
 	index, err := r.get(context.Background())
 	tasks.Wait()
 	return index, err

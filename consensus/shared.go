@@ -19,6 +19,8 @@ type shared struct {
 	clocks *clocks     // the cluster's time, which health derives from the members' clocks
 	alarms *alarms
 	logger *slog.Logger
+
+	distances *distances
 }
 
 func newShared(cfg Config) shared {
@@ -31,6 +33,7 @@ func newShared(cfg Config) shared {
 		clocks:    newClocks(cfg.Clock),
 		alarms:    newAlarms(cfg.Logger),
 		logger:    cfg.Logger,
+		distances: &distances{},
 	}
 }
 

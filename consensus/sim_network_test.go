@@ -27,6 +27,8 @@ type simNetwork struct {
 	nodes map[string]*simPort // by address
 	cut   map[[2]string]bool  // from, to
 	slow  map[string]bool     // nodes whose messages, sent or received, arrive late
+	// trip is the round-trip time between any two nodes. It is set before they start.
+	trip time.Duration
 	// hold, if set, is called when an answer to an AppendEntries is about to reach
 	// its sender.
 	hold func(from, to string, req *raft.AppendEntriesRequest)
@@ -249,6 +251,7 @@ func (p *simPort) Acked(id raft.ServerID) uint64      { return p.rounds.Acked(id
 func (p *simPort) Changed() <-chan struct{}           { return p.rounds.Changed() }
 func (p *simPort) LastAck(id raft.ServerID) time.Time { return p.rounds.LastAck(id) }
 func (p *simPort) Gone(id raft.ServerID) bool {
+	time.Sleep(p.net.trip)
 	p.net.mu.Lock()
 	defer p.net.mu.Unlock()
 	peer := p.net.nodes[p.node.PeerAddress(id)]
@@ -338,8 +341,10 @@ func (p *simPort) Close() error {
 
 // Go keeps the order of requests to one peer.
 func (p *simPort) Go(id raft.ServerID, kind byte, payload []byte, done func([]byte, error)) {
-	to := string(id)
+	to, sent := string(id), time.Now()
+	done = p.afterTravel(done)
 	call := func() {
+		p.travel(sent)
 		peer, err := p.reachServer(id)
 		if err != nil {
 			done(nil, fmt.Errorf("%w: %w", transport.ErrNotSent, err))
@@ -401,7 +406,15 @@ const (
 )
 
 func (t simRaft) call(to raft.ServerAddress, command any, body io.Reader) (any, error) {
-	time.Sleep(simLatency)
+	t.p.travel(time.Now())
+	answer, err := t.deliver(to, command, body)
+	t.p.travel(time.Now())
+	return answer, err
+}
+
+// deliver is a call without its travel time.
+func (t simRaft) deliver(to raft.ServerAddress, command any, body io.Reader) (any, error) {
+	sleep(t.p.stop, simLatency)
 	peer, err := t.p.reachServer(raft.ServerID(to))
 	if err != nil {
 		return nil, err
@@ -455,9 +468,6 @@ func (t simRaft) LocalAddr() raft.ServerAddress                           { retu
 func (t simRaft) SetHeartbeatHandler(cb func(raft.RPC))                   { t.p.heart = cb }
 func (t simRaft) EncodePeer(_ raft.ServerID, a raft.ServerAddress) []byte { return []byte(a) }
 func (t simRaft) DecodePeer(b []byte) raft.ServerAddress                  { return raft.ServerAddress(b) }
-func (t simRaft) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
-	return nil, raft.ErrPipelineReplicationNotSupported
-}
 
 func (t simRaft) AppendEntries(_ raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	copied := *req

@@ -48,6 +48,7 @@ func judgeOutcomes(t *testing.T, seed uint64) {
 	defer c.endAll()
 	var upgraded atomic.Bool
 	upgraded.Store(seed%2 == 0)
+	c.net.trip = tripOf(seed)
 	c.tune = func(name string, cfg *consensus.Config) {
 		if name != "n1" && !upgraded.Load() {
 			cfg.FeatureLevel = 1

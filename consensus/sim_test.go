@@ -557,6 +557,7 @@ func simulate(t *testing.T, seed uint64) {
 	defer c.endAll()
 	rng := rand.New(rand.NewPCG(seed, 0))
 	c.net.silent = seed%3 == 0
+	c.net.trip = tripOf(seed)
 	if seed%2 == 0 {
 		c.power = newSimPower(seed)
 	}

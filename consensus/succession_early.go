@@ -29,7 +29,7 @@ const (
 	// The port is closed a moment after the connections, or before them.
 	goneChecks = 6
 	goneEvery  = 20 * time.Millisecond
-	// successorTurn is the time in which a follower asks for pre-votes.
+	// successorTurn is the time in which a follower asks for pre-votes, if all members are near.
 	successorTurn = 80 * time.Millisecond
 	preVoteEvery  = 10 * time.Millisecond
 )
@@ -80,9 +80,12 @@ func (sc *succession) electEarly(r *raft.Raft) {
 
 	voters := votersOf(r)
 	followers := slices.DeleteFunc(slices.Clone(voters), func(id raft.ServerID) bool { return id == leader })
-	allAsked := time.Now().Add(time.Duration(len(followers)) * successorTurn)
+	quorum := len(voters)/2 + 1
+	// A pre-vote takes one round trip. The voter may need one and a half more to see that the leader's process has ended.
+	turn := successorTurn + sc.distances.toNearest(quorum, followers)*5/2
+	allAsked := time.Now().Add(time.Duration(len(followers)) * turn)
 	rank := max(0, slices.Index(followers, sc.serverID))
-	if sc.pause(time.Duration(rank)*successorTurn) && sc.awaitPreVotes(r, v, followers, len(voters)/2+1) {
+	if sc.pause(time.Duration(rank)*turn) && sc.awaitPreVotes(r, v, followers, quorum, turn) {
 		sc.logger.Info("the leader's process has ended, so this node stands for election", "leader", leader)
 		transport.Stand()
 	}
@@ -102,7 +105,7 @@ func votersOf(r *raft.Raft) (voters []raft.ServerID) {
 
 // awaitPreVotes reports whether a quorum, this node included, grants pre-votes within its turn.
 // It asks repeatedly, since the others may notice the leader's end a moment later.
-func (sc *succession) awaitPreVotes(r *raft.Raft, v *lostLeader, followers []raft.ServerID, quorum int) bool {
+func (sc *succession) awaitPreVotes(r *raft.Raft, v *lostLeader, followers []raft.ServerID, quorum int, turn time.Duration) bool {
 	term := r.CurrentTerm()
 	leaderless := func() bool {
 		_, leader := r.LeaderWithID()
@@ -110,7 +113,7 @@ func (sc *succession) awaitPreVotes(r *raft.Raft, v *lostLeader, followers []raf
 	}
 	granted := map[raft.ServerID]bool{sc.serverID: true}
 	grants := make(chan raft.ServerID, len(followers))
-	turn, again := time.After(successorTurn), time.After(0)
+	over, again := time.After(turn), time.After(0)
 	for len(granted) < quorum {
 		select {
 		case <-again:
@@ -125,7 +128,7 @@ func (sc *succession) awaitPreVotes(r *raft.Raft, v *lostLeader, followers []raf
 			again = time.After(preVoteEvery)
 		case id := <-grants:
 			granted[id] = true
-		case <-turn:
+		case <-over:
 			return false
 		case <-sc.closing:
 			return false

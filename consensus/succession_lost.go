@@ -131,7 +131,7 @@ func (sc *succession) watchLosses(r *raft.Raft) {
 
 // loseIfSilent asks a former leader for its term, and ends the calls to it unless it answers soon.
 func (sc *succession) loseIfSilent(id raft.ServerID) {
-	late := time.AfterFunc(sc.heartbeat/5, func() { sc.losses.lose(id) })
+	late := time.AfterFunc(sc.heartbeat/5+sc.distances.to(id), func() { sc.losses.lose(id) })
 	sc.peers.Go(id, kindTerm, nil, func(_ []byte, err error) {
 		if err == nil {
 			late.Stop()

@@ -45,7 +45,9 @@ type requester interface {
 }
 
 // begin creates the proposer. Call it before other goroutines can see the Raft instance.
-func (w *writes) begin(own applier) { w.proposer = newProposer(own, w.raftStopped, w.stamp) }
+func (w *writes) begin(own applier) {
+	w.proposer = newProposer(own, w.raftStopped, w.distances, w.stamp)
+}
 
 // refuseStoring makes commits that store data fail with the given error. nil allows them again.
 func (w *writes) refuseStoring(why *event.Error) { w.noSpace.Store(why) }

@@ -15,8 +15,10 @@ const (
 	// Entries are filled up to this size; a larger commit travels alone.
 	targetEntryBytes = 1 << 20
 	// Entries in flight: one on its way to the followers' disks while the
-	// leader's own disk writes the next.
+	// leader's own disk writes the next. A distant quorum gets more entries, see dueLocked.
 	proposerDepth = 2
+	// maxOverlapBytes bounds these further entries, because a transfer of leadership waits for all entries in flight.
+	maxOverlapBytes = 4 << 20
 	// An entry costs every node a message and a sync. Beside an entry with crowdedCommits, the next
 	// one waits until it has fullEntryBytes: under such a load, fewer entries gain more than earlier ones.
 	crowdedCommits = 16
@@ -61,20 +63,24 @@ type proposer struct {
 	raft        applier
 	raftStopped <-chan struct{}         // closed when Raft has shut down
 	header      func() core.EntryHeader // stamps an entry, on the proposer's goroutine
+	distances   *distances
 
-	mu      sync.Mutex
-	wake    *sync.Cond
-	queue   []queued
-	bytes   int
-	term    uint64 // in which this node leads and has applied its own command; 0: it does not
-	closed  bool
-	flights int // entries in flight
-	flying  int // their commits
-	running sync.WaitGroup
+	mu          sync.Mutex
+	wake        *sync.Cond
+	queue       []queued
+	bytes       int
+	term        uint64 // in which this node leads and has applied its own command; 0: it does not
+	closed      bool
+	flights     int // entries in flight
+	flying      int // their commits
+	flyingBytes int // the size of these commits
+	running     sync.WaitGroup
+	// spacing is true for a short time after each entry, if the quorum is distant. See dueLocked.
+	spacing bool
 }
 
-func newProposer(r applier, raftStopped <-chan struct{}, header func() core.EntryHeader) *proposer {
-	p := &proposer{raft: r, raftStopped: raftStopped, header: header}
+func newProposer(r applier, raftStopped <-chan struct{}, distances *distances, header func() core.EntryHeader) *proposer {
+	p := &proposer{raft: r, raftStopped: raftStopped, distances: distances, header: header}
 	p.wake = sync.NewCond(&p.mu)
 	p.running.Add(1)
 	go p.run()
@@ -149,9 +155,23 @@ func (p *proposer) run() {
 	}
 }
 
-// dueLocked reports whether the queued commits should become an entry now.
+// dueLocked reports whether the queued commits should become an entry now. If the quorum is distant,
+// further entries are spread over the round trip, so that no commit waits for the answer to an earlier entry.
 func (p *proposer) dueLocked() bool {
-	return len(p.queue) > 0 && p.flights < proposerDepth && (p.flying < crowdedCommits || p.bytes >= fullEntryBytes)
+	if len(p.queue) == 0 {
+		return false
+	}
+	if count, _ := p.distances.overlap(); count > 0 && !p.spacing && p.flyingBytes < maxOverlapBytes {
+		return p.flights < proposerDepth+count
+	}
+	return p.flights < proposerDepth && (p.flying < crowdedCommits || p.bytes >= fullEntryBytes)
+}
+
+func (p *proposer) endSpacing() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.spacing = false
+	p.wakeIfDueLocked()
 }
 
 func (p *proposer) wakeIfDueLocked() {
@@ -189,6 +209,11 @@ func (p *proposer) next() (items []queued, term uint64) {
 	}
 	p.flights++
 	p.flying += n
+	p.flyingBytes += size
+	if count, gap := p.distances.overlap(); count > 0 && !p.spacing {
+		p.spacing = true
+		time.AfterFunc(gap, p.endSpacing)
+	}
 	return items, p.term
 }
 
@@ -228,6 +253,9 @@ func (p *proposer) finish(items []queued, err error) {
 	p.mu.Lock()
 	p.flights--
 	p.flying -= len(items)
+	for i := range items {
+		p.flyingBytes -= len(items[i].commit)
+	}
 	p.wakeIfDueLocked()
 	p.mu.Unlock()
 	refusal := refusalOf(err)

@@ -102,7 +102,7 @@ func commitsOf(t *testing.T, entry []byte) int {
 func TestProposerCoalescesWhatWaitsWhileTwoEntriesFly(t *testing.T) {
 	t.Parallel()
 	fake := &fakeRaft{entries: make(chan fakeFuture, 8)}
-	p := newProposer(fake, make(chan struct{}), func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
+	p := newProposer(fake, make(chan struct{}), &distances{}, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
 	r := newRecorder()
 	if err := p.enqueue(items(r, 1, 10), 0); err == nil || err.Code != event.CodeNotLeader {
 		t.Fatalf("before leading: got %v, want not_leader", err)
@@ -147,7 +147,7 @@ func TestAnEntryWaitsBesideACrowdedOneUntilItIsFull(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		fake, dead := &fakeRaft{entries: make(chan fakeFuture, 8)}, make(chan struct{})
-		p := newProposer(fake, dead, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
+		p := newProposer(fake, dead, &distances{}, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
 		defer p.close()
 		defer close(dead)
 		p.setTerm(7)
@@ -177,7 +177,7 @@ func TestAnEntryWaitsBesideACrowdedOneUntilItIsFull(t *testing.T) {
 func TestProposerTellsAtOnceOfUnknownOutcomesWhereTheyCanBeAskedForAgain(t *testing.T) {
 	t.Parallel()
 	fake := &fakeRaft{entries: make(chan fakeFuture, 1)}
-	p := newProposer(fake, make(chan struct{}), func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
+	p := newProposer(fake, make(chan struct{}), &distances{}, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
 	defer p.close()
 	p.setTerm(7)
 	r := newRecorder()
@@ -201,7 +201,7 @@ func TestProposerTellsAtOnceOfUnknownOutcomesWhereTheyCanBeAskedForAgain(t *test
 func TestProposerRefusesWhatItsQueueCannotHold(t *testing.T) {
 	t.Parallel()
 	fake := &fakeRaft{entries: make(chan fakeFuture, 8)}
-	p := newProposer(fake, make(chan struct{}), func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
+	p := newProposer(fake, make(chan struct{}), &distances{}, func() core.EntryHeader { return core.EntryHeader{Feature: core.FeatureLevel} })
 	p.setTerm(7)
 	r := newRecorder()
 	for range proposerDepth {

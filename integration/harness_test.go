@@ -93,7 +93,14 @@ func start(t *testing.T, nodes int, args ...string) *cluster.Cluster {
 
 func prepare(t *testing.T, nodes int, args ...string) *cluster.Cluster {
 	t.Helper()
-	c, err := cluster.New(cluster.Config{Dir: t.TempDir(), Binaries: binaries, Nodes: nodes, Args: args})
+	return prepareApart(t, nodes, *roundTrip, args...)
+}
+
+var roundTrip = flag.Duration("round-trip", 0, "delay between the nodes, for the fault campaigns")
+
+func prepareApart(t *testing.T, nodes int, trip time.Duration, args ...string) *cluster.Cluster {
+	t.Helper()
+	c, err := cluster.New(cluster.Config{Dir: t.TempDir(), Binaries: binaries, Nodes: nodes, Args: args, RoundTrip: trip})
 	if err != nil {
 		t.Fatal(err)
 	}

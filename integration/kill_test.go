@@ -1,8 +1,11 @@
 package integration
 
 import (
+	"bytes"
 	"context"
 	"math/rand/v2"
+	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -67,6 +70,34 @@ func TestNothingIsLostWhenAllNodesAreKilled(t *testing.T) {
 		}
 		must(t, w.WaitFor(ctx, 100))
 	})
+}
+
+func TestNothingIsLostWhenThePipelinesOfDistantNodesBreak(t *testing.T) {
+	slow.Test(t)
+	t.Parallel()
+	c := prepareApart(t, 3, 10*time.Millisecond)
+	ctx := within(t, 2*time.Minute)
+	must(t, c.StartAll(ctx))
+	must(t, c.WaitReady(ctx))
+	w, ledger := load(t, c, 16)
+	for range 4 {
+		must(t, w.WaitFor(ctx, 500))
+		c.BreakConnections()
+	}
+	victim := leader(t, c)
+	must(t, victim.Kill())
+	must(t, w.WaitFor(ctx, 500))
+	must(t, c.StartAll(ctx))
+	must(t, c.WaitReady(ctx))
+	stop(t, w)
+	check(t, c, ledger)
+	pipelined := func(n *cluster.Node) bool {
+		logged, err := os.ReadFile(n.LogPath)
+		return err == nil && bytes.Contains(logged, []byte("pipelining replication"))
+	}
+	if !slices.ContainsFunc(c.Nodes(), pipelined) {
+		t.Error("no leader has used a pipeline")
+	}
 }
 
 // A seeded campaign of every fault that the harness knows.

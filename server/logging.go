@@ -39,7 +39,8 @@ var _ hclog.SinkAdapter = (*raftSink)(nil)
 // error asks for a person, and package consensus logs such problems.
 func (s *raftSink) Accept(name string, level hclog.Level, msg string, args ...any) {
 	to := slogLevel(level)
-	if isFirstElection(msg, args) {
+	// After a pipeline has failed, Raft tries single calls, and warns if they fail too.
+	if isFirstElection(msg, args) || msg == "failed to pipeline appendEntries" {
 		to = slog.LevelInfo
 	}
 	ctx := context.Background() // the lines belong to no request

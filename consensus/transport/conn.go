@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// calledConn is an accepted connection that raft's network transport serves. The
-// caller sends one call, waits for its answer, then sends the next.
+// calledConn is an accepted connection that raft's network transport serves. It
+// reads one call, writes the answer, and then reads the next call.
 //
 // Raft's side sets no deadlines and, after a call that it answers with an error,
 // goes on reading where it stands: it would take the rest of a snapshot for calls.
@@ -111,6 +111,9 @@ func (c *callingConn) SetDeadline(t time.Time) error {
 	c.patient, c.reading = min(time.Until(t), rpcTimeout), false
 	return nil
 }
+
+// SetReadDeadline implements net.Conn; raft calls it before it reads each answer of a pipeline.
+func (c *callingConn) SetReadDeadline(t time.Time) error { return c.SetDeadline(t) }
 
 // Write implements net.Conn.
 func (c *callingConn) Write(b []byte) (int, error) {

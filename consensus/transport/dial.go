@@ -87,13 +87,13 @@ func (p *Port) DialAPI(ctx context.Context, peer raft.ServerID) (net.Conn, error
 	return oslimit.Trusted.Keep(p.dial(ctx, peer, address, forAPI))
 }
 
-// goneTimeout is how long a host may take to refuse a connection.
+// goneTimeout is how long a host may take to refuse a connection, in addition to the round trip.
 const goneTimeout = 100 * time.Millisecond
 
 // Gone reports whether the address of a peer refuses connections: its host is there, and no
 // process of the node.
 func (p *Port) Gone(peer raft.ServerID) bool {
-	conn, err := net.DialTimeout("tcp", p.cfg.Resolve(peer), goneTimeout)
+	conn, err := net.DialTimeout("tcp", p.cfg.Resolve(peer), goneTimeout+p.raft.roundTrip(peer))
 	if err == nil {
 		_ = conn.Close()
 	}

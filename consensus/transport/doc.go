@@ -47,8 +47,9 @@
 //     asked: rounds.go numbers the calls.
 //   - A leader's disk works before the entries are sent, not meanwhile: raftlog.Log.Write
 //     returns before the sync, and durable.go holds back messages that are too early then.
-//   - Pipelined replication can wedge a follower in silence: it is off, by
-//     MaxRPCsInFlight 1.
+//   - A deposed leader may send its successor's entries in its own old term: raft.go drops such calls.
+//   - After a follower has refused a pipelined call, the leader may never send it entries
+//     again: pipeline.go ends the pipeline itself.
 //   - Two transfers of leadership to one peer that time out can make a node refuse all
 //     entries from then on, whenever it leads: see offers in package consensus.
 //   - A wrapper that forgets an optional interface loses its feature in silence

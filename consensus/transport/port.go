@@ -86,7 +86,7 @@ func Open(cfg Config) (*Port, error) {
 		Logger:          cfg.RaftLogger,
 		Stream:          stream{p},
 		MaxPool:         maxPooled, // heartbeats, replication, a vote
-		MaxRPCsInFlight: 1,         // no pipelining: 0 is 2
+		MaxRPCsInFlight: maxInFlight,
 		Timeout:         rpcTimeout,
 	})
 	p.raft = WrapRaft(resolving{inner, p.cfg.Resolve, p.installing}, p.rounds, cfg.Local)

@@ -36,6 +36,8 @@ type Local struct {
 	Beat    time.Duration
 	Receive Receiver    // takes snapshots
 	Tailed  func() bool // readers wait for new events; nil: never
+	// RoundTrip returns the network's round-trip time to a peer, or 0 if it is unknown. If it is nil, all peers are near.
+	RoundTrip func(raft.ServerID) time.Duration
 }
 
 // Raft is Raft's transport with the corrections of this package.
@@ -47,11 +49,13 @@ type Raft struct {
 	voter     Voter
 	disk      Disk
 	tailed    func() bool
+	roundTrip func(raft.ServerID) time.Duration
 	idle      idling
 	beats     beats
 	snapshots receptions
 	queue     chan raft.RPC
 	unsynced  chan struct{} // has a token for each call that waits for the disk
+	lifetime  context.Context
 	stop      <-chan struct{}
 	end       context.CancelCauseFunc
 	once      sync.Once
@@ -70,6 +74,9 @@ var (
 func WrapRaft(inner Inner, rounds *Rounds, local Local) *Raft {
 	queue := make(chan raft.RPC, rpcQueue)
 	lifetime, end := context.WithCancelCause(context.Background()) // the transport's own life
+	if local.RoundTrip == nil {
+		local.RoundTrip = func(raft.ServerID) time.Duration { return 0 }
+	}
 	t := &Raft{
 		Inner:     inner,
 		rounds:    rounds,
@@ -78,11 +85,13 @@ func WrapRaft(inner Inner, rounds *Rounds, local Local) *Raft {
 		voter:     local.Voter,
 		disk:      local.Disk,
 		tailed:    local.Tailed,
+		roundTrip: local.RoundTrip,
 		idle:      idling{news: local.News, stop: lifetime.Done(), told: map[raft.ServerID]told{}, noticing: map[raft.ServerID]bool{}},
 		beats:     beats{interval: local.Beat, rounds: rounds, stop: lifetime.Done()},
 		snapshots: receptions{receive: local.Receive, lifetime: lifetime},
 		queue:     queue,
 		unsynced:  make(chan struct{}, rpcQueue),
+		lifetime:  lifetime,
 		stop:      lifetime.Done(),
 		end:       end,
 	}
@@ -185,6 +194,9 @@ func (t *Raft) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *
 	if isBeat(args) {
 		return t.beat(id, target, args, resp)
 	}
+	if t.deposed(args) {
+		return raft.ErrLeadershipLost
+	}
 	args, send := t.idle.hold(id, t.committed(args), resp)
 	if !send {
 		return nil
@@ -197,6 +209,17 @@ func (t *Raft) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *
 	t.rounds.answered(id, round, args, resp)
 	t.idle.answered(id, target, args, resp)
 	return nil
+}
+
+// deposed reports whether this node has left the term of a call. Raft's sender may outlive its leadership, and
+// would then send a later leader's entries and commit index in the old term. A delayed call of that term could
+// replace these entries at the follower, although they are committed.
+func (t *Raft) deposed(args *raft.AppendEntriesRequest) bool {
+	if t.hearts.state == nil {
+		return false
+	}
+	_, term := t.hearts.state()
+	return term > args.Term
 }
 
 // beat sends a heartbeat when it is due.
@@ -237,12 +260,6 @@ func askAgain(ask func() error) (err error) {
 		}
 	}
 	return err
-}
-
-// AppendEntriesPipeline implements raft.Transport: there is none, see the
-// package documentation.
-func (t *Raft) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
-	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
 // Close implements raft.WithClose.

@@ -88,27 +88,6 @@ func TestOptionalInterfacesReachRaft(t *testing.T) {
 	}
 }
 
-func TestReplicationIsNotPipelined(t *testing.T) {
-	t.Parallel()
-	p := openPort(t, Config{})
-	for name, trans := range map[string]raft.Transport{
-		"wrapper":       p.Raft(),
-		"inner, inward": p.Raft().Inner, // MaxRPCsInFlight 1 turns pipelining off
-	} {
-		if _, err := trans.AppendEntriesPipeline("n2", "127.0.0.1:1"); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
-			t.Errorf("%s: got %v", name, err)
-		}
-	}
-	// The control: left out, it is 2, and a pipeline is tried.
-	open := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: stream{p}, Timeout: time.Second, Logger: hclog.NewNullLogger(),
-	})
-	defer open.Close()
-	if _, err := open.AppendEntriesPipeline("n2", "127.0.0.1:1"); err == nil || errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
-		t.Errorf("control: got %v", err)
-	}
-}
-
 func TestAddressesAreResolvedForEachCall(t *testing.T) {
 	t.Parallel()
 	var address atomic.Value

@@ -44,6 +44,11 @@ func (t resolving) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *r
 	return t.NetworkTransport.AppendEntries(id, t.target(id, to), req, resp)
 }
 
+// AppendEntriesPipeline implements raft.Transport.
+func (t resolving) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
+	return t.NetworkTransport.AppendEntriesPipeline(id, t.target(id, to))
+}
+
 // RequestVote implements raft.Transport.
 func (t resolving) RequestVote(id raft.ServerID, to raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	return t.NetworkTransport.RequestVote(id, t.target(id, to), req, resp)

@@ -1,0 +1,86 @@
+package consensus
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+const (
+	// The round-trip time to a member is the shortest of its last tripSamples pulses. Load and new
+	// connections make single pulses slow, so the time is unknown until there are minTripSamples.
+	tripSamples    = 60
+	minTripSamples = 3
+	// tripsPerTimeout is how many round trips Raft's timeouts should last. The leader sends a heartbeat only
+	// after the answer to the last one, and replacing a TLS connection takes three round trips more.
+	tripsPerTimeout = 6
+)
+
+// RoundTrip is the network's round-trip time between two members, as the first of them measures it.
+type RoundTrip struct {
+	From, To string // server ids
+	Time     time.Duration
+}
+
+// addTrip records how long the member took to answer a request for its pulse.
+func (r *report) addTrip(took time.Duration) {
+	r.trips = slices.Concat(r.trips[max(0, len(r.trips)+1-tripSamples):], []time.Duration{took})
+}
+
+// checkDistances publishes the round-trip times to the other parts of the node. A member that is down keeps
+// its last time, because the election after a leader's crash needs it.
+func (h *health) checkDistances(servers []raft.Server, reports map[raft.ServerID]report) {
+	byMember := map[raft.ServerID]time.Duration{}
+	for member, r := range reports {
+		if len(r.trips) >= minTripSamples {
+			byMember[member] = slices.Min(r.trips)
+		}
+	}
+	h.distances.byMember.Store(&byMember)
+	var voters int
+	var answering []raft.ServerID
+	for _, s := range servers {
+		if s.Suffrage != raft.Voter {
+			continue
+		}
+		voters++
+		if s.ID == h.serverID || time.Since(reports[s.ID].at) < pulseFresh {
+			answering = append(answering, s.ID)
+		}
+	}
+	h.distances.quorum.Store(int64(h.distances.toNearest(voters/2+1, answering)))
+}
+
+// roundTrips returns the times that this node has measured, and the times that the other members have reported.
+func (h *health) roundTrips(servers []raft.Server, reports map[raft.ServerID]report) (list []RoundTrip) {
+	for _, from := range servers {
+		measured := reports[from.ID].roundTrips
+		if from.ID == h.serverID {
+			measured = h.distances.all()
+		}
+		for _, to := range servers {
+			if trip, known := measured[to.ID]; known {
+				list = append(list, RoundTrip{string(from.ID), string(to.ID), trip})
+			}
+		}
+	}
+	return list
+}
+
+// timeoutWarnings returns a warning if this node's timeouts are too short for the longest round trip.
+func (c *Config) timeoutWarnings(trips []RoundTrip) []string {
+	var longest time.Duration
+	for _, trip := range trips {
+		longest = max(longest, trip.Time)
+	}
+	shortest, needed := min(c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTimeout), tripsPerTimeout*longest
+	if shortest >= needed {
+		return nil
+	}
+	const step = 500 * time.Millisecond
+	return []string{fmt.Sprintf("a timeout of %v is too short for round trips of %v, so brief delays can cause elections; "+
+		"set heartbeat-timeout and election-timeout to %v and lease-timeout to auto on every node",
+		shortest, longest.Round(time.Millisecond), needed.Truncate(step)+step)}
+}
