@@ -41,7 +41,7 @@ func (s *service) status(ctx context.Context, _ *edriv1.StatusRequest) (*edriv1.
 		LastStamp: status.LastStamp,
 		Ready:     status.NotReady == "", Reason: status.NotReady,
 		Alarms: status.Alarms, FeatureLevel: status.FeatureLevel, Diverged: status.Diverged, Paused: status.Paused,
-		Lineage: s.lineage(status.Epoch),
+		Lineage: s.lineage(status.Epoch), Warnings: status.Warnings,
 	}
 	if !status.Epoch.IsZero() {
 		response.Epoch = status.Epoch[:]
@@ -52,6 +52,9 @@ func (s *service) status(ctx context.Context, _ *edriv1.StatusRequest) (*edriv1.
 			Pulse:      wirePulse(m.Pulse),
 			MatchIndex: m.Match, SilentMilliseconds: silenceOf(m.LastContact),
 		})
+	}
+	for _, trip := range status.RoundTrips {
+		response.RoundTrips = append(response.RoundTrips, &edriv1.RoundTrip{From: trip.From, To: trip.To, Nanoseconds: uint64(trip.Time)})
 	}
 	addChanges(response, status)
 	if status.Paused && s.cfg.WaitingLinks != nil {

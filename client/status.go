@@ -52,6 +52,16 @@ type Status struct {
 	// Lineage has the cluster's epochs, and the position of each restore. It is empty if the node is
 	// too old to report it.
 	Lineage origin.Lineage
+	// RoundTrips has the network's round-trip times between the members, as far as they are measured.
+	RoundTrips []RoundTrip
+	// Warnings describe settings that do not suit this cluster. Unlike alarms, they report no fault.
+	Warnings []string
+}
+
+// RoundTrip is the network's round-trip time between two members, as the first of them measures it.
+type RoundTrip struct {
+	From, To string // server ids
+	Time     time.Duration
 }
 
 // Member is a server of the cluster.
@@ -135,12 +145,15 @@ func (c *Client) statusOf(ctx context.Context, n *server) (Status, error) {
 		LeaderID: m.LeaderId, LeaderURL: m.LeaderUrl,
 		CommitIndex: m.CommitIndex, AppliedIndex: m.AppliedIndex, DurableIndex: m.DurableIndex,
 		FirstPosition: event.Position(m.FirstPosition), LastPosition: event.Position(m.LastPosition),
-		Ready: m.Ready, Reason: m.Reason, Alarms: m.Alarms,
+		Ready: m.Ready, Reason: m.Reason, Alarms: m.Alarms, Warnings: m.Warnings,
 		FeatureLevel: m.FeatureLevel, Diverged: m.Diverged, Paused: m.Paused,
 	}
 	copy(status.Epoch[:], m.Epoch)
 	if m.LastStamp != 0 {
 		status.LastStamp = time.Unix(0, m.LastStamp).UTC()
+	}
+	for _, trip := range m.RoundTrips {
+		status.RoundTrips = append(status.RoundTrips, RoundTrip{trip.From, trip.To, time.Duration(trip.Nanoseconds)})
 	}
 	for _, member := range m.Members {
 		status.Members = append(status.Members, Member{

@@ -181,7 +181,7 @@ func (x RequestOutcome_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RequestOutcome_State.Descriptor instead.
 func (RequestOutcome_State) EnumDescriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{106, 0}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{107, 0}
 }
 
 // Commit is the unit of change: a list of operations of which all take effect
@@ -6352,7 +6352,11 @@ type StatusResponse struct {
 	// Members that are to be replaced, when the node of that name comes.
 	Replacements []*Replacement `protobuf:"bytes,31,rep,name=replacements,proto3" json:"replacements,omitempty"`
 	// The cluster's epochs, as in LinkGreeting. An older node leaves it empty.
-	Lineage       []byte `protobuf:"bytes,32,opt,name=lineage,proto3" json:"lineage,omitempty"`
+	Lineage []byte `protobuf:"bytes,32,opt,name=lineage,proto3" json:"lineage,omitempty"`
+	// The network's round-trip times between the members, as far as they are measured.
+	RoundTrips []*RoundTrip `protobuf:"bytes,33,rep,name=round_trips,json=roundTrips,proto3" json:"round_trips,omitempty"`
+	// Settings that do not suit this cluster. Unlike alarms, they report no fault.
+	Warnings      []string `protobuf:"bytes,34,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6548,6 +6552,82 @@ func (x *StatusResponse) GetLineage() []byte {
 	return nil
 }
 
+func (x *StatusResponse) GetRoundTrips() []*RoundTrip {
+	if x != nil {
+		return x.RoundTrips
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+type RoundTrip struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The server id of the member that has measured the time.
+	From string `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	// The server id of the member that has answered.
+	To            string `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	Nanoseconds   uint64 `protobuf:"varint,3,opt,name=nanoseconds,proto3" json:"nanoseconds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RoundTrip) Reset() {
+	*x = RoundTrip{}
+	mi := &file_edriv1_edri_proto_msgTypes[67]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RoundTrip) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RoundTrip) ProtoMessage() {}
+
+func (x *RoundTrip) ProtoReflect() protoreflect.Message {
+	mi := &file_edriv1_edri_proto_msgTypes[67]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RoundTrip.ProtoReflect.Descriptor instead.
+func (*RoundTrip) Descriptor() ([]byte, []int) {
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
+}
+
+func (x *RoundTrip) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *RoundTrip) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+func (x *RoundTrip) GetNanoseconds() uint64 {
+	if x != nil {
+		return x.Nanoseconds
+	}
+	return 0
+}
+
 type Member struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	ServerId    string                 `protobuf:"bytes,1,opt,name=server_id,json=serverId,proto3" json:"server_id,omitempty"`
@@ -6566,7 +6646,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6578,7 +6658,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[67]
+	mi := &file_edriv1_edri_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6591,7 +6671,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{67}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Member) GetServerId() string {
@@ -6667,7 +6747,7 @@ type MemberChange struct {
 
 func (x *MemberChange) Reset() {
 	*x = MemberChange{}
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6679,7 +6759,7 @@ func (x *MemberChange) String() string {
 func (*MemberChange) ProtoMessage() {}
 
 func (x *MemberChange) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[68]
+	mi := &file_edriv1_edri_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6692,7 +6772,7 @@ func (x *MemberChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberChange.ProtoReflect.Descriptor instead.
 func (*MemberChange) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{68}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *MemberChange) GetText() string {
@@ -6740,7 +6820,7 @@ type Replacement struct {
 
 func (x *Replacement) Reset() {
 	*x = Replacement{}
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6752,7 +6832,7 @@ func (x *Replacement) String() string {
 func (*Replacement) ProtoMessage() {}
 
 func (x *Replacement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[69]
+	mi := &file_edriv1_edri_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6765,7 +6845,7 @@ func (x *Replacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replacement.ProtoReflect.Descriptor instead.
 func (*Replacement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{69}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Replacement) GetNodeName() string {
@@ -6794,7 +6874,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6806,7 +6886,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[70]
+	mi := &file_edriv1_edri_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6819,7 +6899,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{70}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RemoveMemberRequest) GetMember() string {
@@ -6850,7 +6930,7 @@ type ReplaceMemberRequest struct {
 
 func (x *ReplaceMemberRequest) Reset() {
 	*x = ReplaceMemberRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6862,7 +6942,7 @@ func (x *ReplaceMemberRequest) String() string {
 func (*ReplaceMemberRequest) ProtoMessage() {}
 
 func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[71]
+	mi := &file_edriv1_edri_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6875,7 +6955,7 @@ func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceMemberRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceMemberRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{71}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ReplaceMemberRequest) GetMember() string {
@@ -6907,7 +6987,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6919,7 +6999,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[72]
+	mi := &file_edriv1_edri_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6932,7 +7012,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{72}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
 }
 
 type ResumeResponse struct {
@@ -6943,7 +7023,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6955,7 +7035,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[73]
+	mi := &file_edriv1_edri_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6968,7 +7048,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{73}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
 }
 
 type MemberResponse struct {
@@ -6981,7 +7061,7 @@ type MemberResponse struct {
 
 func (x *MemberResponse) Reset() {
 	*x = MemberResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6993,7 +7073,7 @@ func (x *MemberResponse) String() string {
 func (*MemberResponse) ProtoMessage() {}
 
 func (x *MemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[74]
+	mi := &file_edriv1_edri_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7006,7 +7086,7 @@ func (x *MemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberResponse.ProtoReflect.Descriptor instead.
 func (*MemberResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{74}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *MemberResponse) GetServerId() string {
@@ -7048,7 +7128,7 @@ type Pulse struct {
 
 func (x *Pulse) Reset() {
 	*x = Pulse{}
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7060,7 +7140,7 @@ func (x *Pulse) String() string {
 func (*Pulse) ProtoMessage() {}
 
 func (x *Pulse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[75]
+	mi := &file_edriv1_edri_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7073,7 +7153,7 @@ func (x *Pulse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pulse.ProtoReflect.Descriptor instead.
 func (*Pulse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{75}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Pulse) GetKnown() bool {
@@ -7175,7 +7255,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7187,7 +7267,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[76]
+	mi := &file_edriv1_edri_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7200,7 +7280,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{76}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *BackupRequest) GetSince() []*EarlierBackup {
@@ -7238,7 +7318,7 @@ type EarlierBackup struct {
 
 func (x *EarlierBackup) Reset() {
 	*x = EarlierBackup{}
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7250,7 +7330,7 @@ func (x *EarlierBackup) String() string {
 func (*EarlierBackup) ProtoMessage() {}
 
 func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[77]
+	mi := &file_edriv1_edri_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7263,7 +7343,7 @@ func (x *EarlierBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EarlierBackup.ProtoReflect.Descriptor instead.
 func (*EarlierBackup) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{77}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *EarlierBackup) GetId() string {
@@ -7296,7 +7376,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7308,7 +7388,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[78]
+	mi := &file_edriv1_edri_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7321,7 +7401,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{78}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -7345,7 +7425,7 @@ type GetSubscriptionRequest struct {
 
 func (x *GetSubscriptionRequest) Reset() {
 	*x = GetSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7357,7 +7437,7 @@ func (x *GetSubscriptionRequest) String() string {
 func (*GetSubscriptionRequest) ProtoMessage() {}
 
 func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[79]
+	mi := &file_edriv1_edri_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7370,7 +7450,7 @@ func (x *GetSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*GetSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{79}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *GetSubscriptionRequest) GetName() string {
@@ -7415,7 +7495,7 @@ type ListSubscriptionsRequest struct {
 
 func (x *ListSubscriptionsRequest) Reset() {
 	*x = ListSubscriptionsRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7427,7 +7507,7 @@ func (x *ListSubscriptionsRequest) String() string {
 func (*ListSubscriptionsRequest) ProtoMessage() {}
 
 func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[80]
+	mi := &file_edriv1_edri_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7440,7 +7520,7 @@ func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{80}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ListSubscriptionsRequest) GetPrefix() string {
@@ -7481,7 +7561,7 @@ type ListSubscriptionsResponse struct {
 
 func (x *ListSubscriptionsResponse) Reset() {
 	*x = ListSubscriptionsResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7493,7 +7573,7 @@ func (x *ListSubscriptionsResponse) String() string {
 func (*ListSubscriptionsResponse) ProtoMessage() {}
 
 func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[81]
+	mi := &file_edriv1_edri_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7506,7 +7586,7 @@ func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{81}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ListSubscriptionsResponse) GetSubscriptions() []*Subscription {
@@ -7572,7 +7652,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7584,7 +7664,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[82]
+	mi := &file_edriv1_edri_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7597,7 +7677,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{82}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Subscription) GetName() string {
@@ -7776,7 +7856,7 @@ type SubscriptionBacklog struct {
 
 func (x *SubscriptionBacklog) Reset() {
 	*x = SubscriptionBacklog{}
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7788,7 +7868,7 @@ func (x *SubscriptionBacklog) String() string {
 func (*SubscriptionBacklog) ProtoMessage() {}
 
 func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[83]
+	mi := &file_edriv1_edri_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7801,7 +7881,7 @@ func (x *SubscriptionBacklog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionBacklog.ProtoReflect.Descriptor instead.
 func (*SubscriptionBacklog) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{83}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *SubscriptionBacklog) GetMatching() uint32 {
@@ -7846,7 +7926,7 @@ type PendingEvent struct {
 
 func (x *PendingEvent) Reset() {
 	*x = PendingEvent{}
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7858,7 +7938,7 @@ func (x *PendingEvent) String() string {
 func (*PendingEvent) ProtoMessage() {}
 
 func (x *PendingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[84]
+	mi := &file_edriv1_edri_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7871,7 +7951,7 @@ func (x *PendingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingEvent.ProtoReflect.Descriptor instead.
 func (*PendingEvent) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{84}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *PendingEvent) GetPosition() uint64 {
@@ -7936,7 +8016,7 @@ type WaitSubscriptionRequest struct {
 
 func (x *WaitSubscriptionRequest) Reset() {
 	*x = WaitSubscriptionRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7948,7 +8028,7 @@ func (x *WaitSubscriptionRequest) String() string {
 func (*WaitSubscriptionRequest) ProtoMessage() {}
 
 func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[85]
+	mi := &file_edriv1_edri_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7961,7 +8041,7 @@ func (x *WaitSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*WaitSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{85}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *WaitSubscriptionRequest) GetName() string {
@@ -8003,7 +8083,7 @@ type SubscriptionHandled struct {
 
 func (x *SubscriptionHandled) Reset() {
 	*x = SubscriptionHandled{}
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8015,7 +8095,7 @@ func (x *SubscriptionHandled) String() string {
 func (*SubscriptionHandled) ProtoMessage() {}
 
 func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[86]
+	mi := &file_edriv1_edri_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8028,7 +8108,7 @@ func (x *SubscriptionHandled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionHandled.ProtoReflect.Descriptor instead.
 func (*SubscriptionHandled) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{86}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *SubscriptionHandled) GetPosition() uint64 {
@@ -8073,7 +8153,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8085,7 +8165,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[87]
+	mi := &file_edriv1_edri_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8098,7 +8178,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{87}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ListDeadRequest) GetSubscription() string {
@@ -8139,7 +8219,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8151,7 +8231,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[88]
+	mi := &file_edriv1_edri_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8164,7 +8244,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{88}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ListDeadResponse) GetDead() []*DeadLetter {
@@ -8197,7 +8277,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8209,7 +8289,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[89]
+	mi := &file_edriv1_edri_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8222,7 +8302,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{89}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *DeadLetter) GetEvent() *RecordedEvent {
@@ -8271,7 +8351,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8283,7 +8363,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[90]
+	mi := &file_edriv1_edri_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8296,7 +8376,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{90}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Attempt) GetStamp() int64 {
@@ -8343,7 +8423,7 @@ type DeliverRequest struct {
 
 func (x *DeliverRequest) Reset() {
 	*x = DeliverRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8355,7 +8435,7 @@ func (x *DeliverRequest) String() string {
 func (*DeliverRequest) ProtoMessage() {}
 
 func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[91]
+	mi := &file_edriv1_edri_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8368,7 +8448,7 @@ func (x *DeliverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverRequest.ProtoReflect.Descriptor instead.
 func (*DeliverRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{91}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *DeliverRequest) GetSubscription() string {
@@ -8444,7 +8524,7 @@ type Held struct {
 
 func (x *Held) Reset() {
 	*x = Held{}
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8456,7 +8536,7 @@ func (x *Held) String() string {
 func (*Held) ProtoMessage() {}
 
 func (x *Held) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[92]
+	mi := &file_edriv1_edri_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8469,7 +8549,7 @@ func (x *Held) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Held.ProtoReflect.Descriptor instead.
 func (*Held) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{92}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Held) GetPosition() uint64 {
@@ -8502,7 +8582,7 @@ type Settlement struct {
 
 func (x *Settlement) Reset() {
 	*x = Settlement{}
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8514,7 +8594,7 @@ func (x *Settlement) String() string {
 func (*Settlement) ProtoMessage() {}
 
 func (x *Settlement) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[93]
+	mi := &file_edriv1_edri_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8527,7 +8607,7 @@ func (x *Settlement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settlement.ProtoReflect.Descriptor instead.
 func (*Settlement) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{93}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Settlement) GetId() uint64 {
@@ -8564,7 +8644,7 @@ type DeliverResponse struct {
 
 func (x *DeliverResponse) Reset() {
 	*x = DeliverResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8576,7 +8656,7 @@ func (x *DeliverResponse) String() string {
 func (*DeliverResponse) ProtoMessage() {}
 
 func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[94]
+	mi := &file_edriv1_edri_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8589,7 +8669,7 @@ func (x *DeliverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliverResponse.ProtoReflect.Descriptor instead.
 func (*DeliverResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{94}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *DeliverResponse) GetDeliveries() []*Delivery {
@@ -8640,7 +8720,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8652,7 +8732,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[95]
+	mi := &file_edriv1_edri_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8665,7 +8745,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{95}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Delivery) GetEvent() *RecordedEvent {
@@ -8744,7 +8824,7 @@ type SettlementResult struct {
 
 func (x *SettlementResult) Reset() {
 	*x = SettlementResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8756,7 +8836,7 @@ func (x *SettlementResult) String() string {
 func (*SettlementResult) ProtoMessage() {}
 
 func (x *SettlementResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[96]
+	mi := &file_edriv1_edri_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8769,7 +8849,7 @@ func (x *SettlementResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlementResult.ProtoReflect.Descriptor instead.
 func (*SettlementResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{96}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *SettlementResult) GetId() uint64 {
@@ -8811,7 +8891,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8823,7 +8903,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[97]
+	mi := &file_edriv1_edri_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8836,7 +8916,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{97}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *FetchRequest) GetSubscription() string {
@@ -8877,7 +8957,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8889,7 +8969,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[98]
+	mi := &file_edriv1_edri_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8902,7 +8982,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{98}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *FetchResponse) GetDeliveries() []*Delivery {
@@ -8926,7 +9006,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[99]
+	mi := &file_edriv1_edri_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8938,7 +9018,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[99]
+	mi := &file_edriv1_edri_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8951,7 +9031,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{99}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ExtendRequest) GetSubscription() string {
@@ -8987,7 +9067,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_edriv1_edri_proto_msgTypes[100]
+	mi := &file_edriv1_edri_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8999,7 +9079,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[100]
+	mi := &file_edriv1_edri_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9012,7 +9092,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{100}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ExtendResponse) GetLost() []*Held {
@@ -9044,7 +9124,7 @@ type AttachRequest struct {
 
 func (x *AttachRequest) Reset() {
 	*x = AttachRequest{}
-	mi := &file_edriv1_edri_proto_msgTypes[101]
+	mi := &file_edriv1_edri_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9056,7 +9136,7 @@ func (x *AttachRequest) String() string {
 func (*AttachRequest) ProtoMessage() {}
 
 func (x *AttachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[101]
+	mi := &file_edriv1_edri_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9069,7 +9149,7 @@ func (x *AttachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttachRequest.ProtoReflect.Descriptor instead.
 func (*AttachRequest) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{101}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *AttachRequest) GetPosition() uint64 {
@@ -9105,7 +9185,7 @@ type CallFrame struct {
 
 func (x *CallFrame) Reset() {
 	*x = CallFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[102]
+	mi := &file_edriv1_edri_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9117,7 +9197,7 @@ func (x *CallFrame) String() string {
 func (*CallFrame) ProtoMessage() {}
 
 func (x *CallFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[102]
+	mi := &file_edriv1_edri_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9130,7 +9210,7 @@ func (x *CallFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallFrame.ProtoReflect.Descriptor instead.
 func (*CallFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{102}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *CallFrame) GetCalls() []*NumberedCall {
@@ -9158,7 +9238,7 @@ type NumberedCall struct {
 
 func (x *NumberedCall) Reset() {
 	*x = NumberedCall{}
-	mi := &file_edriv1_edri_proto_msgTypes[103]
+	mi := &file_edriv1_edri_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9170,7 +9250,7 @@ func (x *NumberedCall) String() string {
 func (*NumberedCall) ProtoMessage() {}
 
 func (x *NumberedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[103]
+	mi := &file_edriv1_edri_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9183,7 +9263,7 @@ func (x *NumberedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NumberedCall.ProtoReflect.Descriptor instead.
 func (*NumberedCall) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{103}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *NumberedCall) GetId() uint64 {
@@ -9209,7 +9289,7 @@ type CallResultFrame struct {
 
 func (x *CallResultFrame) Reset() {
 	*x = CallResultFrame{}
-	mi := &file_edriv1_edri_proto_msgTypes[104]
+	mi := &file_edriv1_edri_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9221,7 +9301,7 @@ func (x *CallResultFrame) String() string {
 func (*CallResultFrame) ProtoMessage() {}
 
 func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[104]
+	mi := &file_edriv1_edri_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9234,7 +9314,7 @@ func (x *CallResultFrame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResultFrame.ProtoReflect.Descriptor instead.
 func (*CallResultFrame) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{104}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *CallResultFrame) GetResults() []*CallResult {
@@ -9256,7 +9336,7 @@ type CallResult struct {
 
 func (x *CallResult) Reset() {
 	*x = CallResult{}
-	mi := &file_edriv1_edri_proto_msgTypes[105]
+	mi := &file_edriv1_edri_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9268,7 +9348,7 @@ func (x *CallResult) String() string {
 func (*CallResult) ProtoMessage() {}
 
 func (x *CallResult) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[105]
+	mi := &file_edriv1_edri_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9281,7 +9361,7 @@ func (x *CallResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResult.ProtoReflect.Descriptor instead.
 func (*CallResult) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{105}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *CallResult) GetId() uint64 {
@@ -9322,7 +9402,7 @@ type RequestOutcome struct {
 
 func (x *RequestOutcome) Reset() {
 	*x = RequestOutcome{}
-	mi := &file_edriv1_edri_proto_msgTypes[106]
+	mi := &file_edriv1_edri_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9334,7 +9414,7 @@ func (x *RequestOutcome) String() string {
 func (*RequestOutcome) ProtoMessage() {}
 
 func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_edriv1_edri_proto_msgTypes[106]
+	mi := &file_edriv1_edri_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9347,7 +9427,7 @@ func (x *RequestOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestOutcome.ProtoReflect.Descriptor instead.
 func (*RequestOutcome) Descriptor() ([]byte, []int) {
-	return file_edriv1_edri_proto_rawDescGZIP(), []int{106}
+	return file_edriv1_edri_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *RequestOutcome) GetPosition() uint64 {
@@ -9845,7 +9925,7 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\fEraseRequest\"+\n" +
 	"\rEraseResponse\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\"\x0f\n" +
-	"\rStatusRequest\"\xe2\x05\n" +
+	"\rStatusRequest\"\xb3\x06\n" +
 	"\x0eStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x14\n" +
@@ -9872,7 +9952,14 @@ const file_edriv1_edri_proto_rawDesc = "" +
 	"\x06paused\x18\x17 \x01(\bR\x06paused\x12-\n" +
 	"\x06change\x18\x1e \x01(\v2\x15.edri.v1.MemberChangeR\x06change\x128\n" +
 	"\freplacements\x18\x1f \x03(\v2\x14.edri.v1.ReplacementR\freplacements\x12\x18\n" +
-	"\alineage\x18  \x01(\fR\alineage\"\x87\x02\n" +
+	"\alineage\x18  \x01(\fR\alineage\x123\n" +
+	"\vround_trips\x18! \x03(\v2\x12.edri.v1.RoundTripR\n" +
+	"roundTrips\x12\x1a\n" +
+	"\bwarnings\x18\" \x03(\tR\bwarnings\"Q\n" +
+	"\tRoundTrip\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
+	"\x02to\x18\x02 \x01(\tR\x02to\x12 \n" +
+	"\vnanoseconds\x18\x03 \x01(\x04R\vnanoseconds\"\x87\x02\n" +
 	"\x06Member\x12\x1b\n" +
 	"\tserver_id\x18\x01 \x01(\tR\bserverId\x12!\n" +
 	"\fraft_address\x18\x02 \x01(\tR\vraftAddress\x12\x17\n" +
@@ -10156,7 +10243,7 @@ func file_edriv1_edri_proto_rawDescGZIP() []byte {
 }
 
 var file_edriv1_edri_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 107)
+var file_edriv1_edri_proto_msgTypes = make([]protoimpl.MessageInfo, 108)
 var file_edriv1_edri_proto_goTypes = []any{
 	(Consistency)(0),                   // 0: edri.v1.Consistency
 	(Settle_Verb)(0),                   // 1: edri.v1.Settle.Verb
@@ -10228,100 +10315,101 @@ var file_edriv1_edri_proto_goTypes = []any{
 	(*EraseResponse)(nil),              // 67: edri.v1.EraseResponse
 	(*StatusRequest)(nil),              // 68: edri.v1.StatusRequest
 	(*StatusResponse)(nil),             // 69: edri.v1.StatusResponse
-	(*Member)(nil),                     // 70: edri.v1.Member
-	(*MemberChange)(nil),               // 71: edri.v1.MemberChange
-	(*Replacement)(nil),                // 72: edri.v1.Replacement
-	(*RemoveMemberRequest)(nil),        // 73: edri.v1.RemoveMemberRequest
-	(*ReplaceMemberRequest)(nil),       // 74: edri.v1.ReplaceMemberRequest
-	(*ResumeRequest)(nil),              // 75: edri.v1.ResumeRequest
-	(*ResumeResponse)(nil),             // 76: edri.v1.ResumeResponse
-	(*MemberResponse)(nil),             // 77: edri.v1.MemberResponse
-	(*Pulse)(nil),                      // 78: edri.v1.Pulse
-	(*BackupRequest)(nil),              // 79: edri.v1.BackupRequest
-	(*EarlierBackup)(nil),              // 80: edri.v1.EarlierBackup
-	(*BackupResponse)(nil),             // 81: edri.v1.BackupResponse
-	(*GetSubscriptionRequest)(nil),     // 82: edri.v1.GetSubscriptionRequest
-	(*ListSubscriptionsRequest)(nil),   // 83: edri.v1.ListSubscriptionsRequest
-	(*ListSubscriptionsResponse)(nil),  // 84: edri.v1.ListSubscriptionsResponse
-	(*Subscription)(nil),               // 85: edri.v1.Subscription
-	(*SubscriptionBacklog)(nil),        // 86: edri.v1.SubscriptionBacklog
-	(*PendingEvent)(nil),               // 87: edri.v1.PendingEvent
-	(*WaitSubscriptionRequest)(nil),    // 88: edri.v1.WaitSubscriptionRequest
-	(*SubscriptionHandled)(nil),        // 89: edri.v1.SubscriptionHandled
-	(*ListDeadRequest)(nil),            // 90: edri.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),           // 91: edri.v1.ListDeadResponse
-	(*DeadLetter)(nil),                 // 92: edri.v1.DeadLetter
-	(*Attempt)(nil),                    // 93: edri.v1.Attempt
-	(*DeliverRequest)(nil),             // 94: edri.v1.DeliverRequest
-	(*Held)(nil),                       // 95: edri.v1.Held
-	(*Settlement)(nil),                 // 96: edri.v1.Settlement
-	(*DeliverResponse)(nil),            // 97: edri.v1.DeliverResponse
-	(*Delivery)(nil),                   // 98: edri.v1.Delivery
-	(*SettlementResult)(nil),           // 99: edri.v1.SettlementResult
-	(*FetchRequest)(nil),               // 100: edri.v1.FetchRequest
-	(*FetchResponse)(nil),              // 101: edri.v1.FetchResponse
-	(*ExtendRequest)(nil),              // 102: edri.v1.ExtendRequest
-	(*ExtendResponse)(nil),             // 103: edri.v1.ExtendResponse
-	(*AttachRequest)(nil),              // 104: edri.v1.AttachRequest
-	(*CallFrame)(nil),                  // 105: edri.v1.CallFrame
-	(*NumberedCall)(nil),               // 106: edri.v1.NumberedCall
-	(*CallResultFrame)(nil),            // 107: edri.v1.CallResultFrame
-	(*CallResult)(nil),                 // 108: edri.v1.CallResult
-	(*RequestOutcome)(nil),             // 109: edri.v1.RequestOutcome
-	(*RetryStep)(nil),                  // 110: edri.v1.RetryStep
-	(*CreateBucket)(nil),               // 111: edri.v1.CreateBucket
-	(*UpdateBucket)(nil),               // 112: edri.v1.UpdateBucket
-	(*DeleteBucket)(nil),               // 113: edri.v1.DeleteBucket
-	(*PutKey)(nil),                     // 114: edri.v1.PutKey
-	(*DeleteKey)(nil),                  // 115: edri.v1.DeleteKey
-	(*CompareKey)(nil),                 // 116: edri.v1.CompareKey
-	(*KeyTransaction)(nil),             // 117: edri.v1.KeyTransaction
-	(*SetQueue)(nil),                   // 118: edri.v1.SetQueue
-	(*PauseQueue)(nil),                 // 119: edri.v1.PauseQueue
-	(*DeleteQueue)(nil),                // 120: edri.v1.DeleteQueue
-	(*CreateSchedule)(nil),             // 121: edri.v1.CreateSchedule
-	(*UpdateSchedule)(nil),             // 122: edri.v1.UpdateSchedule
-	(*DeleteSchedule)(nil),             // 123: edri.v1.DeleteSchedule
-	(*PauseSchedule)(nil),              // 124: edri.v1.PauseSchedule
-	(*TriggerSchedule)(nil),            // 125: edri.v1.TriggerSchedule
-	(*BackfillSchedule)(nil),           // 126: edri.v1.BackfillSchedule
-	(*AppendLater)(nil),                // 127: edri.v1.AppendLater
-	(*CancelLater)(nil),                // 128: edri.v1.CancelLater
-	(*StopBackfill)(nil),               // 129: edri.v1.StopBackfill
-	(*DefineWorkflow)(nil),             // 130: edri.v1.DefineWorkflow
-	(*StartRun)(nil),                   // 131: edri.v1.StartRun
-	(*SignalRun)(nil),                  // 132: edri.v1.SignalRun
-	(*UpdateRun)(nil),                  // 133: edri.v1.UpdateRun
-	(*CancelRun)(nil),                  // 134: edri.v1.CancelRun
-	(*TerminateRun)(nil),               // 135: edri.v1.TerminateRun
-	(*PauseRun)(nil),                   // 136: edri.v1.PauseRun
-	(*RetryRun)(nil),                   // 137: edri.v1.RetryRun
-	(*ResetRun)(nil),                   // 138: edri.v1.ResetRun
-	(*DeleteRun)(nil),                  // 139: edri.v1.DeleteRun
-	(*AdvanceRun)(nil),                 // 140: edri.v1.AdvanceRun
-	(*SetWorkflowVersion)(nil),         // 141: edri.v1.SetWorkflowVersion
-	(*CompleteStep)(nil),               // 142: edri.v1.CompleteStep
-	(*OpenTunnel)(nil),                 // 143: edri.v1.OpenTunnel
-	(*AttachTunnel)(nil),               // 144: edri.v1.AttachTunnel
-	(*WriteTunnel)(nil),                // 145: edri.v1.WriteTunnel
-	(*CloseTunnel)(nil),                // 146: edri.v1.CloseTunnel
-	(*DismissRun)(nil),                 // 147: edri.v1.DismissRun
-	(*StartBulkRepair)(nil),            // 148: edri.v1.StartBulkRepair
-	(*StopBulkRepair)(nil),             // 149: edri.v1.StopBulkRepair
-	(*DismissForgottenFailures)(nil),   // 150: edri.v1.DismissForgottenFailures
-	(*CloudEvent)(nil),                 // 151: edri.v1.CloudEvent
-	(*BucketChanged)(nil),              // 152: edri.v1.BucketChanged
-	(*KeyChanged)(nil),                 // 153: edri.v1.KeyChanged
-	(*KeyTransactionDone)(nil),         // 154: edri.v1.KeyTransactionDone
-	(*ScheduleChanged)(nil),            // 155: edri.v1.ScheduleChanged
-	(*ScheduleFired)(nil),              // 156: edri.v1.ScheduleFired
-	(*BackfillBegun)(nil),              // 157: edri.v1.BackfillBegun
-	(*AppendsLater)(nil),               // 158: edri.v1.AppendsLater
-	(*WorkflowDefined)(nil),            // 159: edri.v1.WorkflowDefined
-	(*RunStarted)(nil),                 // 160: edri.v1.RunStarted
-	(*RunChanged)(nil),                 // 161: edri.v1.RunChanged
-	(*RunAdvanced)(nil),                // 162: edri.v1.RunAdvanced
-	(*BulkRepairStarted)(nil),          // 163: edri.v1.BulkRepairStarted
+	(*RoundTrip)(nil),                  // 70: edri.v1.RoundTrip
+	(*Member)(nil),                     // 71: edri.v1.Member
+	(*MemberChange)(nil),               // 72: edri.v1.MemberChange
+	(*Replacement)(nil),                // 73: edri.v1.Replacement
+	(*RemoveMemberRequest)(nil),        // 74: edri.v1.RemoveMemberRequest
+	(*ReplaceMemberRequest)(nil),       // 75: edri.v1.ReplaceMemberRequest
+	(*ResumeRequest)(nil),              // 76: edri.v1.ResumeRequest
+	(*ResumeResponse)(nil),             // 77: edri.v1.ResumeResponse
+	(*MemberResponse)(nil),             // 78: edri.v1.MemberResponse
+	(*Pulse)(nil),                      // 79: edri.v1.Pulse
+	(*BackupRequest)(nil),              // 80: edri.v1.BackupRequest
+	(*EarlierBackup)(nil),              // 81: edri.v1.EarlierBackup
+	(*BackupResponse)(nil),             // 82: edri.v1.BackupResponse
+	(*GetSubscriptionRequest)(nil),     // 83: edri.v1.GetSubscriptionRequest
+	(*ListSubscriptionsRequest)(nil),   // 84: edri.v1.ListSubscriptionsRequest
+	(*ListSubscriptionsResponse)(nil),  // 85: edri.v1.ListSubscriptionsResponse
+	(*Subscription)(nil),               // 86: edri.v1.Subscription
+	(*SubscriptionBacklog)(nil),        // 87: edri.v1.SubscriptionBacklog
+	(*PendingEvent)(nil),               // 88: edri.v1.PendingEvent
+	(*WaitSubscriptionRequest)(nil),    // 89: edri.v1.WaitSubscriptionRequest
+	(*SubscriptionHandled)(nil),        // 90: edri.v1.SubscriptionHandled
+	(*ListDeadRequest)(nil),            // 91: edri.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),           // 92: edri.v1.ListDeadResponse
+	(*DeadLetter)(nil),                 // 93: edri.v1.DeadLetter
+	(*Attempt)(nil),                    // 94: edri.v1.Attempt
+	(*DeliverRequest)(nil),             // 95: edri.v1.DeliverRequest
+	(*Held)(nil),                       // 96: edri.v1.Held
+	(*Settlement)(nil),                 // 97: edri.v1.Settlement
+	(*DeliverResponse)(nil),            // 98: edri.v1.DeliverResponse
+	(*Delivery)(nil),                   // 99: edri.v1.Delivery
+	(*SettlementResult)(nil),           // 100: edri.v1.SettlementResult
+	(*FetchRequest)(nil),               // 101: edri.v1.FetchRequest
+	(*FetchResponse)(nil),              // 102: edri.v1.FetchResponse
+	(*ExtendRequest)(nil),              // 103: edri.v1.ExtendRequest
+	(*ExtendResponse)(nil),             // 104: edri.v1.ExtendResponse
+	(*AttachRequest)(nil),              // 105: edri.v1.AttachRequest
+	(*CallFrame)(nil),                  // 106: edri.v1.CallFrame
+	(*NumberedCall)(nil),               // 107: edri.v1.NumberedCall
+	(*CallResultFrame)(nil),            // 108: edri.v1.CallResultFrame
+	(*CallResult)(nil),                 // 109: edri.v1.CallResult
+	(*RequestOutcome)(nil),             // 110: edri.v1.RequestOutcome
+	(*RetryStep)(nil),                  // 111: edri.v1.RetryStep
+	(*CreateBucket)(nil),               // 112: edri.v1.CreateBucket
+	(*UpdateBucket)(nil),               // 113: edri.v1.UpdateBucket
+	(*DeleteBucket)(nil),               // 114: edri.v1.DeleteBucket
+	(*PutKey)(nil),                     // 115: edri.v1.PutKey
+	(*DeleteKey)(nil),                  // 116: edri.v1.DeleteKey
+	(*CompareKey)(nil),                 // 117: edri.v1.CompareKey
+	(*KeyTransaction)(nil),             // 118: edri.v1.KeyTransaction
+	(*SetQueue)(nil),                   // 119: edri.v1.SetQueue
+	(*PauseQueue)(nil),                 // 120: edri.v1.PauseQueue
+	(*DeleteQueue)(nil),                // 121: edri.v1.DeleteQueue
+	(*CreateSchedule)(nil),             // 122: edri.v1.CreateSchedule
+	(*UpdateSchedule)(nil),             // 123: edri.v1.UpdateSchedule
+	(*DeleteSchedule)(nil),             // 124: edri.v1.DeleteSchedule
+	(*PauseSchedule)(nil),              // 125: edri.v1.PauseSchedule
+	(*TriggerSchedule)(nil),            // 126: edri.v1.TriggerSchedule
+	(*BackfillSchedule)(nil),           // 127: edri.v1.BackfillSchedule
+	(*AppendLater)(nil),                // 128: edri.v1.AppendLater
+	(*CancelLater)(nil),                // 129: edri.v1.CancelLater
+	(*StopBackfill)(nil),               // 130: edri.v1.StopBackfill
+	(*DefineWorkflow)(nil),             // 131: edri.v1.DefineWorkflow
+	(*StartRun)(nil),                   // 132: edri.v1.StartRun
+	(*SignalRun)(nil),                  // 133: edri.v1.SignalRun
+	(*UpdateRun)(nil),                  // 134: edri.v1.UpdateRun
+	(*CancelRun)(nil),                  // 135: edri.v1.CancelRun
+	(*TerminateRun)(nil),               // 136: edri.v1.TerminateRun
+	(*PauseRun)(nil),                   // 137: edri.v1.PauseRun
+	(*RetryRun)(nil),                   // 138: edri.v1.RetryRun
+	(*ResetRun)(nil),                   // 139: edri.v1.ResetRun
+	(*DeleteRun)(nil),                  // 140: edri.v1.DeleteRun
+	(*AdvanceRun)(nil),                 // 141: edri.v1.AdvanceRun
+	(*SetWorkflowVersion)(nil),         // 142: edri.v1.SetWorkflowVersion
+	(*CompleteStep)(nil),               // 143: edri.v1.CompleteStep
+	(*OpenTunnel)(nil),                 // 144: edri.v1.OpenTunnel
+	(*AttachTunnel)(nil),               // 145: edri.v1.AttachTunnel
+	(*WriteTunnel)(nil),                // 146: edri.v1.WriteTunnel
+	(*CloseTunnel)(nil),                // 147: edri.v1.CloseTunnel
+	(*DismissRun)(nil),                 // 148: edri.v1.DismissRun
+	(*StartBulkRepair)(nil),            // 149: edri.v1.StartBulkRepair
+	(*StopBulkRepair)(nil),             // 150: edri.v1.StopBulkRepair
+	(*DismissForgottenFailures)(nil),   // 151: edri.v1.DismissForgottenFailures
+	(*CloudEvent)(nil),                 // 152: edri.v1.CloudEvent
+	(*BucketChanged)(nil),              // 153: edri.v1.BucketChanged
+	(*KeyChanged)(nil),                 // 154: edri.v1.KeyChanged
+	(*KeyTransactionDone)(nil),         // 155: edri.v1.KeyTransactionDone
+	(*ScheduleChanged)(nil),            // 156: edri.v1.ScheduleChanged
+	(*ScheduleFired)(nil),              // 157: edri.v1.ScheduleFired
+	(*BackfillBegun)(nil),              // 158: edri.v1.BackfillBegun
+	(*AppendsLater)(nil),               // 159: edri.v1.AppendsLater
+	(*WorkflowDefined)(nil),            // 160: edri.v1.WorkflowDefined
+	(*RunStarted)(nil),                 // 161: edri.v1.RunStarted
+	(*RunChanged)(nil),                 // 162: edri.v1.RunChanged
+	(*RunAdvanced)(nil),                // 163: edri.v1.RunAdvanced
+	(*BulkRepairStarted)(nil),          // 164: edri.v1.BulkRepairStarted
 }
 var file_edriv1_edri_proto_depIdxs = []int32{
 	4,   // 0: edri.v1.Commit.ops:type_name -> edri.v1.Op
@@ -10342,61 +10430,61 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	27,  // 15: edri.v1.Op.respond:type_name -> edri.v1.Respond
 	26,  // 16: edri.v1.Op.once:type_name -> edri.v1.Once
 	22,  // 17: edri.v1.Op.change_pending:type_name -> edri.v1.ChangePending
-	110, // 18: edri.v1.Op.retry_step:type_name -> edri.v1.RetryStep
-	111, // 19: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
-	112, // 20: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
-	113, // 21: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
-	114, // 22: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
-	115, // 23: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
-	116, // 24: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
-	117, // 25: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
-	118, // 26: edri.v1.Op.set_queue:type_name -> edri.v1.SetQueue
-	119, // 27: edri.v1.Op.pause_queue:type_name -> edri.v1.PauseQueue
-	120, // 28: edri.v1.Op.delete_queue:type_name -> edri.v1.DeleteQueue
-	121, // 29: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
-	122, // 30: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
-	123, // 31: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
-	124, // 32: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
-	125, // 33: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
-	126, // 34: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
-	127, // 35: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
-	128, // 36: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
-	129, // 37: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
-	130, // 38: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
-	131, // 39: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
-	132, // 40: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
-	133, // 41: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
-	134, // 42: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
-	135, // 43: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
-	136, // 44: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
-	137, // 45: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
-	138, // 46: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
-	139, // 47: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
-	140, // 48: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
-	141, // 49: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
-	142, // 50: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
+	111, // 18: edri.v1.Op.retry_step:type_name -> edri.v1.RetryStep
+	112, // 19: edri.v1.Op.create_bucket:type_name -> edri.v1.CreateBucket
+	113, // 20: edri.v1.Op.update_bucket:type_name -> edri.v1.UpdateBucket
+	114, // 21: edri.v1.Op.delete_bucket:type_name -> edri.v1.DeleteBucket
+	115, // 22: edri.v1.Op.put_key:type_name -> edri.v1.PutKey
+	116, // 23: edri.v1.Op.delete_key:type_name -> edri.v1.DeleteKey
+	117, // 24: edri.v1.Op.compare_key:type_name -> edri.v1.CompareKey
+	118, // 25: edri.v1.Op.key_transaction:type_name -> edri.v1.KeyTransaction
+	119, // 26: edri.v1.Op.set_queue:type_name -> edri.v1.SetQueue
+	120, // 27: edri.v1.Op.pause_queue:type_name -> edri.v1.PauseQueue
+	121, // 28: edri.v1.Op.delete_queue:type_name -> edri.v1.DeleteQueue
+	122, // 29: edri.v1.Op.create_schedule:type_name -> edri.v1.CreateSchedule
+	123, // 30: edri.v1.Op.update_schedule:type_name -> edri.v1.UpdateSchedule
+	124, // 31: edri.v1.Op.delete_schedule:type_name -> edri.v1.DeleteSchedule
+	125, // 32: edri.v1.Op.pause_schedule:type_name -> edri.v1.PauseSchedule
+	126, // 33: edri.v1.Op.trigger_schedule:type_name -> edri.v1.TriggerSchedule
+	127, // 34: edri.v1.Op.backfill_schedule:type_name -> edri.v1.BackfillSchedule
+	128, // 35: edri.v1.Op.append_later:type_name -> edri.v1.AppendLater
+	129, // 36: edri.v1.Op.cancel_later:type_name -> edri.v1.CancelLater
+	130, // 37: edri.v1.Op.stop_backfill:type_name -> edri.v1.StopBackfill
+	131, // 38: edri.v1.Op.define_workflow:type_name -> edri.v1.DefineWorkflow
+	132, // 39: edri.v1.Op.start_run:type_name -> edri.v1.StartRun
+	133, // 40: edri.v1.Op.signal_run:type_name -> edri.v1.SignalRun
+	134, // 41: edri.v1.Op.update_run:type_name -> edri.v1.UpdateRun
+	135, // 42: edri.v1.Op.cancel_run:type_name -> edri.v1.CancelRun
+	136, // 43: edri.v1.Op.terminate_run:type_name -> edri.v1.TerminateRun
+	137, // 44: edri.v1.Op.pause_run:type_name -> edri.v1.PauseRun
+	138, // 45: edri.v1.Op.retry_run:type_name -> edri.v1.RetryRun
+	139, // 46: edri.v1.Op.reset_run:type_name -> edri.v1.ResetRun
+	140, // 47: edri.v1.Op.delete_run:type_name -> edri.v1.DeleteRun
+	141, // 48: edri.v1.Op.advance_run:type_name -> edri.v1.AdvanceRun
+	142, // 49: edri.v1.Op.set_workflow_version:type_name -> edri.v1.SetWorkflowVersion
+	143, // 50: edri.v1.Op.complete_step:type_name -> edri.v1.CompleteStep
 	7,   // 51: edri.v1.Op.receive:type_name -> edri.v1.Receive
 	28,  // 52: edri.v1.Op.claim_request:type_name -> edri.v1.ClaimRequest
 	30,  // 53: edri.v1.Op.withdraw_request:type_name -> edri.v1.WithdrawRequest
-	143, // 54: edri.v1.Op.open_tunnel:type_name -> edri.v1.OpenTunnel
-	144, // 55: edri.v1.Op.attach_tunnel:type_name -> edri.v1.AttachTunnel
-	145, // 56: edri.v1.Op.write_tunnel:type_name -> edri.v1.WriteTunnel
-	146, // 57: edri.v1.Op.close_tunnel:type_name -> edri.v1.CloseTunnel
+	144, // 54: edri.v1.Op.open_tunnel:type_name -> edri.v1.OpenTunnel
+	145, // 55: edri.v1.Op.attach_tunnel:type_name -> edri.v1.AttachTunnel
+	146, // 56: edri.v1.Op.write_tunnel:type_name -> edri.v1.WriteTunnel
+	147, // 57: edri.v1.Op.close_tunnel:type_name -> edri.v1.CloseTunnel
 	6,   // 58: edri.v1.Op.check_stream:type_name -> edri.v1.CheckStream
-	147, // 59: edri.v1.Op.dismiss_run:type_name -> edri.v1.DismissRun
-	148, // 60: edri.v1.Op.start_bulk_repair:type_name -> edri.v1.StartBulkRepair
-	149, // 61: edri.v1.Op.stop_bulk_repair:type_name -> edri.v1.StopBulkRepair
-	150, // 62: edri.v1.Op.dismiss_forgotten_failures:type_name -> edri.v1.DismissForgottenFailures
-	151, // 63: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
+	148, // 59: edri.v1.Op.dismiss_run:type_name -> edri.v1.DismissRun
+	149, // 60: edri.v1.Op.start_bulk_repair:type_name -> edri.v1.StartBulkRepair
+	150, // 61: edri.v1.Op.stop_bulk_repair:type_name -> edri.v1.StopBulkRepair
+	151, // 62: edri.v1.Op.dismiss_forgotten_failures:type_name -> edri.v1.DismissForgottenFailures
+	152, // 63: edri.v1.Append.event:type_name -> edri.v1.CloudEvent
 	13,  // 64: edri.v1.SubscriptionConfig.target:type_name -> edri.v1.SubscriptionTarget
 	12,  // 65: edri.v1.CreateSubscription.config:type_name -> edri.v1.SubscriptionConfig
 	15,  // 66: edri.v1.CreateSubscription.start:type_name -> edri.v1.Start
 	12,  // 67: edri.v1.UpdateSubscription.config:type_name -> edri.v1.SubscriptionConfig
 	15,  // 68: edri.v1.SeekSubscription.start:type_name -> edri.v1.Start
 	1,   // 69: edri.v1.Settle.verb:type_name -> edri.v1.Settle.Verb
-	151, // 70: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
+	152, // 70: edri.v1.SendRequest.event:type_name -> edri.v1.CloudEvent
 	26,  // 71: edri.v1.SendRequest.once:type_name -> edri.v1.Once
-	151, // 72: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
+	152, // 72: edri.v1.Respond.event:type_name -> edri.v1.CloudEvent
 	39,  // 73: edri.v1.CommitResult.results:type_name -> edri.v1.OpResult
 	45,  // 74: edri.v1.CommitResult.error:type_name -> edri.v1.Error
 	40,  // 75: edri.v1.OpResult.appended:type_name -> edri.v1.Appended
@@ -10408,28 +10496,28 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	34,  // 81: edri.v1.OpResult.dismissed:type_name -> edri.v1.Dismissed
 	36,  // 82: edri.v1.OpResult.request_sent:type_name -> edri.v1.RequestSent
 	37,  // 83: edri.v1.OpResult.responded:type_name -> edri.v1.Responded
-	152, // 84: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
-	153, // 85: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
-	154, // 86: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
+	153, // 84: edri.v1.OpResult.bucket_changed:type_name -> edri.v1.BucketChanged
+	154, // 85: edri.v1.OpResult.key_changed:type_name -> edri.v1.KeyChanged
+	155, // 86: edri.v1.OpResult.key_transaction_done:type_name -> edri.v1.KeyTransactionDone
 	45,  // 87: edri.v1.OpResult.error:type_name -> edri.v1.Error
-	155, // 88: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
-	156, // 89: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
-	157, // 90: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
-	158, // 91: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
-	159, // 92: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
-	160, // 93: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
-	161, // 94: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
-	162, // 95: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
+	156, // 88: edri.v1.OpResult.schedule_changed:type_name -> edri.v1.ScheduleChanged
+	157, // 89: edri.v1.OpResult.schedule_fired:type_name -> edri.v1.ScheduleFired
+	158, // 90: edri.v1.OpResult.backfill_begun:type_name -> edri.v1.BackfillBegun
+	159, // 91: edri.v1.OpResult.appends_later:type_name -> edri.v1.AppendsLater
+	160, // 92: edri.v1.OpResult.workflow_defined:type_name -> edri.v1.WorkflowDefined
+	161, // 93: edri.v1.OpResult.run_started:type_name -> edri.v1.RunStarted
+	162, // 94: edri.v1.OpResult.run_changed:type_name -> edri.v1.RunChanged
+	163, // 95: edri.v1.OpResult.run_advanced:type_name -> edri.v1.RunAdvanced
 	29,  // 96: edri.v1.OpResult.request_claimed:type_name -> edri.v1.RequestClaimed
 	31,  // 97: edri.v1.OpResult.request_withdrawn:type_name -> edri.v1.RequestWithdrawn
-	163, // 98: edri.v1.OpResult.bulk_repair_started:type_name -> edri.v1.BulkRepairStarted
+	164, // 98: edri.v1.OpResult.bulk_repair_started:type_name -> edri.v1.BulkRepairStarted
 	3,   // 99: edri.v1.CommitFrame.commits:type_name -> edri.v1.Commit
 	38,  // 100: edri.v1.CommitResultFrame.results:type_name -> edri.v1.CommitResult
 	46,  // 101: edri.v1.Error.violations:type_name -> edri.v1.Violation
 	45,  // 102: edri.v1.Violation.error:type_name -> edri.v1.Error
 	0,   // 103: edri.v1.ReadRequest.consistency:type_name -> edri.v1.Consistency
 	49,  // 104: edri.v1.ReadResponse.events:type_name -> edri.v1.RecordedEvent
-	151, // 105: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
+	152, // 105: edri.v1.RecordedEvent.event:type_name -> edri.v1.CloudEvent
 	0,   // 106: edri.v1.GetRequest.consistency:type_name -> edri.v1.Consistency
 	0,   // 107: edri.v1.ListStreamsRequest.consistency:type_name -> edri.v1.Consistency
 	53,  // 108: edri.v1.ListStreamsResponse.streams:type_name -> edri.v1.Stream
@@ -10438,123 +10526,124 @@ var file_edriv1_edri_proto_depIdxs = []int32{
 	0,   // 111: edri.v1.GetRetentionRequest.consistency:type_name -> edri.v1.Consistency
 	61,  // 112: edri.v1.RetentionResponse.rules:type_name -> edri.v1.RetentionRule
 	63,  // 113: edri.v1.RetentionResponse.holders:type_name -> edri.v1.RetentionHolder
-	70,  // 114: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
-	71,  // 115: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
-	72,  // 116: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
-	78,  // 117: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
-	80,  // 118: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
-	0,   // 119: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
-	0,   // 120: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
-	85,  // 121: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
-	12,  // 122: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
-	86,  // 123: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
-	93,  // 124: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
-	87,  // 125: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
-	93,  // 126: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
-	0,   // 127: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
-	92,  // 128: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
-	49,  // 129: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
-	93,  // 130: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
-	95,  // 131: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
-	96,  // 132: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
-	95,  // 133: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
-	95,  // 134: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
-	24,  // 135: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
-	3,   // 136: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
-	98,  // 137: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
-	99,  // 138: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
-	95,  // 139: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
-	49,  // 140: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
-	38,  // 141: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
-	45,  // 142: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
-	98,  // 143: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
-	95,  // 144: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
-	95,  // 145: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
-	95,  // 146: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
-	106, // 147: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
-	25,  // 148: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
-	108, // 149: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
-	109, // 150: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
-	45,  // 151: edri.v1.CallResult.error:type_name -> edri.v1.Error
-	2,   // 152: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
-	49,  // 153: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
-	3,   // 154: edri.v1.Events.Commit:input_type -> edri.v1.Commit
-	43,  // 155: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
-	47,  // 156: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
-	47,  // 157: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
-	50,  // 158: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
-	51,  // 159: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
-	54,  // 160: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
-	11,  // 161: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
-	68,  // 162: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
-	73,  // 163: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
-	74,  // 164: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
-	75,  // 165: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
-	58,  // 166: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
-	59,  // 167: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
-	60,  // 168: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
-	64,  // 169: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
-	66,  // 170: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
-	14,  // 171: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
-	16,  // 172: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
-	17,  // 173: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
-	19,  // 174: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
-	20,  // 175: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
-	82,  // 176: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
-	83,  // 177: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
-	90,  // 178: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
-	23,  // 179: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
-	21,  // 180: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
-	88,  // 181: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
-	94,  // 182: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
-	100, // 183: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
-	102, // 184: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
-	25,  // 185: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
-	25,  // 186: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
-	105, // 187: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
-	104, // 188: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
-	79,  // 189: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
-	38,  // 190: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
-	44,  // 191: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
-	48,  // 192: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
-	48,  // 193: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
-	49,  // 194: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
-	52,  // 195: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
-	55,  // 196: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
-	57,  // 197: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
-	69,  // 198: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
-	77,  // 199: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
-	77,  // 200: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
-	76,  // 201: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
-	62,  // 202: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
-	62,  // 203: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
-	62,  // 204: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
-	65,  // 205: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
-	67,  // 206: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
-	85,  // 207: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
-	85,  // 208: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
-	18,  // 209: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
-	85,  // 210: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
-	85,  // 211: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
-	85,  // 212: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
-	84,  // 213: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
-	91,  // 214: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
-	33,  // 215: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
-	34,  // 216: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
-	89,  // 217: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
-	97,  // 218: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
-	101, // 219: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
-	103, // 220: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
-	36,  // 221: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
-	109, // 222: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
-	107, // 223: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
-	109, // 224: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
-	81,  // 225: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
-	190, // [190:226] is the sub-list for method output_type
-	154, // [154:190] is the sub-list for method input_type
-	154, // [154:154] is the sub-list for extension type_name
-	154, // [154:154] is the sub-list for extension extendee
-	0,   // [0:154] is the sub-list for field type_name
+	71,  // 114: edri.v1.StatusResponse.members:type_name -> edri.v1.Member
+	72,  // 115: edri.v1.StatusResponse.change:type_name -> edri.v1.MemberChange
+	73,  // 116: edri.v1.StatusResponse.replacements:type_name -> edri.v1.Replacement
+	70,  // 117: edri.v1.StatusResponse.round_trips:type_name -> edri.v1.RoundTrip
+	79,  // 118: edri.v1.Member.pulse:type_name -> edri.v1.Pulse
+	81,  // 119: edri.v1.BackupRequest.since:type_name -> edri.v1.EarlierBackup
+	0,   // 120: edri.v1.GetSubscriptionRequest.consistency:type_name -> edri.v1.Consistency
+	0,   // 121: edri.v1.ListSubscriptionsRequest.consistency:type_name -> edri.v1.Consistency
+	86,  // 122: edri.v1.ListSubscriptionsResponse.subscriptions:type_name -> edri.v1.Subscription
+	12,  // 123: edri.v1.Subscription.config:type_name -> edri.v1.SubscriptionConfig
+	87,  // 124: edri.v1.Subscription.backlog:type_name -> edri.v1.SubscriptionBacklog
+	94,  // 125: edri.v1.Subscription.last_failure:type_name -> edri.v1.Attempt
+	88,  // 126: edri.v1.SubscriptionBacklog.pending:type_name -> edri.v1.PendingEvent
+	94,  // 127: edri.v1.PendingEvent.last:type_name -> edri.v1.Attempt
+	0,   // 128: edri.v1.ListDeadRequest.consistency:type_name -> edri.v1.Consistency
+	93,  // 129: edri.v1.ListDeadResponse.dead:type_name -> edri.v1.DeadLetter
+	49,  // 130: edri.v1.DeadLetter.event:type_name -> edri.v1.RecordedEvent
+	94,  // 131: edri.v1.DeadLetter.attempts:type_name -> edri.v1.Attempt
+	96,  // 132: edri.v1.DeliverRequest.held:type_name -> edri.v1.Held
+	97,  // 133: edri.v1.DeliverRequest.settlements:type_name -> edri.v1.Settlement
+	96,  // 134: edri.v1.DeliverRequest.extend:type_name -> edri.v1.Held
+	96,  // 135: edri.v1.DeliverRequest.give_back:type_name -> edri.v1.Held
+	24,  // 136: edri.v1.Settlement.settle:type_name -> edri.v1.Settle
+	3,   // 137: edri.v1.Settlement.effects:type_name -> edri.v1.Commit
+	99,  // 138: edri.v1.DeliverResponse.deliveries:type_name -> edri.v1.Delivery
+	100, // 139: edri.v1.DeliverResponse.results:type_name -> edri.v1.SettlementResult
+	96,  // 140: edri.v1.DeliverResponse.lost:type_name -> edri.v1.Held
+	49,  // 141: edri.v1.Delivery.event:type_name -> edri.v1.RecordedEvent
+	38,  // 142: edri.v1.SettlementResult.result:type_name -> edri.v1.CommitResult
+	45,  // 143: edri.v1.SettlementResult.error:type_name -> edri.v1.Error
+	99,  // 144: edri.v1.FetchResponse.deliveries:type_name -> edri.v1.Delivery
+	96,  // 145: edri.v1.ExtendRequest.held:type_name -> edri.v1.Held
+	96,  // 146: edri.v1.ExtendRequest.give_back:type_name -> edri.v1.Held
+	96,  // 147: edri.v1.ExtendResponse.lost:type_name -> edri.v1.Held
+	107, // 148: edri.v1.CallFrame.calls:type_name -> edri.v1.NumberedCall
+	25,  // 149: edri.v1.NumberedCall.request:type_name -> edri.v1.SendRequest
+	109, // 150: edri.v1.CallResultFrame.results:type_name -> edri.v1.CallResult
+	110, // 151: edri.v1.CallResult.outcome:type_name -> edri.v1.RequestOutcome
+	45,  // 152: edri.v1.CallResult.error:type_name -> edri.v1.Error
+	2,   // 153: edri.v1.RequestOutcome.state:type_name -> edri.v1.RequestOutcome.State
+	49,  // 154: edri.v1.RequestOutcome.responses:type_name -> edri.v1.RecordedEvent
+	3,   // 155: edri.v1.Events.Commit:input_type -> edri.v1.Commit
+	43,  // 156: edri.v1.Events.CommitStream:input_type -> edri.v1.CommitFrame
+	47,  // 157: edri.v1.Events.Read:input_type -> edri.v1.ReadRequest
+	47,  // 158: edri.v1.Events.Tail:input_type -> edri.v1.ReadRequest
+	50,  // 159: edri.v1.Events.Get:input_type -> edri.v1.GetRequest
+	51,  // 160: edri.v1.Events.ListStreams:input_type -> edri.v1.ListStreamsRequest
+	54,  // 161: edri.v1.Events.ListProducers:input_type -> edri.v1.ListProducersRequest
+	11,  // 162: edri.v1.Events.DeleteProducer:input_type -> edri.v1.DeleteProducer
+	68,  // 163: edri.v1.Cluster.Status:input_type -> edri.v1.StatusRequest
+	74,  // 164: edri.v1.Cluster.RemoveMember:input_type -> edri.v1.RemoveMemberRequest
+	75,  // 165: edri.v1.Cluster.ReplaceMember:input_type -> edri.v1.ReplaceMemberRequest
+	76,  // 166: edri.v1.Cluster.Resume:input_type -> edri.v1.ResumeRequest
+	58,  // 167: edri.v1.Cluster.GetRetention:input_type -> edri.v1.GetRetentionRequest
+	59,  // 168: edri.v1.Cluster.SetRetention:input_type -> edri.v1.SetRetentionRequest
+	60,  // 169: edri.v1.Cluster.SetRetentionRule:input_type -> edri.v1.SetRetentionRuleRequest
+	64,  // 170: edri.v1.Cluster.PurgeStream:input_type -> edri.v1.PurgeStreamRequest
+	66,  // 171: edri.v1.Cluster.Erase:input_type -> edri.v1.EraseRequest
+	14,  // 172: edri.v1.Subscriptions.Create:input_type -> edri.v1.CreateSubscription
+	16,  // 173: edri.v1.Subscriptions.Update:input_type -> edri.v1.UpdateSubscription
+	17,  // 174: edri.v1.Subscriptions.Delete:input_type -> edri.v1.DeleteSubscription
+	19,  // 175: edri.v1.Subscriptions.Pause:input_type -> edri.v1.PauseSubscription
+	20,  // 176: edri.v1.Subscriptions.Seek:input_type -> edri.v1.SeekSubscription
+	83,  // 177: edri.v1.Subscriptions.Get:input_type -> edri.v1.GetSubscriptionRequest
+	84,  // 178: edri.v1.Subscriptions.List:input_type -> edri.v1.ListSubscriptionsRequest
+	91,  // 179: edri.v1.Subscriptions.ListDead:input_type -> edri.v1.ListDeadRequest
+	23,  // 180: edri.v1.Subscriptions.Redrive:input_type -> edri.v1.Redrive
+	21,  // 181: edri.v1.Subscriptions.Dismiss:input_type -> edri.v1.Dismiss
+	89,  // 182: edri.v1.Subscriptions.Wait:input_type -> edri.v1.WaitSubscriptionRequest
+	95,  // 183: edri.v1.Subscriptions.Deliver:input_type -> edri.v1.DeliverRequest
+	101, // 184: edri.v1.Subscriptions.Fetch:input_type -> edri.v1.FetchRequest
+	103, // 185: edri.v1.Subscriptions.Extend:input_type -> edri.v1.ExtendRequest
+	25,  // 186: edri.v1.Requests.Send:input_type -> edri.v1.SendRequest
+	25,  // 187: edri.v1.Requests.Call:input_type -> edri.v1.SendRequest
+	106, // 188: edri.v1.Requests.CallStream:input_type -> edri.v1.CallFrame
+	105, // 189: edri.v1.Requests.Attach:input_type -> edri.v1.AttachRequest
+	80,  // 190: edri.v1.Admin.Backup:input_type -> edri.v1.BackupRequest
+	38,  // 191: edri.v1.Events.Commit:output_type -> edri.v1.CommitResult
+	44,  // 192: edri.v1.Events.CommitStream:output_type -> edri.v1.CommitResultFrame
+	48,  // 193: edri.v1.Events.Read:output_type -> edri.v1.ReadResponse
+	48,  // 194: edri.v1.Events.Tail:output_type -> edri.v1.ReadResponse
+	49,  // 195: edri.v1.Events.Get:output_type -> edri.v1.RecordedEvent
+	52,  // 196: edri.v1.Events.ListStreams:output_type -> edri.v1.ListStreamsResponse
+	55,  // 197: edri.v1.Events.ListProducers:output_type -> edri.v1.ListProducersResponse
+	57,  // 198: edri.v1.Events.DeleteProducer:output_type -> edri.v1.DeleteProducerResponse
+	69,  // 199: edri.v1.Cluster.Status:output_type -> edri.v1.StatusResponse
+	78,  // 200: edri.v1.Cluster.RemoveMember:output_type -> edri.v1.MemberResponse
+	78,  // 201: edri.v1.Cluster.ReplaceMember:output_type -> edri.v1.MemberResponse
+	77,  // 202: edri.v1.Cluster.Resume:output_type -> edri.v1.ResumeResponse
+	62,  // 203: edri.v1.Cluster.GetRetention:output_type -> edri.v1.RetentionResponse
+	62,  // 204: edri.v1.Cluster.SetRetention:output_type -> edri.v1.RetentionResponse
+	62,  // 205: edri.v1.Cluster.SetRetentionRule:output_type -> edri.v1.RetentionResponse
+	65,  // 206: edri.v1.Cluster.PurgeStream:output_type -> edri.v1.PurgeStreamResponse
+	67,  // 207: edri.v1.Cluster.Erase:output_type -> edri.v1.EraseResponse
+	86,  // 208: edri.v1.Subscriptions.Create:output_type -> edri.v1.Subscription
+	86,  // 209: edri.v1.Subscriptions.Update:output_type -> edri.v1.Subscription
+	18,  // 210: edri.v1.Subscriptions.Delete:output_type -> edri.v1.DeleteSubscriptionResponse
+	86,  // 211: edri.v1.Subscriptions.Pause:output_type -> edri.v1.Subscription
+	86,  // 212: edri.v1.Subscriptions.Seek:output_type -> edri.v1.Subscription
+	86,  // 213: edri.v1.Subscriptions.Get:output_type -> edri.v1.Subscription
+	85,  // 214: edri.v1.Subscriptions.List:output_type -> edri.v1.ListSubscriptionsResponse
+	92,  // 215: edri.v1.Subscriptions.ListDead:output_type -> edri.v1.ListDeadResponse
+	33,  // 216: edri.v1.Subscriptions.Redrive:output_type -> edri.v1.Redriven
+	34,  // 217: edri.v1.Subscriptions.Dismiss:output_type -> edri.v1.Dismissed
+	90,  // 218: edri.v1.Subscriptions.Wait:output_type -> edri.v1.SubscriptionHandled
+	98,  // 219: edri.v1.Subscriptions.Deliver:output_type -> edri.v1.DeliverResponse
+	102, // 220: edri.v1.Subscriptions.Fetch:output_type -> edri.v1.FetchResponse
+	104, // 221: edri.v1.Subscriptions.Extend:output_type -> edri.v1.ExtendResponse
+	36,  // 222: edri.v1.Requests.Send:output_type -> edri.v1.RequestSent
+	110, // 223: edri.v1.Requests.Call:output_type -> edri.v1.RequestOutcome
+	108, // 224: edri.v1.Requests.CallStream:output_type -> edri.v1.CallResultFrame
+	110, // 225: edri.v1.Requests.Attach:output_type -> edri.v1.RequestOutcome
+	82,  // 226: edri.v1.Admin.Backup:output_type -> edri.v1.BackupResponse
+	191, // [191:227] is the sub-list for method output_type
+	155, // [155:191] is the sub-list for method input_type
+	155, // [155:155] is the sub-list for extension type_name
+	155, // [155:155] is the sub-list for extension extendee
+	0,   // [0:155] is the sub-list for field type_name
 }
 
 func init() { file_edriv1_edri_proto_init() }
@@ -10680,7 +10769,7 @@ func file_edriv1_edri_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edriv1_edri_proto_rawDesc), len(file_edriv1_edri_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   107,
+			NumMessages:   108,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

@@ -73,6 +73,11 @@ func writeAlarms(a *app.App, nodes []explain.Node, dead []client.SubscriptionInf
 	if status, answered := explain.Members(nodes); answered && status.LeaderID == "" && !explain.IsHidden(status) {
 		a.Warn([]string{"no node leads; see " + explain.IncidentPage(explain.NoLeader)})
 	}
+	for _, n := range nodes {
+		for _, warning := range n.Status.Warnings {
+			a.Warn([]string{n.Status.NodeID + ": " + warning})
+		}
+	}
 	var out strings.Builder
 	for _, alarm := range explain.Alarms(nodes) {
 		fmt.Fprintf(&out, "ALARM: %s\n%s", explain.Printable(alarm.Text), seePage(alarm))

@@ -1,9 +1,11 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/edri-io/edri/client"
@@ -20,13 +22,14 @@ func writeMembers(a *app.App, answers []explain.Node) error {
 		return nil
 	}
 	table := output.NewTable(a.Stdout)
-	fmt.Fprintln(table, "\nMEMBER\tVOTES\tLAG\tANSWERED\tRAFT")
+	fmt.Fprintln(table, "\nMEMBER\tVOTES\tLAG\tANSWERED\tRAFT\tROUND TRIPS")
 	for _, m := range s.Members {
 		votes := "yes"
 		if !m.Voter {
 			votes = "not yet"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", explain.Printable(m.ServerID), votes, explain.Lag(s, m), answeredText(s, m), explain.Printable(m.RaftAddress))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", explain.Printable(m.ServerID), votes, explain.Lag(s, m), answeredText(s, m),
+			explain.Printable(m.RaftAddress), roundTripsText(s, m))
 	}
 	if err := output.WrapWrite(table.Flush()); err != nil {
 		return err
@@ -47,6 +50,18 @@ func writeMembers(a *app.App, answers []explain.Node) error {
 		}
 	}
 	return nil
+}
+
+// roundTripsText lists the round-trip times from a member to the others.
+func roundTripsText(s client.Status, m client.Member) string {
+	var trips []string
+	for _, trip := range s.RoundTrips {
+		if trip.From == m.ServerID {
+			name := trip.To[:max(0, strings.LastIndexByte(trip.To, '.'))]
+			trips = append(trips, fmt.Sprintf("%.1fms to %s", trip.Time.Seconds()*1000, explain.Printable(cmp.Or(name, trip.To))))
+		}
+	}
+	return cmp.Or(strings.Join(trips, ", "), "-")
 }
 
 func answeredText(s client.Status, m client.Member) string {

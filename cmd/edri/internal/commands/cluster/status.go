@@ -43,9 +43,11 @@ reason. If no node answers, the exit code is 5.
   FREE           free disk space; it should stay well above the reserve
   LEVEL          the cluster's feature level, and the binary's if that is newer
   READY          whether the node should get requests, and why not
+  ROUND TRIPS    the network's round-trip times from a member to the others
 
-Below the tables, the command prints the active alarms. It then reports the dead letters
-and failed workflow runs that you have permission to read.
+Below the tables, the command prints the active alarms, and warns if the election timeouts
+are too short for the round trips. It then reports the dead letters and failed workflow
+runs that you have permission to read.
 
 With --check, the exit code is 7 while there is an alarm, or a node does not answer or is
 not ready. Dead letters alone do not fail the check. The check fails if the nodes belong
@@ -108,11 +110,19 @@ type nodeInfo struct {
 	Replacements map[string]string `json:"replacements,omitempty"`
 	Members      []memberInfo      `json:"members,omitempty"`
 	Alarms       []string          `json:"alarms,omitempty"`
+	Warnings     []string          `json:"warnings,omitempty"`
+	RoundTrips   []roundTripInfo   `json:"round_trips,omitempty"`
 	// DeadLetters are counts by subscription, in the leader's entry.
 	DeadLetters  map[string]int `json:"dead_letters,omitempty"`
 	FeatureLevel uint32         `json:"feature_level"`
 	Diverged     bool           `json:"diverged"`
 	Paused       bool           `json:"paused"`
+}
+
+type roundTripInfo struct {
+	From    string  `json:"from"`
+	To      string  `json:"to"`
+	Seconds float64 `json:"seconds"`
 }
 
 type memberInfo struct {
@@ -136,6 +146,10 @@ func newNodeInfo(n explain.Node) nodeInfo {
 		CommitIndex: s.CommitIndex, AppliedIndex: s.AppliedIndex, DurableIndex: s.DurableIndex,
 		FirstPosition: s.FirstPosition, LastPosition: s.LastPosition, Ready: s.Ready, Reason: s.Reason,
 		Alarms: s.Alarms, FeatureLevel: s.FeatureLevel, Diverged: s.Diverged, Paused: s.Paused, Replacements: s.Replacements,
+		Warnings: s.Warnings,
+	}
+	for _, trip := range s.RoundTrips {
+		info.RoundTrips = append(info.RoundTrips, roundTripInfo{trip.From, trip.To, trip.Time.Seconds()})
 	}
 	if s.Change != nil {
 		info.Change = s.Change.Text
