@@ -102,7 +102,7 @@ func (c caller) lackedIn(right, settles core.Right) {
 // servedBy has the paths that workers and consumers call when they connect, and the kinds of work that they serve.
 var servedBy = map[string][]core.Object{
 	host.Path:                                   {core.Workflows, core.Subscriptions},
-	edriv1connect.ClusterStatusProcedure:        {core.Workflows}, // a Go worker first asks for the epoch
+	edriv1connect.ClusterStatusProcedure:        {core.Workflows, core.Subscriptions}, // a Go program first asks for the epoch
 	edriv1connect.WorkflowsDefineProcedure:      {core.Workflows},
 	edriv1connect.WorkflowsWorkProcedure:        {core.Workflows},
 	edriv1connect.SubscriptionsCreateProcedure:  {core.Subscriptions},
