@@ -83,6 +83,7 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 	for _, h := range w.Held {
 		if h.Advance == foreign.Attach {
 			if err := d.recall(v, h.Number); err != nil {
+				d.leave(s, false)
 				return nil, err
 			}
 			attached = append(attached, h.Number)
@@ -90,6 +91,7 @@ func (e *Engine) join(w workflows.Worker, near bool) (*Session, error) {
 		}
 		r, err := rows.ViewRun(v, h.Number)
 		if err != nil && event.CodeOf(err) != event.CodeNotFound {
+			d.leave(s, false)
 			return nil, err
 		}
 		if err != nil || !d.adopt(s, h, r) {
