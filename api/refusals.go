@@ -31,7 +31,7 @@ type Refusals struct {
 	Lacked func(principal string, right, settles core.Right, granted func() bool)
 	// ShutOut, if set before the first request, is called when a worker or a consumer is refused before it has named
 	// its workflows or subscriptions: it has no role, or no valid credential.
-	ShutOut func(serves core.Object)
+	ShutOut func(principal string, serves core.Object)
 
 	total  *prometheus.CounterVec
 	logger *slog.Logger
@@ -116,6 +116,6 @@ func (c caller) shutOut(err *event.Error) {
 		return
 	}
 	for _, object := range servedBy[c.path] {
-		c.refusals.ShutOut(object)
+		c.refusals.ShutOut(c.principal, object)
 	}
 }
