@@ -12,7 +12,7 @@ import (
 // If a step's values or effects are refused permanently, the step is not retried, because each retry would repeat
 // its work in vain. The run is paused if the retry policy would never return that error to the code.
 
-// passingRefusals lists the message prefixes of invalid errors that depend on the cluster's state. Such an error
+// temporaryRefusals lists the message prefixes of invalid errors that depend on the cluster's state. Such an error
 // may go away later in a deploy. With released nodes, only the message identifies these errors.
 var temporaryRefusals = []string{
 	"event type ",                    // a registered schema

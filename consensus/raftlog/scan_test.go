@@ -13,7 +13,7 @@ import (
 	"github.com/edri-io/edri/internal/base/slow"
 )
 
-// segmentBytes builds a segment file as raft-wal writes it: whole batches of entries
+// buildSegment builds a segment file as raft-wal writes it: whole batches of entries
 // of these sizes, and the offset where each batch ends.
 func buildSegment(info types.SegmentInfo, batches [][]int, fill func(index uint64, size int) []byte) (b []byte, ends []int) {
 	b = binary.LittleEndian.AppendUint64(nil, walMagic)

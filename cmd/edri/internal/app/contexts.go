@@ -152,7 +152,7 @@ func (a *App) NamedContext() string {
 	return name
 }
 
-// SavedContext returns the settings of a context; "": of the one in use, if there is one.
+// savedContext returns the settings of the named context. An empty name means the context in use, if there is one.
 func (a *App) savedContext(name string) (access, error) {
 	if _, err := a.ContextsPath(); err != nil && name == "" {
 		return access{}, nil // a service without a home has no contexts
