@@ -38,14 +38,14 @@ const (
 type calls struct {
 	client *Client
 	server *server
-	wake   chan struct{} // capacity 1: there may be something to send
+	wake   chan struct{} // signals that there may be something to send; capacity 1
 
 	mu      sync.Mutex
-	alone   int       // by themselves
-	without time.Time // until then there is no stream
+	alone   int       // the number of open calls that use separate requests
+	without time.Time // no stream is opened before this time
 	running bool
 	ending  bool // the stream takes no more calls
-	results bool // the stream has brought some
+	results bool // the stream has returned at least one result
 	lastID  uint64
 	out     []byte // the CallFrame to send next
 	open    map[uint64]chan callResult
@@ -76,12 +76,12 @@ func (c *calls) call(ctx context.Context, request *sendFrame) ([]byte, error) {
 		return response.Bytes, nil
 	}
 	if t := httptrace.ContextClientTrace(ctx); t != nil && t.GotConn != nil {
-		t.GotConn(httptrace.GotConnInfo{}) // it may be sent at any time, see watchConnection
+		t.GotConn(httptrace.GotConnInfo{}) // the call may be sent at any time from now on; see watchConnection
 	}
 	select {
 	case r := <-result:
 		if r.err != nil && connect.CodeOf(r.err) == connect.CodeUnimplemented {
-			return c.call(ctx, request) // by itself
+			return c.call(ctx, request) // the server has no call stream, so retry as a separate request
 		}
 		return r.outcome, r.err
 	case <-ctx.Done():
@@ -126,7 +126,7 @@ func (c *calls) giveUp(id uint64) {
 	}
 }
 
-// run is the goroutine of a stream, until it breaks or there are no calls.
+// run serves one stream until the stream breaks or has been idle for callsIdle.
 func (c *calls) run() {
 	ctx, abort := context.WithCancelCause(c.client.ctx)
 	unused := newAlarm(func() { wakeup.Send(c.wake) })
@@ -158,7 +158,7 @@ func (c *calls) end(err error) {
 	c.running, c.ending, c.results, c.out = false, false, false, nil
 }
 
-// idle reports whether the stream may end, since nobody calls. It then takes no more calls.
+// idle reports whether the stream has no calls and may end. If so, the stream accepts no more calls.
 func (c *calls) idle() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -178,7 +178,8 @@ func (c *calls) take(dst []byte) ([]byte, bool) {
 	return takeFrame(&c.out, dst)
 }
 
-// takeFrame takes up to maxFrame bytes of whole fields from a queue. If that empties the queue, spare becomes its memory.
+// takeFrame removes up to maxFrame bytes of complete protobuf fields from a queue. If that empties the queue, spare
+// becomes the queue's new buffer.
 func takeFrame(queue *[]byte, spare []byte) ([]byte, bool) {
 	frame, rest := fields.Cut(*queue, maxFrame)
 	*queue = rest

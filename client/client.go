@@ -27,10 +27,10 @@ type Client struct {
 	cfg     Config
 	ownHTTP bool // Config had no HTTPClient
 	callers callers
-	// checking: the program only replays histories, and reaches no cluster: see noCluster.
+	// checking is true if the program only replays workflow histories and connects to no cluster. See noCluster.
 	checking bool
 	servers  *servers
-	urgent   *slog.Logger // for warnings of wrong results, which show even without Config.Logger
+	urgent   *slog.Logger // logs warnings about wrong results, even if Config.Logger is nil
 	epochs   epochs
 	pool     pool
 	reads    keyReads
@@ -39,14 +39,14 @@ type Client struct {
 
 	ctx     context.Context // the client's own lifetime
 	cancel  context.CancelCauseFunc
-	running sync.WaitGroup // lanes, reads of keys, and the watch of the members
+	running sync.WaitGroup // the background goroutines, such as lanes, key reads and the member watch
 
 	// These are watchInterval, firstPatience and leastPatience, unless a test changes them.
 	watchEvery, silenceAfter, monitorPatience time.Duration
 
 	mu       sync.Mutex
 	closed   bool
-	learning bool // keepLearning runs, or has
+	learning bool // keepLearning has been started
 }
 
 // New returns a client. It connects when it is first used.
@@ -87,7 +87,7 @@ func (c *Client) start(l *lane) {
 	c.running.Go(l.run)
 }
 
-// launch runs f, which ends with the client. False: the client is closed.
+// launch runs f in a goroutine that Close waits for. If the client is already closed, it only returns false.
 func (c *Client) launch(f func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -137,7 +137,7 @@ func (c *Client) Commit(ctx context.Context, ops ...Op) (Result, error) {
 	return result, err
 }
 
-// until returns a context that ends with the client too. The caller calls end.
+// until returns a child of ctx that is also cancelled when the client closes. The caller must call end.
 func (c *Client) until(ctx context.Context) (_ context.Context, end func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := context.AfterFunc(c.ctx, func() { cancel(context.Cause(c.ctx)) })

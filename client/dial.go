@@ -20,7 +20,7 @@ import (
 // a certificate for the wrong host.
 type refusals struct {
 	mu   sync.Mutex
-	last map[string]bool // by the base URLs of servers, always with a port
+	last map[string]bool // the key is the server's base URL, which always includes a port
 }
 
 func (r *refusals) note(scheme, address string, refused bool) {
@@ -54,7 +54,7 @@ func (r *refusals) of(server string) bool {
 // tlsDialer connects by TLS, and loads the current certificates for each connection.
 type tlsDialer struct {
 	dialer   *net.Dialer
-	source   func() (*tls.Config, error) // nil: the system's authorities
+	source   func() (*tls.Config, error) // if nil, the system's certificate authorities are used
 	refusals *refusals
 }
 
@@ -73,7 +73,7 @@ func (d *tlsDialer) dial(ctx context.Context, network, address string) (net.Conn
 	if err := conn.HandshakeContext(within); err != nil {
 		_ = raw.Close()
 		if ctx.Err() != nil {
-			return nil, err // nobody waits for it any more
+			return nil, err // the caller cancelled the dial, so this is not a refusal
 		}
 		refusal := &tlsError{address, err}
 		d.refusals.note("https", address, refusal.lasts())
@@ -103,12 +103,12 @@ func (d *tlsDialer) config(address string) (*tls.Config, error) {
 	return cfg, nil
 }
 
-// quietWriter is a connection whose writes never fail, so that its reader says why it has ended.
-// Only the reader can learn that the server refused this client's certificate. And net/http gives
-// the error of a read to all calls on the connection, but that of a write to only one.
+// quietWriter is a connection that hides write errors, so that a read reports why the connection ended. Only a read
+// can show that the server refused this client's certificate. Also, net/http passes a read error to all calls on
+// the connection, but a write error to only one call.
 type quietWriter struct {
 	net.Conn
-	broken atomic.Bool // a write has failed, so no later one may arrive
+	broken atomic.Bool // a write has failed, so all later writes must be dropped
 }
 
 // hearItOut is how long the reader may go on after a write has failed.
@@ -121,19 +121,19 @@ func (c *quietWriter) Write(b []byte) (int, error) {
 	}
 	if _, err := c.Conn.Write(b); err != nil {
 		c.broken.Store(true)
-		_ = c.SetReadDeadline(time.Now().Add(hearItOut)) // fails only if it is closed
+		_ = c.SetReadDeadline(time.Now().Add(hearItOut)) // fails only if the connection is closed
 	}
 	return len(b), nil
 }
 
-// plainDialer connects without TLS. A server that ends such a connection without a word may
-// expect TLS: then the dialer finds out, so that the error says so.
+// plainDialer connects without TLS. If a server closes the connection without sending anything, it may expect TLS.
+// The dialer checks for that, so that the error can name the cause.
 type plainDialer struct {
 	dialer   *net.Dialer
 	refusals *refusals
 
 	mu    sync.Mutex
-	asked time.Time // when a server was asked last
+	asked time.Time // when the dialer last checked a server for TLS
 }
 
 // askInterval is the least time between two checks for TLS. A server may also close connections because it
@@ -160,7 +160,7 @@ func (d *plainDialer) speaksTLS(address string) bool {
 	if err != nil {
 		return false
 	}
-	defer conn.Close() // it was only a question
+	defer conn.Close() // the connection is only used for this check
 	if err := conn.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
 		return false
 	}
@@ -172,8 +172,8 @@ func (d *plainDialer) speaksTLS(address string) bool {
 	return secured
 }
 
-// plainConn is a connection without TLS. A server of HTTP/2 speaks before it reads a call. So a
-// server that is never heard, or that speaks another protocol, has got no call.
+// plainConn is a connection without TLS. An HTTP/2 server sends its first frame before it reads a call. So a server
+// that sends nothing, or answers in another protocol, has not received any call.
 type plainConn struct {
 	net.Conn
 	dialer  *plainDialer
@@ -181,8 +181,8 @@ type plainConn struct {
 	http2   atomic.Bool // the client has begun with HTTP/2, and has not asked a proxy for a tunnel
 
 	mu      sync.Mutex
-	heard   bool  // something of the server
-	refusal error // why the server has got no call; each later Read returns it too
+	heard   bool  // at least one byte has arrived from the server
+	refusal error // why the server received no call; every later Read returns this error too
 }
 
 // Write implements net.Conn.
@@ -207,12 +207,12 @@ func (c *plainConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// judge takes the result of the first read, and returns why the server gets no calls, or nil.
+// judge checks the result of the first read. It returns an error if the server expects another protocol.
 func (c *plainConn) judge(said []byte, err error) error {
 	switch {
 	case len(said) > 0:
 		c.dialer.refusals.note("http", c.address, false)
-		if c.http2.Load() && said[0] != 0 { // the first frame of HTTP/2 is short, and begins with its length
+		if c.http2.Load() && said[0] != 0 { // HTTP/2 starts with a small frame length, whose first byte is 0
 			return &unsentError{fmt.Errorf("%s does not speak HTTP/2 without TLS: check the node's URL; "+
 				"if this is the proxy in HTTP_PROXY, add the nodes to NO_PROXY; %s", c.address, reverseProxyAdvice)}
 		}

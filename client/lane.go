@@ -10,19 +10,19 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// Limits of a lane's unanswered calls. The cluster keeps 256 results and 64 KiB of results
-// of a session; a result has about 20 bytes an operation, and one dropped before it was
-// read is an outcome_unknown.
+// These constants limit a lane's unanswered calls. The cluster keeps at most 256 results and 64 KiB of results for
+// each session, and a result takes about 20 bytes per operation. If the cluster drops a result before the client
+// has read it, the commit fails with outcome_unknown.
 const (
 	maxCalls     = 256
 	maxCallOps   = 2500
 	maxCallBytes = 8 << 20
-	maxFrame     = 1 << 20 // a larger commit travels alone
+	maxFrame     = 1 << 20 // a larger commit is sent in its own frame
 )
 
-// lane is one session and its queue; run moves it, settle.go empties it.
+// lane is one session and its queue of commits. run sends the commits, and settle.go removes the finished commits.
 //
-// The queue, in the order of sequences:
+// The queue is ordered by sequence number:
 //
 //	    settled or not    │ to be written to   │ without a
 //	 written to the stream│ this stream (again)│ sequence
@@ -30,36 +30,35 @@ const (
 type lane struct {
 	client   *Client
 	ctx      context.Context // the lane's own lifetime
-	stop     func()          // ends it
-	producer string          // "": anonymous
+	stop     func()          // cancels ctx
+	producer string          // the producer's name, or "" for an anonymous session
 	// onRoom is called, without mu, when calls have left the queue.
 	onRoom func()
-	// wake has a token when run should look: something to send, or closed.
+	// wake signals to run that there is something to send, or that the lane is closed.
 	wake chan struct{}
-	// opened is closed when a producer's session is open, gone when the lane takes
-	// no more calls.
+	// opened is closed when a producer's session is open. gone is closed when the lane accepts no more calls.
 	opened, gone chan struct{}
 	patience
 
 	mu      sync.Mutex
 	epoch   []byte
-	session uint64 // 0: none yet
-	next    uint64 // the sequence to give next
-	acked   uint64 // all sequences up to here are over
+	session uint64 // the session id, or 0 before a session is open
+	next    uint64 // the next sequence number to assign
+	acked   uint64 // all commits up to this sequence number are finished
 	queue   []*call
 	sent    int
 	assigned,
 	ops, bytes int
 	startAt uint64  // a producer's last sequence when it was opened
-	dead    error   // set: takes no more calls
-	server  *server // that the last stream went to
-	// located is the epoch of that server. It refuses a session of another epoch.
+	dead    error   // why the lane accepts no more calls, or nil while it accepts them
+	server  *server // the server of the most recent stream
+	// located is the epoch that server reported. A server refuses sessions from other epochs.
 	located event.Epoch
-	// draining: nothing more is written to this stream, and run wants to know when all results have come.
+	// draining is true if nothing more may be written to this stream. run then waits for the remaining results.
 	draining bool
-	// refused: this stream is given up for a commit that the server does not take.
+	// refused is true if the server has refused a commit, so that the lane will abandon this stream.
 	refused bool
-	tried   tries // since the last stream that had results
+	tried   tries // the attempts since the last stream that returned results
 }
 
 func newLane(c *Client, producer string) *lane {
@@ -92,7 +91,7 @@ func (l *lane) offer(c *call) bool {
 	return true
 }
 
-// failure says why the lane takes no more calls, nil if it does.
+// failure returns why the lane accepts no more calls, or nil if it still accepts them.
 func (l *lane) failure() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -106,9 +105,9 @@ func (l *lane) idle() bool {
 	return len(l.queue) == 0 && (l.producer == "" || l.session != 0 || l.dead != nil)
 }
 
-// rewind has all unfinished calls written again, to a new stream. Commits that nobody
-// waits for become empty: their sequence must be consumed, but their operations are no
-// longer wanted. A producer's keep their operations, since its sequences stand for them.
+// rewind prepares to resend all unfinished calls on a new stream. It removes the operations from abandoned commits,
+// which are still sent to use up their sequence numbers. A producer's commits keep their operations, because each
+// of its sequence numbers identifies specific operations.
 func (l *lane) rewind(n *server) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -129,7 +128,7 @@ func (l *lane) empty(c *call) {
 	c.ops, c.n = nil, 0
 }
 
-// take appends a CommitFrame of the unwritten calls to dst; empty when there are none.
+// take appends a CommitFrame with the unsent calls to dst. It appends nothing if all calls have been sent.
 func (l *lane) take(dst []byte) []byte {
 	l.mu.Lock()
 	before := len(l.queue)
@@ -145,8 +144,8 @@ func (l *lane) take(dst []byte) []byte {
 	return dst
 }
 
-// refuseStaleLocked fails the calls without a sequence that may expect a revision of another epoch.
-// A producer checks its commits itself, since its sequences must have no gaps.
+// refuseStaleLocked fails each call that has no sequence number yet and may expect a revision from another epoch. A
+// producer checks its own commits, because its sequence numbers must have no gaps.
 func (l *lane) refuseStaleLocked() {
 	if l.producer != "" || !l.client.epochs.moved() {
 		return

@@ -16,9 +16,9 @@ const (
 	// doubles with each failure, up to longestPause.
 	againPause   = 20 * time.Millisecond
 	longestPause = time.Second
-	// farewell is how long a member or a worker that leaves may take to end its stream.
+	// farewell is how long a member or a worker may take to close its stream when it stops.
 	farewell = 1 * time.Second
-	// A stream that lasted longEnough was no failure, even if nothing came.
+	// A stream that stayed open for longEnough does not count as a failure, even if it delivered nothing.
 	longEnough = 1 * time.Second
 	// spareFrame bounds the memory that an idle member keeps for its next frame.
 	spareFrame = 256 << 10
@@ -29,18 +29,18 @@ type memberStream struct {
 	member *member
 	abort  context.CancelCauseFunc
 
-	// These belong to the sender, which runs in Consume's goroutine.
+	// Only the sender uses these fields. It runs in Consume's goroutine.
 	joined        bool
-	again, leases *alarm // for settlements to write again, and for leases to renew
+	again, leases *alarm // timers for resending settlements and for renewing leases
 
-	// These belong to accept until the stream has ended.
+	// Only accept uses these fields until the stream has ended.
 	parts    wire.Deliveries
 	progress bool
-	onJoin   func() // nil: nobody waits for the first frame
+	onJoin   func() // called when the first frame arrives; may be nil
 }
 
-// serve finds the leader and is a member of the subscription there until the stream
-// breaks, or the member has left. It returns why.
+// serve connects to the leader and joins the subscription. It runs until the stream breaks or the member leaves,
+// and returns the reason.
 func (m *member) serve() (progress bool, f failure) {
 	began := time.Now()
 	n, epoch, err := m.client.locate(m.life)
@@ -73,7 +73,8 @@ func (m *member) serve() (progress bool, f failure) {
 	return s.progress || time.Since(began) > longEnough, f
 }
 
-// take returns the frame that joins the subscription, and after it all that is pending.
+// take returns the next frame to send. The first frame joins the subscription, and later frames carry the member's
+// pending messages.
 func (s *memberStream) take(dst []byte) ([]byte, bool) {
 	m := s.member
 	if !s.joined {

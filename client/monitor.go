@@ -19,38 +19,38 @@ import (
 )
 
 const (
-	// firstLook is the pause before a monitor asks anybody. Short programs have ended by then.
+	// firstLook is the delay before a monitor's first request. Short programs have exited by then.
 	firstLook = 100 * time.Millisecond
-	// lossWait is how long a witness holds a question. Proxies often end a request after a minute.
+	// lossWait is how long a witness keeps an AwaitLoss request open. Proxies often end a request after a minute.
 	lossWait = 50 * time.Second
-	// leastPatience is how long a node may take to show that it lives, besides two round trips.
+	// leastPatience is how long a node may take to answer a liveness check, in addition to two round trips.
 	leastPatience = 50 * time.Millisecond
-	// maxLostPause is how seldom a monitor checks a node that lives, although the leader has lost it.
+	// maxLostPause is the longest pause between checks of a node that answers the client but not the leader.
 	maxLostPause = time.Second
 )
 
 var errNodeLost = errors.New("the node is silent, and its cluster has lost it")
 
-// monitor fails all requests at a node when the node's host is lost.
+// monitor fails all open requests to a node when the node's host becomes unreachable.
 //
-// While any request is open at the node, the monitor keeps a question open at a witness, which is any
-// other node. The witness answers when the cluster has a leader that does not hear the node. If the
-// node does not answer the client either, its requests fail as if the connection had broken. So no
-// caller needs a rule of its own, a slow leader keeps its requests, and an idle client does not poll.
+// While any request to the node is open, the monitor long-polls another node, the witness, with AwaitLoss. The
+// witness answers when the cluster has a leader that gets no response from the node. If the node does not answer
+// the client either, its requests fail as if the connection had broken. So callers need no failure detection of
+// their own, requests to a slow leader continue, and an idle client does not poll.
 type monitor struct {
 	client *Client
 	server *server
-	heard  atomic.Uint64 // counts the signs of life
+	heard  atomic.Uint64 // increases whenever a response or data arrives from the node
 
 	mu        sync.Mutex
 	open      map[*watched]struct{}
 	running   bool
-	id        string        // the node's server id; empty: it has not answered yet
-	roundTrip time.Duration // of the last status
+	id        string        // the node's server id, or empty if the node has not answered yet
+	roundTrip time.Duration // how long the last status request took
 }
 
-// newMonitor returns nil for a client whose server has a name that no host can have (RFC 6761). Its
-// transport chooses the nodes, so a question would not reach the witness.
+// newMonitor returns nil if the client's server name ends in ".invalid" (RFC 6761). The HTTP transport of such a
+// client chooses the nodes itself, so the monitor could not address a witness.
 func newMonitor(c *Client, n *server) *monitor {
 	if c == nil || c.checking || strings.HasSuffix(c.cfg.Servers[0], ".invalid") {
 		return nil
@@ -143,13 +143,13 @@ func (l *monitor) needed() bool {
 		if w.ctx.Err() == nil {
 			return true
 		}
-		delete(l.open, w) // its caller need not close it
+		delete(l.open, w) // the caller of a cancelled request may never close its body
 	}
 	l.running = false
 	return false
 }
 
-// run asks one witness after the other. Older nodes do not know the question, so the pauses grow.
+// run polls the witnesses in turn. It backs off after failures, because older nodes do not support AwaitLoss.
 func (l *monitor) run() {
 	pauses := timing.Backoff{First: firstLook, Max: maxWatch}
 	turn := 0
@@ -182,17 +182,17 @@ func (l *monitor) awaitLoss(witness *server) *edriv1.AwaitLossResponse {
 	ctx, cancel := context.WithTimeout(l.client.ctx, lossWait+maxPatience*firstPatience)
 	defer cancel()
 	loss := new(edriv1.AwaitLossResponse)
-	// This request is not watched, or the monitors of two nodes would keep each other running.
+	// No monitor watches this request. Otherwise the monitors of two nodes would keep each other running.
 	if exchange(ctx, clientOf[anyFrame, anyFrame](witness, witness.http, edriv1connect.FailoverAwaitLossProcedure), request, loss) != nil {
 		return nil
 	}
 	return loss
 }
 
-// identify returns the node's server id, or "" if it cannot be found out. It tries hard, because a
-// question without an id lets any lost member count against this node.
+// identify returns the node's server id, or "" if it cannot find the id. It tries several sources, because without
+// an id the monitor must suspect this node whenever any member is lost.
 func (l *monitor) identify(witness *server) string {
-	l.hears(l.patience()) // another node may stand at the URL by now
+	l.hears(l.patience()) // refresh the id, because the URL may now belong to another node
 	if id := l.nodeID(); id != "" {
 		return id
 	}
@@ -212,7 +212,7 @@ func (l *monitor) mayBeAmong(ids []string) bool {
 	return len(ids) > 0 && l.id == "" || slices.Contains(ids, l.id)
 }
 
-// learn records a status of the node.
+// learn records the server id and the round-trip time from a status request to the node.
 func (l *monitor) learn(id string, roundTrip time.Duration) {
 	if l == nil {
 		return
@@ -228,20 +228,20 @@ func (l *monitor) nodeID() string {
 	return l.id
 }
 
-// patience is how long the node may take to show that it lives.
+// patience returns how long the node may take to answer a liveness check.
 func (l *monitor) patience() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.client.monitorPatience + 2*l.roundTrip
 }
 
-// hears asks the node for its status, and reports whether anything comes from the node in time. A late
-// answer still tells the id, and gives the node more time at the next question.
+// hears requests the node's status, and reports whether any data arrives from the node in time. A late answer still
+// updates the server id and the round-trip time, so the next check waits longer.
 func (l *monitor) hears(patience time.Duration) bool {
 	heard, done := l.heard.Load(), make(chan struct{})
 	l.client.launch(func() {
 		defer close(done)
-		_, _ = askStatusVia(l.client.ctx, l.server, probeClient{l}) // a refusal is a sign of life too
+		_, _ = askStatusVia(l.client.ctx, l.server, probeClient{l}) // an error response also counts
 	})
 	select {
 	case <-done:

@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// maxLanes bounds the anonymous lanes, and with them the unanswered commits: 16 times 256.
-// More callers than that wait.
+// maxLanes limits the number of anonymous lanes. Each lane holds up to 256 unanswered commits. If all lanes are
+// full, further callers wait.
 const maxLanes = 16
 
 // pool hands calls to lanes.
@@ -39,8 +39,8 @@ func (p *pool) do(ctx context.Context, c *call) (Result, error) {
 	return c.result, c.err
 }
 
-// submit gives the call to the first lane with room, which packs its calls into few
-// frames, or makes it wait. False: the client is closed.
+// submit adds the call to the first lane that has room, so that calls are batched into few frames. If no lane has
+// room, the call waits. submit returns false if the client is closed.
 func (p *pool) submit(c *call) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -105,7 +105,7 @@ func (p *pool) abandon(ctx context.Context, c *call) {
 	}
 }
 
-// close settles the waiting calls; the lanes settle theirs.
+// close fails the calls that are waiting for a lane. Each lane fails its own calls.
 func (p *pool) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

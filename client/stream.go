@@ -14,18 +14,18 @@ import (
 type stream struct {
 	lane  *lane
 	abort context.CancelCauseFunc
-	// moved gets the leader's URL when another node leads. leader keeps it for the sender.
+	// moved receives the new leader's URL when another node becomes leader. The sender stores the URL in leader.
 	moved  chan string
 	leader string
 
-	// These belong to accept until the stream has ended.
+	// Only accept uses these fields until the stream has ended.
 	results  [][]byte
 	scratch  wire.CommitResult
-	progress bool         // a result was final
-	refusal  *event.Error // the first result that asks for another stream
+	progress bool         // at least one commit got its final result
+	refusal  *event.Error // the first error that requires a retry on another stream
 }
 
-// stream moves commits and results over one stream to n until it ends. It always returns why.
+// stream sends commits to n and receives their results until the stream ends. It always returns the reason.
 func (l *lane) stream(ctx context.Context, n *server) (progress bool, _ failure) {
 	ctx, abort := context.WithCancelCause(ctx)
 	s := &stream{lane: l, abort: abort, moved: make(chan string, 1)}
@@ -63,7 +63,7 @@ func (s *stream) followLeader() (done bool) {
 	return false
 }
 
-// accept settles commits by their results.
+// accept decodes a frame of results, and finishes the commits that they belong to.
 func (s *stream) accept(frame []byte) (err error) {
 	if s.results, err = wire.SplitResults(s.results[:0], frame); err != nil {
 		return event.Errorf(event.CodeUnavailable, "decode results: %v", err)

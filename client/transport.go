@@ -13,8 +13,9 @@ import (
 	"github.com/edri-io/edri/internal/base/silence"
 )
 
-// Timeouts of the client's own connections. A server that is gone without a word (its
-// machine lost, its process stopped) is noticed after pingAfter+pingTimeout without a byte.
+// These timeouts apply to the connections that the client creates itself. A server can disappear without closing
+// its connections, if its machine fails or its process is suspended. The client notices that after it has received
+// no byte for pingAfter+pingTimeout.
 const (
 	dialTimeout      = 1 * time.Second
 	handshakeTimeout = 5 * time.Second
@@ -22,8 +23,8 @@ const (
 	pingTimeout      = 2 * time.Second
 )
 
-// newHTTPClient returns a client whose connections by https have the certificates that
-// source returns; nil: the system's authorities.
+// newHTTPClient returns an HTTP client that gets the certificates for each HTTPS connection from source. If source
+// is nil, it uses the system's certificate authorities.
 func newHTTPClient(source func() (*tls.Config, error)) *http.Client {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP2(true)
@@ -34,7 +35,7 @@ func newHTTPClient(source func() (*tls.Config, error)) *http.Client {
 		Proxy:               http.ProxyFromEnvironment,
 		DialContext:         (&plainDialer{dialer: dialer, refusals: refusals}).dial,
 		DialTLSContext:      (&tlsDialer{dialer, source, refusals}).dial,
-		TLSHandshakeTimeout: handshakeTimeout, // through a proxy
+		TLSHandshakeTimeout: handshakeTimeout, // applies to connections through a proxy
 		IdleConnTimeout:     90 * time.Second,
 		Protocols:           protocols,
 		HTTP2: &http.HTTP2Config{
@@ -46,7 +47,7 @@ func newHTTPClient(source func() (*tls.Config, error)) *http.Client {
 		},
 	}
 	if source != nil {
-		transport.Proxy = nil // it has one configuration for all connections through a proxy
+		transport.Proxy = nil // behind a proxy, net/http would use one fixed TLS configuration instead of source
 	}
 	return &http.Client{Transport: &ownTransport{Transport: transport, refusals: refusals}}
 }
@@ -62,7 +63,7 @@ type bulkKey struct{}
 // lost, see wasSilent.
 func inBulk(ctx context.Context) context.Context { return context.WithValue(ctx, bulkKey{}, true) }
 
-// wasSilent reports whether a connection was closed because it brought no frame, or no byte, in time.
+// wasSilent reports whether a connection was closed after a timeout while waiting for the next frame or byte.
 func wasSilent(err error) bool {
 	return strings.Contains(err.Error(), endedBySilence) || strings.Contains(err.Error(), silence.ErrSilent.Error())
 }
@@ -135,7 +136,7 @@ func (t *ownTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// With these errors net/http hides why a connection has ended. It does not export them.
+// net/http returns these messages instead of the reason why a connection ended. It does not export the errors.
 const (
 	endedBeforeCall = "client conn could not be established"
 	endedDuringCall = "client conn is closed"
@@ -157,13 +158,13 @@ func newSocketClient(path string) *http.Client {
 	return h
 }
 
-// callers send the requests to the servers.
+// callers holds the HTTP clients that send requests to the servers.
 type callers struct {
 	network *http.Client
-	sockets map[string]*http.Client // by their addresses
+	sockets map[string]*http.Client // one client for each Unix socket address
 }
 
-// newCallers takes a normalised Config.
+// newCallers creates the HTTP clients for cfg, which must be normalised.
 func newCallers(cfg Config) callers {
 	c := callers{cfg.HTTPClient, map[string]*http.Client{}}
 	for _, address := range cfg.Servers {
@@ -182,7 +183,7 @@ func (c callers) of(server string) (*http.Client, string) {
 	if h := c.sockets[server]; h != nil {
 		return h, "http://localhost"
 	}
-	return c.network, "http://localhost" // which stands in for all servers; see noCluster
+	return c.network, "http://localhost" // c.network replaces the socket clients too; see noCluster
 }
 
 // refused reports whether a server refuses connections until a person changes something.

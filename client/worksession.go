@@ -16,9 +16,9 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// workSession is a worker's stream to the leader. Send queues a reply, and the stream's sender
-// writes the queue in frames of maxFrame. A larger reply travels alone, and Send refuses one
-// that no commit has room for. So the node can read each frame.
+// workSession is a worker's stream to the leader. Send queues a reply, and the stream's sender writes the queue in
+// frames of up to maxFrame bytes. A larger reply gets its own frame, and Send refuses a reply that is too large for
+// a commit. So no frame exceeds the node's size limit.
 type workSession struct {
 	client *Client
 	life   context.Context
@@ -26,10 +26,10 @@ type workSession struct {
 	wake   chan struct{}
 	// received has the leader's messages, and refusals of replies that could not be sent.
 	received chan []workflows.Message
-	ended    chan error // has room for one: why nothing more is received
+	ended    chan error // holds the error that ended the stream; capacity 1
 
 	mu      sync.Mutex
-	queue   [][]byte // each some encoded fields of a WorkRequest, to be in one frame
+	queue   [][]byte // each item holds encoded WorkRequest fields that must be sent in the same frame
 	alive   bool
 	closing bool
 	late    *time.Timer // aborts a graceful end if the queue cannot be written in time
@@ -159,7 +159,7 @@ func (s *workSession) refuse(r workflows.Reply, err error) {
 		failed = own
 	}
 	told := workflows.Advanced{Number: r.Advance.Number, Advance: r.Advance.Advance, Err: failed}
-	go func() { _ = s.put([]workflows.Message{{Advanced: &told}}) }() // Send does not wait
+	go func() { _ = s.put([]workflows.Message{{Advanced: &told}}) }() // Send must not block
 }
 
 // Close implements workflows.Session.

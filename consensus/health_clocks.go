@@ -10,31 +10,30 @@ import (
 )
 
 const (
-	// MaxClockSkew is how far a node's clock may be from the cluster's time before
-	// a person has to look.
+	// MaxClockSkew is how far a node's clock may differ from the cluster's time before an alarm is raised.
 	MaxClockSkew = 500 * time.Millisecond
-	// An alarm ends when the clock is this near again.
+	// The alarm is cleared when the skew falls below clockSkewOver.
 	clockSkewOver = 400 * time.Millisecond
-	// A clock that was read with a larger error than this is not used.
+	// A clock reading is ignored if its measurement error exceeds maxClockError.
 	maxClockError = 250 * time.Millisecond
-	// A clock that was read this long ago is not used. Between two readings it is
-	// assumed to go on as this node's monotonic clock does, which for this long
-	// is exact to milliseconds; so a node that restarts keeps its vote.
+	// A clock reading expires after maxClockAge. Until then, the peer's clock is assumed to advance like this
+	// node's monotonic clock, which is accurate to milliseconds over that time. So a peer's clock still counts
+	// while the peer restarts.
 	maxClockAge = time.Minute
-	// How long a new leader waits for a majority of the clocks, and for all.
+	// A new leader waits up to clockPatience to read a majority of the clocks, and up to allClocksPatience to read
+	// all of them.
 	clockPatience     = time.Second
 	allClocksPatience = 250 * time.Millisecond
 	askClocksAgain    = 50 * time.Millisecond
 )
 
-// clocks tell the cluster's time: the median of its nodes' clocks, of two the
-// earlier, of one its own. So wrong clocks on a minority move the cluster's time
-// neither ahead nor back.
+// clocks computes the cluster's time, which is the median of the nodes' clocks. With two nodes it is the earlier
+// clock, and a single node uses its own clock. So wrong clocks on a minority of the nodes cannot move the cluster's
+// time forward or back.
 //
-// Of each other node an anchor is kept: its clock less this node's monotonic
-// clock, as of one moment. Its clock now is the anchor and the monotonic clock
-// now. This node's own clock is read anew each time. A jump of it is therefore
-// outvoted at once, and the other clocks do not jump with it.
+// For each peer, clocks stores an anchor: the peer's clock minus this node's monotonic clock at the same moment.
+// The peer's current time is its anchor plus the current monotonic clock. This node's wall clock is read on every
+// call. If it jumps, the peers' times do not jump with it, so the median ignores the jump at once.
 type clocks struct {
 	own   func() time.Time
 	began time.Time               // the monotonic clock counts from here
@@ -52,7 +51,7 @@ func (c *clocks) elapsed() int64 { return int64(time.Since(c.began)) }
 
 // now returns the time of the cluster in nanoseconds since 1970. It may go back.
 func (c *clocks) now() int64 {
-	var room [8]int64 // no allocation
+	var room [8]int64 // avoids a heap allocation
 	list, elapsed := append(room[:0], c.own().UnixNano()), c.elapsed()
 	for _, anchor := range *c.peers.Load() {
 		list = append(list, anchor+elapsed)
@@ -60,15 +59,14 @@ func (c *clocks) now() int64 {
 	return median(list)
 }
 
-// median sorts the list; of an even number it takes the earlier of the two in
-// the middle.
+// median sorts the list and returns its middle value. If the length is even, it returns the lower middle value.
 func median(list []int64) int64 {
 	slices.Sort(list)
 	return list[(len(list)-1)/2]
 }
 
-// checkClocks takes the voters' clocks over and raises an alarm for each that is
-// wrong, this node's included.
+// checkClocks stores the latest readings of the voters' clocks. It raises an alarm for each member whose clock is
+// wrong, including this node.
 func (h *health) checkClocks(servers []raft.Server, reports map[raft.ServerID]report) {
 	now := time.Now()
 	var anchors []int64
@@ -93,7 +91,7 @@ func (h *health) checkClocks(servers []raft.Server, reports map[raft.ServerID]re
 	h.alarms.clearOthers(clockAlarm, subjects)
 }
 
-const clockAlarm = "clock of " // and a server id
+const clockAlarm = "clock of " // the prefix of the alarm's subject; a server id follows
 
 // knowsClock reports whether the member's clock was read lately.
 func (r *report) knowsClock(now time.Time) bool {
@@ -112,11 +110,10 @@ func (h *health) clockSkew(member raft.ServerID, reports map[raft.ServerID]repor
 	return time.Duration(r.anchor + h.clocks.elapsed() - h.clocks.now()), true
 }
 
-// awaitClocks lets a new leader read the voters' clocks before it stamps anything:
-// stamps never go back, so that one from a clock that is ahead would hold for as
-// long as it is ahead. As a rule they are known already, from the exchange while
-// it followed. It waits for all that can be reached for a moment, and for a majority, its own
-// included, for longer.
+// awaitClocks makes a new leader read the voters' clocks before it stamps any entry. Stamps never decrease, so one
+// stamp from a fast clock would freeze the stamps until the real time catches up. Usually the node has already read
+// the clocks as a follower. It waits briefly for all reachable voters, and longer for a majority, which includes
+// itself.
 func (h *health) awaitClocks(r *raft.Raft) {
 	began := time.Now()
 	h.pulseSoon()
@@ -148,8 +145,8 @@ func (h *health) awaitClocks(r *raft.Raft) {
 	}
 }
 
-// countClocks counts the voters, those whose clock is known, and of the others those that could not
-// be asked since a time.
+// countClocks returns the number of voters, and how many of them have a known clock. down counts the remaining
+// voters to which a request has failed after since.
 func (h *health) countClocks(servers []raft.Server, reports map[raft.ServerID]report, since time.Time) (voters, known, down int) {
 	for _, s := range servers {
 		if s.Suffrage != raft.Voter {

@@ -18,7 +18,7 @@ const (
 	tripsPerTimeout = 6
 )
 
-// RoundTrip is the network's round-trip time between two members, as the first of them measures it.
+// RoundTrip is the network's round-trip time between two members, as measured by the member From.
 type RoundTrip struct {
 	From, To string // server ids
 	Time     time.Duration

@@ -19,89 +19,90 @@ import (
 	"github.com/edri-io/edri/internal/fault"
 )
 
-// Peer is a member of the fixed set with which a cluster begins.
+// Peer is one of the initial members of a cluster.
 type Peer struct {
 	Name    string // node name
-	Address string // host:port where the others dial its raft port
+	Address string // host:port at which other nodes reach its raft port
 }
 
-// Config configures a Node. The zero value of a field is its default where one
-// is named.
+// Config configures a Node. If a field's comment names a default, the zero value selects that default.
 type Config struct {
 	Name  string // node name, unique in the cluster; required
-	Dir   string // data directory, made if absent; required
-	Peers []Peer // the whole first set, this node included; required without Seeds
+	Dir   string // data directory, created if it does not exist; required
+	Peers []Peer // all initial members, including this node; required if Seeds is nil
 
-	// Seeds returns raft addresses of members of the cluster that this node is to
-	// join; nil for a node of the first set. A node that is a member asks them only
-	// when it finds its peers nowhere else.
+	// Seeds returns the raft addresses of members of the cluster that this node should join. It is nil for an
+	// initial member. After the node has joined, it uses the seeds only if it cannot find its peers otherwise.
 	Seeds func(ctx context.Context) []string
-	// Replace is the name or server id of the member whose place this node takes
-	// when it joins; empty: it is one more.
+	// Replace is the name or server id of the member that this node replaces when it joins. If it is empty, the
+	// node joins as an additional member.
 	Replace string
 
 	RaftListen    string // host:port of the raft port; required
-	RaftAdvertise string // where the others dial it; default RaftListen
-	APIURL        string // committed for clients to find this node; empty: none
+	RaftAdvertise string // the address at which other nodes reach the raft port; default RaftListen
+	APIURL        string // the URL that the cluster gives to clients for this node; optional
 
 	Limits event.Limits // default event.DefaultLimits
 
-	FlushInterval    time.Duration // of state and journal; default 100 ms. Scattered rows wait up to a second
-	MemoryBytes      int64         // of the node, which bounds a flush; default: of the machine or the cgroup
-	SegmentBytes     int64         // of a new cluster's journal; default 256 MiB
-	Window           uint64        // deduplication window of a new cluster, events; default 1,000,000
-	SessionTTL       time.Duration // after which an idle session ends; default 1 h
-	SnapshotLogBytes int64         // raft log between truncations; default 64 MiB
-	LogSegmentBytes  int           // of the raft log's files; default 32 MiB
-	TrailingLogBytes int64         // raft log kept for followers that were away; default 128 MiB
+	// FlushInterval is the time between flushes of the state and the journal. The default is 100 ms. Rows that are
+	// scattered across the state may wait up to a second.
+	FlushInterval time.Duration
+	// MemoryBytes is the memory available to the node, which limits the size of a flush. The default is the memory
+	// of the machine or the cgroup.
+	MemoryBytes      int64
+	SegmentBytes     int64         // size of a journal segment in a new cluster; default 256 MiB
+	Window           uint64        // number of events in a new cluster's deduplication window; default 1,000,000
+	SessionTTL       time.Duration // time after which an idle session expires; default 1 h
+	SnapshotLogBytes int64         // growth of the raft log between two truncations; default 64 MiB
+	LogSegmentBytes  int           // size of each raft log file; default 32 MiB
+	TrailingLogBytes int64         // amount of raft log kept so that followers can catch up; default 128 MiB
 
-	CatchupRate   int64         // bytes of sealed segments sent a second to nodes that catch up; default 96 MiB
-	ScrubRate     int64         // bytes a second that are read in the background; default 4 MiB
-	ScrubInterval time.Duration // from one reading of everything to the next; default 24 h
+	CatchupRate   int64         // bytes per second of sealed segments sent to nodes that catch up; default 96 MiB
+	ScrubRate     int64         // bytes per second that the background corruption check reads; default 4 MiB
+	ScrubInterval time.Duration // time between two complete corruption checks; default 24 h
 
 	Archive ArchiveConfig // the location and settings of the continuous backup
 
-	// Raft's timeouts. By default the first two are 350 ms, with which a lost leader is
-	// replaced in about one second, and the lease is as long as HeartbeatTimeout.
+	// These are Raft's timeouts. HeartbeatTimeout and ElectionTimeout default to 350 ms, so a lost leader is
+	// replaced in about one second. LeaseTimeout defaults to HeartbeatTimeout.
 	HeartbeatTimeout, ElectionTimeout, LeaseTimeout time.Duration
 
-	// First are commits with which a new cluster begins, made by core.InternalCommit. Every member
-	// must know their operations, whatever the feature level.
+	// First holds the initial commits of a new cluster, built with core.InternalCommit. Every member must support
+	// their operations, regardless of the feature level.
 	First [][]byte
 
-	Machines *core.Mux // besides the core's own operations; nil for none
+	Machines *core.Mux // the state machines for operations that core does not handle itself; may be nil
 
-	// Leading are run, each on a goroutine of its own, whenever this node has begun
-	// to lead. They return when their context ends, which it does as soon as the
-	// node is known to lead no more; it does not lead again before they have. An
-	// error ends the node.
+	// Leading lists functions that run, each in its own goroutine, whenever this node becomes leader. Their context
+	// is cancelled as soon as the node learns that it is no longer leader. They must then return, and the node does
+	// not lead again until they have returned. If a function returns an error, the node stops.
 	Leading []func(context.Context, *Node) error
 
 	// Fatal ends the process with an exit code; it is called at most once and
 	// must not return in production. The node does nothing any more afterwards.
 	Fatal func(code int, err error)
 
-	Logger     *slog.Logger // default: discards
-	RaftLogger hclog.Logger // Raft's own; default: discards
-	Seam       fault.Seam   // for tests
+	Logger     *slog.Logger // by default, logs are discarded
+	RaftLogger hclog.Logger // the Raft library's logger; by default, logs are discarded
+	Seam       fault.Seam   // injects faults in tests
 
 	// FeatureLevel and HashInterval are for tests, see CoreConfig.
 	FeatureLevel uint32
 	HashInterval uint64
 
-	// DiskReserve is how many bytes of the data directory's disk are kept free of
-	// events; default 512 MiB or 5% of the disk, the smaller.
+	// DiskReserve is how many bytes of the data directory's disk may not be used for events. The default is 512 MiB
+	// or 5% of the disk, whichever is smaller.
 	DiskReserve uint64
-	// DiskSpace measures that disk, for tests; a total of 0 is unknown.
+	// DiskSpace lets tests replace the measurement of the data directory's disk. A total of 0 means unknown.
 	DiskSpace func() (free, total uint64, err error)
 
 	// Clock is this node's clock, for tests; default time.Now.
 	Clock func() time.Time
 
-	// Security secures the raft port; nil: the network between the nodes is trusted.
+	// Security secures the raft port. If it is nil, the network between the nodes is trusted.
 	Security *transport.Security
-	// API takes the connections over which other nodes pass calls on to this node's API; nil:
-	// there are none.
+	// API serves the connections over which other nodes forward calls to this node's API. If it is nil, such
+	// connections are closed.
 	API func(net.Conn)
 
 	// Network replaces the raft port, for simulations; nil in production.
@@ -154,7 +155,7 @@ func (c Config) normalise() (Config, error) {
 	}
 	c.Peers = slices.SortedFunc(slices.Values(c.Peers), func(a, b Peer) int { return cmp.Compare(a.Name, b.Name) })
 	if c.Window > core.MaxWindow {
-		// The cluster would refuse it, and go on with the default.
+		// The cluster would reject this window and use the default instead.
 		return c, fmt.Errorf("consensus: Config.Window is %d, must be at most %d", c.Window, core.MaxWindow)
 	}
 	return c, c.checkPeers()
@@ -184,15 +185,15 @@ func (c Config) raftConfig(id raft.ServerID) *raft.Config {
 	r.HeartbeatTimeout = c.HeartbeatTimeout
 	r.ElectionTimeout = c.ElectionTimeout
 	r.LeaderLeaseTimeout = c.LeaseTimeout
-	// An idle follower learns of a commit only with the next message; with the
-	// default its readers would wait for 50 ms.
+	// An idle follower learns of a commit only from the leader's next message. With Raft's default, readers on the
+	// follower would wait for 50 ms.
 	r.CommitTimeout = 2 * time.Millisecond
-	// Raft bounds a message by entries, not bytes, and ours have up to 4 MiB (ADR 3).
+	// Raft limits a message by its number of entries, not its size, and an entry can have 4 MiB (ADR 3).
 	r.MaxAppendEntries = 8
-	// With a buffered channel, entries in it when Raft shuts down are never
-	// answered, and their futures wait for ever.
+	// BatchApplyCh would buffer the apply channel. Entries that are still in the buffer when Raft shuts down get no
+	// answer, so their futures would block forever.
 	r.BatchApplyCh = false
-	// compactLoop decides by bytes; Raft's own trigger counts entries.
+	// Disable Raft's snapshot trigger, which counts entries. compactLoop triggers snapshots by log size.
 	r.SnapshotThreshold = 1 << 62
 	r.SnapshotInterval = 24 * time.Hour
 	r.TrailingLogs = 1 << 20
@@ -224,6 +225,6 @@ func (c Config) coreConfig() core.Config {
 	}
 }
 
-// beat is the time between two heartbeats, by default 100 ms. It is part of each pause that the
-// lease and the followers' timeouts measure, so it must be well below both.
+// beat returns the time between two heartbeats, by default 100 ms. This time counts as silence for the leader's
+// lease and for the followers' timeouts, so it must be well below both.
 func (c *Config) beat() time.Duration { return min(c.LeaseTimeout/2, c.HeartbeatTimeout*2/7) }

@@ -13,14 +13,14 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// port is the Network of production: the raft port.
+// port implements Network with the raft port. Production nodes use it.
 type port struct {
 	*transport.Port
 }
 
 var _ Network = port{}
 
-// connect opens the node's way to its peers.
+// connect opens the Network through which the node reaches its peers.
 func (n *Node) connect() (Network, error) {
 	if n.cfg.Network != nil {
 		return n.cfg.Network(n)
@@ -50,8 +50,8 @@ func (n *Node) connect() (Network, error) {
 	return port{p}, nil
 }
 
-// answerHello returns the raft port's answer to the introduction of another node, whose
-// certificate says who it is; "": nothing does.
+// answerHello answers another node's introduction on the raft port. from is the server id that the caller's
+// certificate proves, or "" if there is no such proof.
 func (n *Node) answerHello(from raft.ServerID, introduction []byte) ([]byte, error) {
 	var caller Introduction
 	if err := json.Unmarshal(introduction, &caller); err != nil {
@@ -75,7 +75,7 @@ func encodeIntroduction(in Introduction) ([]byte, error) {
 	return b, nil
 }
 
-// RaftLocal is this node as Raft's transport sees it.
+// RaftLocal returns the parts of this node that Raft's transport uses.
 func (n *Node) RaftLocal() transport.Local {
 	return transport.Local{State: n.RaftState, Base: n.raftBase, Voter: n.raftVoter, Disk: n.files.log, News: &n.files.news,
 		Beat: n.cfg.beat(), Receive: n.ReceiveSnapshot, Tailed: n.reads.tailed, RoundTrip: n.distances.to}
@@ -90,8 +90,8 @@ func (n *Node) RaftState() (raft.RaftState, uint64) {
 	return r.State(), r.CurrentTerm()
 }
 
-// raftBase is the last entry of the state that this node got from another one, 0
-// if it has none.
+// raftBase returns the index and term of the last entry in the state that this node copied from another node. It
+// returns zeros if the node has no copied state.
 func (n *Node) raftBase() (index, term uint64) {
 	if base := n.files.entries.base.Load(); base != nil {
 		return base.Index, base.Term
@@ -99,8 +99,8 @@ func (n *Node) raftBase() (index, term uint64) {
 	return 0, 0
 }
 
-// raftVoter returns the server if it votes by the configuration that this node knows, else
-// any other that does; see transport.Voter.
+// raftVoter returns id if that server is a voter in this node's Raft configuration. Otherwise it returns the id of
+// any voter. See transport.Voter.
 func (n *Node) raftVoter(id raft.ServerID) raft.ServerID {
 	r := n.raft.Load()
 	if r == nil {
@@ -119,8 +119,8 @@ func (n *Node) raftVoter(id raft.ServerID) raft.ServerID {
 	return other
 }
 
-// HangUp closes all connections to the other nodes, which then wait for this one
-// no longer. The node must end after it.
+// HangUp closes all connections to the other nodes, so that they stop waiting for this node. The node must shut
+// down afterwards.
 func (n *Node) HangUp() error { return n.peers.Close() }
 
 // Transport implements Network.

@@ -15,8 +15,8 @@ type Status struct {
 	ServerID      string
 	Role          string // leader, follower, candidate, starting or stopped
 	Term          uint64
-	LeaderID      string // empty: none known
-	LeaderURL     string // API
+	LeaderID      string // empty if no leader is known
+	LeaderURL     string // the URL of the leader's API
 	Epoch         event.Epoch
 	CommitIndex   uint64
 	AppliedIndex  uint64
@@ -25,18 +25,18 @@ type Status struct {
 	LastPosition  event.Position
 	LastStamp     int64 // nanoseconds since 1970
 	Members       []MemberStatus
-	// WindowAge is the age of the oldest event in the deduplication window: for how long an
-	// event is recognised when it comes again. 0: there is none.
+	// WindowAge is the age of the oldest event in the deduplication window. It shows for how long duplicates are
+	// recognised. It is 0 if the window is empty.
 	WindowAge    time.Duration
-	FeatureLevel uint32            // of the cluster
-	Paused       bool              // it does nothing by itself until Node.Resume
+	FeatureLevel uint32            // the cluster's feature level
+	Paused       bool              // the cluster starts no work by itself until Node.Resume
 	Diverged     bool              // some member's state differs from this node's
-	Change       *core.Change      // of the members, under way; nil: none
-	Expected     map[string]string // name of a node that is to come: server id that it replaces
-	NotReady     string            // why the node should get no requests; empty: it should
-	Alarms       []string          // faults that need a person
+	Change       *core.Change      // the membership change in progress, or nil
+	Expected     map[string]string // maps the name of each expected node to the server id that it replaces
+	NotReady     string            // why the node should get no requests, or empty if it is ready
+	Alarms       []string          // faults that need an operator
 	Scrub        Scrub
-	// PrivateAlarms has those of Alarms that need a right, by their index.
+	// PrivateAlarms holds the alarms that a caller needs a permission to read. The key is the index in Alarms.
 	PrivateAlarms map[int]core.PrivateAlarm
 	// RoundTrips has the round-trip times between the members, as far as they are measured.
 	RoundTrips []RoundTrip
@@ -48,29 +48,29 @@ type Status struct {
 type MemberStatus struct {
 	ServerID    string
 	RaftAddress string
-	APIURL      string // of another member: empty until that has committed it
+	APIURL      string // for another member, empty until that member has committed its URL
 	Voter       bool
 	Leader      bool
 	Pulse       Pulse
-	// Known to the leader alone: up to where the member's log is the leader's, 0 if
-	// not known, and when it last answered, zero for never.
+	// Only the leader sets these fields. Match is the index up to which the member's log matches the leader's log,
+	// or 0 if unknown. LastContact is when the member last answered, or zero if it has never answered.
 	Match       uint64
 	LastContact time.Time
 }
 
-// Pulse is a node's knowledge of the health of a member, itself included.
+// Pulse is a node's view of the health of one member, which may be the node itself.
 type Pulse struct {
-	Known        bool          // the member has told something since this node runs
-	Age          time.Duration // since it did
+	Known        bool          // the member has reported its health since this node started
+	Age          time.Duration // time since the member's last report
 	ClockKnown   bool
 	ClockSkew    time.Duration // how far its clock is ahead of the cluster's time
 	Stalled      bool          // a write of its raft log hangs
-	DiskFree     uint64        // bytes of the data directory's disk; all 0: unknown
+	DiskFree     uint64        // free bytes on the data directory's disk; all Disk fields are 0 if unknown
 	DiskTotal    uint64
 	DiskReserve  uint64
-	FeatureLevel uint32          // newest that its binary applies
+	FeatureLevel uint32          // the highest feature level that the member's binary supports
 	Checkpoint   core.Checkpoint // the newest hash of its state
-	Erased       event.Position  // the last erasure that it has carried out since it runs; see Node.Erase
+	Erased       event.Position  // the last erasure that the member has completed since it started; see Node.Erase
 }
 
 // Status returns the node's status.
@@ -111,12 +111,12 @@ func (n *Node) windowAge() time.Duration {
 	defer v.Close()
 	oldest := v.Journal().Read(log.Query{From: event.Position(v.Floor)})
 	if !oldest.Next() {
-		return 0 // none, or retention has just ended it
+		return 0 // the window is empty, or retention has just deleted the event
 	}
 	return max(0, time.Duration(n.health.clocks.now()-oldest.Record().Stamp))
 }
 
-// addMembers adds the members and the change of them that is under way.
+// addMembers adds the members and any pending membership change to s.
 func (n *Node) addMembers(s *Status, r *raft.Raft) error {
 	members, err := n.members.rows()
 	if err != nil {
@@ -165,16 +165,16 @@ func roleOf(state raft.RaftState) string {
 	return "stopped"
 }
 
-// maxReadyLag is how many entries a ready node may be behind the commit index that it
-// knows; under load a few always are on their way.
+// maxReadyLag is how many committed entries a node may have left to apply and still be ready. Under load, a few
+// entries are always waiting.
 const maxReadyLag = 4096
 
-// ErrNoVote says that this node serves, and does not count in the cluster's quorum.
+// ErrNoVote means that this node serves requests, but does not count towards the cluster's quorum.
 var ErrNoVote = event.Errorf(event.CodeUnavailable, "this node has no vote: it is joining the cluster, or was removed")
 
-// Ready returns why this node should get no requests; nil: it is in touch with its
-// cluster and has its vote. Before that the cluster cannot spare another node, so a
-// rolling replacement of nodes waits for this.
+// Ready returns nil if this node is in contact with its cluster and is a voter. Otherwise it returns why the node
+// should get no requests. A rolling replacement waits for Ready, because until then the cluster cannot afford to
+// lose another node.
 func (n *Node) Ready() error {
 	if err := n.inTouch(); err != nil {
 		return err
@@ -193,11 +193,10 @@ func (n *Node) Ready() error {
 // no network I/O while it is open.
 func (n *Node) View() *core.View { return n.core.View() }
 
-// Alarm tells people, by log and status, that something is wrong with a subject, or updates
-// the description.
+// Alarm raises an alarm about a subject, or updates its description. The alarm appears in the log and the status.
 func (n *Node) Alarm(subject, what string) { n.alarms.raise(subject, what) }
 
-// PrivateAlarm is Alarm for a text that needs a right.
+// PrivateAlarm is like Alarm, but callers need a permission to read the description.
 func (n *Node) PrivateAlarm(subject string, alarm core.PrivateAlarm) {
 	n.alarms.raisePrivate(subject, alarm)
 }

@@ -13,17 +13,17 @@ import (
 	"github.com/edri-io/edri/internal/base/timing"
 )
 
-// reads is the part of a node that knows from when on it may answer a read.
+// reads is the part of a node that decides when the node is up to date enough to answer a read.
 type reads struct {
 	shared
 	peers     readsNetwork
-	resyncing func() bool  // the state is damaged and not fetched yet
-	joins     bool         // the cluster is older than this node
-	indexes   *readIndexes // set before raft
+	resyncing func() bool  // reports whether the state is corrupt and has not been replaced yet
+	joins     bool         // this node joins an existing cluster
+	indexes   *readIndexes // set before shared.raft is set
 	untilLost func(raft.ServerID) context.Context
 
-	tails    atomic.Int64              // calls of WaitBeyond under way
-	lastTail atomic.Pointer[time.Time] // when the last call ended
+	tails    atomic.Int64              // the number of WaitBeyond calls in progress
+	lastTail atomic.Pointer[time.Time] // when the last WaitBeyond call returned
 }
 
 // readsNetwork is the part of the Network that reads use.
@@ -36,7 +36,7 @@ func newReads(s shared, cfg Config, peers readsNetwork, files *files, succession
 	return &reads{shared: s, peers: peers, resyncing: files.resyncing, joins: cfg.Seeds != nil, untilLost: succession.losses.untilLost}
 }
 
-// begin makes it ready for the questions of a Raft that is about to start.
+// begin prepares to serve read indexes. It is called while the node starts Raft.
 func (r *reads) begin(own leadership) {
 	r.indexes = &readIndexes{
 		raft: own, rounds: r.peers, ask: r.askTerm, local: r.serverID, established: r.progress.lastTerm,
@@ -44,8 +44,8 @@ func (r *reads) begin(own leadership) {
 	}
 }
 
-// Await returns once this node may answer a read: it has applied position min,
-// and, for a linearizable read, all that was acknowledged before the call.
+// Await waits until this node has applied position min. For a linearizable read, it also waits until the node has
+// applied every commit that was acknowledged before the call.
 func (r *reads) Await(ctx context.Context, linearizable bool, min event.Position) error {
 	if err := r.withoutState(); err != nil {
 		return err
@@ -87,12 +87,12 @@ func (r *reads) readError(err error) error {
 	return err
 }
 
-// Applied returns a channel that is closed when this node has applied more. A View
-// taken then shows it.
+// Applied returns a channel that is closed when this node has applied more entries. A View that is opened
+// afterwards includes these entries.
 func (r *reads) Applied() <-chan struct{} { return r.progress.watch() }
 
-// WhenApplied calls do as soon as this node has applied all that Raft had committed when it was
-// called: at once, if it has. On the leader that includes every acknowledged commit.
+// WhenApplied calls do as soon as this node has applied all entries that Raft has committed so far, which may be
+// immediately. On the leader, these entries include every acknowledged commit.
 func (r *reads) WhenApplied(do func()) {
 	committed := r.raft.Load().CommitIndex()
 	if applied, _ := r.progress.get(); applied >= committed {
@@ -110,8 +110,7 @@ func (r *reads) WhenApplied(do func()) {
 	}()
 }
 
-// withoutState is why a node serves nothing that has no state, be it new or damaged; nil if
-// it has one.
+// withoutState returns an error if the node has no state to serve, because it is new or its state is corrupt.
 func (r *reads) withoutState() error {
 	switch {
 	case r.resyncing():
@@ -122,8 +121,8 @@ func (r *reads) withoutState() error {
 	return nil
 }
 
-// WaitBeyond returns once this node has applied a position after the given one. While callers
-// wait at a follower, the leader tells it of each commit at once. That begins within a second.
+// WaitBeyond waits until this node has applied an event after position. While callers wait on a follower, the
+// leader notifies that follower of each commit immediately. The notifications start within a second.
 func (r *reads) WaitBeyond(ctx context.Context, position event.Position) error {
 	r.tails.Add(1)
 	defer r.tails.Add(-1)
@@ -141,9 +140,9 @@ func (r *reads) tailed() bool {
 	return last != nil && time.Since(*last) < pulseInterval
 }
 
-// AwaitCluster returns once this node has a state. The nodes of a new cluster wait for its
-// first leader. The other nodes of an older one have the state, so that a node which joins or
-// was damaged answers unavailable at once.
+// AwaitCluster waits until this node has a state. In a new cluster, that means waiting for the first leader. A node
+// that is joining or replacing a corrupt state returns unavailable at once, because other nodes can serve the
+// caller.
 func (r *reads) AwaitCluster(ctx context.Context) error {
 	for {
 		changed := r.progress.watch()
@@ -159,8 +158,8 @@ func (r *reads) AwaitCluster(ctx context.Context) error {
 	}
 }
 
-// leaderReadIndex returns an index that covers all that was acknowledged before
-// the call, from whichever node leads.
+// leaderReadIndex gets a read index from the current leader. The index covers every commit that was acknowledged
+// before the call.
 func (r *reads) leaderReadIndex(ctx context.Context) (uint64, error) {
 	own := r.raft.Load()
 	if own == nil {
@@ -192,14 +191,14 @@ func (r *reads) leaderReadIndex(ctx context.Context) (uint64, error) {
 	}
 }
 
-// establishPoll is how often a read asks a leader again that is not ready yet.
+// establishPoll is the time between retries of a read while a new leader is not ready yet.
 const establishPoll = 5 * time.Millisecond
 
-// localReadIndex answers as the leader; it waits while this node leads but has
-// not yet applied a command of its term.
+// localReadIndex returns a read index on the leader. A new leader first waits until it has applied a command from
+// its own term.
 func (r *reads) localReadIndex(ctx context.Context) (uint64, error) {
 	for {
-		ready := r.leads() // asked first: the node may become ready just after it has refused
+		ready := r.leads() // check first, because the node may become ready just after get has failed
 		index, err := r.indexes.get(ctx)
 		own := r.raft.Load()
 		if err == nil || own == nil || own.State() != raft.Leader || ready || event.CodeOf(err) != event.CodeUnavailable {
@@ -211,7 +210,7 @@ func (r *reads) localReadIndex(ctx context.Context) (uint64, error) {
 	}
 }
 
-// askTerm asks a peer in which term it is.
+// askTerm asks a peer for its current term.
 func (r *reads) askTerm(peer raft.ServerID, done func(term uint64, err error)) {
 	r.peers.Go(peer, kindTerm, nil, func(reply []byte, err error) {
 		if err != nil {
@@ -229,7 +228,7 @@ func (r *reads) serveReadIndex(reply func([]byte)) {
 	switch {
 	case err == nil:
 		reply(binary.AppendUvarint([]byte{replyOK}, index))
-	case ctx.Err() != nil: // nothing is wrong with the read
+	case ctx.Err() != nil: // this node timed out or is stopping, so the caller may retry the read
 		reply(errorReply(event.Errorf(event.CodeUnavailable, "no read index: %v", ctx.Err())))
 	default:
 		reply(errorReply(event.AsError(err)))

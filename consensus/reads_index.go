@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// errLeadershipChanged: answers of a round count only for the term it began in.
+// errLeadershipChanged fails a read round, because its answers are valid only in the term in which it began.
 var errLeadershipChanged = errors.New("leadership changed during the read round")
 
 // If the answers of a round are this late, the leader asks again and also sends heartbeats. Its first
@@ -31,28 +31,26 @@ type leadership interface {
 type rounds interface {
 	// Begin starts a round: messages sent from now on belong to it.
 	Begin() uint64
-	// Acked returns the newest round of which this voter has answered a message
-	// in the term it was sent in.
+	// Acked returns the latest round in which the voter answered a message. An answer counts only if it has the
+	// same term as the message.
 	Acked(id raft.ServerID) uint64
-	// Changed is closed at the next answer.
+	// Changed returns a channel that is closed when a follower acknowledges a newer round.
 	Changed() <-chan struct{}
 }
 
 // readIndexes finds the index that a linearizable read has to wait for.
 //
-// raft.VerifyLeader is not enough: it counts answers to heartbeats that were
-// sent before the read arrived, and a fresh leader's commit index may be behind
-// its predecessor's last acknowledged entry. Here the leader first has a command of
-// its own term applied (established). Then it captures term and commit index and
-// begins a round. Only answers to messages of that round count, of distinct voters,
-// with the term unchanged at the end.
+// raft.VerifyLeader is not enough, for two reasons. It counts answers to heartbeats that were sent before the read
+// arrived. And a new leader's commit index may be behind the last entry that the previous leader acknowledged. So
+// the leader must first apply a command from its own term (see established). Then it records its term and commit
+// index, and begins a round. The round succeeds if a majority of the voters answer messages of that round, and the
+// term has not changed at the end.
 //
-// The leader asks each voter for its term. The voter answers from memory, at a third of
-// the cost of a heartbeat, which goes through Raft on both nodes. The answer proves as
-// much: a voter stores a newer term before it votes in it, so one that is in the leader's
-// term after the round began had voted for no later leader when it began. Raft's own calls
-// in the round count too. Heartbeats are provoked if an answer does not come or is an
-// error, as from a node that does not know the question yet.
+// In a round, the leader asks each voter for its term. The voter answers from memory. That costs a third as much as
+// a heartbeat, which passes through Raft on both nodes, and it is equally safe. A voter stores a newer term before
+// it votes in that term. So a voter that still reports the leader's term had not voted for a later leader when the
+// round began. Answers to Raft's own calls in the round count too. The leader falls back to heartbeats if an answer
+// is missing or is an error, for example from an older node that does not support the request.
 //
 // Reads that arrive during a round share the next round. If the quorum is distant, that round starts
 // before the earlier rounds have ended.
@@ -77,8 +75,8 @@ type readIndex struct {
 	err   error
 }
 
-// get returns an index that covers everything acknowledged before the call.
-// Only the leader can answer; any other node gets not_leader.
+// get returns an index that covers every commit acknowledged before the call. Only the leader can answer. Other
+// nodes return not_leader.
 func (r *readIndexes) get(ctx context.Context) (uint64, error) {
 	result := make(chan readIndex, 1)
 	r.mu.Lock()
@@ -128,7 +126,7 @@ func (r *readIndexes) run() {
 	}
 }
 
-// answer gives some reads the result of one round.
+// answer runs one round, and sends its result to each of the reads.
 func (r *readIndexes) answer(reads []chan readIndex) {
 	index, err := r.round()
 	for _, result := range reads {
@@ -136,8 +134,8 @@ func (r *readIndexes) answer(reads []chan readIndex) {
 	}
 }
 
-// maxRound bounds a round; a leader that finds no quorum for this long has lost
-// the leadership anyway (a lease is a fraction of it).
+// maxRound is the timeout of a round. It is much longer than the lease, so a leader that reaches no quorum for this
+// long has lost its leadership anyway.
 const maxRound = 2 * time.Second
 
 func (r *readIndexes) round() (uint64, error) {
@@ -174,7 +172,7 @@ func (r *readIndexes) awaitQuorum(round, term uint64) error {
 		}
 		r.askVoters(voters, answers)
 		if !first {
-			_ = r.raft.VerifyLeader() // for its heartbeats; its own verdict is not used
+			_ = r.raft.VerifyLeader() // only triggers heartbeats; the result is not used
 		}
 		again := time.NewTimer(askAgain + r.distances.toQuorum())
 		for waiting := true; waiting; {
@@ -205,7 +203,7 @@ func (r *readIndexes) awaitQuorum(round, term uint64) error {
 	}
 }
 
-// answeredTerm is in which term a voter said it is.
+// answeredTerm is a voter's answer to a request for its term.
 type answeredTerm struct {
 	id   raft.ServerID
 	term uint64
@@ -228,8 +226,8 @@ func (r *readIndexes) askVoters(voters []raft.ServerID, answers chan<- answeredT
 	}
 }
 
-// quorum reports whether a majority of the voters has answered in the round. This node
-// is a voter or not.
+// quorum reports whether a majority of the voters has answered in the round. This node counts only if it is a
+// voter.
 func (r *readIndexes) quorum(voters []raft.ServerID, confirmed map[raft.ServerID]bool, round uint64) bool {
 	answered := 0
 	for _, id := range voters {

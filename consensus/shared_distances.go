@@ -20,7 +20,7 @@ const (
 // They only decide how long the node waits, so a wrong time costs speed, but never safety.
 // The zero value knows no member.
 type distances struct {
-	byMember atomic.Pointer[map[raft.ServerID]time.Duration] // replaced, never changed
+	byMember atomic.Pointer[map[raft.ServerID]time.Duration] // the map is replaced as a whole, never modified
 	quorum   atomic.Int64                                    // nanoseconds until a majority of the voters has answered
 }
 
@@ -38,7 +38,7 @@ func (d *distances) to(member raft.ServerID) time.Duration { return d.all()[memb
 // toQuorum returns the time in which a majority of the voters can answer this node.
 func (d *distances) toQuorum() time.Duration { return time.Duration(d.quorum.Load()) }
 
-// toNearest returns the time in which the nearest n of some members can answer, or 0 if there are fewer members.
+// toNearest returns the round-trip time to the nth nearest of the members, or 0 if there are fewer than n.
 func (d *distances) toNearest(n int, members []raft.ServerID) time.Duration {
 	if len(members) < n {
 		return 0

@@ -7,20 +7,21 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// succession is the part of a node that changes who leads. A leader offers the leadership to other
-// voters (succession_transfer.go). A follower stands for election if the leader's process has ended
-// (succession_early.go). Elections that fail get more time (succession_timeout.go). Calls to a
-// member whose host is lost are ended (succession_lost.go). A follower notices a silent leader soon (succession_prompt.go).
+// succession is the part of a node that handles leader changes. A leader transfers its leadership to another voter
+// (succession_transfer.go). A follower starts an election if the leader's process has exited (succession_early.go).
+// The election timeout grows after failed elections (succession_timeout.go). Calls to an unreachable member are
+// cancelled (succession_lost.go). A follower detects a silent leader sooner than Raft alone would
+// (succession_prompt.go).
 type succession struct {
 	shared
 	peers      successionNetwork
-	patience   time.Duration // after which a silent voter is the last to get an offer
+	patience   time.Duration // a voter that is silent for this long is the last choice for a transfer
 	heartbeat  time.Duration // the configured heartbeat timeout
 	election   time.Duration // the configured election timeout
 	offers     offers
 	losses     losses
-	hungUp     chan struct{}              // has a token when a connection of another node has ended
-	lostLeader atomic.Pointer[lostLeader] // nil: this node does not see that its leader has ended
+	hungUp     chan struct{}              // signals that a connection from another node has closed
+	lostLeader atomic.Pointer[lostLeader] // nil unless this node has detected that its leader has exited
 }
 
 // successionNetwork is the part of the Network that succession uses.

@@ -13,20 +13,20 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// If the leader's process ends, its host closes its connections and refuses new ones. A follower
-// that sees both stands for election early: Raft's timeouts, which are there for hosts that
-// vanish, take ten times as long. Neither alone means that the leader is dead: a connection also
-// ends by a fault of the network, and a port is refused before its node has started.
+// If the leader's process exits, its host closes the open connections and refuses new connections. A follower that
+// sees both signs starts an election early. Raft's timeouts are meant for unreachable hosts, and take ten times as
+// long. One sign alone is not enough: a network fault can also close a connection, and a host also refuses
+// connections before its node has started.
 //
-// A firewall can show both to one follower. And an early election skips Raft's pre-vote, which
-// voters refuse until their own timeout. So the follower holds a pre-vote of its own (kindPreVote):
-// it stands only if a majority has lost the leader too, and has no longer log. Members of feature
-// level 3 or below do not know the question; then Raft's timeouts decide.
+// A firewall can cause both signs for a single follower. An early election also skips Raft's pre-vote, which voters
+// refuse until their own timeout expires. So the follower runs its own pre-vote (kindPreVote). It starts the
+// election only if a majority of the voters have also lost the leader, and their logs are not longer than its own.
+// Members at feature level 3 or below do not support this request, so with them Raft's timeouts apply.
 //
-// The followers ask one after the other, in the order of their ids. A follower that has granted
-// a pre-vote does not stand itself: if both stood, each could get one vote.
+// The followers request pre-votes in turn, in the order of their ids. A follower that has granted a pre-vote does
+// not become a candidate, because two candidates could split the vote.
 const (
-	// The port is closed a moment after the connections, or before them.
+	// The leader's port is checked several times, because it may close a moment after the connections.
 	goneChecks = 6
 	goneEvery  = 20 * time.Millisecond
 	// successorTurn is the time in which a follower asks for pre-votes, if all members are near.
@@ -34,17 +34,16 @@ const (
 	preVoteEvery  = 10 * time.Millisecond
 )
 
-// lostLeader is a follower's finding that its leader's process has ended.
+// lostLeader records that a follower has detected the exit of its leader's process.
 type lostLeader struct {
 	leader  raft.ServerID
-	yielded atomic.Bool // it has granted another follower its pre-vote
+	yielded atomic.Bool // this node has granted its pre-vote to another follower
 }
 
-// earlyElector is a transport of Raft that can have Raft stand for election.
+// earlyElector is a Raft transport that can make Raft start an election.
 type earlyElector interface{ Stand() }
 
-// HungUp is told by the network that another node has ended a connection on which its Raft
-// called this one.
+// HungUp is called by the network when an incoming Raft connection from another node has closed.
 func (sc *succession) HungUp() {
 	wakeup.Send(sc.hungUp)
 }
@@ -92,7 +91,7 @@ func (sc *succession) electEarly(r *raft.Raft) {
 	sc.pause(time.Until(allAsked)) // later followers may need this node's pre-vote
 }
 
-// votersOf returns the ids of the voters in their order.
+// votersOf returns the sorted ids of the voters.
 func votersOf(r *raft.Raft) (voters []raft.ServerID) {
 	for _, s := range r.GetConfiguration().Configuration().Servers {
 		if s.Suffrage == raft.Voter {
@@ -103,8 +102,8 @@ func votersOf(r *raft.Raft) (voters []raft.ServerID) {
 	return voters
 }
 
-// awaitPreVotes reports whether a quorum, this node included, grants pre-votes within its turn.
-// It asks repeatedly, since the others may notice the leader's end a moment later.
+// awaitPreVotes reports whether a quorum, including this node, grants pre-votes during this node's turn. It asks
+// repeatedly, because the other followers may notice the leader's exit a moment later.
 func (sc *succession) awaitPreVotes(r *raft.Raft, v *lostLeader, followers []raft.ServerID, quorum int, turn time.Duration) bool {
 	term := r.CurrentTerm()
 	leaderless := func() bool {
@@ -150,7 +149,7 @@ func (sc *succession) askPreVote(voter, leader raft.ServerID, lastIndex uint64, 
 	})
 }
 
-// servePreVote answers a follower that wants to stand early.
+// servePreVote answers the pre-vote request of a follower that wants to start an early election.
 func (sc *succession) servePreVote(question []byte) (reply []byte) {
 	lastIndex, size := binary.Uvarint(question)
 	if size <= 0 {

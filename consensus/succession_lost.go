@@ -10,29 +10,29 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A lost host says nothing, and its connections stay open. Whoever waits for it there would wait
-// for a timeout of several seconds, although the cluster works again after one. So each node ends its
-// own calls to a member that it has lost, and the leader names such members to clients.
+// If a host fails, it sends nothing more, and connections to it stay open. Calls on these connections would time
+// out only after several seconds, although the cluster recovers in one second. So each node cancels its calls to a
+// member that it considers lost, and the leader reports lost members to clients.
 //
-// The leader has lost a member that does not answer its heartbeats. A follower has lost its former
-// leader if another node leads, and the former leader does not answer a question. After a handover
-// it answers, and so finishes its calls.
+// The leader considers a member lost if the member does not answer heartbeats. A follower considers its former
+// leader lost if another node leads and the former leader does not answer a request. After a planned transfer the
+// former leader still answers, so it can finish its calls.
 //
-// These findings only end waiting. They cause no election, and no result depends on them.
+// Marking a member as lost only stops calls from waiting. It causes no election, and no result depends on it.
 
-// establishLook is how often a new leader looks whether it has applied a command of its term.
+// establishLook is how often a new leader checks whether it has applied a command from its own term.
 const establishLook = 2 * time.Millisecond
 
-// losses holds the findings.
+// losses tracks the members that this node considers lost.
 type losses struct {
 	mu       sync.Mutex
-	leader   raft.ServerID // empty: none is known
+	leader   raft.ServerID // empty if no leader is known
 	lost     []string      // empty unless this node leads
-	outdated chan struct{} // closed when leader or lost change; nil: nobody has asked
+	outdated chan struct{} // closed when leader or lost changes; nil until LostMembers needs it
 	contacts map[raft.ServerID]contact
 }
 
-// contact lasts until a member is lost.
+// contact holds a context that is cancelled when a member is lost.
 type contact struct {
 	ctx context.Context
 	end context.CancelFunc
@@ -42,11 +42,11 @@ type contact struct {
 type takeover struct {
 	term uint64
 	at   time.Time
-	from raft.ServerID // the leader before; empty: none is known
+	from raft.ServerID // the previous leader, or empty if unknown
 }
 
-// LostMembers returns the members that this node leads and does not hear. The caller must not change
-// the list. outdated is closed when the list changes, or the leader does.
+// LostMembers returns the members that do not answer this leader. On a follower the list is empty. The caller must
+// not modify the list. outdated is closed when the list or the leader changes.
 func (sc *succession) LostMembers() (serverIDs []string, outdated <-chan struct{}) {
 	l := &sc.losses
 	l.mu.Lock()
@@ -57,7 +57,7 @@ func (sc *succession) LostMembers() (serverIDs []string, outdated <-chan struct{
 	return l.lost, l.outdated
 }
 
-// untilLost returns a context that ends at the next loss of a member.
+// untilLost returns a context that is cancelled the next time the member is lost.
 func (l *losses) untilLost(id raft.ServerID) context.Context {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -95,7 +95,7 @@ func (l *losses) publish(leader raft.ServerID, lost []string) {
 	}
 }
 
-// watchLosses keeps the findings up to date. A follower sleeps until its leader changes.
+// watchLosses keeps sc.losses up to date. On a follower, it sleeps until the leader changes.
 func (sc *succession) watchLosses(r *raft.Raft) {
 	defer sc.tasks.Done()
 	changes := leaderChanges(r)
@@ -139,7 +139,7 @@ func (sc *succession) loseIfSilent(id raft.ServerID) {
 	})
 }
 
-// silentMembers returns the members that this leader does not hear, and for how long that holds.
+// silentMembers returns the members that do not answer this leader, and how long the result stays valid.
 func (sc *succession) silentMembers(r *raft.Raft, own takeover) (ids []string, valid time.Duration) {
 	if !sc.leads() {
 		return nil, establishLook
@@ -149,8 +149,8 @@ func (sc *succession) silentMembers(r *raft.Raft, own takeover) (ids []string, v
 		if s.ID == sc.serverID {
 			continue
 		}
-		// Members answer only a leader, so their silence counts from the takeover. But the former
-		// leader's silence counts from its last message: after an election, its time is over.
+		// Members answer only a leader, so their timeout starts when this node became leader. The former leader's
+		// timeout starts at its last message, so it has already expired after an election.
 		first := own.at.Add(sc.patience)
 		if s.ID == own.from {
 			first = r.LastContact().Add(sc.heartbeat)
@@ -162,7 +162,7 @@ func (sc *succession) silentMembers(r *raft.Raft, own takeover) (ids []string, v
 		}
 	}
 	if len(ids) > 0 && !sc.replaceable() {
-		return nil, valid // this node is cut off, or has stood still itself
+		return nil, valid // no quorum answers, so this node itself is disconnected or was paused
 	}
 	return ids, valid
 }

@@ -7,14 +7,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft's follower looks for a silent leader only at random times, one to two heartbeat timeouts apart. So it may
-// need three timeouts to notice a lost host, and an election needs a majority that has noticed. A follower
-// therefore makes Raft look soon after the timeout is over. Raft still decides, and holds its pre-vote.
+// In the Raft library, a follower checks for a silent leader at random intervals of one to two heartbeat timeouts.
+// So it may need three timeouts to notice a failed host, and an election succeeds only after a majority has
+// noticed. A follower therefore triggers the check soon after the timeout expires. Raft still makes the decision
+// and runs its pre-vote.
 //
-// The followers take turns in the order of their ids, a quarter of the timeout apart. If they stood
-// at the same time, each could get one vote.
+// The followers take turns in the order of their ids, a quarter of the timeout apart. If they became candidates at
+// the same time, they could split the vote.
 
-// promptElections has Raft check its leader when that leader has been silent until this follower's turn.
+// promptElections triggers Raft's check of the leader if the leader is still silent when this follower's turn
+// comes.
 func (sc *succession) promptElections(r *raft.Raft) {
 	defer sc.tasks.Done()
 	changes := leaderChanges(r)
@@ -39,7 +41,8 @@ func (sc *succession) promptElections(r *raft.Raft) {
 	}
 }
 
-// checkLeader makes Raft compare the leader's silence with the timeout now. Raft does so when the timeout gets shorter.
+// checkLeader makes Raft check now whether the leader has timed out. Raft checks whenever its timeout is shortened,
+// so checkLeader raises the timeout by a nanosecond and then restores it.
 func (sc *succession) checkLeader(r *raft.Raft) {
 	sc.reloading.Lock()
 	defer sc.reloading.Unlock()

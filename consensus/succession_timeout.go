@@ -6,10 +6,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A vote is synced to the disks of the candidate and of the voter. If that takes longer than the
-// election timeout, the candidate gives up before it hears the votes, and so in every term. So the
-// timeout doubles with each term that has no working leader. A node without a majority around it
-// fails in the pre-vote, which begins no term, and keeps its short timeout.
+// A vote is synced to the disks of the candidate and the voter. If that takes longer than the election timeout, the
+// candidate gives up before the votes arrive, and every election fails. So the timeout doubles with each term that
+// has no working leader. A node that cannot reach a majority keeps its short timeout, because it fails in the
+// pre-vote, which starts no new term.
 const (
 	maxElectionDoublings = 5
 	// electionLook is how often the terms are counted while there is no working leader.
@@ -38,7 +38,7 @@ func (sc *succession) paceElections(r *raft.Raft) {
 	}
 }
 
-// leaderChanges returns a channel that has a token when the node knows another leader, or none.
+// leaderChanges returns a channel that receives a value when the node learns of a new leader or loses its leader.
 func leaderChanges(r *raft.Raft) <-chan raft.Observation {
 	changes := make(chan raft.Observation, 1)
 	r.RegisterObserver(raft.NewObserver(changes, false, func(o *raft.Observation) bool {

@@ -12,29 +12,29 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// transferLimit is longer than any transfer of leadership lasts: Raft waits for one election
-// timeout, then for the end of its last call to the peer, which takes 15 s at most.
+// transferLimit is an upper bound on the duration of a leadership transfer. Raft waits for one election timeout,
+// and then up to 15 s for its last call to the peer.
 const transferLimit = 30 * time.Second
 
 var (
 	errNoSuccessor = errors.New("there is no voter to whom this leadership was not offered yet")
 	errOffering    = errors.New("leadership is being offered already")
-	// errTransferStuck ends a leader that can never propose. A restart cures it.
+	// errTransferStuck stops a leader that can no longer propose entries. A restart fixes the problem.
 	errTransferStuck = errors.New("raft has refused all entries, since it counts a transfer of leadership that has ended as under way; start the node again")
 )
 
-// offers keeps to whom this node has offered its leadership. Each voter gets one offer from
-// each leadership: raft 1.7.3 keeps a place for one question to the goroutine that
-// replicates to a peer. A transfer that times out may leave its question there. The next one
-// to that peer then waits for the place. If the leadership ends meanwhile, nobody frees it,
-// and Raft refuses entries whenever this node leads again.
+// offers records the voters to which this node has tried to transfer its leadership. Each voter gets at most one
+// offer per term, to avoid a bug in raft 1.7.3. The goroutine that replicates to a peer has a buffer for one
+// request. A transfer that times out may leave its request in that buffer, which blocks the next transfer to the
+// peer. If the node then loses its leadership, nothing empties the buffer, and Raft refuses entries whenever the
+// node leads again.
 type offers struct {
 	mu     sync.Mutex
 	busy   bool                     // an offer is under way
-	latest map[raft.ServerID]uint64 // no leadership up to this term may be offered to the server again
+	latest map[raft.ServerID]uint64 // the term of the last offer to each server; another offer needs a later term
 }
 
-// open returns the first of the servers that may be offered the leadership of a term.
+// open starts an offer. It returns the first of the servers that has had no offer in this term.
 func (o *offers) open(term uint64, servers []raft.Server) (raft.Server, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -50,8 +50,8 @@ func (o *offers) open(term uint64, servers []raft.Server) (raft.Server, error) {
 	return raft.Server{}, errNoSuccessor
 }
 
-// close ends an offer. Raft may have begun it in a later leadership than it was meant for,
-// but in none after the present term.
+// close ends an offer. term must be the current term, because Raft may have started the transfer in a later term
+// than the term passed to open.
 func (o *offers) close(to raft.ServerID, made bool, term uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -65,15 +65,15 @@ func (o *offers) close(to raft.ServerID, made bool, term uint64) {
 	o.latest[to] = term
 }
 
-// left reports whether an offer is under way or may be made.
+// left reports whether an offer is in progress, or one of the servers has had no offer in this term.
 func (o *offers) left(term uint64, servers []raft.Server) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.busy || slices.ContainsFunc(servers, func(s raft.Server) bool { return o.latest[s.ID] < term })
 }
 
-// offer hands leadership to the first of the servers that this leadership was not offered to.
-// It returns after two election timeouts at most.
+// offer transfers leadership to the first of the servers that has had no offer in this term. It returns after at
+// most two election timeouts.
 func (sc *succession) offer(r *raft.Raft, servers []raft.Server) error {
 	to, err := sc.offers.open(r.CurrentTerm(), servers)
 	if err != nil {
@@ -88,7 +88,7 @@ func (sc *succession) offer(r *raft.Raft, servers []raft.Server) error {
 	return nil
 }
 
-// offerSoon hands leadership to a voter whose disk has room, while its caller goes on.
+// offerSoon transfers leadership in the background to a voter that has free disk space.
 func (sc *succession) offerSoon(to []raft.Server) {
 	if !sc.beginTask() {
 		return
@@ -102,9 +102,9 @@ func (sc *succession) offerSoon(to []raft.Server) {
 	}()
 }
 
-// HandOver moves leadership to another voter, so that a planned stop costs no
-// election timeout. On a node that does not lead, or has no voter left to offer its
-// leadership to, it does nothing; Close calls it too.
+// HandOver transfers leadership to another voter, so that the cluster need not wait for an election timeout after a
+// planned stop. It does nothing if this node is not the leader, or has already tried every voter in this term.
+// Close also calls it.
 func (sc *succession) HandOver(ctx context.Context) {
 	r := sc.raft.Load()
 	if r == nil || r.State() != raft.Leader || !sc.canHandOver(r) {
@@ -122,15 +122,16 @@ func (sc *succession) HandOver(ctx context.Context) {
 	}
 }
 
-// canHandOver reports whether this node, which leads, is handing over or may try to.
+// canHandOver reports whether this leader is transferring its leadership, or still has a voter to try.
 func (sc *succession) canHandOver(r *raft.Raft) bool { return sc.mayOffer(sc.successors(r)) }
 
-// mayOffer reports whether the leadership is being offered, or may be to one of the servers.
+// mayOffer reports whether a leadership transfer is in progress, or may be started to one of the servers.
 func (sc *succession) mayOffer(to []raft.Server) bool {
 	return sc.offers.left(sc.raft.Load().CurrentTerm(), to)
 }
 
-// successors returns the other voters, the best first: one that answers, with the longest log.
+// successors returns the other voters in order of preference. Voters that answer come first, and among them the
+// voter with the longest log.
 func (sc *succession) successors(r *raft.Raft) []raft.Server {
 	var list []raft.Server
 	for _, s := range r.GetConfiguration().Configuration().Servers {
@@ -145,9 +146,8 @@ func (sc *succession) successors(r *raft.Raft) []raft.Server {
 	return list
 }
 
-// replaceable reports whether this node leads and a quorum has answered it
-// lately: another could lead in its place. Raft keeps a leader whose
-// disk stalls, since its heartbeats do not pass the disk.
+// replaceable reports whether this node is the leader and a quorum has answered it recently, so that another node
+// could take over. Raft itself does not replace a leader whose disk stalls, because heartbeats do not use the disk.
 func (sc *succession) replaceable() bool {
 	r := sc.raft.Load()
 	if r == nil || r.State() != raft.Leader {

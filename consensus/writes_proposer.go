@@ -12,18 +12,19 @@ import (
 )
 
 const (
-	// Entries are filled up to this size; a larger commit travels alone.
+	// Entries are filled up to this size. A larger commit gets its own entry.
 	targetEntryBytes = 1 << 20
-	// Entries in flight: one on its way to the followers' disks while the
-	// leader's own disk writes the next. A distant quorum gets more entries, see dueLocked.
+	// proposerDepth is the number of entries in flight. The followers store one entry while the leader writes the
+	// next. A distant quorum allows extra entries; see dueLocked.
 	proposerDepth = 2
-	// maxOverlapBytes bounds these further entries, because a transfer of leadership waits for all entries in flight.
+	// maxOverlapBytes limits the extra entries for a distant quorum, because a leadership transfer waits for all
+	// entries in flight.
 	maxOverlapBytes = 4 << 20
-	// An entry costs every node a message and a sync. Beside an entry with crowdedCommits, the next
-	// one waits until it has fullEntryBytes: under such a load, fewer entries gain more than earlier ones.
+	// Each entry costs every node a message and a sync. While at least crowdedCommits commits are in flight, the
+	// next entry waits until it has fullEntryBytes. Under such load, larger batches help more than sending early.
 	crowdedCommits = 16
 	fullEntryBytes = 64 << 10
-	// Limits of the queue; more is refused as overloaded.
+	// These constants limit the queue. Further commits are refused as overloaded.
 	maxQueuedBytes   = 64 << 20
 	maxQueuedCommits = 1 << 17
 	// How long raft's main loop may take to accept an entry.
@@ -33,8 +34,8 @@ const (
 // origin is where a queued commit came from: a submission of this node or a
 // frame that another node forwarded. Each of its commits is settled once.
 type origin interface {
-	// settled says that the commit's entry was handed to Raft; the outcome
-	// comes from apply.
+	// settled reports that the entry with commit i was passed to Raft. The outcome is known when the entry is
+	// applied.
 	settled(i int)
 	// refused says that the commit will never take effect through this call, or
 	// that the outcome is unknown.
@@ -45,9 +46,9 @@ type queued struct {
 	commit []byte
 	from   origin
 	index  int
-	held   bool // has operations to be admitted, see Admitter
-	own    bool // the cluster's own, which goes on while disks are full
-	// repeatable: it has a session, so that who sent it may do so again.
+	held   bool // the commit has operations that need admission; see Admitter
+	own    bool // the commit is internal to the cluster, and is accepted even while disks are full
+	// repeatable is true if the commit has a session, so that its sender can safely retry it.
 	repeatable bool
 }
 
@@ -69,11 +70,11 @@ type proposer struct {
 	wake        *sync.Cond
 	queue       []queued
 	bytes       int
-	term        uint64 // in which this node leads and has applied its own command; 0: it does not
+	term        uint64 // the term in which this node leads and has applied a command of its own, or 0
 	closed      bool
 	flights     int // entries in flight
-	flying      int // their commits
-	flyingBytes int // the size of these commits
+	flying      int // the number of commits in flight
+	flyingBytes int // the total size of the commits in flight
 	running     sync.WaitGroup
 	// spacing is true for a short time after each entry, if the quorum is distant. See dueLocked.
 	spacing bool
@@ -87,8 +88,8 @@ func newProposer(r applier, raftStopped <-chan struct{}, distances *distances, h
 	return p
 }
 
-// enqueue adds commits in order, all or none of them. They are proposed in the term, 0 for
-// any, or refused.
+// enqueue adds all of the commits in order, or none of them. They are either proposed in the given term or refused.
+// A term of 0 allows any term.
 func (p *proposer) enqueue(items []queued, term uint64) *event.Error {
 	size := 0
 	for i := range items {
@@ -110,8 +111,8 @@ func (p *proposer) enqueue(items []queued, term uint64) *event.Error {
 	return nil
 }
 
-// setTerm says in which term this node may propose, 0 for none. Another term refuses the
-// queued commits: none of them has reached Raft.
+// setTerm sets the term in which this node may propose, or 0 if it may not propose. If the term changes, the queued
+// commits are refused. That is safe because they have not reached Raft.
 func (p *proposer) setTerm(term uint64) {
 	p.mu.Lock()
 	var left []queued
@@ -133,8 +134,8 @@ func (p *proposer) openIn(term uint64) bool {
 	return p.term == term
 }
 
-// close refuses the queued commits and waits for the entries in flight, which end
-// with Raft at the latest.
+// close refuses the queued commits and waits for the entries in flight. The wait ends at the latest when Raft shuts
+// down.
 func (p *proposer) close() {
 	p.setTerm(0)
 	p.mu.Lock()
@@ -180,9 +181,8 @@ func (p *proposer) wakeIfDueLocked() {
 	}
 }
 
-// next waits until there is something to propose and a free place in flight,
-// and takes as much as one entry should hold, to be proposed in the term. A term of 0 is
-// the end.
+// next waits until another entry may be proposed. It removes that entry's commits from the queue, and returns them
+// with the term in which to propose them. It returns term 0 if the proposer is closed.
 func (p *proposer) next() (items []queued, term uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -230,9 +230,8 @@ func (p *proposer) propose(items []queued, term uint64) {
 	}()
 }
 
-// await waits for a future of Raft, or for Raft's end: entries that are committed
-// but not applied when it shuts down are never answered. The goroutine that is
-// then left behind holds nothing but the future.
+// await waits until a Raft future completes or Raft shuts down. Raft never completes the future of an entry that is
+// committed but not applied at shutdown. In that case one goroutine leaks, and it holds only the future.
 func await(future raft.Future, raftStopped <-chan struct{}) error {
 	result := make(chan error, 1)
 	go func() { result <- future.Error() }()
@@ -264,8 +263,8 @@ func (p *proposer) finish(items []queued, err error) {
 		case refusal != nil:
 			q.from.refused(q.index, refusal)
 		case err != nil && q.repeatable:
-			// The next leader may have the entry or not. A sender that can repeat the
-			// commit learns it sooner than by waiting for an entry that may never be applied.
+			// The next leader may or may not have the entry. The sender learns the outcome sooner by retrying than
+			// by waiting for an entry that may never be applied.
 			q.from.refused(q.index, errOutcomeUnknown(true))
 		default:
 			q.from.settled(q.index)
@@ -273,11 +272,9 @@ func (p *proposer) finish(items []queued, err error) {
 	}
 }
 
-// refusalOf returns the error of an entry that Raft certainly did not take, nil
-// for every other outcome. Only these three errors of Raft, and the one of this
-// node's log, are answered before the entry is stored; after any other
-// (ErrLeadershipLost, ErrRaftShutdown, a failed write) the entry may still be
-// committed by a later leader.
+// refusalOf returns an error if Raft certainly did not accept the entry, and nil otherwise. Only the four errors
+// below occur before the entry is stored. errOtherTerm comes from this node's log. After any other error
+// (ErrLeadershipLost, ErrRaftShutdown, a failed write), a later leader may still commit the entry.
 func refusalOf(err error) *event.Error {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, errOtherTerm):

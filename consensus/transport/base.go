@@ -6,23 +6,22 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Base returns the last entry of the state that this node got from another one, 0
-// if it has none: the raft log need not hold it, nor earlier entries.
+// Base returns the index and term of the last entry in the state that this node copied from another node. It
+// returns zeros if there is no copied state. The raft log may lack that entry and all earlier entries.
 type Base func() (index, term uint64)
 
-// aboveBase cuts an AppendEntries down to the entries after the base, if the leader
-// does not know how far this node has come:
+// aboveBase removes the entries up to the base from an AppendEntries call. A leader sends such entries if it does
+// not know how far this node has advanced:
 //
 //	leader sends    prev │ entries ────────────▶
 //	                            base ▲
 //	raft is given                    │ entries ▶
 //
-// A leader goes on where a follower was when it went away. If the follower has fetched
-// its state since, its log has no entry there. raft 1.7.3 refuses the call; the leader
-// goes back by one entry for each call, through its whole log, and in the end sends a
-// snapshot that nobody needs. All entries up to the base are committed, so every leader
-// that Raft accepts has the same ones. If the call shows the base with another term, it
-// is passed on unchanged.
+// A leader resumes replication at the index that a follower had when it disconnected. If the follower has copied a
+// state since then, its log has no entry at that index, and raft 1.7.3 refuses the call. The leader then steps back
+// through its whole log, one entry per call, and finally sends an unnecessary snapshot. Removing the entries is
+// safe: they are committed, so every leader that Raft accepts has the same entries. If the call has a different
+// term for the base entry, it is passed on unchanged.
 func (base Base) aboveBase(rpc raft.RPC) raft.RPC {
 	req, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	if !ok || base == nil || isHeartbeat(rpc) {
@@ -34,12 +33,12 @@ func (base Base) aboveBase(rpc raft.RPC) raft.RPC {
 	}
 	above := sort.Search(len(req.Entries), func(i int) bool { return req.Entries[i].Index > index })
 	if above == 0 {
-		return rpc // a gap, which is for Raft to refuse
+		return rpc // the entries have a gap, so let Raft refuse the call
 	}
 	if last := req.Entries[above-1]; last.Index == index && last.Term != term {
 		return rpc
 	}
-	moved := *req // the sender's copy stays as it is: in one process it is shared
+	moved := *req // copy the request, because a sender in the same process shares it
 	moved.PrevLogEntry, moved.PrevLogTerm, moved.Entries = index, term, req.Entries[above:]
 	rpc.Command = &moved
 	return rpc

@@ -7,20 +7,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// beats holds heartbeats back. raft sends each follower one every 35 to 70 ms, and an idle
-// leader does little else than wake up for them. With beats a follower gets one in every
-// interval, and all followers get theirs together.
+// beats delays heartbeats. Raft sends each follower a heartbeat every 35 to 70 ms, and these wakeups are most of an
+// idle leader's work. beats sends one heartbeat per interval instead, to all followers at the same time.
 //
-// A heartbeat is not held back if a read round began after the last one, or if the last one
-// failed.
+// A heartbeat is not delayed if the previous heartbeat failed, or if a read round has begun since then.
 type beats struct {
-	interval time.Duration // 0: nothing is held back
+	interval time.Duration // 0 disables the delay
 	rounds   *Rounds
 	stop     <-chan struct{}
 
 	mu   sync.Mutex
 	last map[raft.ServerID]beat
-	next chan struct{} // closed when a heartbeat goes out; nil: none waits
+	next chan struct{} // closed when a heartbeat is sent; nil if no heartbeat is waiting
 }
 
 // beat is a heartbeat that was sent.
@@ -29,7 +27,7 @@ type beat struct {
 	round uint64
 }
 
-// hold waits until a follower is to get a heartbeat.
+// hold waits until the follower's next heartbeat is due.
 func (b *beats) hold(id raft.ServerID) {
 	if b.interval == 0 {
 		return
@@ -57,7 +55,7 @@ func (b *beats) hold(id raft.ServerID) {
 	}
 }
 
-// sending notes that a heartbeat goes out, and lets those that wait go with it.
+// sending records that a heartbeat is being sent, and releases the waiting heartbeats to the other followers.
 func (b *beats) sending(id raft.ServerID, round uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -2,16 +2,15 @@ package transport
 
 import "github.com/hashicorp/raft"
 
-// onlyCompared bounds the commit index of an AppendEntries by the call's own last entry:
+// onlyCompared limits the commit index of an AppendEntries call to the index of the call's last entry:
 //
 //	leader sends      prev │ entries           commit ▼
 //	receiver's log    ───────────────── of an earlier leader
 //	may be committed               ▲
 //
-// Up to there this call has compared the logs. raft 1.7.3 goes up to the end of the
-// receiver's log, and commits entries that an earlier leader left there: a leader reads the
-// end of its log first and the commit index second, so a call without entries may carry a
-// commit index beyond that end.
+// The call proves that the logs match only up to that entry. raft 1.7.3 commits up to the end of the receiver's
+// log, which may include stale entries from an earlier leader. This can happen because a leader reads the end of
+// its log before it reads the commit index. So a call without entries may carry a commit index beyond that end.
 func onlyCompared(rpc raft.RPC) raft.RPC {
 	req, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	if !ok {
@@ -24,7 +23,7 @@ func onlyCompared(rpc raft.RPC) raft.RPC {
 	if req.LeaderCommitIndex <= end {
 		return rpc
 	}
-	bounded := *req // the sender's copy stays as it is: in one process it is shared
+	bounded := *req // copy the request, because a sender in the same process shares it
 	bounded.LeaderCommitIndex = end
 	rpc.Command = &bounded
 	return rpc

@@ -17,47 +17,45 @@ import (
 type Config struct {
 	Listen string // host:port
 
-	// ID is this node's server id, and to Raft its address too: host and port may
-	// change and move to another node, and Raft, which compares addresses where it
-	// means nodes, must not notice. Connections meant for another id are refused.
-	// Empty, for tests: the address that Listen got, and none is refused.
+	// ID is this node's server id. Raft also uses it as the node's address, because Raft identifies nodes by
+	// address, and a real host and port may change or move to another node. The port refuses connections that are
+	// meant for another id. Tests may leave ID empty. The port then uses its listening address, and accepts any id.
 	ID raft.ServerID
 
-	// Resolve returns the address of a peer by its server id, "" to dial the one
-	// in Raft's configuration. It is asked before each call, so addresses may change.
-	// Nil: always "".
+	// Resolve returns the address of a peer. It runs before each call, so addresses may change. If it is nil or
+	// returns "", the address in Raft's configuration is used.
 	Resolve func(id raft.ServerID) string
 
-	// Security secures all connections; nil: the network is trusted.
+	// Security secures all connections. If it is nil, the network is trusted.
 	Security *Security
-	// Admit refuses nodes whose certificates are good, but for their introductions; nil: none.
+	// Admit can refuse a node even though its certificate is valid. It is not called for introductions. If it is
+	// nil, all nodes are admitted.
 	Admit func(from raft.ServerID) error
 
-	// Hello answers the introduction of another node with this node's. from is the caller's
-	// server id if its certificate proves it, else "".
+	// Hello receives another node's introduction, and returns this node's introduction. from is the server id that
+	// the caller's certificate proves, or "" if there is no such proof.
 	Hello func(from raft.ServerID, introduction []byte) ([]byte, error)
 	Serve Handler // answers forwarded requests
 	Local
 
-	// Segments opens a sealed segment for a peer; ErrNoSegment where there is none.
+	// Segments opens a sealed segment for a peer. It returns ErrNoSegment if this node does not have the segment.
 	Segments func(Segment) (SegmentFile, error)
-	// SegmentRate is how many bytes of segments are sent a second; default
-	// DefaultSegmentRate.
+	// SegmentRate limits the sending of segments, in bytes per second. The default is DefaultSegmentRate.
 	SegmentRate int64
 
-	// Image opens the image for a node that has lost its state, and returns its size. It is
-	// closed when it was sent or the connection broke.
+	// Image opens a copy of this node's state and journal for a node that has lost its state, and returns the size.
+	// The port closes the reader when the image has been sent or the connection breaks.
 	Image func() (io.ReadCloser, int64, error)
 
-	// HungUp is called when a connection has ended on which another node's Raft called this one.
+	// HungUp is called when an incoming Raft connection from another node has closed.
 	HungUp func()
 
-	// API takes the connections over which other nodes pass calls on to this node's API, and
-	// closes them; nil: there are none.
+	// API serves a connection over which another node forwards calls to this node's API. It must close the
+	// connection. If API is nil, such connections are closed at once.
 	API func(conn net.Conn)
 
-	RaftLogger hclog.Logger // default: discards
-	Logger     *slog.Logger // default: discards
+	RaftLogger hclog.Logger // by default, logs are discarded
+	Logger     *slog.Logger // by default, logs are discarded
 
 	callIdle     time.Duration // default callIdle; shorter in tests
 	replyTimeout time.Duration // default replyTimeout; shorter in tests

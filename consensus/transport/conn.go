@@ -11,10 +11,9 @@ import (
 // calledConn is an accepted connection that raft's network transport serves. It
 // reads one call, writes the answer, and then reads the next call.
 //
-// Raft's side sets no deadlines and, after a call that it answers with an error,
-// goes on reading where it stands: it would take the rest of a snapshot for calls.
-// Here a call that has begun must go on: if its bytes stop for idle, or anything else
-// goes wrong within a call, the connection is over for good.
+// Raft's transport sets no deadlines here. After it answers a call with an error, it continues reading at the same
+// offset, so it would decode the rest of a snapshot as calls. calledConn therefore closes the connection if a read
+// fails in the middle of a call, or if the call's data stops for longer than idle.
 type calledConn struct {
 	net.Conn
 	idle   time.Duration
@@ -22,7 +21,7 @@ type calledConn struct {
 	once   sync.Once
 
 	mu       sync.Mutex
-	inCall   bool // bytes of a call were read, its answer was not written
+	inCall   bool // a call has started to arrive, and has not been answered yet
 	deadline bool // a read deadline is set
 	broken   error
 }
@@ -86,16 +85,14 @@ func (c *calledConn) Close() error {
 
 // callingConn is a connection over which raft's network transport calls a peer.
 //
-// Raft sets one deadline for a whole call, for a snapshot one in proportion to its
-// size: a peer that is gone would be waited for, and the log kept for it, all that
-// time; and a large call over a slow line must not fail for ever because it takes
-// longer than a short one may. So each write has its own deadline, and the answer is
-// waited for as long as a short call may take. The receiver of a snapshot
-// may be busy for hours with segments that it fetches elsewhere, or for seconds with
-// its disk: as long as it answers heartbeats meanwhile, no deadline ends the call.
+// Raft sets one deadline for a whole call, and scales a snapshot's deadline with its size. That is too long for a
+// dead peer, because the leader waits and keeps its log the whole time. It is too short for a large call on a slow
+// network, which would fail on every retry. So callingConn gives each write its own deadline, and waits at most
+// rpcTimeout for the answer. The receiver of a snapshot may need hours to fetch segments, or seconds for its disk.
+// So a snapshot does not time out while its receiver answers heartbeats.
 type callingConn struct {
 	net.Conn
-	alive  func() bool // a snapshot is on its way here, and its receiver lives
+	alive  func() bool // reports whether a snapshot is being sent to the peer, and the peer still answers
 	closed func()
 	once   sync.Once
 

@@ -18,7 +18,7 @@ func (p *Port) dial(ctx context.Context, to raft.ServerID, address string, purpo
 	return p.dialOver(ctx, to, address, purpose, func(raw net.Conn) net.Conn { return raw })
 }
 
-// dialOver is dial for a connection that has something between TCP and TLS.
+// dialOver is like dial, but wraps the TCP connection with under before it adds TLS.
 func (p *Port) dialOver(ctx context.Context, to raft.ServerID, address string, purpose byte, under func(net.Conn) net.Conn) (net.Conn, error) {
 	conn, err := p.greetNode(ctx, to, address, purpose, under, p.secureDialled)
 	if err != nil && p.cfg.Security.speaksPlain(err) {
@@ -90,8 +90,8 @@ func (p *Port) DialAPI(ctx context.Context, peer raft.ServerID) (net.Conn, error
 // goneTimeout is how long a host may take to refuse a connection, in addition to the round trip.
 const goneTimeout = 100 * time.Millisecond
 
-// Gone reports whether the address of a peer refuses connections: its host is there, and no
-// process of the node.
+// Gone reports whether a peer's address refuses connections. That means that the host is up, but the node's process
+// is not running.
 func (p *Port) Gone(peer raft.ServerID) bool {
 	conn, err := net.DialTimeout("tcp", p.cfg.Resolve(peer), goneTimeout+p.raft.roundTrip(peer))
 	if err == nil {

@@ -8,25 +8,23 @@ import (
 
 var errDisk = errors.New("too many calls wait for the disk")
 
-// Disk says which entries of this node's log are durable. A leader sends entries while its
-// own disk still works on them (raftlog.Log.Write), and raft 1.7.3 counts them as stored there
-// at once. So two things that Raft does are held back:
+// Disk reports which entries of this node's log are durable. A leader sends entries while it is still syncing them
+// (raftlog.Log.Write), but raft 1.7.3 counts them as stored immediately. So the transport adds two rules:
 //
-//   - A leader tells followers of a commit only up to its own last durable entry: it and the
-//     followers that answered are a majority that has the entry.
-//   - A node that led, and gets its own entries back from the next leader, finds them in its
-//     log and would answer that it has them. It does so once they are durable.
+//   - The commit index that a leader sends never exceeds its own last durable entry. Only then do the leader and
+//     the followers that answered form a majority that has stored the entry.
+//   - A former leader may receive its own entries from the next leader. Raft finds them in the log and would
+//     acknowledge them at once. The transport delays the call until the entries are durable.
 //
-// A leader's own applying and answering waits in the state machine.
+// The leader's state machine itself waits for the sync before it applies an entry and answers the client.
 type Disk interface {
-	// Durable returns index, or the last entry before it that is durable.
+	// Durable returns the index of the last durable entry at or before index.
 	Durable(index uint64) uint64
-	// AwaitDurable waits until the entries up to index are durable. An error says that
-	// they may never be.
+	// AwaitDurable waits until the entries up to index are durable. After an error, they may never become durable.
 	AwaitDurable(index uint64) error
 }
 
-// committed bounds the commit index of a call that is about to be sent.
+// committed limits the commit index of an outgoing call to this node's last durable entry.
 func (t *Raft) committed(args *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	if t.disk == nil || args.LeaderCommitIndex == 0 {
 		return args
@@ -40,11 +38,11 @@ func (t *Raft) committed(args *raft.AppendEntriesRequest) *raft.AppendEntriesReq
 	return &bounded
 }
 
-// has reports whether nothing up to index waits for this node's disk.
+// has reports whether this node has no unsynced entries up to index.
 func (t *Raft) has(index uint64) bool { return t.disk == nil || t.disk.Durable(index) == index }
 
-// passDurable passes a call on when the entries up to index are durable here. A leader calls
-// again and again while the disk hangs, so that only so many calls wait.
+// passDurable passes a call to Raft once the entries up to index are durable on this node. It limits the number of
+// waiting calls, because the leader keeps retrying while the disk hangs.
 func (t *Raft) passDurable(rpc raft.RPC, index uint64) {
 	select {
 	case t.unsynced <- struct{}{}:

@@ -19,14 +19,13 @@ import (
 //	    13      n  payload
 const (
 	frameHeaderBytes = 13
-	// Above the largest commit (4 MiB) with its envelope, and above the largest
-	// submission of a client's frame.
+	// maxFrameBytes exceeds both the largest commit (4 MiB) with its envelope, and the largest batch of commits
+	// that a client can submit in one frame.
 	maxFrameBytes = 64 << 20
 
-	// A payload of this size is handed to the kernel from where it is; smaller ones
-	// are gathered.
+	// Payloads smaller than copyBelow are copied into one buffer. Larger payloads are written without a copy.
 	copyBelow = 16 << 10
-	// So much is written under one deadline.
+	// writeBatchBytes is how many bytes must be written within one writeTimeout.
 	writeBatchBytes = 1 << 20
 	writeTimeout    = 5 * time.Second
 
@@ -49,8 +48,7 @@ func appendFrameHeader(dst []byte, f frame) []byte {
 	return binary.BigEndian.AppendUint32(dst, uint32(len(f.payload)))
 }
 
-// readFrame reads one frame, whose payload is its own memory. At the end between
-// two frames it returns io.EOF.
+// readFrame reads one frame into newly allocated memory. It returns io.EOF if the stream ends between two frames.
 func readFrame(r *bufio.Reader) (frame, error) {
 	var h [frameHeaderBytes]byte
 	if _, err := io.ReadFull(r, h[:]); err != nil {
@@ -64,7 +62,7 @@ func readFrame(r *bufio.Reader) (frame, error) {
 	if size > maxFrameBytes {
 		return frame{}, fmt.Errorf("%w: %d bytes, at most %d", errFrameTooLarge, size, maxFrameBytes)
 	}
-	// A length costs its sender nothing, so memory follows the bytes that came.
+	// A sender can claim any length, so grow the buffer only as the data arrives.
 	f.payload = make([]byte, 0, min(size, writeBatchBytes))
 	for len(f.payload) < size {
 		if len(f.payload) == cap(f.payload) {
@@ -79,14 +77,14 @@ func readFrame(r *bufio.Reader) (frame, error) {
 	return f, nil
 }
 
-// frameWriter writes frames to one connection, many in one call of the kernel.
+// frameWriter writes frames to one connection. It batches many frames into one system call.
 type frameWriter struct {
 	conn   net.Conn
 	gather []byte // headers and small payloads of a batch
 }
 
-// write writes the frames in their order. whole is how many of them were handed over
-// to the last byte: the peer cannot have got more than those.
+// write writes the frames in order. whole is the number of frames that were written completely. The peer cannot
+// have received any later frame.
 func (w *frameWriter) write(frames []frame) (whole int, err error) {
 	for whole < len(frames) {
 		n, size := whole, 0
@@ -115,7 +113,7 @@ func (w *frameWriter) writeBatch(frames []frame) (int64, error) {
 			need += len(f.payload)
 		}
 	}
-	if cap(w.gather) < need { // it must not move while parts of it are referred to
+	if cap(w.gather) < need { // allocate now, because parts will point into this buffer
 		w.gather = make([]byte, 0, need)
 	}
 	w.gather = w.gather[:0]
@@ -133,7 +131,7 @@ func (w *frameWriter) writeBatch(frames []frame) (int64, error) {
 	if from < len(w.gather) {
 		parts = append(parts, w.gather[from:])
 	}
-	// A large frame has time in proportion to its size.
+	// The timeout grows with the size of the batch.
 	patience := writeTimeout * time.Duration(1+frameBytes(frames)/writeBatchBytes)
 	if err := w.conn.SetWriteDeadline(time.Now().Add(patience)); err != nil {
 		return 0, err

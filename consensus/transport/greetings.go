@@ -9,10 +9,10 @@ import (
 	"github.com/edri-io/edri/internal/base/remote"
 )
 
-// greetings are the accepted connections that have not shown yet that a node is at the other end.
-// There is room for maxGreeting of them. One more takes the place of another, of the address that
-// has most: so nobody keeps out the nodes at other addresses. Of that address the oldest goes,
-// since nodes say at once who they are.
+// greetings holds up to maxGreeting accepted connections that have not yet identified themselves as nodes. If it is
+// full, a new connection evicts a connection from the address that has the most. So one address cannot lock out the
+// nodes at other addresses. The oldest connection of that address is evicted, because real nodes identify
+// themselves immediately.
 type greetings struct {
 	mu   sync.Mutex
 	list []greeted // oldest first
@@ -23,7 +23,7 @@ type greeted struct {
 	from netip.Addr
 }
 
-// enter adds a connection, and closes the one whose place it takes.
+// enter adds a connection. If the list is full, it closes and removes another connection.
 func (g *greetings) enter(conn net.Conn) {
 	from := remote.Network(remote.Address(conn.RemoteAddr().String()))
 	g.mu.Lock()
@@ -39,7 +39,7 @@ func (g *greetings) enter(conn net.Conn) {
 		most = max(most, count[c.from])
 	}
 	oldest := slices.IndexFunc(g.list, func(c greeted) bool { return count[c.from] == most })
-	_ = g.list[oldest].conn.Close() // whoever reads it gives it up
+	_ = g.list[oldest].conn.Close() // the goroutine that reads the connection then cleans up
 	g.list = slices.Delete(g.list, oldest, oldest+1)
 }
 

@@ -11,30 +11,28 @@ type State func() (state raft.RaftState, term uint64)
 
 // heartbeats answers heartbeats in Raft's place.
 //
-// Raft's own fast path runs its whole AppendEntries handler on a transport
-// goroutine, where a heartbeat of a newer term changes state and term under the
-// main loop's feet (issue 695). A follower of the very term has nothing to
-// change: it is answered here at once, so that a main loop that waits for its
-// disk does not cost the leader its office, and a copy goes to the main loop to
-// note the contact. Everything else goes to the main loop alone.
+// Raft's own fast path runs the whole AppendEntries handler on a transport goroutine. There, a heartbeat with a
+// newer term changes the state and term in a race with the main loop (raft issue 695). A follower that is already
+// in the heartbeat's term has nothing to change, so heartbeats answers at once. The leader then keeps its
+// leadership even if the follower's main loop is waiting for the disk. The main loop gets a copy, so that it
+// records the contact. All other heartbeats are handled only by the main loop.
 //
-// The answer says no more than that this node's term was the request's at that
-// moment, so it may count for a read round.
+// The answer states only that this node was in the request's term at that moment. So it is valid for a read round.
 type heartbeats struct {
 	state State
-	queue chan<- raft.RPC // Raft's main loop
+	queue chan<- raft.RPC // the queue that Raft's main loop reads
 
 	mu      sync.Mutex
-	copied  chan raft.RPCResponse // where the main loop answers the last copy
-	waiting bool                  // it did not yet
+	copied  chan raft.RPCResponse // receives the main loop's answer to the last copied heartbeat
+	waiting bool                  // that answer has not been received yet
 }
 
 func newHeartbeats(state State, queue chan<- raft.RPC) *heartbeats {
 	return &heartbeats{state: state, queue: queue, copied: make(chan raft.RPCResponse, 1)}
 }
 
-// isHeartbeat tells heartbeats as raft's network transport does, of leaders that
-// fill in RPCHeader.Addr as every raft since 1.4 does.
+// isHeartbeat recognizes a heartbeat in the same way as Raft's network transport. It requires the leader to set
+// RPCHeader.Addr, which Raft has done since version 1.4.
 func isHeartbeat(rpc raft.RPC) bool {
 	req, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	return ok && isBeat(req)
@@ -61,8 +59,8 @@ func (h *heartbeats) handle(rpc raft.RPC) {
 	}, nil)
 }
 
-// copyToMain lets the main loop note the contact. One copy at a time is enough for
-// that, so that many heartbeats (each read round provokes some) do not keep it busy.
+// copyToMain sends a copy of a heartbeat to the main loop, which records the contact with the leader. At most one
+// copy is pending, so that the many heartbeats that read rounds can trigger do not keep the loop busy.
 func (h *heartbeats) copyToMain(rpc raft.RPC) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -77,12 +75,11 @@ func (h *heartbeats) copyToMain(rpc raft.RPC) {
 	select {
 	case h.queue <- raft.RPC{Command: rpc.Command, RespChan: h.copied}:
 		h.waiting = true
-	default: // the main loop has enough to do
+	default: // the main loop's queue is full
 	}
 }
 
-// pass hands a heartbeat to the main loop, or refuses it when the main loop has
-// too much to do: the leader then sends the next.
+// pass sends a heartbeat to the main loop. If the queue is full, it refuses the heartbeat, and the leader retries.
 func (h *heartbeats) pass(rpc raft.RPC) {
 	select {
 	case h.queue <- rpc:

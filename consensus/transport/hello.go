@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	maxHelloBytes = 64 << 10 // of an introduction
+	maxHelloBytes = 64 << 10 // the size limit of an introduction
 	helloTimeout  = 5 * time.Second
 )
 
 var errHelloTooLong = errors.New("introduction is too long")
 
-// Hello introduces this node to the one at an address, which answers with the result
-// of its Config.Hello. Both are one line, without its end. is reports whether the node that
-// answered may have a server id, by its certificate.
+// Hello sends this node's introduction to the node at address, and returns the result of that node's Config.Hello.
+// Each introduction is one line without the line feed. The returned function, is, checks a server id against the
+// certificate of the node that answered.
 func (p *Port) Hello(ctx context.Context, address string, own []byte) (answer []byte, is func(raft.ServerID) error, err error) {
 	if len(own) >= maxHelloBytes {
 		return nil, nil, fmt.Errorf("introduce this node: %w: %d bytes", errHelloTooLong, len(own))
@@ -68,7 +68,7 @@ func (p *Port) answerHello(g greeting) error {
 	return nil
 }
 
-// readLine reads up to a line feed, which it leaves out.
+// readLine reads one line, and returns it without the line feed.
 func readLine(r io.Reader) ([]byte, error) {
 	line, err := bufio.NewReaderSize(io.LimitReader(r, maxHelloBytes), maxHelloBytes).ReadSlice('\n')
 	switch {

@@ -7,44 +7,44 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// holdFor is how long a call is held back that has nothing to tell.
+// holdFor is the longest delay of a call that carries no new information.
 const holdFor = 5 * time.Second
 
-// News is the progress that a leader's followers do not know yet. raft calls each follower
-// every 2 to 4 ms, so that it soon hears of a commit: up to 500 calls a second, all useless
-// while nothing happens. Such a call is held back until there is news:
+// News tracks the progress of the leader's log, which the followers need to learn. Raft calls each follower every 2
+// to 4 ms to report commits quickly. In an idle cluster, that makes up to 500 useless calls per second. The
+// transport delays such a call until one of two things happens:
 //
 //	an entry is stored       the call is answered here, and raft sends the entry at once
 //	an entry is committed    the call goes out with the newest commit index, unless that is of a later term
 //
-// Heartbeats are not held back. One that fails ends the holding: the follower may have been
-// restarted, and no longer know the commit index. A nil *News holds nothing back.
+// News does not delay heartbeats. A failed heartbeat releases the delayed call, because the follower may have
+// restarted and lost the commit index. A nil *News delays nothing.
 type News struct {
 	making sync.Once
 	rung   chan struct{} // see ring
 
 	mu          sync.Mutex
 	now         progress
-	next        chan struct{} // closed by the next news; nil: nobody waits
-	committedAt time.Time     // of the last commit, if a follower is eager
+	next        chan struct{} // closed at the next change; nil if no goroutine is waiting
+	committedAt time.Time     // the time of the last commit; updated only while there are eager followers
 }
 
-// progress is the news at one moment.
+// progress is the state of the leader's log at one moment.
 type progress struct {
-	stored    uint64           // end of the log
-	committed uint64           // and durable here
-	term      uint64           // of the entry at committed
+	stored    uint64           // the index of the last entry in the log
+	committed uint64           // the index of the last entry that is committed, and durable on this node
+	term      uint64           // the term of the entry at index committed
 	urged     uint64           // see Urge
-	eager     *[]raft.ServerID // see SetEager; nil: none. A pointer keeps News comparable
-	inRow     int              // the last entries that followed closely on others; see busyGap
+	eager     *[]raft.ServerID // the followers from SetEager, or nil; a pointer keeps News comparable
+	inRow     int              // the number of entries that have arrived in quick succession; see busyGap
 	ended     bool
 }
 
-// over reports whether the news is not for calls of a term. A later leader may have replaced the
-// entries that the followers got in that term, so its commits say nothing about them.
+// over reports whether calls in the given term must ignore this progress. A later leader may have replaced the
+// entries that the followers received in that term, so its commit index does not apply to these entries.
 func (p progress) over(term uint64) bool { return p.ended || p.term > term }
 
-// Stored says that the leader's log ends at an entry.
+// Stored records that the leader's log now ends at index.
 func (n *News) Stored(index uint64) {
 	n.tell(func() {
 		n.countLocked()
@@ -52,11 +52,11 @@ func (n *News) Stored(index uint64) {
 	})
 }
 
-// Committed says that the entries up to index are committed. term is that of the last one.
+// Committed records that the entries up to index are committed. term is the term of the entry at index.
 func (n *News) Committed(index, term uint64) {
 	n.tell(func() {
 		if n.now.committed < n.now.urged || n.now.isEager() && index == n.now.stored {
-			n.ring() // the transport looks when mu is free
+			n.ring() // the transport reads the new values after mu is unlocked
 		}
 		n.now.committed, n.now.term = index, term
 		if n.now.eager != nil {
@@ -65,7 +65,7 @@ func (n *News) Committed(index, term uint64) {
 	})
 }
 
-// End says that nothing is to be held back any more.
+// End releases the delayed calls, and stops delaying further calls.
 func (n *News) End() { n.tell(func() { n.now.ended = true }) }
 
 func (n *News) tell(what func()) {
@@ -87,7 +87,7 @@ func (n *News) current() progress {
 	return n.now
 }
 
-// look returns the current news and a channel that is closed by the next.
+// look returns the current progress, and a channel that is closed at the next change.
 func (n *News) look() (now progress, next <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -99,8 +99,8 @@ func (n *News) look() (now progress, next <-chan struct{}) {
 
 // told is the last call that a follower has answered.
 type told struct {
-	term, end, committed uint64 // its log is the leader's up to end
-	endTerm              uint64 // of the entry at end
+	term, end, committed uint64 // the follower's log matches the leader's log up to index end
+	endTerm              uint64 // the term of the entry at index end
 	target               raft.ServerAddress
 	header               raft.RPCHeader
 	resp                 raft.AppendEntriesResponse
@@ -113,11 +113,11 @@ type idling struct {
 
 	mu       sync.Mutex
 	told     map[raft.ServerID]told
-	noticing map[raft.ServerID]bool // a notice is under way
+	noticing map[raft.ServerID]bool // the followers that have a notice in flight
 }
 
-// hold waits while there is nothing to tell a follower. If it returns false, the call is
-// answered; else the call that it returns is to be sent.
+// hold delays a call while it has no new information for the follower. It returns the call to send, and true. If it
+// returns false, it has filled in resp itself, and nothing must be sent.
 func (i *idling) hold(id raft.ServerID, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (*raft.AppendEntriesRequest, bool) {
 	if i.news == nil || len(args.Entries) > 0 {
 		return args, true
@@ -175,7 +175,7 @@ func (i *idling) answered(id raft.ServerID, target raft.ServerAddress, args *raf
 	}
 }
 
-// forget says that a follower may have lost the news of its last call.
+// forget discards the record of a follower's last call, because the follower may have lost that information.
 func (i *idling) forget(id raft.ServerID) {
 	i.mu.Lock()
 	delete(i.told, id)

@@ -12,11 +12,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// An image connection carries the state and the journal of a node, for one that
-// has lost its own. Nothing is asked:
+// An image connection copies a node's state and journal to a node that has lost its data. The caller sends no
+// request, and receives this answer:
 //
-//	answer   0   1  0 here it is, 1 not now
-//	         1   8  n, 0 unless here it is          big-endian
+//	answer   0   1  status: 0 ok, 1 not available now
+//	         1   8  n, 0 unless status ok           big-endian
 //	         9   n  the image
 const (
 	imageAnswerBytes = 1 + 8
@@ -25,16 +25,15 @@ const (
 	imageHere byte = 0
 	imageNone byte = 1
 
-	// The sender copies its state and the newest segment before it answers.
+	// imagePatience is long, because the sender copies its state and its newest segment before it answers.
 	imagePatience = 5 * time.Minute
 )
 
-// ErrNoImage: the peer has no state to give, or none now.
+// ErrNoImage means that the peer has no state, or cannot send it now.
 var ErrNoImage = errors.New("the node gives no state now")
 
-// FetchImage writes the image of a peer, reached at an address, to w. After an error w may
-// have got a part; an error of w comes back as it is. A node of which no byte comes
-// for a while is given up.
+// FetchImage copies the image of the peer at address to w. After an error, w may hold part of the image. Errors
+// from w are passed on to the caller. FetchImage fails if the peer sends no data for too long.
 func (p *Port) FetchImage(ctx context.Context, peer raft.ServerID, address string, w io.Writer) error {
 	conn, err := p.dial(ctx, peer, address, forImage)
 	if err != nil {

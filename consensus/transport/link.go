@@ -14,29 +14,27 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// ErrNotSent means that a request did not leave this node whole, so that the peer
-// certainly did nothing. Any other error leaves that open.
+// ErrNotSent means that a request was not sent completely, so the peer certainly did not execute it. After any
+// other error, the peer may have executed it.
 var ErrNotSent = errors.New("request was not sent")
 
-// ErrNoAnswer means that a request may have reached the peer, whose answer did not
-// come.
+// ErrNoAnswer means that a request may have reached the peer, but no answer arrived.
 var ErrNoAnswer = errors.New("no answer to the request")
 
 const (
-	// Limits of the requests to one peer that wait to be written or answered; more are
-	// not sent. One request may exceed the bytes.
+	// These constants limit the unsent and unanswered requests to one peer. Further requests fail with ErrNotSent.
+	// A single request may exceed maxQueuedBytes.
 	maxQueuedBytes = 64 << 20
 	maxRequests    = 1 << 14
-	// A peer that owes an answer for this long loses the connection.
+	// The connection is closed if a request stays unanswered for replyTimeout.
 	replyTimeout = 15 * time.Second
 )
 
 var errStopping = errors.New("the node is stopping")
 
-// Go sends a request to a peer, in order with those that were sent to it before.
-// done is called once, from any goroutine, also before Go returns: with the answer, or
-// with an error that wraps ErrNotSent or ErrNoAnswer. It must not block. The payload
-// must not be changed until then.
+// Go sends a request to a peer asynchronously. Requests to the same peer are sent in order. done is called once,
+// with the answer or with an error that wraps ErrNotSent or ErrNoAnswer. It may run on any goroutine, even before
+// Go returns, and must not block. The caller must not modify payload until done is called.
 func (p *Port) Go(peer raft.ServerID, kind byte, payload []byte, done func(answer []byte, err error)) {
 	if len(payload) > maxFrameBytes {
 		done(nil, fmt.Errorf("%w: %w: %d bytes, at most %d", ErrNotSent, errFrameTooLarge, len(payload), maxFrameBytes))
@@ -75,8 +73,8 @@ type request struct {
 	sent    time.Time
 }
 
-// link carries the requests to one peer over one connection, which it makes when
-// it is needed. One goroutine writes, one per connection reads.
+// link sends requests to one peer over a single connection, which it opens on demand. It has one writer goroutine,
+// and one reader goroutine for each connection.
 type link struct {
 	port    *Port
 	peer    raft.ServerID
@@ -84,10 +82,10 @@ type link struct {
 	running sync.WaitGroup
 
 	mu      sync.Mutex
-	queue   []*request // not handed to the connection yet
-	bytes   int        // of the queue's payloads
+	queue   []*request // requests that have not been written yet
+	bytes   int        // the total size of the payloads in queue
 	nextID  uint64
-	pending map[uint64]*request // handed to conn, perhaps only in part
+	pending map[uint64]*request // unanswered requests whose write to conn has begun, by id
 	conn    net.Conn
 	closed  bool
 }
@@ -112,7 +110,7 @@ func (l *link) send(r *request) {
 	wakeup.Send(l.wake)
 }
 
-// close ends the link; every request is answered when it returns.
+// close shuts the link down. When it returns, every request has received an answer or an error.
 func (l *link) close() {
 	l.mu.Lock()
 	l.closed = true
@@ -185,8 +183,8 @@ func (l *link) connection() (net.Conn, error) {
 	return conn, nil
 }
 
-// take moves the queue to pending, to be written to conn. If conn was lost meanwhile
-// the queue stays for the next one.
+// take moves the queued requests to pending, and returns them for writing to conn. If conn has been lost in the
+// meantime, the requests stay queued for the next connection.
 func (l *link) take(conn net.Conn) ([]*request, []frame) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -206,12 +204,12 @@ func (l *link) take(conn net.Conn) ([]*request, []frame) {
 	return requests, frames
 }
 
-// unsend answers requests that did not leave this node whole.
+// unsend fails requests that were not written completely with ErrNotSent.
 func (l *link) unsend(requests []*request, why error) {
 	var unsent []*request
 	l.mu.Lock()
 	for _, r := range requests {
-		if l.pending[r.id] == r { // else the connection was lost, and r answered, meanwhile
+		if l.pending[r.id] == r { // otherwise the connection was lost in the meantime, and r has already failed
 			delete(l.pending, r.id)
 			unsent = append(unsent, r)
 		}
@@ -241,7 +239,7 @@ func (l *link) read(conn net.Conn) {
 	}
 }
 
-// lose gives a connection up: the requests sent over it get no answer.
+// lose closes a connection, and fails its pending requests with ErrNoAnswer.
 func (l *link) lose(conn net.Conn, why error) {
 	if conn == nil {
 		return
@@ -259,7 +257,7 @@ func (l *link) lose(conn net.Conn, why error) {
 	}
 }
 
-// failQueued answers the requests that were not sent.
+// failQueued fails all queued requests with ErrNotSent.
 func (l *link) failQueued(why error) {
 	l.mu.Lock()
 	queue := l.queue
@@ -270,7 +268,7 @@ func (l *link) failQueued(why error) {
 	}
 }
 
-// dropSilent gives up a connection whose peer owes an answer for too long.
+// dropSilent closes the connection if a request has been unanswered for longer than replyTimeout.
 func (l *link) dropSilent(now time.Time) {
 	l.mu.Lock()
 	conn, silent := l.conn, false

@@ -9,25 +9,25 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// A log is busy if each of the last busyEntries entries came within busyGap after the commit before it.
-// The next entry then brings the commit index soon, and notices would only slow the producers down.
-// A steady trickle of writes has short rows of close entries too, after each slow sync.
+// The log is busy if each of the last busyEntries entries arrived within busyGap of the previous commit. The next
+// entry then carries the commit index soon, and notices would only slow the producers down. A few entries are not
+// enough evidence, because even a low write rate causes a short burst after each slow sync.
 const (
 	busyGap     = 500 * time.Microsecond
 	busyEntries = 16
 )
 
-// Urge says that somebody at a follower waits for the entries that are stored by now. Followers then
-// hear of their commit at once, by a notice: a call without entries that raft does not know of.
-// Otherwise they hear of it with the next entry, or after raft's commit timeout. That saves a
-// leader's own clients a message to each follower for each entry.
+// Urge reports that a client on a follower is waiting for the entries stored so far. As soon as they are committed,
+// the transport sends the followers a notice: an AppendEntries call without entries, made without Raft's knowledge.
+// Without Urge, followers learn of a commit with the next entry or after Raft's commit timeout. So writes from the
+// leader's own clients cost no extra message to each follower.
 func (n *News) Urge() {
 	n.tell(func() { n.now.urged = n.now.stored })
 	n.ring()
 }
 
-// SetEager names the followers that hear of each commit at once unless the log is busy, because readers
-// wait there. News keeps the slice.
+// SetEager sets the followers on which readers are waiting. They are notified of each commit immediately, unless
+// the log is busy. News keeps a reference to the slice.
 func (n *News) SetEager(followers []raft.ServerID) {
 	if n == nil {
 		return
@@ -60,7 +60,7 @@ func (p progress) owed(id raft.ServerID) uint64 {
 	return min(p.urged, p.committed)
 }
 
-// ring has the transport look for notices to send.
+// ring wakes the goroutine that sends notices.
 func (n *News) ring() {
 	wakeup.Send(n.bell())
 }
@@ -84,21 +84,22 @@ func (t *Raft) sendNotices() {
 	}
 }
 
-// notice is a call without entries, and where it goes.
+// notice is an AppendEntries call that only reports the commit index, together with the follower's address.
 type notice struct {
 	target raft.ServerAddress
 	call   raft.AppendEntriesRequest
 }
 
-// send reports whether the follower has taken a notice. If not, raft's own next call finds out why.
+// send sends a notice, and reports whether the follower accepted it. Raft's next call deals with any failure.
 func (t *Raft) send(id raft.ServerID, n notice) bool {
 	var resp raft.AppendEntriesResponse
 	call := n.call
 	return t.Inner.AppendEntries(id, n.target, &call, &resp) == nil && resp.Success && resp.Term == call.Term
 }
 
-// dueNotices returns a notice for each follower that has the whole log and lacks a commit that it is owed.
-// The others get entries soon, and the commit index with them. A follower has one notice under way at most.
+// dueNotices returns a notice for each follower that has the whole log, but needs a newer commit index now.
+// Followers that lack entries will soon get the commit index with these entries. Each follower has at most one
+// notice in flight.
 func (i *idling) dueNotices() map[raft.ServerID]notice {
 	now := i.news.current()
 	i.mu.Lock()
@@ -117,7 +118,7 @@ func (i *idling) dueNotices() map[raft.ServerID]notice {
 	return due
 }
 
-// noticed ends a notice.
+// noticed records the outcome of a notice, and triggers another notice if the follower needs it.
 func (i *idling) noticed(id raft.ServerID, n notice, taken bool) {
 	i.mu.Lock()
 	delete(i.noticing, id)
@@ -133,9 +134,9 @@ func (i *idling) noticed(id raft.ServerID, n notice, taken bool) {
 	}
 }
 
-// noticeIn returns the notice that a call with entries contains, if readers wait at this node. raft looks at a
-// call's commit index only after it has synced the call's entries. Given the notice first, it applies the
-// committed entries during that sync. Nobody waits for the notice's answer.
+// noticeIn builds a notice from an incoming call with entries, if readers are waiting on this node. Raft reads a
+// call's commit index only after it has synced the call's entries. If Raft gets the notice first, it applies the
+// committed entries during that sync. The answer to the notice is ignored.
 func (t *Raft) noticeIn(rpc raft.RPC) (raft.RPC, bool) {
 	req, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	if !ok || len(req.Entries) == 0 || req.PrevLogEntry == 0 || t.tailed == nil || !t.tailed() {

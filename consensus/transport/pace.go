@@ -8,16 +8,15 @@ import (
 	"github.com/edri-io/edri/internal/base/timing"
 )
 
-// pace lets bytes pass at a rate that all who wait share: each piece takes the
-// next free place on one line of time.
+// pace is a rate limiter for bytes, shared by all its callers. Each caller reserves the next free time slot.
 type pace struct {
-	rate int64 // bytes a second
+	rate int64 // bytes per second
 
 	mu   sync.Mutex
-	free time.Time // when the next piece may pass
+	free time.Time // the start of the next free time slot
 }
 
-// wait returns when n bytes may pass.
+// wait blocks until the caller may send n bytes.
 func (p *pace) wait(ctx context.Context, n int) error {
 	p.mu.Lock()
 	now := time.Now()

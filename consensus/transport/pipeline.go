@@ -18,7 +18,7 @@ const (
 	pipelineFrom = time.Millisecond
 	// maxInFlight bounds the unanswered calls of a pipeline.
 	maxInFlight = 64
-	// shortestHold is the least time for which a call without news is held back.
+	// shortestHold is the shortest timeout for delaying a call that carries no new information.
 	shortestHold = 2 * time.Millisecond
 )
 
@@ -50,7 +50,7 @@ type pipeline struct {
 
 	inFlight chan sentCall          // the unanswered calls, oldest first
 	answers  chan raft.AppendFuture // read by Raft
-	answered chan struct{}          // has a token after an answer
+	answered chan struct{}          // signals that an answer has arrived
 	syncTime atomic.Int64           // average nanoseconds that the follower needs for a call with entries
 
 	// Only Raft's sender uses these fields.
@@ -129,7 +129,7 @@ func (p *pipeline) hold(args *raft.AppendEntriesRequest) *raft.AppendEntriesRequ
 		newer.LeaderCommitIndex = max(args.LeaderCommitIndex, now.committed)
 		switch {
 		case last.term != args.Term:
-			p.end(errUnreachable) // it may have restarted, and lost the connection and the commit index
+			p.end(errUnreachable) // the follower may have restarted, and lost the connection and the commit index
 			return nil
 		case now.over(args.Term):
 			return args

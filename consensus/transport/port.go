@@ -21,12 +21,12 @@ const (
 	// A peer that does not send its preamble within this time is cut off.
 	preambleTimeout = 5 * time.Second
 	dialTimeout     = 2 * time.Second
-	// Raft's calls: for each write of one, and from the last to the answer. The
-	// connection is dropped after it.
+	// rpcTimeout limits each write of a Raft call, and the wait for the answer after the last write. A timeout
+	// closes the connection.
 	rpcTimeout = 5 * time.Second
-	// A call of which no byte comes for this long is over.
+	// A call fails if none of its data arrives for callIdle.
 	callIdle = 10 * time.Second
-	// Limits of the connections that wait for Raft to accept them, and of those that
+	// acceptQueue limits the connections that wait for Raft to accept them. maxGreeting limits the connections that
 	// have not sent their preamble yet; see greetings.
 	acceptQueue = 16
 	maxGreeting = 128
@@ -35,7 +35,7 @@ const (
 // A dead host is noticed by these probes within about 15 s.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: 5 * time.Second, Count: 2}
 
-// Port is this node's raft port and its connections to the peers'.
+// Port is this node's raft port, together with its connections to other nodes.
 type Port struct {
 	cfg      Config
 	listener net.Listener
@@ -43,10 +43,10 @@ type Port struct {
 	raft     *Raft
 	rounds   *Rounds
 
-	accepted chan net.Conn // Raft's
+	accepted chan net.Conn // connections that wait for Raft to accept them
 	greeting greetings
 	sending  chan struct{} // a token for each segment that is being sent
-	pace     pace          // of all segments together
+	pace     pace          // limits the combined rate of all segment transfers
 	lifetime context.Context
 	end      context.CancelFunc
 	once     sync.Once
@@ -55,9 +55,9 @@ type Port struct {
 	secured  pki.Connections
 
 	mu    sync.Mutex
-	conns map[net.Conn]struct{} // open; nil once the port is closed
+	conns map[net.Conn]struct{} // the open connections; nil once the port is closed
 	links map[raft.ServerID]*link
-	// To whom snapshots are on their way, by address.
+	// installs holds the peers to which a snapshot is being sent. The key is the peer's address.
 	installs map[string]raft.ServerID
 	warned   time.Time // when a warning was last logged, see refuse
 }
@@ -81,11 +81,11 @@ func Open(cfg Config) (*Port, error) {
 		conns:    map[net.Conn]struct{}{},
 		links:    map[raft.ServerID]*link{},
 	}
-	p.lifetime, p.end = context.WithCancel(context.Background()) // the port's own life
+	p.lifetime, p.end = context.WithCancel(context.Background()) // cancelled by Close
 	inner := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Logger:          cfg.RaftLogger,
 		Stream:          stream{p},
-		MaxPool:         maxPooled, // heartbeats, replication, a vote
+		MaxPool:         maxPooled, // one connection each for heartbeats, replication and votes
 		MaxRPCsInFlight: maxInFlight,
 		Timeout:         rpcTimeout,
 	})
@@ -100,7 +100,7 @@ func Open(cfg Config) (*Port, error) {
 // Raft returns Raft's transport.
 func (p *Port) Raft() *Raft { return p.raft }
 
-// Rounds returns the numbering of Raft's calls.
+// Rounds returns the tracker that records which of Raft's calls each peer has answered.
 func (p *Port) Rounds() *Rounds { return p.rounds }
 
 // Addr returns the address that the port listens on.
@@ -138,7 +138,7 @@ func (p *Port) accept() {
 			select {
 			case <-p.lifetime.Done():
 				return
-			case <-time.After(10 * time.Millisecond): // out of descriptors, perhaps
+			case <-time.After(10 * time.Millisecond): // the process may be out of file descriptors
 				p.cfg.Logger.Warn("a connection was not accepted", "error", err)
 				continue
 			}
@@ -152,7 +152,7 @@ func (p *Port) accept() {
 	}
 }
 
-// track remembers a connection for Close; false after it.
+// track registers a connection so that Close closes it. It returns false if the port is already closed.
 func (p *Port) track(conn net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

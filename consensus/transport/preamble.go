@@ -20,14 +20,14 @@ import (
 //	     4      1  version of the protocol: 2 within TLS, else 1
 //	     5      1  purpose of the connection
 //	     6      2  zero
-//	     8      1  n, length of the server id that is meant
-//	     9      n  the server id; a hello, which asks for it, has none
-//	   9+n      1  m, length of the caller's server id; version 2 alone
+//	     8      1  n, length of the receiver's server id
+//	     9      n  the receiver's server id; empty in a hello, which asks for the id
+//	   9+n      1  m, length of the caller's server id; only in version 2
 //	  10+n      m  the caller's server id
 //
-// A node serves only connections that name its own id. An address may by now belong
-// to another node: entries that it stored in the former node's name would count as
-// stored twice. The certificates of both sides must name the nodes of these ids.
+// A node serves only connections that name its own id, because an address may have moved to another node. If that
+// node stored entries meant for the previous owner, the leader would count one copy as two. With TLS, each side's
+// certificate must name the node in its server id.
 const (
 	preambleMagic   = "edri"
 	preambleVersion = 1
@@ -75,11 +75,11 @@ func parsePreamble(b [preambleBytes]byte, version byte) (purpose byte, err error
 	return 0, fmt.Errorf("unknown purpose %q", b[5])
 }
 
-// greeting is how an accepted connection has begun.
+// greeting is an accepted connection and the information from its preamble.
 type greeting struct {
 	conn    net.Conn
 	purpose byte
-	from    raft.ServerID // "": not known, without TLS
+	from    raft.ServerID // the caller's server id, or "" without TLS
 }
 
 // receivePreamble secures an accepted connection and reads its purpose, caller and callee.

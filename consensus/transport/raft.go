@@ -24,18 +24,18 @@ type Inner interface {
 	raft.WithPreVote
 }
 
-// Local is the node behind a transport.
+// Local gives the transport access to the node that it runs on.
 type Local struct {
-	State State // its Raft state and term
-	Base  Base  // the last entry that its raft log need not hold; nil: none
-	Voter Voter // who votes as far as it knows; nil: Raft decides alone
-	Disk  Disk  // which entries of its log are durable; nil: all
-	News  *News // of this node while it leads; nil: it does not tell
-	// Beat is the time between two heartbeats to a follower, at most half of the leader's lease;
-	// 0: as Raft sends them.
+	State State // returns the node's Raft state and term
+	Base  Base  // returns the last entry that the raft log may lack; may be nil
+	Voter Voter // looks up voters in the node's configuration; if nil, vote requests reach Raft unchanged
+	Disk  Disk  // reports which log entries are durable; if nil, all entries count as durable
+	News  *News // the progress of the log while this node leads; may be nil
+	// Beat is the time between two heartbeats to a follower. It must be at most half of the leader's lease. If it
+	// is 0, Raft's own interval applies.
 	Beat    time.Duration
-	Receive Receiver    // takes snapshots
-	Tailed  func() bool // readers wait for new events; nil: never
+	Receive Receiver    // receives snapshots
+	Tailed  func() bool // reports whether readers are waiting for new events; may be nil
 	// RoundTrip returns the network's round-trip time to a peer, or 0 if it is unknown. If it is nil, all peers are near.
 	RoundTrip func(raft.ServerID) time.Duration
 }
@@ -62,18 +62,18 @@ type Raft struct {
 	done      sync.WaitGroup
 }
 
-// Raft looks for these by type assertion.
+// Raft detects the optional interfaces by type assertion, so check them at compile time.
 var (
 	_ raft.Transport   = (*Raft)(nil)
 	_ raft.WithPreVote = (*Raft)(nil)
 	_ raft.WithClose   = (*Raft)(nil)
 )
 
-// WrapRaft wraps an inner transport, whose Consumer it reads from now on.
-// Snapshots are taken by receive, before Raft hears of them.
+// WrapRaft wraps inner, and starts reading its Consumer channel. local.Receive receives each snapshot before Raft
+// sees the call.
 func WrapRaft(inner Inner, rounds *Rounds, local Local) *Raft {
 	queue := make(chan raft.RPC, rpcQueue)
-	lifetime, end := context.WithCancelCause(context.Background()) // the transport's own life
+	lifetime, end := context.WithCancelCause(context.Background()) // cancelled by Close
 	if local.RoundTrip == nil {
 		local.RoundTrip = func(raft.ServerID) time.Duration { return 0 }
 	}
@@ -106,8 +106,8 @@ func WrapRaft(inner Inner, rounds *Rounds, local Local) *Raft {
 // Consumer implements raft.Transport.
 func (t *Raft) Consumer() <-chan raft.RPC { return t.queue }
 
-// pump moves calls to Raft's queue; a snapshot is received on its way, beside the
-// others. An inner transport without a fast path for heartbeats sends them here too.
+// pump moves incoming calls to Raft's queue. It receives each snapshot in a separate goroutine, so that other calls
+// continue. Heartbeats also arrive here if the inner transport has no fast path for them.
 func (t *Raft) pump() {
 	for {
 		select {
@@ -151,10 +151,9 @@ func (t *Raft) enqueue(rpc raft.RPC) bool {
 	}
 }
 
-// receive takes a snapshot and then passes the call on, with nothing left to read.
-// The inner transport reads nothing from the connection until the call is answered.
-// After an error the stream is read to its end, or is broken: raft's transport goes
-// on reading where it stands, and would take the rest for calls.
+// receive reads a snapshot, and then passes the call to Raft with an empty stream. The inner transport does not
+// read from the connection until the call is answered. After an error, receive discards data until the stream ends
+// or breaks. Otherwise Raft's transport would decode the rest of the snapshot as calls.
 func (t *Raft) receive(rpc raft.RPC, req *raft.InstallSnapshotRequest) {
 	got := t.snapshots.take(rpc.Reader, req, t.install)
 	if got.Error != nil {
@@ -178,7 +177,7 @@ func (t *Raft) install(req *raft.InstallSnapshotRequest) raft.RPCResponse {
 	return raft.RPCResponse{Error: raft.ErrTransportShutdown}
 }
 
-// Stand has Raft stand for election at once, as a leader asks for that hands over.
+// Stand makes Raft start an election immediately. It uses the request that a leader sends to transfer leadership.
 func (t *Raft) Stand() {
 	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}
 	t.enqueue(raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: header}, RespChan: make(chan raft.RPCResponse, 1)})
@@ -249,9 +248,9 @@ func (t *Raft) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args 
 // maxPooled is how many connections to a peer Raft keeps.
 const maxPooled = 3
 
-// askAgain repeats a question whose connection had ended before. Raft keeps connections, and those to
-// a node that was restarted since are dead. An election would else lose the vote of that node. To ask
-// twice is harmless: a voter gives the same answer in a term.
+// askAgain retries a vote request that failed on a dead connection. Raft pools connections, and they are dead after
+// the peer restarts. Without the retry, the election would lose that peer's vote. Retrying is safe, because a voter
+// always gives the same answer within a term.
 func askAgain(ask func() error) (err error) {
 	for range 1 + maxPooled {
 		err = ask()

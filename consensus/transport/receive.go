@@ -10,8 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// maxSnapshotBytes is the largest snapshot that is received: a size beyond it is not
-// one.
+// maxSnapshotBytes is the size limit of a received snapshot. A larger size is treated as invalid.
 const maxSnapshotBytes = 1 << 42
 
 var (
@@ -20,23 +19,22 @@ var (
 	errSuperseded   = errors.New("a later snapshot took its place")
 )
 
-// Receiver takes a snapshot: it reads the stream, fetches the segments that the stream
-// only names, and returns when Raft need only put the snapshot in force. release is
-// called when Raft has answered, whatever the answer.
+// Receiver receives a snapshot. It reads the stream, fetches the segments that the stream refers to, and returns
+// when Raft only has to activate the snapshot. release is called after Raft has answered, on success or failure.
 //
-// Raft itself would read the stream on its main loop, which neither votes nor appends
-// meanwhile. A sender that falls silent is noticed by its connection (calledConn).
+// Raft itself would read the stream on its main loop, which could not vote or append entries meanwhile. calledConn
+// detects a sender that stops sending.
 type Receiver func(ctx context.Context, stream io.Reader, req *raft.InstallSnapshotRequest) (release func(), err error)
 
-// receptions takes snapshots one at a time. A sender sends again only when it has given
-// up its previous snapshot, and a later leader's makes an earlier leader's useless. So a
-// new snapshot replaces the current one, unless that one is of a later term.
+// receptions receives one snapshot at a time. A new snapshot cancels the current snapshot, unless the current
+// snapshot has a later term. The cancelled snapshot is useless: either its sender has abandoned it, or a later
+// leader has taken over.
 type receptions struct {
 	receive  Receiver
-	lifetime context.Context // the transport's
+	lifetime context.Context // cancelled when the transport closes
 
 	mu      sync.Mutex
-	current *reception // guarded by mu; nil: none
+	current *reception // the reception in progress, or nil; guarded by mu
 }
 
 type reception struct {

@@ -7,16 +7,17 @@ import (
 	"time"
 )
 
-// Nodes of which only some have certificates do not meet, and neither side hears why from the other.
+// A node with TLS and a node without TLS cannot connect, and cannot tell each other why. These errors explain the
+// cause in the log.
 var (
 	errWithoutTLS = errors.New("a node calls without TLS: it needs certificates, by its setting tls")
 	errWantsTLS   = errors.New("another node calls by TLS: this one needs certificates too, by its setting tls")
 )
 
-// warnInterval is the time between two warnings about such nodes, which call several times a second.
+// warnInterval is the minimum time between warnings about a TLS mismatch. Nodes retry several times per second.
 const warnInterval = time.Hour
 
-// refuse ends a connection that has not begun as it must.
+// refuse logs and closes a connection whose TLS handshake or preamble has failed.
 func (p *Port) refuse(raw net.Conn, err error) {
 	log := p.cfg.Logger.Debug
 	if (errors.Is(err, errWithoutTLS) || errors.Is(err, errWantsTLS)) && p.warns(time.Now()) {

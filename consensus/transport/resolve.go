@@ -7,9 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// resolving looks up the address of a server by its id for each call, so that an
-// address may change while ids do not. (Raft's own ServerAddressProvider warns in the
-// log, at each call, of a server that it does not know.)
+// resolving looks up a server's address by its id for each call, so that addresses may change. Raft's own
+// ServerAddressProvider is not used, because it logs a warning for every call to a server that it does not know.
 type resolving struct {
 	*raft.NetworkTransport
 	resolve    func(raft.ServerID) string
@@ -21,7 +20,7 @@ var (
 	_ raft.WithClose = resolving{}
 )
 
-// target names the peer of a call to the port, which dials it.
+// target returns "id@address", which tells the port both which peer to expect and where to dial it.
 func (t resolving) target(id raft.ServerID, configured raft.ServerAddress) raft.ServerAddress {
 	address := t.resolve(id)
 	if address == "" {

@@ -7,35 +7,34 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Rounds tells which of the messages that Raft sends were sent after a certain
-// moment and have been answered, and how far the logs of their receivers agree.
+// Rounds tracks which followers have answered a message that was sent after a given moment. It also tracks how far
+// each follower's log matches the leader's log.
 //
-// Every AppendEntries, heartbeat or replication, takes the number of the current
-// round before it is sent. When it is answered in the term that it was sent in,
-// its receiver still held that term after the round began. A refusal because of
-// a log mismatch counts: it too acknowledges the term.
+// Every AppendEntries call, including a heartbeat, is tagged with the current round before it is sent. If the
+// answer has the same term as the call, the follower was still in that term after the round began. A refusal
+// because of a log mismatch also counts, because it acknowledges the term too.
 //
-// Once something was sent in a newer term, answers in older ones do not count: a former
-// leadership of this node may still send to a follower that has not heard of the newer
-// term, and its answer says nothing about the newer one. So a round must begin after this
-// node has sent something in its term. A leader whose own command was committed has done so.
+// Once a call has been sent in a newer term, answers in older terms are ignored. A goroutine from this node's
+// earlier leadership may still call a follower that has not seen the newer term, and that answer proves nothing
+// about the newer term. So a round must begin after this node has sent a call in its current term. That is always
+// true once the leader has committed a command of its own.
 type Rounds struct {
 	mu      sync.Mutex
 	current uint64
-	term    uint64 // newest that something was sent in
+	term    uint64 // the highest term in which a call was sent
 	acks    map[raft.ServerID]ack
-	changed chan struct{} // nil: nobody asked for it since it was closed
-	begun   chan struct{} // the same
+	changed chan struct{} // closed when a follower acknowledges a newer round; nil until Changed needs it
+	begun   chan struct{} // closed when the next round begins; nil until watch needs it
 }
 
 type ack struct {
 	round uint64
 	at    time.Time
 	term  uint64
-	match uint64 // in term: its log is the sender's up to this index
+	match uint64 // in this term, the follower's log matches the leader's log up to this index
 }
 
-// NewRounds returns Rounds in which nothing was sent.
+// NewRounds returns an empty Rounds.
 func NewRounds() *Rounds {
 	return &Rounds{acks: map[raft.ServerID]ack{}}
 }
@@ -62,8 +61,7 @@ func (r *Rounds) watch() (round uint64, begun <-chan struct{}) {
 	return r.current, r.begun
 }
 
-// Acked returns the newest round of which this server answered a message, 0 for
-// none.
+// Acked returns the latest round from which the server has answered a message, or 0 if there is no such round.
 func (r *Rounds) Acked(id raft.ServerID) uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -77,8 +75,8 @@ func (r *Rounds) LastAck(id raft.ServerID) time.Time {
 	return r.acks[id].at
 }
 
-// Match returns up to which index the log of this server is known to be this
-// node's, in the newest term that this node has sent something in; 0 if nothing is.
+// Match returns the index up to which the server's log is known to match this node's log, or 0 if that is unknown.
+// It uses only answers from the highest term in which this node has sent a call.
 func (r *Rounds) Match(id raft.ServerID) uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -88,8 +86,8 @@ func (r *Rounds) Match(id raft.ServerID) uint64 {
 	return 0
 }
 
-// Changed returns a channel that is closed at the next answer that belongs to a
-// newer round than its sender's last. Take it before looking at Acked.
+// Changed returns a channel that is closed when any server acknowledges a newer round than before. Call it before
+// Acked, so that no answer is missed.
 func (r *Rounds) Changed() <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -122,7 +120,7 @@ func (r *Rounds) answered(id raft.ServerID, round uint64, req *raft.AppendEntrie
 	if last.term == req.Term {
 		next.match = last.match
 	}
-	if resp.Success { // a heartbeat has neither, and says nothing of the log
+	if resp.Success { // a heartbeat has no previous index and no entries, so it leaves match unchanged
 		next.match = max(next.match, req.PrevLogEntry+uint64(len(req.Entries)))
 	}
 	r.acks[id] = next

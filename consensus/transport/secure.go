@@ -16,15 +16,15 @@ import (
 	"github.com/edri-io/edri/internal/pki"
 )
 
-// Security says how the connections between nodes are secured: by TLS 1.3 with a certificate
-// on both sides, before any decoder sees a byte. A nil *Security secures nothing.
+// Security configures mutual TLS 1.3 for the connections between nodes. The handshake completes before any decoder
+// reads from a connection. A nil *Security disables TLS.
 type Security struct {
-	Credentials *pki.Credentials // this node's
-	// AnyHolder takes every holder of the authority's certificates for a node. Else a certificate
-	// must name the node that shows it.
+	Credentials *pki.Credentials // this node's credentials
+	// AnyHolder also accepts a certificate from the authority that names no holder. Otherwise a certificate must
+	// name the node that presents it.
 	AnyHolder bool
-	// Plain also takes connections without TLS, and makes them to nodes that do not speak it,
-	// while a cluster moves from the one to the other.
+	// Plain also accepts connections without TLS, and connects without TLS to nodes that do not support it. Use it
+	// while a cluster switches to or from TLS.
 	Plain bool
 }
 
@@ -33,7 +33,7 @@ const revokedInterval = time.Second
 
 var errNoNode = errors.New("the certificate is not a node's")
 
-// secureAccepted secures a connection from a caller. The connection has a deadline.
+// secureAccepted adds TLS to an incoming connection, if TLS is configured. raw must already have a deadline.
 func (p *Port) secureAccepted(raw net.Conn) (net.Conn, error) {
 	s := p.cfg.Security
 	if s == nil {
@@ -53,7 +53,7 @@ func (p *Port) secureAccepted(raw net.Conn) (net.Conn, error) {
 	return conn, err
 }
 
-// secureDialled secures a connection that this node has made. It has a deadline.
+// secureDialled adds TLS to an outgoing connection, if TLS is configured. raw must already have a deadline.
 func (p *Port) secureDialled(raw net.Conn) (net.Conn, error) {
 	if p.cfg.Security == nil {
 		return raw, nil
@@ -62,21 +62,21 @@ func (p *Port) secureDialled(raw net.Conn) (net.Conn, error) {
 }
 
 func (p *Port) handshake(conn *tls.Conn) (net.Conn, error) {
-	if err := conn.HandshakeContext(context.Background()); err != nil { // it has a deadline
+	if err := conn.HandshakeContext(context.Background()); err != nil { // conn already has a deadline
 		return nil, fmt.Errorf("secure connection: %w", err)
 	}
 	p.secured.Add(conn)
 	return securedConn{conn, p}, nil
 }
 
-// securedConn is a connection with TLS. The port knows it until it is closed.
+// securedConn is a TLS connection. The port tracks it until it is closed.
 type securedConn struct {
 	*tls.Conn
 	port *Port
 }
 
-// Close implements net.Conn. It sends no alert, for which a peer that reads nothing would be
-// waited for: whatever nodes say to each other has a length.
+// Close implements net.Conn. It sends no TLS close alert, because that would block if the peer is not reading. The
+// alert is not needed to detect truncation, because every message between nodes has a known length.
 func (c securedConn) Close() error {
 	c.port.secured.Remove(c.Conn)
 	return c.NetConn().Close()
@@ -87,8 +87,8 @@ func (s *Security) speaksPlain(err error) bool {
 	return s != nil && s.Plain && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE))
 }
 
-// checkNode checks that the other side of a connection is the node of a server id; "": any
-// node. A connection without TLS proves nothing.
+// checkNode checks that the peer's certificate belongs to the node with the given server id. An empty id matches
+// any node. A connection without TLS cannot be checked, and always passes.
 func (s *Security) checkNode(conn net.Conn, id raft.ServerID) error {
 	secured, ok := conn.(securedConn)
 	if !ok {

@@ -14,14 +14,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A segment connection carries one sealed segment, in a connection of its own so
-// that bulk does not delay small messages:
+// A segment connection carries one sealed segment. Each segment gets its own connection, so that large transfers do
+// not delay small messages:
 //
 //	request  0   8  first position                              big-endian
 //	         8  32  digest of the segment
-//	answer   0   1  0 here it is, 1 there is none (or no longer),
+//	answer   0   1  status: 0 ok, 1 the segment does not exist,
 //	                2 too many are being sent, 3 it cannot be read
-//	         1   8  n, 0 unless here it is                      big-endian
+//	         1   8  n, 0 unless status ok                       big-endian
 //	         9   n  the file
 //	       9+n  32  SHA-256 of the file
 const (
@@ -33,24 +33,24 @@ const (
 	segmentBusy   byte = 2
 	segmentBroken byte = 3
 
-	// How many segments a node sends at once; others ask again.
+	// maxSendingSegments is how many segments a node sends concurrently. Further callers must retry.
 	maxSendingSegments = 2
-	// A piece is read, paced and sent as one, under one deadline.
+	// A segment is read, rate-limited and sent in pieces of this size. Each piece has its own deadline.
 	segmentPieceBytes = 256 << 10
-	// More than any segment file.
+	// maxSegmentFileBytes is larger than any valid segment file.
 	maxSegmentFileBytes = 1 << 40
 
-	// DefaultSegmentRate is how many bytes of segments a node sends a second, to all
-	// receivers together: sending takes disk and CPU time that clients wait for.
+	// DefaultSegmentRate is how many bytes of segments a node sends per second, to all receivers together. The
+	// limit leaves disk and CPU time for client requests.
 	DefaultSegmentRate = 96 << 20
 )
 
 var (
-	// ErrNoSegment: the peer has no sealed segment of that position and digest.
+	// ErrNoSegment means that the peer has no sealed segment with the requested position and digest.
 	ErrNoSegment = errors.New("the peer does not have the segment")
-	// ErrSegmentBusy: the peer sends enough segments already.
+	// ErrSegmentBusy means that the peer has reached its limit of concurrent segment transfers.
 	ErrSegmentBusy = errors.New("the peer sends other segments")
-	// ErrSegmentDamaged: the bytes that came are not those that were sent.
+	// ErrSegmentDamaged means that the data was corrupted in transit.
 	ErrSegmentDamaged = errors.New("the segment was damaged on its way")
 
 	errSegmentBroken = errors.New("the peer cannot read the segment")
@@ -58,7 +58,7 @@ var (
 
 // Segment names a sealed segment of the journal.
 type Segment struct {
-	First  uint64 // position
+	First  uint64 // the position of the segment's first event
 	Digest [32]byte
 }
 
@@ -68,11 +68,11 @@ type SegmentFile interface {
 	Size() int64
 }
 
-// FetchSegment copies a sealed segment of a peer to w and returns its size. The
-// peer is dialled where Resolve says, else at the address. After an error w may
-// have got a part. An error of w comes back as it is.
+// FetchSegment copies a sealed segment from a peer to w, and returns its size. It dials address only if
+// Config.Resolve does not know the peer. After an error, w may hold part of the segment. If w fails, the returned
+// error wraps the error from w.
 //
-// A peer of which no byte comes for a while is given up.
+// FetchSegment fails if the peer sends no data for too long.
 func (p *Port) FetchSegment(ctx context.Context, peer raft.ServerID, address raft.ServerAddress, s Segment, w io.Writer) (int64, error) {
 	if known := p.cfg.Resolve(peer); known != "" {
 		address = raft.ServerAddress(known)

@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// Requests of one connection that are not answered, and their bytes: its reader
-	// waits then, and with it the peer. One request may exceed the bytes.
+	// These constants limit the number and total size of the unanswered requests on one connection. At the limit
+	// the node stops reading, which makes the peer wait. A single request may exceed maxServingBytes.
 	maxServing      = 4096
 	maxServingBytes = 64 << 20
 )
 
-// Handler answers a request. It must not block; reply is called once, from any
-// goroutine. Requests of one connection are handed to it in the order they came in.
-// The payload is the handler's. from is the caller's server id if its certificate proves it, else "".
+// Handler answers a request. It must not block, and must call reply once, from any goroutine. It receives the
+// requests of one connection in order, and owns the payload. from is the server id that the caller's certificate
+// proves, or "" if there is no such proof.
 type Handler func(from raft.ServerID, kind byte, payload []byte, reply func([]byte))
 
 // serveFrames answers the requests of a connection until it ends.
@@ -32,15 +32,14 @@ func serveFrames(g greeting, handle Handler) error {
 	return err
 }
 
-// answers holds the requests of one connection that are not answered, and writes
-// together the answers that are ready together.
+// answers counts the unanswered requests of one connection, and writes their answers in batches.
 type answers struct {
 	conn net.Conn
 
 	mu      sync.Mutex
 	changed sync.Cond
 	open    int // requests without an answer
-	bytes   int // of their payloads
+	bytes   int // the total payload size of the unanswered requests
 	ready   []frame
 	ended   bool
 }
@@ -60,7 +59,7 @@ func (a *answers) read(from raft.ServerID, handle Handler) error {
 	}
 }
 
-// admit waits for room for a request; false when the connection has ended.
+// admit waits until the limits allow another request. It returns false if the connection has ended.
 func (a *answers) admit(size int) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -72,8 +71,7 @@ func (a *answers) admit(size int) bool {
 	return !a.ended
 }
 
-// add queues the answer to a request of this size; after the connection's end it goes
-// nowhere.
+// add queues the answer to a request whose payload had size bytes. It drops the answer if the connection has ended.
 func (a *answers) add(f frame, size int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// stream is the port as raft.NetworkTransport sees it.
+// stream adapts the port to the raft.StreamLayer interface, which raft.NetworkTransport uses.
 type stream struct{ port *Port }
 
 var _ raft.StreamLayer = stream{}
@@ -34,7 +34,7 @@ func (s stream) drain() {
 	}
 }
 
-func (s stream) Close() error   { return nil } // Port.Close does
+func (s stream) Close() error   { return nil } // Port.Close closes the listener
 func (s stream) Addr() net.Addr { return s.port.address }
 
 func (s stream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
@@ -44,7 +44,7 @@ func (s stream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Con
 	var calling *callingConn
 	greeted := false
 	conn, err := s.port.dialOver(ctx, id, host, forRaft, func(raw net.Conn) net.Conn {
-		// Below TLS, which cannot go on after a write that took too long.
+		// callingConn must be below TLS, because a TLS connection is unusable after a write has timed out.
 		calling = &callingConn{Conn: raw, alive: func() bool { return greeted && s.port.installAlive(string(address)) }}
 		calling.closed = func() { s.port.forget(calling) }
 		return calling
@@ -78,8 +78,7 @@ func (p *Port) installing(peer raft.ServerID, address raft.ServerAddress) (done 
 	}
 }
 
-// installAlive reports whether a snapshot is on its way to an address whose node
-// has answered something lately.
+// installAlive reports whether a snapshot is being sent to address, and the node there has answered recently.
 func (p *Port) installAlive(address string) bool {
 	p.mu.Lock()
 	peer, installing := p.installs[address]

@@ -2,26 +2,26 @@ package transport
 
 import "github.com/hashicorp/raft"
 
-// Voter returns the server itself if it votes by the configuration that this node knows,
-// else any server that does.
+// Voter returns the given server id if that server is a voter in this node's Raft configuration. Otherwise it
+// returns the id of any voter.
 type Voter func(raft.ServerID) raft.ServerID
 
-// asVoter lets Raft judge a candidate by its log, also where this node does not know yet
-// that the candidate votes:
+// asVoter makes Raft judge a candidate by its log, even if this node does not know yet that the candidate is a
+// voter. It replaces the id in the request with the id of a known voter. That prevents this deadlock:
 //
 //	old leader   … promote n4   lost for good
 //	n4           … promote n4   stands for election: its log is the longest
 //	this node    …              raft 1.7.3 refuses n4, and is refused by it
 //
-// A candidate has a vote by its own configuration, and a majority of that is enough. Raft
-// uses the id in these calls for nothing else.
+// The replacement is safe. A candidate is a voter in its own configuration, and needs only a majority of that
+// configuration. Raft uses the id in these calls only to check that the candidate is a voter.
 func (voter Voter) asVoter(rpc raft.RPC) raft.RPC {
 	if voter == nil {
 		return rpc
 	}
 	switch req := rpc.Command.(type) {
 	case *raft.RequestVoteRequest:
-		known := *req // the sender's copy stays as it is: in one process it is shared
+		known := *req // copy the request, because a sender in the same process shares it
 		known.ID = []byte(voter(raft.ServerID(req.ID)))
 		rpc.Command = &known
 	case *raft.RequestPreVoteRequest:
