@@ -244,7 +244,7 @@ soak: ## Run the long campaigns: faults, damage, simulated clusters, models (hou
 	$(GO) test -count=1 -timeout 3h -run Simulat ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h -run OutcomesWithout ./consensus -sim.seeds 5000
 	$(GO) test -count=1 -timeout 3h -run TheArchiveRestores ./consensus -sim.seeds 5000
-	$(GO) test -count=1 -timeout 3h ./store ./log ./core ./router ./cron ./managers/kv ./workflows ./workflows/engine -rapid.checks 3000
+	$(GO) test -count=1 -timeout 3h ./store ./log ./core ./router ./cron ./managers/kv ./workflows ./workflows/engine ./workflows/engine/internal/history -rapid.checks 3000
 
 .PHONY: deploy-check
 deploy-check: dist ## Run the compose file and the Helm chart on the image of make dist (needs root and micromamba)

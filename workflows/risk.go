@@ -53,7 +53,7 @@ func ParseRisks(names ...string) (set Risks, _ error) {
 // Kinds yields each kind in the set.
 func (r Risks) Kinds() iter.Seq[Risks] {
 	return func(yield func(Risks) bool) {
-		for kind := RiskRepeat; kind <= RiskUnknown; kind <<= 1 {
+		for kind := RiskRepeat; kind&AllRisks != 0; kind <<= 1 {
 			if r&kind != 0 && !yield(kind) {
 				return
 			}
