@@ -22,13 +22,14 @@ import (
 const (
 	archiveLag       = 5 * time.Second
 	archiveHoldBytes = 1 << 30
-	// drainPatience is how long a leader that stops waits for its last upload.
+	// drainPatience is how long a stopping leader waits for its last upload to the archive.
 	drainPatience = time.Second
-	// A node that stops waits up to contactPatience to hear from a leader. If it hears from none, it uploads its last
-	// writes itself, for up to finishPatience.
+	// A stopping node waits up to contactPatience to hear from a leader. If no leader is heard, the node uploads its
+	// last writes to the archive itself, for up to finishPatience.
 	contactPatience = 500 * time.Millisecond
 	finishPatience  = 2 * time.Second
-	// baseRate limits the copying of a base backup, in bytes per second, because clients write at the same time.
+	// baseRate limits how fast the node copies its files for a base backup, from which a restore starts. The limit is
+	// in bytes per second, and leaves disk capacity for the clients' writes.
 	baseRate = 128 << 20
 
 	archiveSettingAlarm = "archive: setting"
@@ -39,16 +40,17 @@ type ArchiveConfig struct {
 	Store objects.Store // nil: there is no archive
 	Place string        // the archive's folder or URL, for display
 	Lag   time.Duration // how long a write waits for its upload; default 5 s
-	// HoldBytes limits how much Raft log a node keeps because it is not uploaded yet; default 1 GiB.
+	// HoldBytes limits how many bytes of the Raft log a node keeps only because they await upload; default 1 GiB.
 	HoldBytes int64
 	// Keys encrypt new objects and decrypt existing objects; nil: new objects are not encrypted.
 	Keys *encryption.Keys
-	// CheckBudget is how many bytes a day the leader reads to verify objects that passed an earlier check; default 1
-	// GiB.
+	// CheckBudget is how many bytes a day the leader reads to check archived files for corruption again, after their
+	// first check. The default is 1 GiB.
 	CheckBudget int64
 }
 
-// ArchiveProgress says how far the uploads to the archive are. A follower learns it from the leader's pulse.
+// ArchiveProgress describes the progress of the uploads to the archive. A follower learns the progress from the
+// leader's periodic health report.
 type ArchiveProgress struct {
 	Phase   string // off, waiting, writing, restored or stopped
 	Place   string
@@ -61,8 +63,8 @@ type ArchiveProgress struct {
 	UploadedBytes, Failures, Gaps uint64 // counted by this node since it started
 }
 
-// archiving is the part of a node that works for the archive. It connects package archiver with the
-// other parts.
+// archiving is the part of a node that uploads to the archive. Package archiver does the uploads, and this type gives
+// it access to the rest of the node.
 type archiving struct {
 	shared
 	archiveConfig ArchiveConfig
@@ -73,8 +75,8 @@ type archiving struct {
 	repair        *repair
 	room          func(self raft.ServerID) diskSpace
 
-	// agreed is the last time at which this node and the leader both had an archive, or both had none. Only health's
-	// goroutine uses it.
+	// agreed is the last time at which this node and the leader both had an archive configured, or both had none. Only
+	// the goroutine of health.run uses this field.
 	agreed time.Time
 }
 
@@ -102,7 +104,7 @@ func newArchiving(s shared, cfg Config, peers requester, files *files, writes *w
 	return a
 }
 
-// ArchiveProgress returns how far the uploads are. It does not call the archive.
+// ArchiveProgress returns the progress of the uploads, as this node knows it. It does not contact the archive.
 func (a *archiving) ArchiveProgress() ArchiveProgress {
 	if a.uploads == nil {
 		return ArchiveProgress{Phase: string(archiver.Off)}
@@ -121,7 +123,7 @@ func (a *archiving) run() {
 	}
 }
 
-// drain uploads the last writes of a leader that stops.
+// drain uploads the remaining writes to the archive before a leader stops.
 func (a *archiving) drain(ctx context.Context) {
 	if a.uploads == nil || a.hasFailed() {
 		return
@@ -131,7 +133,8 @@ func (a *archiving) drain(ctx context.Context) {
 	a.uploads.Drain(ctx)
 }
 
-// uploadRest uploads the last writes of a node that stops, unless another node leads and will do so.
+// uploadRest uploads a stopping node's last writes to the archive. It does nothing if another node leads, because that
+// leader will upload them.
 func (a *archiving) uploadRest(ctx context.Context) {
 	r := a.raft.Load()
 	if a.uploads == nil || r == nil || a.hasFailed() {
@@ -143,7 +146,8 @@ func (a *archiving) uploadRest(ctx context.Context) {
 		}
 		time.Sleep(contactPatience / 50)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishPatience) // the handover may have used up ctx
+	// A leadership transfer may have used up the deadline of ctx, so start a new timeout.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishPatience)
 	defer cancel()
 	if err := a.uploads.UploadAlone(ctx); err != nil {
 		a.logger.Error("the archive may lack this node's last writes; keep the data directory, and start the node again to upload them",
@@ -154,8 +158,9 @@ func (a *archiving) uploadRest(ctx context.Context) {
 	}
 }
 
-// hasWritesAfter reports whether Raft's log may have an acknowledged write after an index. The node has
-// applied each write that it acknowledged as the leader, so its own later proposals do not count.
+// hasWritesAfter reports whether the Raft log may have an acknowledged write in the index range (after, last]. Entries
+// that this node proposed as the leader do not count. The node acknowledged them only after applying them, and the
+// caller has already uploaded all applied entries.
 func (a *archiving) hasWritesAfter(after, last uint64) bool {
 	for index := last; index > after; index-- {
 		var entry raft.Log
@@ -183,15 +188,16 @@ func (a *archiving) committedIndex() uint64 {
 	return 0
 }
 
-// tellArchive adds the archive to this node's pulse.
+// tellArchive adds the progress of the archive's uploads to p, which is this node's health report.
 func (a *archiving) tellArchive(p *pulse) {
 	if a.uploads != nil {
 		p.archives, p.archive = true, a.uploads.Progress()
 	}
 }
 
-// followArchive takes the archive's progress from the leader's pulse. It raises an alarm if only one of the two nodes
-// has an archive. The alarm waits for a minute, because settings may differ during a rolling restart.
+// followArchive takes the archive's progress from the leader's health report. It raises an alarm if this node has an
+// archive configured and the leader does not, or the reverse. The alarm waits for a minute, because settings may differ
+// during a rolling restart.
 func (a *archiving) followArchive(leader pulse) {
 	archives := a.uploads != nil
 	switch {
@@ -209,8 +215,8 @@ func (a *archiving) followArchive(leader pulse) {
 	}
 }
 
-// commitIn executes a commit only while this node leads in the given term. A commit of a deposed leader could record an
-// object that the next leader has deleted.
+// commitIn executes a commit only while this node leads in the given term. Otherwise a former leader could record an
+// archived file that the next leader has deleted.
 func (a *archiving) commitIn(ctx context.Context, term uint64, build func(waiter uint64) []byte) error {
 	answer := make(chan *event.Error, 1)
 	a.writes.enqueueIn(term, build, func(err *event.Error) { answer <- err })
@@ -225,7 +231,8 @@ func (a *archiving) commitIn(ctx context.Context, term uint64, build func(waiter
 	}
 }
 
-// stageBase stages the files for a base backup. A backup that a user requested may run at the same time.
+// stageBase copies this node's data to a temporary directory, and checks the copies. They become a base backup in the
+// archive, from which a restore starts. A backup that a user requested may run at the same time.
 func (a *archiving) stageBase(ctx context.Context, have map[[32]byte]backup.Ancestor) (archiver.Staged, error) {
 	request := BackupRequest{Have: have, Rate: baseRate}
 	s, err := a.repair.flushAndStage(ctx, request)

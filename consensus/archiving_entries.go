@@ -19,12 +19,13 @@ import (
 const (
 	// entryBatchBytes is the size at which a batch of log entries is full.
 	entryBatchBytes = 256 << 10
-	// entryPatience is how long another member may take to send a batch.
+	// entryPatience is how long another node may take to send a batch of Raft log entries.
 	entryPatience = 5 * time.Second
 )
 
-// released returns the index up to which Raft's log may be truncated. The node keeps the entries that
-// the archive lacks, unless they are too many or bring the disk near its reserve: writes come first.
+// released returns the index up to which the Raft log may be truncated. Normally the node keeps the entries that are
+// not in the archive yet. It gives them up if they exceed a size limit, which is lower on a nearly full disk. Accepting
+// new writes matters more than a complete archive.
 func (a *archiving) released() uint64 {
 	index := a.uploads.Released()
 	limit := a.archiveConfig.HoldBytes
@@ -37,13 +38,13 @@ func (a *archiving) released() uint64 {
 	return index
 }
 
-// entrySource reads applied entries for the archive. A leader whose state came as a snapshot lacks
-// the entries before it, and asks the other members.
+// entrySource reads applied Raft log entries for upload to the archive. A leader that got its state from a snapshot
+// lacks the entries before that snapshot, so it asks the other nodes for them.
 type entrySource struct {
 	*role
 	files  *files
 	peers  requester
-	helped atomic.Value // the raft.ServerID of the member that last had entries
+	helped atomic.Value // the raft.ServerID of the last node that supplied entries; it is asked first
 }
 
 // read implements archiver.Node.Entries. It tries this node's log first, and then the other members.
@@ -72,7 +73,8 @@ func (s *entrySource) read(ctx context.Context, first, last uint64) ([]archive.E
 	return nil, archiver.ErrEntryGone
 }
 
-// own returns a batch from this node's log, which is empty if the log lacks the first entry.
+// own reads one batch of the requested entries from this node's Raft log. The batch is empty if the log lacks the first
+// requested entry.
 func (s *entrySource) own(first, last uint64) (entries []archive.Entry, err error) {
 	for index, size := first, 0; index <= last && size < entryBatchBytes; index++ {
 		var e raft.Log
@@ -86,14 +88,16 @@ func (s *entrySource) own(first, last uint64) (entries []archive.Entry, err erro
 		entries = append(entries, archive.Entry{Index: index, Term: e.Term, Type: uint8(e.Type), Data: e.Data})
 		size += len(e.Data)
 	}
-	// While a snapshot is installed, the log may still have entries before it that were never committed.
+	// Do not return entries that a received snapshot covers. While the snapshot is being installed, the log may still
+	// have entries at these indexes that were never committed.
 	if base := s.files.entries.base.Load(); base != nil && first <= base.Index {
 		return nil, nil
 	}
 	return entries, nil
 }
 
-// ask returns a member's batch, which is empty if the member lacks the first entry or does not answer.
+// ask fetches a batch of Raft log entries from another node. The batch is empty if that node lacks the first requested
+// entry or does not answer.
 func (s *entrySource) ask(ctx context.Context, member raft.ServerID, first, last uint64) []archive.Entry {
 	answer := make(chan []archive.Entry, 1)
 	request := binary.AppendUvarint(binary.AppendUvarint(nil, first), last)
@@ -107,8 +111,8 @@ func (s *entrySource) ask(ctx context.Context, member raft.ServerID, first, last
 	return nil
 }
 
-// serve answers another member's request for entries (see ask). The reply has the number of entries, and then the term,
-// type and data of each entry.
+// serve answers another cluster member's request for entries (see ask). The reply has the number of entries, and then
+// the term, type and data of each entry.
 func (s *entrySource) serve(request []byte) []byte {
 	r := wire.ReadRow(request)
 	first, last := r.Uvarint(), r.Uvarint()
@@ -123,7 +127,8 @@ func (s *entrySource) serve(request []byte) []byte {
 	return reply
 }
 
-// parseEntries returns nil for an error or a malformed reply.
+// parseEntries decodes the log entries in a reply from entrySource.serve. It returns nil if the reply is an error or is
+// malformed.
 func parseEntries(reply []byte, first, last uint64) []archive.Entry {
 	if len(reply) == 0 || reply[0] != replyOK {
 		return nil

@@ -1,10 +1,9 @@
 // Package consensus replicates the state of package core to all nodes of a cluster, using Raft.
 //
-// Node checks and seals the commits that enter at it, and has the leader propose them
-// (writes_submit.go, writes_forward.go, writes_proposer.go). Raft orders them. Each node applies
-// the committed entries to its core.State (files_fsm.go) and wakes the callers that wait for a
-// result (writes_waiters.go).
-// Reads ask the leader how far they must wait (reads.go).
+// A Node checks the commits that clients send to it, and seals them: it adds data such as the caller's identity. The
+// leader then proposes the commits (writes_submit.go, writes_forward.go, writes_proposer.go), and Raft orders them.
+// Each node applies the committed entries to its core.State (files_fsm.go) and wakes the callers that wait for a result
+// (writes_waiters.go). A read asks the leader which entry the node must apply before it answers (reads.go).
 //
 // # Parts
 //
@@ -30,8 +29,8 @@
 // Node embeds the parts, so their exported methods are methods of Node. Calls that need several parts, such as Status
 // and PurgeStream, are defined on Node itself, in node*.go. So is the loop for periodic work.
 //
-// At startup it is files, not repair, that detects a damaged state, because files opens the state. It then uses an
-// empty placeholder until repair has fetched the state from another node.
+// At startup the files part, not the repair part, detects a damaged state, because the files part opens the state. The
+// node then uses an empty placeholder until the repair part has fetched the state from another node.
 //
 // # Pulses
 //

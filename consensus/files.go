@@ -16,11 +16,11 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-// files is the part of a node that stores its data: the Raft log, and the generations of state and journal. It flushes
-// the state and the journal, sends them to other nodes, and installs received copies. For Raft it provides the state
-// machine (fsm) and the snapshot store.
+// files is the part of a node that stores its data: the Raft log, the state and the journal. It flushes the state and
+// the journal, sends them to other nodes, and installs received copies. For Raft it provides the state machine (fsm)
+// and the snapshot store.
 //
-// Locks are taken in the order flushing, applying, current.replacing.
+// Lock the mutexes in this order: files.flushing, files.applying, current.replacing.
 type files struct {
 	shared
 	peers filesNetwork
@@ -31,7 +31,7 @@ type files struct {
 
 	log     *raftlog.Log
 	entries baseLog        // the log as Raft sees it
-	news    transport.News // progress that followers do not know yet, if this node leads
+	news    transport.News // on the leader: tracks new entries and commits that the followers must be told of
 	truncation
 
 	flushing   sync.Mutex // held during a flush, and while the state is replaced
@@ -65,7 +65,7 @@ func newFiles(s shared, cfg Config, peers filesNetwork, results results, success
 	}
 }
 
-// filesConfig has the settings of files; see Config.
+// filesConfig has the settings that the type files needs. Config describes them.
 type filesConfig struct {
 	core             core.Config
 	raft             func(raft.ServerID) *raft.Config
@@ -83,21 +83,21 @@ type truncation struct {
 	compacted atomic.Uint64 // index of the last truncation
 }
 
-// filesNetwork is the part of the Network that files use.
+// filesNetwork has the methods of Network that the type files uses.
 type filesNetwork interface {
 	Transport() raft.Transport
 	FetchSegment(ctx context.Context, peer raft.ServerID, address raft.ServerAddress, s transport.Segment, w io.Writer) (int64, error)
 	FetchImage(ctx context.Context, peer raft.ServerID, address string, w io.Writer) error
 }
 
-// results takes the outcomes of applied entries; see waiters.
+// results passes the outcomes of applied commits to the callers that wait for them. The type waiters implements it.
 type results interface {
 	resolve(outcomes []core.Outcome, term uint64)
 	skip()
 }
 
-// open opens the current generation and returns its directory. If the generation is damaged and there are peers to
-// fetch the state from, it opens an empty placeholder instead.
+// open opens the current generation, which is the directory with the state and the journal, and returns its path. If
+// the generation is damaged and other nodes can supply the state, open uses an empty placeholder state instead.
 func (f *files) open(hasPeers bool) (generation string, err error) {
 	f.staged = newStaging(f.gens.stagedSegments(), f.gens.seam)
 	generation, state, err := f.openState(hasPeers)
@@ -109,7 +109,8 @@ func (f *files) open(hasPeers bool) (generation string, err error) {
 	return generation, nil
 }
 
-// openRaftLog opens the raft log that belongs to the generation.
+// openRaftLog opens the Raft log, and checks that it matches the state. The argument generation is the directory of
+// that state.
 func (f *files) openRaftLog(generation string) (err error) {
 	index, _ := f.core.Load().AppliedIndex()
 	if f.log, err = f.openLog(generation, index); err != nil {
@@ -119,7 +120,7 @@ func (f *files) openRaftLog(generation string) (err error) {
 	return nil
 }
 
-// close undoes open and openRaftLog.
+// close closes the Raft log and the state, if they are open.
 func (f *files) close() error {
 	var errs []error
 	if f.log != nil {
@@ -145,8 +146,8 @@ func (f *files) bootstrap(configuration raft.Configuration) error {
 	return nil
 }
 
-// logCacheEntries is how many of the newest entries replication finds in memory.
-// An entry may hold 1 MiB.
+// logCacheEntries is how many of the newest Raft log entries are cached in memory for replication. The cache is small
+// because one entry may hold 1 MiB.
 const logCacheEntries = 16
 
 // startRaft starts Raft on the log and the state.

@@ -10,13 +10,14 @@ import (
 
 const (
 	flushInterval = 100 * time.Millisecond
-	// A flush starts early when this much has changed.
+	// A flush to disk starts early when the unwritten changes exceed flushBytes.
 	flushBytes = 8 << 20
-	// A flush may change one leaf page of the state for each memoryPerLeaf bytes of the node's memory. A changed leaf
-	// page needs about a quarter of memoryPerLeaf during the flush (ADR 103).
+	// memoryPerLeaf limits the memory that a flush uses. A flush may change one leaf page of the state's B+ tree for
+	// each memoryPerLeaf bytes of the node's memory. A changed page needs about a quarter of that amount (ADR 103).
 	memoryPerLeaf = 64 << 10
-	// If changes touch at least scatteredLeaves leaf pages, the flush waits until they touch gatheredLeaves, but no
-	// longer than gatherTime. A flush of such scattered rows rewrites most branch pages, even if the rows are few.
+	// A flush of scattered rows rewrites most branch pages of the state's B+ tree, even if the rows are few. So if the
+	// changes touch at least scatteredLeaves leaf pages, the flush waits for more changes. It starts when they touch
+	// gatheredLeaves pages, or after gatherTime.
 	scatteredLeaves, gatheredLeaves = 128, 2560
 	gatherTime                      = time.Second
 	// flushIdle is how long the flusher sleeps while no entries are applied. Its only work then is to delete the files
@@ -29,8 +30,8 @@ const (
 	compactInterval  = time.Second
 )
 
-// flushLoop writes apply's changes to the disk. It is the only writer of the state
-// and the journal. While nothing is applied it rests.
+// flushLoop periodically writes the changes from applied Raft entries to the disk. It is the only writer of the state
+// and the journal. It sleeps while no entries are applied.
 func (f *files) flushLoop() {
 	defer f.tasks.Done()
 	ticker := time.NewTicker(f.cfg.flushInterval)
@@ -61,7 +62,8 @@ func (f *files) flushLoop() {
 	}
 }
 
-// shouldPostponeFlush reports whether the next flush should wait for more rows.
+// shouldPostponeFlush reports whether the next flush should wait for more changes. Changes that are scattered across
+// the state file are cheaper to write in large batches.
 func (f *files) shouldPostponeFlush() bool {
 	f.applying.Lock()
 	defer f.applying.Unlock()
@@ -69,7 +71,8 @@ func (f *files) shouldPostponeFlush() bool {
 	return scatteredLeaves <= leaves && leaves < gatheredLeaves
 }
 
-// awaitApplied waits until something is applied, at most for flushIdle, and reports whether it had to wait.
+// awaitApplied waits until the node applies a Raft entry, but no longer than flushIdle. It reports whether it had to
+// wait.
 func (f *files) awaitApplied(applied <-chan struct{}) bool {
 	select {
 	case <-applied:
@@ -92,8 +95,8 @@ func (f *files) flush() error {
 	return err
 }
 
-// flushSome flushes the applied changes and does some deferred work, such as sealing and deleting segments. It reports
-// whether more work may remain.
+// flushSome writes the applied changes to the disk. It also does some background work on the journal, such as
+// finalizing (sealing) full files and deleting expired files. It reports whether more work may remain.
 func (f *files) flushSome() (more bool, err error) {
 	f.flushing.Lock()
 	defer f.flushing.Unlock()
@@ -111,8 +114,8 @@ func (f *files) flushSome() (more bool, err error) {
 	return true, core.RemoveRetained()
 }
 
-// sealAndDelete does the deferred work of flushSome without a flush. Erasures and the archive wait for that work, so it
-// must continue while a flush is postponed.
+// sealAndDelete finalizes (seals) full journal files and deletes expired files, without a flush. Erasures and the
+// archive wait for that work, so it must continue while a flush is postponed.
 func (f *files) sealAndDelete() (more bool, err error) {
 	f.flushing.Lock()
 	defer f.flushing.Unlock()
@@ -138,8 +141,9 @@ func (f *files) flushIsFull() bool {
 	return int64(f.core.Load().DirtyLeaves()) > f.cfg.memoryBytes/memoryPerLeaf
 }
 
-// awaitFlushRoom blocks apply while the unflushed changes are at their memory limit. Admission control for writes is
-// not enough: a follower gets entries however slow its disk is, and so does a node that replays its log.
+// awaitFlushRoom keeps the node from applying more entries while its unflushed changes are at their memory limit.
+// Refusing new writes is not enough. A follower gets entries however slow its disk is, and so does a node that replays
+// its log.
 func (f *files) awaitFlushRoom() {
 	for f.flushIsFull() {
 		f.flushSoon()
@@ -151,8 +155,9 @@ func (f *files) awaitFlushRoom() {
 	}
 }
 
-// compactLoop takes a Raft snapshot whenever the log has grown enough. The state file already is the snapshot, so this
-// only truncates the log. Our limits are in bytes and Raft's are in entries, so they are converted each time.
+// compactLoop takes a Raft snapshot whenever the log has grown enough. The state file already is the snapshot, so
+// taking a snapshot only truncates the log. edri configures the log's size in bytes, but Raft counts entries, so the
+// size is converted each time.
 func (f *files) compactLoop() {
 	defer f.tasks.Done()
 	ticker := time.NewTicker(compactInterval)
@@ -180,7 +185,7 @@ func (f *files) compact() error {
 	return f.truncate(r, max(f.log.TrailingCount(f.cfg.trailingLogBytes), minTrailingLogs))
 }
 
-// truncate deletes the applied entries from the Raft log, but keeps the newest trailing entries.
+// truncate deletes applied entries from the Raft log. The argument trailing is how many of the newest entries stay.
 func (f *files) truncate(r *raft.Raft, trailing uint64) error {
 	index, _ := f.progress.get()
 	if err := f.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = trailing }); err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-// fsm is the node as Raft sees it. Raft calls it from one goroutine, except for
-// Persist.
+// fsm is the state machine to which Raft passes committed entries. Raft calls its methods from one goroutine. Only
+// localSnapshot.Persist runs on another goroutine.
 type fsm struct{ files *files }
 
 var _ raft.BatchingFSM = fsm{}
@@ -24,7 +24,7 @@ func (m fsm) ApplyBatch(logs []*raft.Log) []any {
 	f := m.files
 	responses := make([]any, len(logs))
 	last := logs[len(logs)-1]
-	if err := f.log.AwaitDurable(last.Index); err != nil { // see dispatchLog
+	if err := f.log.AwaitDurable(last.Index); err != nil { // a leader's entries may not be synced yet; see dispatchLog
 		f.fail(err)
 		return responses
 	}
@@ -41,8 +41,8 @@ func (m fsm) ApplyBatch(logs []*raft.Log) []any {
 	return responses
 }
 
-// applySome applies entries, gives the results to their waiters, and returns how many it applied. It stops early if the
-// unflushed changes reach their memory limit.
+// applySome applies entries, gives the results to the waiting callers, and returns how many entries it applied. It
+// stops early if the unflushed changes reach their memory limit.
 func (m fsm) applySome(logs []*raft.Log) (n int, err error) {
 	f := m.files
 	n, outcomes, err := m.apply(logs)
@@ -53,7 +53,8 @@ func (m fsm) applySome(logs []*raft.Log) (n int, err error) {
 		return 0, err
 	}
 	term := lastCommandTerm(logs[:n])
-	// Wake the readers only after notify, because they need the observers' updated permissions and event types.
+	// Wake the readers only after m.notify. That call updates the in-memory permissions and event types, which the
+	// readers need.
 	f.progress.advance(logs[n-1].Index, term)
 	f.results.resolve(outcomes, term)
 	if f.core.Load().DirtyBytes() > flushBytes {
@@ -62,7 +63,8 @@ func (m fsm) applySome(logs []*raft.Log) (n int, err error) {
 	return n, nil
 }
 
-// apply applies the first n entries, at least one, to the state, and makes the changes visible to readers.
+// apply applies Raft entries to the state, and makes the changes visible to readers. It returns the number n of applied
+// entries, which is at least one. It stops early if the unflushed changes reach their memory limit.
 func (m fsm) apply(logs []*raft.Log) (n int, outcomes []core.Outcome, err error) {
 	m.files.applying.Lock()
 	defer m.files.applying.Unlock()
@@ -91,7 +93,8 @@ func (m fsm) apply(logs []*raft.Log) (n int, outcomes []core.Outcome, err error)
 	return n, outcomes, nil
 }
 
-// notify tells the state's observers what the batch has changed. It turns an observer's panic into an error.
+// notify tells the state's observers, such as in-memory caches, what the applied entries have changed. It turns an
+// observer's panic into an error.
 func (m fsm) notify() (err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -102,7 +105,7 @@ func (m fsm) notify() (err error) {
 	return nil
 }
 
-// lastCommandTerm returns the term of the last command in a batch, 0 for none.
+// lastCommandTerm returns the Raft term of the last entry of type raft.LogCommand, or 0 if there is no such entry.
 func lastCommandTerm(logs []*raft.Log) uint64 {
 	for _, l := range slices.Backward(logs) {
 		if l.Type == raft.LogCommand {
@@ -142,7 +145,7 @@ func (m fsm) Restore(snapshot io.ReadCloser) error {
 	return snapshot.Close()
 }
 
-// localSnapshot is the state of this node as of an index.
+// localSnapshot is a Raft snapshot that copies no data. It stands for this node's own state at one log index.
 type localSnapshot struct {
 	files *files
 	core  *core.State

@@ -25,9 +25,8 @@ import (
 //	DIR/RESTORING            the directory is half restored, see node_restore.go
 //	DIR/quarantine/          damaged files, see files_quarantine.go
 //
-// A snapshot is installed by staging the next generation completely and then
-// renaming one file over CURRENT, so that a crash leaves either the old state or
-// the new one.
+// A snapshot is installed by writing the next generation completely and then renaming one file over CURRENT, so that a
+// crash leaves either the old state or the new one.
 const (
 	currentFile      = "CURRENT"
 	stagingDir       = "staging"
@@ -40,8 +39,9 @@ type generations struct {
 	seam fault.Seam
 }
 
-// current returns the directory of the current generation, and removes the leftovers of an interrupted install. In an
-// empty data directory it creates the first generation.
+// current returns the path of the current generation, which is the directory with the state and the journal. It removes
+// the files that an interrupted snapshot installation left behind. In an empty data directory it creates the first
+// generation.
 func (g generations) current() (string, error) {
 	path, err := g.named()
 	if err != nil {
@@ -59,8 +59,8 @@ func (g generations) current() (string, error) {
 	return path, g.clean(path)
 }
 
-// named returns the directory that CURRENT names, or "" in an empty data directory. CURRENT has no checksum, because
-// earlier versions could not read one. Instead, its content is checked against the directories that exist.
+// named returns the directory that the file CURRENT names, or "" in an empty data directory. CURRENT has no checksum,
+// because earlier versions could not read one. Instead, its content is checked against the directories that exist.
 func (g generations) named() (string, error) {
 	name, err := os.ReadFile(g.currentPath())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -83,8 +83,8 @@ func (g generations) named() (string, error) {
 	return path, g.refuseOrphans(path)
 }
 
-// refuseOrphans returns an error if some generation has a state file, but CURRENT is missing or names a generation
-// without one. Such a data directory is damaged, and must not be treated as empty.
+// refuseOrphans returns an error if some data-NNNNNN directory has a state file, but the file CURRENT is missing or
+// names a directory without a state file. Such a data directory is damaged, and must not be treated as empty.
 func (g generations) refuseOrphans(current string) error {
 	found, err := filepath.Glob(filepath.Join(g.dir, generationPrefix+"*", core.StateFile))
 	if err != nil {
@@ -100,7 +100,7 @@ func (g generations) refuseOrphans(current string) error {
 	return &store.CorruptError{Path: g.currentPath(), Detail: detail}
 }
 
-// all lists the directories of all generations.
+// all returns the paths of all generations. A generation is a directory with one copy of the state and the journal.
 func (g generations) all() ([]string, error) {
 	all, err := filepath.Glob(filepath.Join(g.dir, generationPrefix+"*"))
 	if err != nil {
@@ -109,7 +109,8 @@ func (g generations) all() ([]string, error) {
 	return all, nil
 }
 
-// hasCopies reports whether there is a second generation, or files are staged.
+// hasCopies reports whether the data directory may hold extra copies of the state or the journal. Such copies are in a
+// second data-NNNNNN directory, or among the temporary files of a backup or a snapshot transfer.
 func (g generations) hasCopies() (bool, error) {
 	all, err := g.all()
 	if err != nil {
@@ -123,10 +124,12 @@ func (g generations) hasCopies() (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("list staged segments: %w", err)
 	}
-	return len(all) > 1 || len(staged) > 1 || len(segments) > 0, nil // the folder of segments is always there
+	// The staging directory always contains the segments folder, so that one entry does not count.
+	return len(all) > 1 || len(staged) > 1 || len(segments) > 0, nil
 }
 
-// fresh creates an empty generation with a higher number than all existing generations, and returns its directory.
+// fresh creates an empty generation, which is a directory for a state and a journal, and returns its path. The new
+// generation has a higher number than all others.
 func (g generations) fresh() (string, error) {
 	all, err := g.all()
 	if err != nil {
@@ -145,7 +148,8 @@ func (g generations) fresh() (string, error) {
 	return path, nil
 }
 
-// latest returns the newest generation other than the given one, or "" if there is none.
+// latest returns the path of the newest generation (a directory with a state and a journal), or "" if there is none. It
+// ignores the path in its argument.
 func (g generations) latest(but string) (latest string, err error) {
 	all, err := g.all()
 	if err != nil {
@@ -159,7 +163,8 @@ func (g generations) latest(but string) (latest string, err error) {
 	return latest, nil
 }
 
-// standIn returns an empty directory that never becomes a generation.
+// standIn creates an empty temporary directory for the placeholder state, which a node uses while its real state is
+// damaged. The file CURRENT never names this directory.
 func (g generations) standIn() (string, error) {
 	if err := g.makeStaging(); err != nil {
 		return "", err
@@ -174,7 +179,8 @@ func (g generations) standIn() (string, error) {
 	return path, nil
 }
 
-// newestOrigin reads the snapshot origin of every generation, and returns the origin with the highest index.
+// newestOrigin returns the Raft index and term of the newest snapshot that this node has received. It reads them from
+// the file origin.json in each data-NNNNNN directory.
 func (g generations) newestOrigin() (newest snapshotOrigin, err error) {
 	all, err := g.all()
 	if err != nil {
@@ -192,7 +198,7 @@ func (g generations) newestOrigin() (newest snapshotOrigin, err error) {
 	return newest, nil
 }
 
-// begin makes the first generation of an empty data directory.
+// begin sets up an empty data directory. It creates data-000001 for the state and the journal, and returns that path.
 func (g generations) begin() (string, error) {
 	path := g.path(1)
 	if err := os.MkdirAll(path, 0o700); err != nil {
@@ -204,7 +210,8 @@ func (g generations) begin() (string, error) {
 	return path, g.clean(path)
 }
 
-// switchTo makes a complete generation the current generation, with one atomic rename.
+// switchTo atomically rewrites the file CURRENT, so that the node uses the state and the journal in the given
+// directory. That directory must be complete.
 func (g generations) switchTo(path string) error {
 	if err := store.SyncDir(g.seam, g.dir); err != nil {
 		return err
@@ -212,8 +219,9 @@ func (g generations) switchTo(path string) error {
 	return store.WriteFileAtomic(g.seam, g.currentPath(), []byte(filepath.Base(path)+"\n"))
 }
 
-// clean removes all generations except keep, and the leftovers of snapshot transfers. Staged segments stay for the next
-// transfer. Generations that are marked as damaged go to quarantine.
+// clean removes all generations (directories with a state and a journal) except the one that the argument keep names.
+// It moves generations that are marked as damaged to the quarantine folder instead. It also removes the temporary files
+// of snapshot transfers, but leaves fully downloaded journal segments for the next transfer.
 func (g generations) clean(keep string) error {
 	if err := g.quarantineMarked(keep); err != nil {
 		return err

@@ -31,14 +31,16 @@ import (
 type baseLog struct {
 	raft.LogStore
 	base atomic.Pointer[snapshotOrigin] // last entry of the installed snapshot; nil if there is none
-	// gone is the last index of the removed log, if that index was beyond base. It is 0 otherwise, and once entries are
-	// stored again.
+	// gone is the last index of the log that a snapshot installation removed, if that log reached beyond the snapshot.
+	// It is 0 otherwise, and becomes 0 when entries are stored again.
 	gone atomic.Uint64
 
-	// released returns the last index that a truncation may delete. It is nil without an archive. Raft's TrailingLogs
-	// cannot serve for this: it counts from the end of the log, which moves during the truncation.
+	// released returns the last index that a truncation may delete, so that entries stay until they are in the archive.
+	// The field is nil without an archive. Raft's TrailingLogs setting cannot protect these entries: it counts from the
+	// end of the log, which moves during the truncation.
 	released func() uint64
-	// postponed is the index up to which Raft wanted to truncate, if released prevented that. Otherwise it is 0.
+	// postponed is the index up to which Raft wanted to truncate, if entries had to stay for the archive. Otherwise it
+	// is 0.
 	postponed atomic.Uint64
 }
 
@@ -47,8 +49,9 @@ var (
 	_ raft.MonotonicLogStore = (*baseLog)(nil)
 )
 
-// placeholderEntry is the type of a placeholder entry. Raft cannot apply this type. So if a placeholder were ever
-// replicated as a real entry, the receiver would stop instead of diverging.
+// placeholderEntry is the type of the dummy entries that baseLog returns for entries that a snapshot has replaced. Raft
+// cannot apply this type. So if a placeholder were ever replicated as a real entry, the receiver would stop instead of
+// diverging.
 const placeholderEntry raft.LogType = 0xff
 
 var errLogGap = errors.New("the entry does not follow the installed snapshot")
@@ -100,7 +103,8 @@ func (l *baseLog) DeleteRange(first, last uint64) error {
 	return err
 }
 
-// limitTruncation returns where a truncation may end.
+// limitTruncation lowers the last index of a truncation, so that entries which the archive needs stay in the log. If it
+// lowers the index, it remembers the requested index for a later attempt.
 func (l *baseLog) limitTruncation(wanted uint64) uint64 {
 	if limit := l.deletable(); limit < wanted {
 		l.postponed.Store(wanted)
@@ -118,7 +122,8 @@ func (l *baseLog) deletable() uint64 {
 	return l.released()
 }
 
-// takePostponed reports, once, that a postponed truncation can be done now.
+// takePostponed reports whether a log truncation that had to wait for the archive can be done now. It returns true only
+// once for each such truncation.
 func (l *baseLog) takePostponed() bool {
 	wanted := l.postponed.Load()
 	return wanted > 0 && wanted <= l.deletable() && l.postponed.CompareAndSwap(wanted, 0)

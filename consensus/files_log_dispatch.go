@@ -11,10 +11,10 @@ import (
 // leader's entries before it sends them, so the leader's and the follower's disks would sync one after the other. On a
 // leader, dispatchLog writes commands without waiting for the sync.
 //
-// Raft counts these commands as stored at once, and so may consider them committed too early. Two places hide the
-// commit until the commands are durable: transport.Disk from other nodes, and fsm.ApplyBatch from this node. All other
-// types of entries are synced before the call returns, because configurations take effect inside Raft. A follower also
-// syncs all entries before the call returns.
+// Raft counts these commands as stored at once, and so may consider them committed too early. Until the commands are
+// durable, transport.Disk hides the commit from other nodes, and fsm.ApplyBatch does not apply them on this node. All
+// other types of entries are synced before the call returns, because configurations take effect inside Raft. A follower
+// also syncs all entries before the call returns.
 type dispatchLog struct {
 	*raftlog.Log
 	leads func() bool // reports whether this node leads; called on Raft's main loop

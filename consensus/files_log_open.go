@@ -102,8 +102,8 @@ func conflictsWith(l *raftlog.Log, origin snapshotOrigin, first, last uint64) (b
 	return entry.Term != origin.Term, nil
 }
 
-// isEmpty reports whether this node has neither log nor state. A term alone
-// does not count: a crash between the two writes of a bootstrap leaves one.
+// isEmpty reports whether this node has neither Raft log entries nor a state. It ignores a stored Raft term, because a
+// crash during the cluster's bootstrap can leave a term without any entry.
 func (f *files) isEmpty() (bool, error) {
 	last, err := f.log.LastIndex()
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// newLogDir is where the intact part of a damaged raft log is put together.
+// newLogDir is the directory in which the node builds a new Raft log from the intact entries of a damaged log.
 const newLogDir = "raft-new"
 
 // If the Raft log is damaged only in entries that the durable state has applied, a new log with the intact later
@@ -23,7 +23,7 @@ const newLogDir = "raft-new"
 //
 // So raft-new is used only if it is complete.
 
-// finishLogSwap completes or rolls back a replacement that a crash interrupted.
+// finishLogSwap completes or rolls back the replacement of a damaged Raft log, if a crash interrupted it.
 func (f *files) finishLogSwap() error {
 	current, next := filepath.Join(f.gens.dir, raftDir), filepath.Join(f.gens.dir, newLogDir)
 	if _, err := os.Stat(next); errors.Is(err, fs.ErrNotExist) {
@@ -42,7 +42,8 @@ func (f *files) finishLogSwap() error {
 	return fmt.Errorf("look for raft log: %w", err)
 }
 
-// salvageLog replaces the damaged raft log, or says why this node must not go on.
+// salvageLog replaces a damaged Raft log with a new log that holds its intact later entries. If that is not possible,
+// the returned error says why this node must not start.
 func (f *files) salvageLog(applied uint64, damage error, cfg raftlog.Config) error {
 	if f.resyncing() {
 		return fmt.Errorf("%w, and so is the state: %w", damage, ErrReplace)

@@ -13,14 +13,15 @@ import (
 
 const originFile = "origin.json"
 
-// snapshotOrigin says that a generation came from another node: its state may be
-// ahead of this node's raft log, up to this index.
+// snapshotOrigin identifies the last Raft entry in a state that was copied from another node. Up to that entry, the
+// state may be ahead of this node's Raft log.
 type snapshotOrigin struct {
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term"`
 }
 
-// readOrigin returns the zero origin for a generation that began empty.
+// readOrigin reads which snapshot the state in the given directory came from. It returns the zero value if the state
+// did not come from a snapshot.
 func readOrigin(generation string) (snapshotOrigin, error) {
 	var o snapshotOrigin
 	_, err := readNote(filepath.Join(generation, originFile), &o)
@@ -38,8 +39,9 @@ func writeOrigin(seam fault.Seam, generation string, o snapshotOrigin) error {
 	return store.WriteChecked(seam, filepath.Join(generation, originFile), text)
 }
 
-// checkOrigin checks that a generation's state, at index and term, is not older than the snapshot that it came from.
-// This detects damage in origin files of earlier versions, which have no checksum.
+// checkOrigin checks that the state in the given directory is not older than the snapshot that it came from. The
+// arguments index and term identify the state's last applied entry. The check detects damage in origin.json files from
+// earlier edri versions, which have no checksum.
 func checkOrigin(generation string, index, term uint64) error {
 	o, err := readOrigin(generation)
 	if err != nil {

@@ -39,7 +39,7 @@ func (p *progress) lastTerm() uint64 {
 	return term
 }
 
-// watch returns a channel that the next call of advance closes.
+// watch returns a channel that is closed when the node has applied more entries.
 func (p *progress) watch() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -13,13 +13,14 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// A damaged generation is marked with a file that gives the reason, and is never opened again. Once a new generation
-// has replaced it, it is moved unchanged to a directory such as
+// A generation is a directory with a state and a journal. A damaged generation is marked with a file that gives the
+// reason, and is never opened again. Once a new generation has replaced it, it is moved unchanged to a directory such
+// as
 //
 //	DIR/quarantine/data-000001-20260102T150405Z/
 //
-// The node never serves or deletes data in quarantine. It writes the mark first, so that a crash at any point cannot
-// hide the damage:
+// The node never serves or deletes data in quarantine. It writes the marker file first, so that a crash at any point
+// cannot hide the damage:
 //
 //	time of the crash                    result after the restart
 //	before the mark                      the damage is found again when the data is read
@@ -28,20 +29,21 @@ import (
 const (
 	markFile      = "DAMAGED"
 	quarantineDir = "quarantine"
-	// maxQuarantined limits the items in quarantine. Without a limit, faulty hardware that damages data again and again
-	// would fill the disk. An operator must check such a machine.
+	// maxQuarantined limits the number of damaged files and directories in the quarantine folder. Without a limit,
+	// faulty hardware that damages data again and again would fill the disk. An operator must check such a machine.
 	maxQuarantined = 8
 )
 
 // ErrRestart is wrapped by errors about corruption that the node repairs at its next start.
 var ErrRestart = errors.New("the node repairs this when it is started again")
 
-// mark notes, durably, that a generation is damaged.
+// mark durably writes the file DAMAGED, with the reason, into the directory of a state and its journal. The node never
+// opens that directory again.
 func (g generations) mark(path string, why error) error {
 	return store.WriteFileAtomic(g.seam, filepath.Join(path, markFile), []byte(why.Error()+"\n"))
 }
 
-// marked returns why a generation is damaged, empty if it is not marked.
+// marked returns the reason in the given directory's DAMAGED file, or "" if the directory is not marked as damaged.
 func (g generations) marked(path string) (why string, err error) {
 	b, err := os.ReadFile(filepath.Join(path, markFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -53,7 +55,8 @@ func (g generations) marked(path string) (why string, err error) {
 	return cmp.Or(strings.TrimSpace(string(b)), "no reason given"), nil
 }
 
-// markAll marks every generation that CURRENT may have named.
+// markAll marks every data-NNNNNN directory as damaged. It is for the case that the file CURRENT is unusable, so that
+// the node cannot tell which directory was in use.
 func (g generations) markAll(why error) error {
 	all, err := g.all()
 	if err != nil {
@@ -73,7 +76,8 @@ func (g generations) markAll(why error) error {
 	return nil
 }
 
-// quarantine durably moves a file or folder of the data directory into the quarantine folder.
+// quarantine durably moves a damaged file or folder of the data directory into the quarantine folder, where an operator
+// can examine it. It returns the new path.
 func (g generations) quarantine(path string) (to string, err error) {
 	dir := filepath.Join(g.dir, quarantineDir)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -94,7 +98,8 @@ func (g generations) quarantine(path string) (to string, err error) {
 	return to, errors.Join(store.SyncDir(g.seam, filepath.Dir(path)), store.SyncDir(g.seam, g.dir))
 }
 
-// quarantineMarked moves every generation that is marked as damaged to quarantine, except keep.
+// quarantineMarked moves every data-NNNNNN directory that is marked as damaged to the quarantine folder. It skips the
+// directory that the argument keep names.
 func (g generations) quarantineMarked(keep string) error {
 	all, err := g.all()
 	if err != nil {
@@ -115,7 +120,7 @@ func (g generations) quarantineMarked(keep string) error {
 	return nil
 }
 
-// checkQuarantineRoom fails when the quarantine is full.
+// checkQuarantineRoom returns an error if the quarantine folder already holds the maximum number of damaged items.
 func (g generations) checkQuarantineRoom() error {
 	count, err := g.quarantined()
 	if err != nil {

@@ -31,7 +31,8 @@ type resyncState struct {
 	floor  uint64 // minimum applied index of the fetched state
 }
 
-// ErrReplace says that a node cannot come back under its id.
+// ErrReplace means that a node has lost data that Raft relies on. It must rejoin the cluster as a new node, with a new
+// id.
 var ErrReplace = errors.New("this node must not vote again under its id: " +
 	"empty the data directory and run 'edri cluster replace' on another node to add it as a new node")
 
@@ -39,8 +40,9 @@ var errNoImage = errors.New("this node has no state to give")
 
 func (f *files) resyncing() bool { return f.resync.Load() != nil }
 
-// openState opens the current generation. If it is damaged and the node has peers, openState opens an empty placeholder
-// state and prepares a resync.
+// openState opens the current generation, which is the directory with the state and the journal. If it is damaged and
+// the node has peers, openState opens an empty placeholder state. It also records that the real state must be fetched
+// from another node.
 func (f *files) openState(hasPeers bool) (generation string, state *core.State, err error) {
 	if generation, err = f.gens.current(); err == nil {
 		state, err = f.openGeneration(generation)
@@ -82,8 +84,8 @@ func (f *files) openGeneration(generation string) (*core.State, error) {
 	return state, nil
 }
 
-// markDamagedAtOpen marks a generation as damaged. If generation is "", the current generation is unknown, so it marks
-// them all.
+// markDamagedAtOpen marks a generation (a directory with a state and a journal) as damaged, so that it is never opened
+// again. An empty path means that the current generation is unknown, so all generations are marked.
 func (f *files) markDamagedAtOpen(generation string, why error) error {
 	if generation == "" {
 		return f.gens.markAll(why)
@@ -94,7 +96,8 @@ func (f *files) markDamagedAtOpen(generation string, why error) error {
 	return f.gens.mark(generation, why)
 }
 
-// setResyncFloor records the minimum index that a fetched state must have applied.
+// setResyncFloor records the minimum Raft index that another node's state must have applied to replace this node's
+// damaged state. An older state would leave a gap before this node's log.
 func (f *files) setResyncFloor(l *raftlog.Log) error {
 	first, err := l.FirstIndex()
 	if err != nil {
@@ -134,9 +137,9 @@ func (f *files) replaceDamaged(received *installed, from string) error {
 	return nil
 }
 
-// receiveState builds the next generation from another node's state. It checks every row, because the other node may
-// have damage that it has not noticed yet. It reuses the sealed segments of the damaged generation whose digests are
-// correct, and fetches the other segments.
+// receiveState copies another node's state and journal into a new directory, to replace this node's damaged data. It
+// checks every row, because the other node may have damage that it has not noticed yet. It reuses this node's completed
+// journal segments if their digests are correct, and fetches the other segments.
 func (f *files) receiveState(from raft.ServerID, address string, sources []raft.Server) (*installed, error) {
 	leave := f.staged.use()
 	defer leave()
@@ -150,7 +153,7 @@ func (f *files) receiveState(from raft.ServerID, address string, sources []raft.
 	return got, nil
 }
 
-// fetchImage writes the files of a node's state into the generation.
+// fetchImage downloads another node's state file and last journal segment into r.dir.
 func (r *reception) fetchImage(from raft.ServerID, address string) error {
 	f := r.files
 	got := &snapshotReceiver{dir: r.dir, seam: f.gens.seam}
@@ -168,7 +171,8 @@ func (r *reception) fetchImage(from raft.ServerID, address string) error {
 	return nil
 }
 
-// salvageSegments puts the sealed segments into the generation.
+// salvageSegments puts the completed (sealed) journal segments into r.dir. It reuses the intact segments among this
+// node's damaged data, and fetches the others.
 func (r *reception) salvageSegments(ctx context.Context) error {
 	damaged, err := r.files.gens.latest(r.dir)
 	if err != nil {

@@ -15,20 +15,20 @@ import (
 	"github.com/edri-io/edri/internal/format/archive"
 )
 
-// The receiver of a snapshot fetches segments from the archive, to reduce the load on the members. If the archive
-// fails, or takes longer than archivePatience to read archiveRangeBytes, the receiver asks only the members for the
-// next archivePause.
+// A node that receives a snapshot fetches the journal's files from the archive, to reduce the load on the other nodes.
+// The archive may fail, or take longer than archivePatience to read archiveRangeBytes. The receiver then asks only the
+// other nodes, until archivePause has passed.
 const (
 	archiveRangeBytes = 4 << 20
 	archivePatience   = 5 * time.Second
 	archivePause      = time.Minute
 )
 
-// segmentArchive is the archive as a source of segments.
+// segmentArchive reads journal files (segments) from the archive, for a node that receives a snapshot.
 type segmentArchive struct {
 	objects.Store // nil: the node has no archive
 	keys          *encryption.Keys
-	pausedUntil   atomic.Int64 // ns since 1970
+	pausedUntil   atomic.Int64 // the archive is not used before this time, in nanoseconds since 1970
 }
 
 // Get implements objects.Store. Its errors do not wrap their cause, so that a disk failure of the archive is never
@@ -48,8 +48,8 @@ func (a *segmentArchive) Get(ctx context.Context, name string, offset, length in
 	return nil, fmt.Errorf("read the archive: %v", err)
 }
 
-// nameArchived records in the manifest which archive object holds each sealed segment. It skips objects that still have
-// events which this node has erased.
+// nameArchived adds to a snapshot's manifest the name of each journal segment's copy in the archive, so that the
+// receiver can download it from there. It skips copies that still have events which this node has erased.
 func (m *manifest) nameArchived(state *core.State) error {
 	v := state.View()
 	defer v.Close()

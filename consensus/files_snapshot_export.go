@@ -34,10 +34,10 @@ func snapshotMeta(p *core.DurablePin) raft.SnapshotMeta {
 	return m
 }
 
-// export makes a snapshot for another node. It copies the state and then the segment that contains the state's
-// position. It only lists the earlier segments, which the receiver fetches if it lacks them (OpenSegment). The copies
-// go to the staging directory first, so that no transaction stays open during the transfer. The segment's copy may have
-// events beyond the state, which are cut off when it is opened. Only one export runs at a time.
+// export makes a snapshot for another node. It copies the state, and then the journal segment with the state's last
+// event. It only lists the earlier segments, which the receiver fetches if it lacks them (OpenSegment). The copies go
+// to a temporary directory first, so that no transaction stays open during the transfer. The copied segment may have
+// events newer than the state, and the receiver cuts them off. Only one export runs at a time.
 func (f *files) export() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if !f.exporting.CompareAndSwap(false, true) {
 		return nil, nil, errors.New("another snapshot is on its way") // Raft tries again
@@ -55,8 +55,8 @@ func (f *files) export() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return &e.meta, e, nil
 }
 
-// releaseExport returns the function that ends an export. Until it is called, retention deletes no segment of the
-// snapshot.
+// releaseExport returns the function to call when a snapshot transfer to another node ends. Until that call, retention
+// deletes no journal segment of the snapshot.
 //
 // The receiver next needs the entries after the snapshot, including entries added while it catches up. So the Raft log
 // is kept for twice the duration of the transfer. Otherwise a busy cluster would truncate the log and send snapshots
@@ -74,13 +74,14 @@ func (f *files) releaseExport(began time.Time, releaseSegments func()) func(sent
 
 const minLogHold = 30 * time.Second
 
-// logHeld reports whether the raft log must not be truncated.
+// logHeld reports whether the Raft log must not be truncated, because the receiver of a current or recent snapshot
+// needs its entries.
 func (t *truncation) logHeld() bool {
 	return t.exporting.Load() || time.Now().UnixNano() < t.holdUntil.Load()
 }
 
-// snapshotExport reads a snapshot stream from staged files. While it is open the
-// raft log keeps the entries that the receiver will need next.
+// snapshotExport is the reader from which a snapshot is sent to another node. It reads temporary copies of this node's
+// files. While it is open, the Raft log keeps the entries that the receiver will need next.
 type snapshotExport struct {
 	dir     string
 	meta    raft.SnapshotMeta
@@ -107,10 +108,11 @@ func (e *snapshotExport) copy(state *core.State) error {
 	return e.assemble(m)
 }
 
-// journal copies the segment that contains the mark, even if it has been sealed since. It lists the earlier segments in
-// the manifest.
+// journal adds the journal to the snapshot. The argument mark says which part of the journal belongs to the snapshot's
+// state. The last segment of that part is copied, even if it has been completed since. The earlier segments are only
+// listed in the manifest.
 func (e *snapshotExport) journal(m *manifest, state *core.State, mark log.Mark) error {
-	segments, err := state.Journal().Settle() // finishes sealing the segments before the mark's segment
+	segments, err := state.Journal().Settle() // finalizes the segments before mark.Segment
 	if err != nil {
 		return fmt.Errorf("settle journal: %w", err)
 	}
@@ -131,7 +133,8 @@ func copySegment(state *core.State, first event.Position) func(io.Writer) (int64
 	return func(w io.Writer) (int64, error) { return state.Journal().CopySegment(first, w) }
 }
 
-// add stages one file and enters it into the manifest.
+// add creates one temporary file of the snapshot, and fills it with the write callback. It lists the file's name, size
+// and digest in the manifest.
 func (e *snapshotExport) add(m *manifest, name string, write func(io.Writer) (int64, error)) error {
 	file, err := os.OpenFile(filepath.Join(e.dir, fmt.Sprintf("%d", len(e.files))), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
 	if err != nil {
@@ -147,7 +150,7 @@ func (e *snapshotExport) add(m *manifest, name string, write func(io.Writer) (in
 	return nil
 }
 
-// assemble joins the manifest and the files.
+// assemble sets e.stream to the encoded manifest, followed by the contents of the snapshot's files.
 func (e *snapshotExport) assemble(m manifest) error {
 	head, err := m.encode()
 	if err != nil {
@@ -173,7 +176,7 @@ func (e *snapshotExport) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Close implements io.Closer: it removes the staged files.
+// Close implements io.Closer: it removes the snapshot's temporary files.
 func (e *snapshotExport) Close() error {
 	var errs []error
 	for _, f := range e.files {

@@ -17,10 +17,10 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// busyPause is the wait before asking again a peer that is busy sending other segments.
+// busyPause is how long this node waits before it repeats a request for a journal segment to a busy peer.
 const busyPause = 250 * time.Millisecond
 
-// OpenSegment opens a sealed segment of the journal, to be sent to a peer.
+// OpenSegment opens a completed, read-only file (a sealed segment) of the journal, to be sent to a peer.
 func (f *files) OpenSegment(s transport.Segment) (transport.SegmentFile, error) {
 	f.core.replacing.RLock() // keeps the state open during this call; the returned file stays usable later
 	defer f.core.replacing.RUnlock()
@@ -34,8 +34,8 @@ func (f *files) OpenSegment(s transport.Segment) (transport.SegmentFile, error) 
 	return file, nil
 }
 
-// fetchSegment fetches a sealed segment from the first source that has it, and returns the file's size. The file
-// appears at path only after it is checked and synced. Busy sources are asked again until ctx ends.
+// fetchSegment fetches a completed journal segment from the first source node that has it, and returns the file's size.
+// The file appears at the given path only after it is checked and synced. Busy sources are asked again until ctx ends.
 //
 // The error matches store.ErrIO if this node's disk failed. If no source sends the segment, the error joins the errors
 // of all sources. transport.ErrNoSegment means that a source lacks the segment, which may have been deleted.
@@ -51,7 +51,7 @@ func (f *files) fetchSegment(ctx context.Context, s transport.Segment, sources [
 	}
 }
 
-// fetchOnce asks each source once.
+// fetchOnce asks the source nodes for a journal segment, each at most once, until one of them sends it.
 func (f *files) fetchOnce(ctx context.Context, s transport.Segment, sources []raft.Server, path string) (int64, error) {
 	errs := []error{fmt.Errorf("segment %d comes from none of %d peers", s.First, len(sources))}
 	for _, source := range sources {
@@ -72,7 +72,8 @@ func (f *files) fetchOnce(ctx context.Context, s transport.Segment, sources []ra
 	return 0, errors.Join(errs...)
 }
 
-// stageSegment calls write to download a segment into a temporary file, checks the file, and renames it to path.
+// stageSegment downloads a journal segment into a temporary file, using the write callback. It checks the file, and
+// renames it to the given path.
 func (f *files) stageSegment(ctx context.Context, s transport.Segment, source, path string, write func(io.Writer) (int64, error)) (int64, error) {
 	temp := store.TempPath(path)
 	file, err := createStaged(f.gens.seam, temp)
@@ -96,8 +97,8 @@ func (f *files) stageSegment(ctx context.Context, s transport.Segment, source, p
 // peer's data.
 func isLocalDiskFailure(err error) bool { return store.IsStorageFailure(err) }
 
-// segmentSources returns the nodes that may have the segments of a snapshot: its sender and the other members of its
-// configuration.
+// segmentSources returns the nodes that may have the segments of a snapshot: the sender, and the other nodes in the
+// snapshot's Raft configuration.
 func (f *files) segmentSources(req *raft.InstallSnapshotRequest) ([]raft.Server, error) {
 	configuration, err := decodeMembers(req.Configuration)
 	if err != nil {

@@ -20,9 +20,9 @@ import (
 //	14   n  manifest, JSON
 //	14+n    the files, one after the other, in the manifest's order
 //
-// The files are copies of the state and of the segment that contains the state's position. The manifest only lists the
-// earlier, sealed segments. They are the same on all nodes, so the receiver usually has most of them and can fetch the
-// rest from any node.
+// The files are copies of the state and of the journal segment with the state's last event. The manifest only lists the
+// earlier segments, which are complete (sealed). These segments are the same on all nodes, so the receiver usually has
+// most of them and can fetch the rest from any node.
 const (
 	snapshotMagic    = "edrisnap2\n"
 	maxManifestBytes = 64 << 20
@@ -32,14 +32,14 @@ const (
 
 var errSnapshotStream = errors.New("malformed snapshot stream")
 
-// Only these names are ever written by a receiver.
+// snapshotFileName matches the file names that a snapshot may contain. The receiver refuses to write any other name.
 var snapshotFileName = regexp.MustCompile(`^(state\.db|journal/[0-9]{20}\.seg)$`)
 
 type manifest struct {
 	Index  uint64            `json:"index"`
 	Term   uint64            `json:"term"`
-	Files  []manifestFile    `json:"files"`            // the state, then the active segment if there is one
-	Sealed []manifestSegment `json:"sealed,omitempty"` // from the oldest, without gaps
+	Files  []manifestFile    `json:"files"`            // the state, then the last journal segment, if any
+	Sealed []manifestSegment `json:"sealed,omitempty"` // the earlier segments, oldest first, without gaps
 }
 
 type manifestFile struct {
@@ -53,7 +53,7 @@ type manifestSegment struct {
 	Last   uint64 `json:"last"`
 	Digest string `json:"digest"`
 	Bytes  int64  `json:"bytes"` // total size of the segment's records
-	// Object and ObjectSize are the segment's file in the archive, if it has one.
+	// Object and ObjectSize are the name and size of the segment's copy in the archive, if there is a copy.
 	Object     string `json:"object,omitempty"`
 	ObjectSize int64  `json:"object_size,omitempty"`
 }
@@ -62,7 +62,8 @@ func sealedEntry(s log.SegmentInfo) manifestSegment {
 	return manifestSegment{First: uint64(s.First), Last: uint64(s.Last), Digest: hex.EncodeToString(s.Digest[:]), Bytes: s.Bytes}
 }
 
-// name returns the identifier by which nodes request the segment. The manifest must have passed check.
+// name returns the identifier by which nodes request the segment. The manifest must have been validated with
+// manifest.check.
 func (s manifestSegment) name() transport.Segment {
 	digest, _ := hex.DecodeString(s.Digest)
 	return transport.Segment{First: s.First, Digest: [32]byte(digest)}
@@ -77,8 +78,8 @@ func (m manifest) encode() ([]byte, error) {
 	return append(head, body...), nil
 }
 
-// parseManifest reads a manifest from the start of b and returns how many bytes
-// it took, 0 if b does not hold the whole of it yet.
+// parseManifest decodes a snapshot's manifest (its list of files) from the start of b. It also returns the number of
+// bytes consumed, which is 0 if b does not hold the whole manifest yet.
 func parseManifest(b []byte) (manifest, int, error) {
 	head := len(snapshotMagic) + 4
 	if len(b) < head {

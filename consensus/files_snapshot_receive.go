@@ -18,13 +18,13 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// receiveBufferBytes is how much of a stream is read at once.
+// receiveBufferBytes is how many bytes of an incoming snapshot are read at once.
 const receiveBufferBytes = 256 << 10
 
 var errStaleSnapshot = errors.New("the snapshot is older than this node's state")
 
-// installed is a received snapshot that is complete, synced and already open in its own generation. Raft's main loop
-// blocks during an install, so only the switch to this generation is left for it.
+// installed is a received snapshot that is complete, synced and already open in its own directory. Raft's main loop
+// blocks while it installs a snapshot. So the slow work is done beforehand, and the loop only switches directories.
 type installed struct {
 	path        string
 	index, term uint64
@@ -33,13 +33,13 @@ type installed struct {
 
 func (i *installed) discard() error { return errors.Join(i.core.Close(), os.RemoveAll(i.path)) }
 
-// reception makes the next generation from a snapshot's stream, this node's own segments
-// and those of its peers.
+// reception builds a new directory with the state and the journal of a received snapshot. The snapshot itself has only
+// the last journal segment. The earlier segments come from this node's own files, the archive or other nodes.
 type reception struct {
 	files    *files
-	dir      string // directory of the next generation
+	dir      string // the new directory
 	manifest *manifest
-	own      map[uint64]log.SegmentInfo // this node's sealed segments, by first position
+	own      map[uint64]log.SegmentInfo // this node's completed journal segments, by first position
 	ownDir   string
 	sources  []raft.Server
 
@@ -73,8 +73,8 @@ func (f *files) ReceiveSnapshot(ctx context.Context, stream io.Reader, req *raft
 }
 
 // notReceived handles a failed snapshot transfer. It stops the node if its own disk failed or its binary is too old for
-// the state, but not for a peer's fault. If the disk is merely full, it only removes the staged segments: the current
-// state is untouched, and the node can still vote.
+// the state, but not for a peer's fault. If the disk is merely full, it only removes the journal segments downloaded so
+// far: the current state is untouched, and the node can still vote.
 func (f *files) notReceived(req *raft.InstallSnapshotRequest, err error) {
 	full := errors.Is(err, syscall.ENOSPC)
 	if isLocalDiskFailure(err) && !full || errors.Is(err, core.ErrUndecodable) {
@@ -109,8 +109,9 @@ func (f *files) receive(ctx context.Context, stream io.Reader, req *raft.Install
 	return got, nil
 }
 
-// build creates and opens the next generation, and removes it again after an error. The function files writes the state
-// and the active segment. The function segments writes the sealed segments.
+// build creates a new directory for the received state and journal, fills it and opens it. After an error it removes
+// the directory. The files callback writes the state and the last journal segment. The segments callback writes the
+// earlier segments.
 func (r *reception) build(ctx context.Context, files, segments func() error) (_ *installed, err error) {
 	if r.dir, err = r.files.gens.fresh(); err != nil {
 		return nil, err
@@ -132,7 +133,7 @@ func (r *reception) build(ctx context.Context, files, segments func() error) (_ 
 	return r.open()
 }
 
-// readStream writes the stream's files into the generation.
+// readStream writes the files of the incoming snapshot into r.dir, and checks that the snapshot matches Raft's request.
 func (r *reception) readStream(stream io.Reader, req *raft.InstallSnapshotRequest) error {
 	files := &snapshotReceiver{dir: r.dir, seam: r.files.gens.seam}
 	n, err := io.CopyBuffer(files, stream, make([]byte, receiveBufferBytes))
@@ -168,7 +169,8 @@ func (r *reception) checkFiles(ctx context.Context) error {
 	return nil
 }
 
-// provideSegments puts the sealed segments into the generation.
+// provideSegments puts the snapshot's completed (sealed) journal segments into r.dir. It reuses the segments that this
+// node already has.
 func (r *reception) provideSegments(ctx context.Context) error {
 	state := r.files.core.Load()
 	defer state.Journal().Hold()() // keeps the segment files from being deleted before they are linked
@@ -181,8 +183,8 @@ func (r *reception) provideSegments(ctx context.Context) error {
 	return r.provideAll(ctx, own, filepath.Dir(state.Store().Path()))
 }
 
-// provideAll puts all sealed segments into the new generation. own lists the segments that it may reuse from the
-// directory generation.
+// provideAll puts all completed (sealed) journal segments of the snapshot into r.dir. The argument own lists this
+// node's segments that may be reused, and the argument generation is the directory that holds them.
 func (r *reception) provideAll(ctx context.Context, own map[uint64]log.SegmentInfo, generation string) error {
 	r.own, r.ownDir = own, generation
 	for i, s := range r.manifest.Sealed {
@@ -196,8 +198,8 @@ func (r *reception) provideAll(ctx context.Context, own map[uint64]log.SegmentIn
 	return nil
 }
 
-// provide puts one segment into the new generation. It tries this node's own copy, a staged copy, the archive and the
-// peers, in that order.
+// provide puts one journal segment into r.dir. It tries these sources in order: this node's own copy, a copy downloaded
+// in an earlier attempt, the archive, and the other nodes.
 func (r *reception) provide(ctx context.Context, s manifestSegment, sources []raft.Server) error {
 	f, name := r.files, s.name()
 	target := filepath.Join(r.dir, filepath.FromSlash(segmentFile(event.Position(s.First))))
@@ -224,7 +226,7 @@ func (r *reception) provide(ctx context.Context, s manifestSegment, sources []ra
 	return linkFile(f.gens.seam, staged, target)
 }
 
-// fetch asks the archive for a segment, and then the members.
+// fetch downloads a journal segment to the given path. It tries the archive first, and then the other nodes.
 func (r *reception) fetch(ctx context.Context, s manifestSegment, sources []raft.Server, path string) error {
 	archived, err := r.files.fetchArchived(ctx, s, path)
 	if err != nil {
@@ -244,7 +246,8 @@ func (r *reception) fetch(ctx context.Context, s manifestSegment, sources []raft
 	return nil
 }
 
-// reuseOwn hard-links this node's copy of a segment to target, if the copy is intact. It reports whether it did.
+// reuseOwn hard-links this node's copy of a segment to the target path, if the copy is intact. It reports whether it
+// made the link.
 func (r *reception) reuseOwn(ctx context.Context, s manifestSegment, target string) (bool, error) {
 	f, name := r.files, s.name()
 	own, ok := r.own[s.First]
@@ -275,7 +278,8 @@ func fileSize(path string) int64 {
 	return info.Size()
 }
 
-// sync makes the generation durable.
+// sync records the snapshot's index and term in r.dir, and syncs the directories so that the received files survive a
+// crash.
 func (r *reception) sync() error {
 	seam := r.files.gens.seam
 	if err := writeOrigin(seam, r.dir, snapshotOrigin{Index: r.manifest.Index, Term: r.manifest.Term}); err != nil {
@@ -287,7 +291,8 @@ func (r *reception) sync() error {
 	return store.SyncDir(seam, r.dir)
 }
 
-// open opens the new generation and checks it against its manifest. Both must succeed before it is installed.
+// open opens the received state in r.dir, and checks that its index and term match the snapshot's manifest. Only then
+// may the snapshot be installed.
 func (r *reception) open() (*installed, error) {
 	state, err := core.Open(r.dir, r.files.cfg.core)
 	if err != nil {

@@ -14,7 +14,8 @@ import (
 )
 
 // snapshots presents the state file to Raft as the only snapshot. Raft creates snapshots of two kinds. A local snapshot
-// only promises that the state file is durable up to an index. A snapshot from the leader becomes the next generation.
+// only promises that the state file is durable up to an index. A snapshot from the leader replaces this node's state
+// and journal.
 type snapshots struct{ files *files }
 
 var _ raft.SnapshotStore = snapshots{}
@@ -35,12 +36,12 @@ func (s snapshots) List() ([]*raft.SnapshotMeta, error) {
 	return []*raft.SnapshotMeta{&meta}, nil
 }
 
-// Open implements raft.SnapshotStore: it makes a copy of the state, for a
-// follower that is too far behind for the log.
+// Open implements raft.SnapshotStore: it makes a copy of the state, for a follower that is too far behind to catch up
+// from the Raft log.
 func (s snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if strings.HasPrefix(id, installedPrefix) {
-		// Raft opens the snapshot that it has just received, to hand it to Restore. It keeps
-		// index and term for the next snapshot that it takes itself.
+		// Raft opens the snapshot that it has just received, to hand it to Restore. Raft remembers the returned index
+		// and term for the next snapshot that it takes itself.
 		received := s.files.install.Load()
 		if received == nil {
 			return nil, nil, fmt.Errorf("no received snapshot %s", id)
@@ -60,7 +61,7 @@ func (s snapshots) Create(_ raft.SnapshotVersion, index, term uint64, _ raft.Con
 type snapshotSink struct {
 	files       *files
 	index, term uint64
-	local       bool // see localSnapshot
+	local       bool // this node took the snapshot itself; see localSnapshot
 }
 
 var _ raft.SnapshotSink = (*snapshotSink)(nil)

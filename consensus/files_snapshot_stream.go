@@ -14,9 +14,9 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// snapshotReceiver writes a snapshot stream into a generation's directory as it arrives. It checks every file against
-// its digest and syncs it. The sealed segments are not in the stream. Disk errors match store.ErrIO, and errors in the
-// stream match errSnapshotStream.
+// snapshotReceiver writes a snapshot stream into a directory as it arrives. It checks every file against its digest and
+// syncs it. The stream has only the state and the last journal segment. Disk errors match store.ErrIO, and errors in
+// the stream match errSnapshotStream.
 type snapshotReceiver struct {
 	dir      string
 	seam     fault.Seam
@@ -68,7 +68,8 @@ func (r *snapshotReceiver) Write(p []byte) (int, error) {
 	return total, nil
 }
 
-// openNext opens the manifest's next non-empty file. It creates any empty files before it.
+// openNext creates the snapshot's next non-empty file, and leaves it open for writing. It also creates any empty files
+// that the manifest lists before that file.
 func (r *snapshotReceiver) openNext() error {
 	for r.next < len(r.manifest.Files) {
 		f := r.manifest.Files[r.next]

@@ -14,7 +14,7 @@ import (
 // disk less than one large sync at the end.
 const syncEveryBytes = 8 << 20
 
-// stagedFile is a file that is being received, synced as it grows. Errors match
+// stagedFile is a file that this node is downloading. It is synced to the disk as it grows. Its errors match
 // store.ErrIO.
 type stagedFile struct {
 	file     *os.File
@@ -24,7 +24,7 @@ type stagedFile struct {
 
 var _ io.Writer = (*stagedFile)(nil)
 
-// createStaged creates the file at path, or empties it.
+// createStaged opens a file for a download. It creates the file, or truncates it if it exists.
 func createStaged(seam fault.Seam, path string) (*stagedFile, error) {
 	f := &stagedFile{seam: seam}
 	err := seam.Do(fault.OpCreate, path, func() (err error) {

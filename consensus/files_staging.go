@@ -20,42 +20,43 @@ import (
 // stagedTTL is how long the segments of a failed snapshot transfer are kept for another attempt.
 const stagedTTL = time.Hour
 
-// staging keeps the sealed segments that were fetched for a snapshot until a snapshot is installed. An interrupted
-// transfer reuses them, even after a restart or a change of leader.
+// staging keeps the journal segments that were downloaded for a snapshot, until a snapshot is installed. If a transfer
+// is interrupted, the next attempt reuses them, even after a restart or a change of leader.
 //
 //	staging/segments/00000000000000812345-DIGEST.seg      checked and synced
 //	staging/segments/00000000000000812345-DIGEST.seg.tmp  being fetched
 //
-// These files are hard-linked into generations, which never change them. Opening a generation writes only to the
-// segment that contains its position, and the generation has its own copy of that segment.
+// These files are hard-linked into the directory of the received state, which is safe because they never change.
+// Opening a state writes only to its last journal segment, and each state has its own copy of that segment.
 type staging struct {
 	dir  string
 	seam fault.Seam
 
 	mu    sync.Mutex
 	users int                            // guarded by mu
-	used  time.Time                      // guarded by mu: when the last user left
+	used  time.Time                      // guarded by mu: when the last snapshot transfer ended
 	good  map[transport.Segment]struct{} // guarded by mu: segments of this node's journal that passed a check
-	sound map[transport.Segment]struct{} // guarded by mu: staged segments checked since the node started
+	sound map[transport.Segment]struct{} // guarded by mu: downloaded segments checked since the node started
 }
 
 func newStaging(dir string, seam fault.Seam) *staging {
 	return &staging{dir: dir, seam: seam, used: time.Now(), good: map[transport.Segment]struct{}{}, sound: map[transport.Segment]struct{}{}}
 }
 
-// path is where a segment is staged.
+// path returns the path at which a downloaded journal segment is kept.
 func (s *staging) path(segment transport.Segment) string {
 	return filepath.Join(s.dir, fmt.Sprintf("%020d-%x.seg", segment.First, segment.Digest))
 }
 
-// has reports whether a segment is staged, which implies that it was checked once.
+// has reports whether a journal segment has been downloaded. Such a segment passed a check when it arrived.
 func (s *staging) has(segment transport.Segment) bool {
 	_, err := os.Stat(s.path(segment))
 	return err == nil
 }
 
-// take reports whether a segment is staged and intact. A segment staged before the node started is checked again,
-// because it may be old. A damaged segment is removed so that it is fetched again, and why describes the damage.
+// take reports whether a journal segment is already downloaded and intact. A segment downloaded before the node started
+// is checked again, because it may be old. A damaged segment is removed so that it is fetched again. The second result
+// then describes the damage.
 func (s *staging) take(ctx context.Context, segment transport.Segment) (sound bool, why, err error) {
 	if !s.has(segment) {
 		return false, nil, nil
@@ -77,14 +78,14 @@ func (s *staging) take(ctx context.Context, segment transport.Segment) (sound bo
 	return false, nil, err
 }
 
-// setStagedChecked notes that a staged segment was checked.
+// setStagedChecked records that a downloaded segment is intact, so that it need not be checked again.
 func (s *staging) setStagedChecked(segment transport.Segment) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.sound[segment] = struct{}{}
 }
 
-// use keeps the staged segments from expiring until leave is called.
+// use keeps the downloaded segments from being removed, until the returned function is called.
 func (s *staging) use() (leave func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,7 +98,7 @@ func (s *staging) use() (leave func()) {
 	}
 }
 
-// expire removes the staged segments if nobody has used them for ttl.
+// expire removes the downloaded segments if no snapshot transfer has used them for the duration ttl.
 func (s *staging) expire(now time.Time, ttl time.Duration) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -107,7 +108,7 @@ func (s *staging) expire(now time.Time, ttl time.Duration) error {
 	return s.clearLocked()
 }
 
-// clear removes all staged segments, unless a transfer is using them.
+// clear removes all downloaded segments, unless a snapshot transfer is using them.
 func (s *staging) clear() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -119,7 +120,7 @@ func (s *staging) clear() error {
 
 func (s *staging) clearLocked() error {
 	clear(s.sound)
-	clear(s.good) // A segment may be damaged by the time of the next transfer.
+	clear(s.good) // Forget these checks too: a segment may be damaged by the time of the next transfer.
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
 		return fmt.Errorf("list staged segments: %w", err)
@@ -132,7 +133,7 @@ func (s *staging) clearLocked() error {
 	return nil
 }
 
-// isOwnChecked reports whether the journal's own segment was checked before.
+// isOwnChecked reports whether this node's own copy of a journal segment has already passed a check for corruption.
 func (s *staging) isOwnChecked(segment transport.Segment) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -42,26 +42,28 @@ type lastCheck struct {
 	offered      time.Time // when this node last offered the leadership because its disk was low
 }
 
-// healthNetwork is the part of the Network that health uses.
+// healthNetwork has the methods of Network that the type health uses.
 type healthNetwork interface {
 	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
 	LastAck(id raft.ServerID) time.Time
 	Match(id raft.ServerID) uint64
 }
 
-// healthWrites is the part of writes that health uses: to submit commits, and to block writes while disks are full.
+// healthWrites lets the health checks submit commits, and block writes while disks are full. The type writes implements
+// it.
 type healthWrites interface {
 	submitInternal(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
 	refuseStoring(why *event.Error)
 }
 
-// healthArchive exchanges the archive's progress by pulses; see archiving.
+// healthArchive adds the archive's upload progress to this node's health report (pulse), and reads it from the leader's
+// report. The type archiving implements it.
 type healthArchive interface {
 	tellArchive(own *pulse)
 	followArchive(leader pulse)
 }
 
-// handover lets a leader with a full disk offer the leadership to others; see succession.
+// handover lets a leader with a full disk offer the leadership to other nodes. The type succession implements it.
 type handover interface {
 	mayOffer(to []raft.Server) bool
 	offerSoon(to []raft.Server)
@@ -81,14 +83,15 @@ func newHealth(s shared, cfg Config, peers healthNetwork, files *files, reads *r
 	}
 }
 
-// open measures the disk, and loads any disagreement of state hashes that was saved before the restart.
+// open measures the free disk space. It also loads the saved list of nodes whose state differed from this node's state
+// before the restart.
 func (h *health) open() error {
 	h.disk.measure(h.serverID)
 	return h.loadDisagreement()
 }
 
-// run asks the other members for their pulses, and evaluates them a few times a second. Commits and reads only load the
-// results.
+// run asks the other nodes for their health reports (pulses), and evaluates the reports a few times a second. Commits
+// and reads use the stored results, and evaluate nothing themselves.
 func (h *health) run() {
 	defer h.tasks.Done()
 	ticker := time.NewTicker(pulseInterval)
@@ -108,7 +111,7 @@ func (h *health) run() {
 	}
 }
 
-// askAll asks each member for its pulse.
+// askAll measures this node's disk, and asks each other node for its health report.
 func (h *health) askAll() {
 	h.disk.measure(h.serverID)
 	r := h.raft.Load()
@@ -121,7 +124,7 @@ func (h *health) askAll() {
 	}
 }
 
-// check evaluates the members' latest reports.
+// check evaluates the latest health reports of the nodes.
 func (h *health) check() {
 	r := h.raft.Load()
 	if r == nil {
@@ -139,7 +142,8 @@ func (h *health) check() {
 	h.checkArchive(r, reports)
 }
 
-// checkArchive gives the leader's pulse to the archiving part, if the pulse is recent.
+// checkArchive passes the leader's health report to h.archive, so that this node learns the progress of the uploads. It
+// ignores a report that is too old.
 func (h *health) checkArchive(r *raft.Raft, reports map[raft.ServerID]report) {
 	_, leader := r.LeaderWithID()
 	if leader == h.serverID {
@@ -161,8 +165,8 @@ func (h *health) checkTails(r *raft.Raft, reports map[raft.ServerID]report) {
 	h.setEager(eager)
 }
 
-// askPulse asks one member for its pulse. It assumes that the reply took half of the round trip, so the estimate of the
-// member's clock may be wrong by that much.
+// askPulse asks one node for its health report, which includes its clock. askPulse assumes that the reply took half of
+// the round trip, so the estimate of that clock may be wrong by as much.
 func (h *health) askPulse(member raft.ServerID) {
 	sent := time.Now()
 	h.peers.Go(member, kindPulse, nil, func(reply []byte, err error) {
@@ -191,8 +195,9 @@ func (h *health) askPulse(member raft.ServerID) {
 	})
 }
 
-// servePulse answers another node's request for a pulse. The request may carry that node's own pulse. servePulse must
-// not block. It measures the disk again, because the leader may be about to refuse writes or to hand over to this node.
+// servePulse answers another node's request for this node's health report (pulse). The request may carry that node's
+// own report. servePulse must not block. It measures the disk again, because the leader may be about to refuse writes
+// or to transfer the leadership to this node.
 func (h *health) servePulse(payload []byte, reply func([]byte)) {
 	if len(payload) > 0 {
 		if told, err := decodePulse(payload); err != nil {
@@ -206,7 +211,7 @@ func (h *health) servePulse(payload []byte, reply func([]byte)) {
 	reply(p.append([]byte{replyOK}))
 }
 
-// pulse returns this node's own pulse.
+// pulse returns this node's own health report.
 func (h *health) pulse() pulse {
 	state := h.core.Load()
 	p := pulse{
@@ -225,8 +230,7 @@ func (h *health) pulse() pulse {
 	return p
 }
 
-// stalledAfter is how long a write of the raft log takes before the node says
-// that it is stalled.
+// If a write to the Raft log takes longer than stalledAfter, the node tells the other nodes that its disk is stalled.
 const stalledAfter = time.Second
 
 func parsePulseReply(b []byte) (pulse, error) {
@@ -258,7 +262,8 @@ func (h *health) pulseOf(member raft.ServerID, reports map[raft.ServerID]report,
 	return p
 }
 
-// pulseSoon requests the members' pulses before the next tick. It never blocks.
+// pulseSoon makes health.run ask the other nodes for their health reports now, instead of at its next tick. It never
+// blocks.
 func (h *health) pulseSoon() {
 	wakeup.Send(h.pulseNow)
 }

@@ -18,7 +18,7 @@ var ErrDiverged = errors.New("the state differs from that of a majority")
 
 const agreementAlarm = "state hash"
 
-// vote records which members have which state hash at one checkpoint.
+// vote compares the hashes of the nodes' states at one Raft index. It records which nodes reported which hash.
 type vote struct {
 	index   uint64
 	members map[uint64][]raft.ServerID // the members that reported each hash, in the configuration's order
@@ -51,8 +51,8 @@ func (h *health) checkHashes(servers []raft.Server, reports map[raft.ServerID]re
 	h.alarms.raise(agreementAlarm, latest.String())
 }
 
-// tellPatience is how long a node with a wrong state waits for the others to hear of it,
-// before it stops.
+// tellPatience is how long a node whose state differs from the majority's state tries to tell the other nodes, before
+// it stops.
 const tellPatience = 500 * time.Millisecond
 
 // stopDiverged stops this node because its state differs from the majority's state. It first sends its hash to the
@@ -87,7 +87,8 @@ func (h *health) stopDiverged(own core.Checkpoint, v vote, servers []raft.Server
 	h.fail(fmt.Errorf("%w: %w: %s; this is %s", ErrDiverged, store.ErrCorrupt, v, h.serverID))
 }
 
-// countVotes collects the hashes at one checkpoint, as far as they are known.
+// countVotes groups the nodes by the hash of their state at the Raft index own.Index. It leaves out nodes that have
+// reported no hash for that index.
 func (h *health) countVotes(own core.Checkpoint, servers []raft.Server, reports map[raft.ServerID]report) vote {
 	v := vote{index: own.Index, members: map[uint64][]raft.ServerID{}, voters: map[uint64]int{}}
 	for _, s := range servers {
@@ -112,7 +113,7 @@ func (h *health) countVotes(own core.Checkpoint, servers []raft.Server, reports 
 	return v
 }
 
-// against reports whether a majority of the voters has another hash.
+// against reports whether a majority of the voters agree on a state hash that differs from the given hash.
 func (v vote) against(own uint64) bool {
 	for hash, count := range v.voters {
 		if hash != own && count > v.all/2 {
@@ -122,7 +123,7 @@ func (v vote) against(own uint64) bool {
 	return false
 }
 
-// count is how many members told their hash.
+// count returns how many nodes have reported a state hash.
 func (v vote) count() int {
 	count := 0
 	for _, members := range v.members {
@@ -131,7 +132,7 @@ func (v vote) count() int {
 	return count
 }
 
-// String lists the members that have each hash.
+// String lists the cluster members that have each hash.
 func (v vote) String() string {
 	var parts []string
 	for hash, members := range v.members {

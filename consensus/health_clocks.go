@@ -12,7 +12,7 @@ import (
 const (
 	// MaxClockSkew is how far a node's clock may differ from the cluster's time before an alarm is raised.
 	MaxClockSkew = 500 * time.Millisecond
-	// The alarm is cleared when the skew falls below clockSkewOver.
+	// The alarm about a wrong clock is cleared when the skew falls below clockSkewOver.
 	clockSkewOver = 400 * time.Millisecond
 	// A clock reading is ignored if its measurement error exceeds maxClockError.
 	maxClockError = 250 * time.Millisecond
@@ -37,7 +37,7 @@ const (
 type clocks struct {
 	own   func() time.Time
 	began time.Time               // the monotonic clock counts from here
-	peers atomic.Pointer[[]int64] // anchors of the other nodes, in nanoseconds
+	peers atomic.Pointer[[]int64] // each other voter's clock minus this node's monotonic clock, in nanoseconds
 }
 
 func newClocks(own func() time.Time) *clocks {
@@ -46,10 +46,10 @@ func newClocks(own func() time.Time) *clocks {
 	return c
 }
 
-// elapsed is the monotonic clock, in nanoseconds.
+// elapsed returns the nanoseconds since c.began, measured with the monotonic clock.
 func (c *clocks) elapsed() int64 { return int64(time.Since(c.began)) }
 
-// now returns the time of the cluster in nanoseconds since 1970. It may go back.
+// now returns the time of the cluster in nanoseconds since 1970. A later call may return an earlier time.
 func (c *clocks) now() int64 {
 	var room [8]int64 // avoids a heap allocation
 	list, elapsed := append(room[:0], c.own().UnixNano()), c.elapsed()
@@ -91,9 +91,9 @@ func (h *health) checkClocks(servers []raft.Server, reports map[raft.ServerID]re
 	h.alarms.clearOthers(clockAlarm, subjects)
 }
 
-const clockAlarm = "clock of " // the prefix of the alarm's subject; a server id follows
+const clockAlarm = "clock of " // the prefix of the key that identifies the alarm; a server id follows
 
-// knowsClock reports whether the member's clock was read lately.
+// knowsClock reports whether the cluster member's clock was read lately.
 func (r *report) knowsClock(now time.Time) bool {
 	return !r.clockAt.IsZero() && now.Sub(r.clockAt) < maxClockAge
 }
@@ -111,9 +111,9 @@ func (h *health) clockSkew(member raft.ServerID, reports map[raft.ServerID]repor
 }
 
 // awaitClocks makes a new leader read the voters' clocks before it stamps any entry. Stamps never decrease, so one
-// stamp from a fast clock would freeze the stamps until the real time catches up. Usually the node has already read
-// the clocks as a follower. It waits briefly for all reachable voters, and longer for a majority, which includes
-// itself.
+// stamp from a fast clock would freeze the stamps until the real time catches up. Usually the node has already read the
+// clocks as a follower. Otherwise it waits briefly for the clocks of all reachable voters, and longer for a majority of
+// the clocks, counting its own.
 func (h *health) awaitClocks(r *raft.Raft) {
 	began := time.Now()
 	h.pulseSoon()
@@ -145,8 +145,8 @@ func (h *health) awaitClocks(r *raft.Raft) {
 	}
 }
 
-// countClocks returns the number of voters, and how many of them have a known clock. down counts the remaining
-// voters to which a request has failed after since.
+// countClocks returns the number of voters, and how many of them have a known clock. The third result counts the
+// remaining voters that have failed to answer since the given time.
 func (h *health) countClocks(servers []raft.Server, reports map[raft.ServerID]report, since time.Time) (voters, known, down int) {
 	for _, s := range servers {
 		if s.Suffrage != raft.Voter {

@@ -13,19 +13,20 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// disagreementFile preserves a disagreement across restarts. It could not be detected again: the diverged node has
-// stopped, and the checkpoint that showed the difference is no longer kept.
+// disagreementFile lists the nodes whose state differs from this node's state, so that the alarm survives a restart.
+// The difference could not be detected again: the differing node has stopped, and the compared hashes are no longer
+// kept.
 const disagreementFile = "differing.json"
 
-// disagreement lists the members whose state differs from this node's, each with the last checkpoint that showed the
-// difference. A member stays listed, even if it has stopped, until it agrees at a later checkpoint or leaves the
-// cluster. Only health.run uses this type.
+// disagreement lists the nodes whose state differs from this node's state. For each node it keeps the last comparison
+// of state hashes that showed the difference. A node stays listed, even if it has stopped, until a later hash matches
+// or it leaves the cluster. Only health.run uses this type.
 type disagreement struct {
 	byMember map[raft.ServerID]vote
-	saved    []byte // content of the file; nil: there is none
+	saved    []byte // the content of disagreementFile, or nil if that file does not exist
 }
 
-// loadDisagreement reads the disagreement from the data directory.
+// loadDisagreement reads the saved list of nodes whose state differs from this node's state.
 func (h *health) loadDisagreement() (err error) {
 	d, rows := &h.lastCheck.disagreement, map[raft.ServerID]voteRow{}
 	if d.saved, err = h.loadNote(disagreementFile, &rows); err != nil {
@@ -37,13 +38,14 @@ func (h *health) loadDisagreement() (err error) {
 	return nil
 }
 
-// voteRow is the part of a vote that is saved, to be shown to people.
+// voteRow is the stored form of one comparison of the nodes' state hashes. It has only the fields that the alarm shows.
 type voteRow struct {
 	Index   uint64                     `json:"index"`
 	Members map[uint64][]raft.ServerID `json:"members"` // the key is the state hash
 }
 
-// save writes the disagreement, if it has changed.
+// save writes the list of nodes with a differing state to disagreementFile, if the list has changed. It removes the
+// file if the list is empty.
 func (d *disagreement) save(gens generations) error {
 	path := filepath.Join(gens.dir, disagreementFile)
 	if len(d.byMember) == 0 {
@@ -78,7 +80,7 @@ func (d *disagreement) put(id raft.ServerID, v vote) {
 	d.byMember[id] = v
 }
 
-// update records which members agree with this node at one checkpoint, and which differ.
+// update records which nodes have the same state hash as this node at one Raft index, and which nodes differ.
 func (d *disagreement) update(own core.Checkpoint, v vote) {
 	for hash, members := range v.members {
 		for _, id := range members {

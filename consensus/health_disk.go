@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// The default reserve is maxDiskReserve or a twentieth of the disk, whichever is less.
+	// The reserve is the disk space that a node keeps free. By default it is maxDiskReserve or a twentieth of the disk,
+	// whichever is less.
 	maxDiskReserve      = 512 << 20
 	diskReserveFraction = 20
 	diskMarginFraction  = 8
@@ -25,7 +26,7 @@ type diskSpace struct {
 // low reports whether free space is below the reserve, or has not yet recovered by a safe margin.
 func (d diskSpace) low() bool { return d.total > 0 && (d.free < d.reserve || d.tight) }
 
-// shortage says how a low disk is short of space.
+// shortage describes, for an alarm or an error, how much free space a nearly full disk should have.
 func (d diskSpace) shortage() string {
 	if d.free < d.reserve {
 		return fmt.Sprintf("below its reserve of %d MiB", d.reserve>>20)
@@ -34,17 +35,17 @@ func (d diskSpace) shortage() string {
 }
 
 // recoveryThreshold returns the free space at which a low disk counts as recovered: the reserve plus a margin. Without
-// the margin, each truncated file would admit writes for a second, and the leadership would keep moving between nearly
-// full nodes.
+// the margin, each deleted log file would allow writes again for a second, and the leadership would keep moving between
+// nearly full nodes.
 func (d diskSpace) recoveryThreshold() uint64 { return d.reserve + d.reserve/diskMarginFraction }
 
 // disk measures the data directory's file system.
 type disk struct {
 	space   func() (free, total uint64, err error) // see Config.DiskSpace
-	reserve uint64                                 // 0: the default
+	reserve uint64                                 // bytes to keep free; 0 selects the default
 	alarms  *alarms
 
-	measuring sync.Mutex // held while latest is measured and stored
+	measuring sync.Mutex // held while the disk is measured and the result is stored
 	latest    atomic.Pointer[diskSpace]
 }
 

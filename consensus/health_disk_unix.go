@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// diskOf measures the file system that a directory is on. Free is the space for a
-// process without privileges.
+// diskOf returns the free and total bytes of the file system that holds dir. It counts as free only the space that a
+// process without privileges can use.
 func diskOf(dir string) (free, total uint64, err error) {
 	var s syscall.Statfs_t
 	if err := syscall.Statfs(dir, &s); err != nil {

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// The round-trip time to a member is the shortest of its last tripSamples pulses. Load and new
-	// connections make single pulses slow, so the time is unknown until there are minTripSamples.
+	// The round-trip time to a node is the shortest duration of the last tripSamples health checks. Load and new
+	// connections can make a single check slow, so the time counts as unknown until minTripSamples checks are done.
 	tripSamples    = 60
 	minTripSamples = 3
 	// tripsPerTimeout is how many round trips Raft's timeouts should last. The leader sends a heartbeat only
@@ -18,19 +18,19 @@ const (
 	tripsPerTimeout = 6
 )
 
-// RoundTrip is the network's round-trip time between two members, as measured by the member From.
+// RoundTrip is the network's round-trip time between two cluster members, as measured by the member From.
 type RoundTrip struct {
 	From, To string // server ids
 	Time     time.Duration
 }
 
-// addTrip records how long the member took to answer a request for its pulse.
+// addTrip records how long a node took to answer a health check. It keeps the last tripSamples durations.
 func (r *report) addTrip(took time.Duration) {
 	r.trips = slices.Concat(r.trips[max(0, len(r.trips)+1-tripSamples):], []time.Duration{took})
 }
 
-// checkDistances publishes the round-trip times to the other parts of the node. A member that is down keeps
-// its last time, because the election after a leader's crash needs it.
+// checkDistances publishes the round-trip times to the other parts of the node. It keeps the last measured time of a
+// node that is down, because the election after a leader's crash needs that time.
 func (h *health) checkDistances(servers []raft.Server, reports map[raft.ServerID]report) {
 	byMember := map[raft.ServerID]time.Duration{}
 	for member, r := range reports {
@@ -53,7 +53,8 @@ func (h *health) checkDistances(servers []raft.Server, reports map[raft.ServerID
 	h.distances.quorum.Store(int64(h.distances.toNearest(voters/2+1, answering)))
 }
 
-// roundTrips returns the times that this node has measured, and the times that the other members have reported.
+// roundTrips returns the network round-trip times that this node has measured, and the times that the other members
+// have reported.
 func (h *health) roundTrips(servers []raft.Server, reports map[raft.ServerID]report) (list []RoundTrip) {
 	for _, from := range servers {
 		measured := reports[from.ID].roundTrips

@@ -14,8 +14,8 @@ import (
 // has reported that it supports a higher level. So no node gets a command that it does not know, in whatever order
 // nodes are upgraded. A binary that does not support the cluster's level does not start.
 
-// checkFeatureLevel raises the cluster's level if all members support a higher level. The level does not rise while any
-// member fails to report.
+// checkFeatureLevel raises the cluster's feature level if all nodes support a higher level. The level does not rise
+// while any node fails to send its health report.
 func (h *health) checkFeatureLevel(servers []raft.Server, reports map[raft.ServerID]report) {
 	if !h.leads() || time.Since(h.lastCheck.raised) < pulseInterval {
 		return
@@ -29,7 +29,8 @@ func (h *health) checkFeatureLevel(servers []raft.Server, reports map[raft.Serve
 	h.writes.submitInternal(func(waiter uint64) []byte { return core.FeatureCommit(level, waiter) }, logRefusal(h.logger, "raise the feature level"))
 }
 
-// commonLevel returns the highest feature level that all members support, or 1 if a member has not reported recently.
+// commonLevel returns the highest feature level that all cluster members support, or 1 if a member has not reported
+// recently.
 func (h *health) commonLevel(servers []raft.Server, reports map[raft.ServerID]report) uint32 {
 	level := h.level
 	for _, s := range servers {

@@ -12,10 +12,9 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// pulse is a node's report on itself, for which each other node asks every second.
-// On the wire it is a protobuf message; a reader ignores fields that it does not
-// know, so that nodes of two versions understand each other while a cluster is
-// upgraded:
+// pulse is a node's health report, for which each other node asks every second. It is sent as a protobuf message. A
+// reader ignores unknown fields, so that nodes of two versions understand each other during an upgrade. The field
+// numbers are:
 //
 //	1 version, 1   2 server id   3 clock, nanoseconds since 1970   4 stalled
 //	5 free, 6 total, 7 reserved bytes of the data directory's disk
@@ -32,7 +31,7 @@ type pulse struct {
 	feature  uint32 // highest feature level that the node's binary supports
 
 	checkpoint core.Checkpoint // the node's newest state hash
-	erased     event.Position  // see Pulse.Erased
+	erased     event.Position  // the position of the last erasure that the node has completed
 	tailed     bool            // readers wait for new events, so the leader tells the node of each commit at once
 
 	archives bool // the node has an archive
@@ -41,8 +40,8 @@ type pulse struct {
 	roundTrips map[raft.ServerID]time.Duration // from the node to the other members
 }
 
-// pulseVersion goes up when the meaning of a field changes, which it never
-// should: new fields need no new version.
+// pulseVersion is the format version of a health report. It must rise if the meaning of a field changes, which should
+// never happen. New fields need no new version.
 const pulseVersion = 1
 
 // append appends the encoded pulse to dst.

@@ -18,17 +18,17 @@ type followers struct {
 	byMember map[raft.ServerID]matched
 }
 
-// matched records a member's match index at the time of its last progress.
+// matched records how far a follower's log matched the leader's log when the follower last made progress.
 type matched struct {
 	match  uint64
 	behind uint64 // the leader's commit index at that time, which the member must reach
 	since  time.Time
 }
 
-const replicationAlarm = "replication to " // followed by a server id
+const replicationAlarm = "replication to " // the prefix of the alarm's key; a server id follows
 
-// checkReplication raises an alarm for each member that answers heartbeats but receives no entries. It ignores members
-// that do not answer, because they are simply down.
+// checkReplication raises an alarm for each cluster member that answers heartbeats but receives no entries. It ignores
+// members that do not answer, because they are simply down.
 func (h *health) checkReplication(r *raft.Raft, servers []raft.Server) {
 	if r.State() != raft.Leader {
 		h.lastCheck.followers.byMember = nil

@@ -12,19 +12,19 @@ import (
 
 const (
 	pulseInterval = time.Second
-	// pulseFresh is the age after which a member's last pulse is too old to rely on.
+	// pulseFresh is the age after which a node's last health report (pulse) is too old to rely on.
 	pulseFresh = 5 * time.Second
 )
 
-// reports are the last pulses of the other members.
+// reports holds the latest health report of each other node.
 type reports struct {
 	mu       sync.Mutex
 	byMember map[raft.ServerID]*report
 	news     chan struct{} // closed and replaced when a report arrives or a request fails
 }
 
-// report is the last pulse of one member. Its times use this node's monotonic clock, so changes of the system time do
-// not affect them.
+// report holds the latest health report (pulse) of one other node. Its times use this node's monotonic clock, so
+// changes of the system time do not affect them.
 type report struct {
 	pulse
 	since   time.Time // when this node began to ask the member
@@ -32,12 +32,14 @@ type report struct {
 	clockAt time.Time // when the member's clock was last read accurately enough; zero if never
 	anchor  int64     // the member's clock at clockAt minus this node's monotonic clock; see clocks
 	asked   time.Time // when the pending request was sent; zero if none is pending
-	failed  time.Time // when the last request failed; zero: it was answered
+	failed  time.Time // when the last request failed; zero if the last request was answered
 
-	// checkpoints has the member's reported state hashes, oldest first. The slice is replaced, never changed in place.
+	// checkpoints has the cluster member's reported state hashes, oldest first. The slice is replaced, never changed in
+	// place.
 	checkpoints []core.Checkpoint
 
-	// trips are the durations of the last requests for a pulse, oldest first. The slice is replaced, never changed.
+	// trips are the durations of the last health checks sent to the node, oldest first. The slice is replaced, never
+	// changed.
 	trips []time.Duration
 }
 
@@ -45,8 +47,8 @@ func newReports() *reports {
 	return &reports{byMember: map[raft.ServerID]*report{}, news: make(chan struct{})}
 }
 
-// keep drops the reports of nodes that have left the cluster, and returns the members to ask for a pulse now. It leaves
-// out members whose last request is still pending.
+// keep drops the reports of nodes that have left the cluster, and returns the nodes to ask for a health report now. It
+// leaves out nodes that have not answered the last request yet.
 func (b *reports) keep(servers []raft.Server, self raft.ServerID, now time.Time) []raft.ServerID {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -70,8 +72,8 @@ func (b *reports) keep(servers []raft.Server, self raft.ServerID, now time.Time)
 	return ask
 }
 
-// take ends the pending request to a member, and applies update, if not nil, to the member's report. It ignores a
-// member that was removed meanwhile.
+// take records that the request for a node's health report has ended. It calls the update callback, if that is not nil,
+// with the node's stored report. It ignores a node that was removed meanwhile.
 func (b *reports) take(member raft.ServerID, update func(r *report)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -87,7 +89,8 @@ func (b *reports) take(member raft.ServerID, update func(r *report)) {
 	b.news = make(chan struct{})
 }
 
-// tell records a checkpoint that a member sent without being asked.
+// tell records a state hash that another node sent without being asked. A node does that before it stops because its
+// state differs.
 func (b *reports) tell(member raft.ServerID, told core.Checkpoint) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -11,26 +11,26 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-const spaceAlarm = "disk of " // followed by a server id
+const spaceAlarm = "disk of " // the prefix of the alarm's key; a server id follows
 
 // voterSpace summarizes the free disk space of the voters.
 type voterSpace struct {
 	voters  int
-	keeping []raft.Server // the other voters that are known to have their reserve free
-	self    bool          // this node has its reserve free
+	keeping []raft.Server // the other voters that are known to have enough free disk space
+	self    bool          // this node has enough free disk space
 	low     []string      // a description of each voter that is low on space
 	asked   bool          // a newer report from another voter is expected soon
 }
 
 // checkSpace decides whether this node admits writes. A full disk stops a node, and full disks on a majority stop the
-// cluster. So writes are refused unless a majority of the voters, including the leader, have their reserve free. The
-// reserve leaves room for log truncation, snapshots, retention and the cluster's own commands.
+// cluster. So writes are refused unless a majority of the voters, including the leader, have a minimum of free disk
+// space. This reserve leaves room for log truncation, snapshots, retention and the cluster's own commands.
 //
 // If no disk is low, checkSpace refuses nothing, and leaves unreachable voters to Raft. If any disk is low, an
 // unreachable voter counts as having no space.
 //
-// While pulse requests are pending, the last decision stays. This node knows at once that its own disk is full, but its
-// data about the other disks is a second old.
+// While this node waits for newer health reports, the last decision stays. This node knows at once that its own disk is
+// full, but its data about the other disks is a second old.
 func (h *health) checkSpace(servers []raft.Server, reports map[raft.ServerID]report) {
 	space := h.space(servers, reports)
 	if len(space.low) > 0 && space.asked {
@@ -50,7 +50,7 @@ func (h *health) checkSpace(servers []raft.Server, reports map[raft.ServerID]rep
 	}
 }
 
-// enough reports whether a majority of the voters have their reserve free. This node need not be among them.
+// enough reports whether a majority of the voters have the required free disk space. This node need not be among them.
 func (s *voterSpace) enough() bool {
 	keeping := len(s.keeping)
 	if s.self {
@@ -62,7 +62,8 @@ func (s *voterSpace) enough() bool {
 // String describes the voters that are low on space.
 func (s *voterSpace) String() string { return strings.Join(s.low, "; ") }
 
-// space counts the voters that have their reserve free, and raises an alarm for each member that is low on space.
+// space counts the voters that have the required free disk space, and raises an alarm for each member that is low on
+// space.
 func (h *health) space(servers []raft.Server, reports map[raft.ServerID]report) *voterSpace {
 	s := &voterSpace{self: !h.disk.latest.Load().low()}
 	now := time.Now()

@@ -16,8 +16,8 @@ import (
 // establishPause is the wait before a new leader retries its first command, if Raft refused it.
 const establishPause = 10 * time.Millisecond
 
-// leader is the part of a node that works while it leads: it begins the leadership and runs the
-// loops that only the leader has.
+// leader is the part of a node that works only while the node is the leader. It commits the first entry of each new
+// term, and runs the leader's background loops.
 type leader struct {
 	shared
 	sessionTTL time.Duration
@@ -35,14 +35,14 @@ func newLeader(s shared, cfg Config, writes leaderWrites, health leaderHealth) *
 	return &leader{shared: s, sessionTTL: cfg.SessionTTL, settings: cfg.firstSettings(), health: health, writes: writes}
 }
 
-// leaderHealth gives the leader the cluster's time and feature level; see health.
+// leaderHealth gives the leader the cluster's time and feature level. The type health implements it.
 type leaderHealth interface {
 	Now() int64
 	awaitClocks(r *raft.Raft)
 	firstLevel(r *raft.Raft) []byte
 }
 
-// leaderWrites takes the leader's commits; see writes.
+// leaderWrites lets the leader propose its own commits. The type writes implements it.
 type leaderWrites interface {
 	proposeIn(term uint64)
 	stamp() core.EntryHeader
@@ -71,7 +71,7 @@ func (l *leader) watchLeadership(r *raft.Raft) {
 	}
 }
 
-// lead starts the work that only the leader does. resign stops it and waits for its end.
+// lead starts the work that only the leader does. The returned function stops that work and waits for it to end.
 func (l *leader) lead() (resign func()) {
 	ctx, cancel := context.WithCancel(l.lifetime)
 	var running sync.WaitGroup
@@ -131,8 +131,8 @@ func (l *leader) establish(r *raft.Raft) bool {
 	return false
 }
 
-// expireSessions ends the sessions that have been idle for the TTL. Apply checks each session again, and keeps it if it
-// was used in the meantime.
+// expireSessions ends the client sessions that have been idle for sessionTTL. When the commit is applied, each session
+// is checked again, and stays if it was used in the meantime.
 func (l *leader) expireSessions() {
 	if !l.leads() {
 		return
@@ -162,7 +162,7 @@ func logRefusal(logger *slog.Logger, what string) func([]byte, *event.Error) {
 	}
 }
 
-// awaitResume waits until the cluster is not paused. It returns false if ctx ends first.
+// awaitResume waits while the cluster is paused after a restore. It returns false if ctx ends first.
 func (l *leader) awaitResume(ctx context.Context) bool {
 	for told := false; ; told = true {
 		changed := l.progress.watch()

@@ -17,8 +17,9 @@ type oldStreams struct {
 	after     string
 }
 
-// dropStreams examines the next streams of runs, and deletes the streams that have no events left. If the commit fails,
-// for lack of a leader or of disk space, the next search finds these streams again.
+// dropStreams examines the next batch of the streams that hold the histories of workflow runs, and deletes the streams
+// that have no events left. If the commit fails, for lack of a leader or of disk space, the next search finds these
+// streams again.
 func (l *leader) dropStreams() {
 	if !l.leads() || l.core.Load().Paused() {
 		return

@@ -33,18 +33,19 @@ func (l *leader) retain() {
 }
 
 const (
-	// A retention rule is evaluated ruleSteps times within its maximum age, and at least once every ruleStep. It is not
-	// evaluated at every tick, because each evaluation may cost a commit.
+	// A retention rule sets a maximum age for some events. The leader evaluates the rule ruleSteps times within that
+	// age, and at least once every ruleStep. The rule is not evaluated at every tick, because each evaluation may cost
+	// a commit.
 	ruleSteps = 20
 	ruleStep  = time.Minute
 )
 
-// ruleCheckTimes has the time at which each retention rule was last evaluated. A rule whose age was changed counts as
-// new.
+// ruleCheckTimes has the time at which each retention rule was last evaluated. If a rule's maximum age changes, it
+// counts as a new rule and is evaluated at once.
 type ruleCheckTimes map[core.Rule]int64
 
-// applyRetentionRules applies the retention rules: for each rule, the leader proposes the position up to which its
-// events have expired.
+// applyRetentionRules applies the retention rules, which set a separate maximum age for some streams or event types.
+// For each rule, the leader proposes the position up to which the matching events have expired.
 func (l *leader) applyRetentionRules() {
 	if !l.leads() || l.core.Load().Paused() {
 		return
@@ -78,7 +79,7 @@ func (l *leader) applyRetentionRules() {
 		through := rule.Through
 		rule.Through = 0
 		if through-before[rule] >= core.MaxNeedsLooked {
-			delete(looks, rule) // the search for needed events may have been cut short: go on at the next tick
+			delete(looks, rule) // the search for events that readers need may have hit its limit; resume next tick
 		}
 	}
 	l.looks = looks

@@ -50,7 +50,7 @@ func newMembers(s shared, cfg Config, peers membersNetwork, files *files, writes
 	}
 }
 
-// open loads the members' addresses that were saved before the restart.
+// open loads the cluster members' addresses that were saved before the restart.
 func (ms *members) open() error {
 	if _, err := ms.loadNote(rosterFile, &ms.roster); err != nil {
 		return err
@@ -70,7 +70,7 @@ type self struct {
 	election      time.Duration // Raft's election timeout
 }
 
-// membersNetwork is the part of the Network that members use.
+// membersNetwork has the methods of Network that the type members uses.
 type membersNetwork interface {
 	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
 	Introduce(ctx context.Context, address string, own Introduction) (Introduction, error)
@@ -78,7 +78,7 @@ type membersNetwork interface {
 	Match(id raft.ServerID) uint64
 }
 
-// executor executes the commits that change the membership; see writes.
+// executor executes the commits that change the cluster's membership. The type writes implements it.
 type executor interface {
 	submitInternal(build func(waiter uint64) []byte, done func(result []byte, err *event.Error))
 	execute(ctx context.Context, build func(waiter uint64) []byte) error
@@ -115,9 +115,9 @@ func (ms *members) hasVote() (bool, error) {
 	return slices.Contains(members, InspectedMember{ServerID: string(ms.serverID), Voter: true}), err
 }
 
-// refuseRemoved refuses the calls of a node that was removed from the cluster. Only introductions
-// skip this check, so that the node learns of its removal. An unknown node is accepted: this node
-// may lag behind, and the caller may be the new leader.
+// refuseRemoved refuses the calls of a node that was removed from the cluster. Only the Introduction message skips this
+// check, so that the caller learns of its removal. An unknown node is accepted: this node may lag behind, and the
+// caller may be the new leader.
 func (ms *members) refuseRemoved(from raft.ServerID) error {
 	view := ms.core.View()
 	defer view.Close()

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-// maxHeard limits how many servers' addresses are remembered, because any caller can introduce itself.
+// maxHeard limits how many servers' addresses are remembered, because any caller can report a server id and an address.
 const maxHeard = 1024
 
 // addresses tracks the Raft addresses of the other servers. Server ids never change, but addresses may, even all at
@@ -38,7 +38,7 @@ func newAddresses(own string, peers []Peer, roster []string) *addresses {
 	return &addresses{own: own, peers: peers, roster: roster, latest: map[raft.ServerID]string{}, told: map[raft.ServerID]string{}}
 }
 
-// of returns the address of a server, empty if it is not known.
+// of returns the most reliable known Raft address of a server, or "" if no address is known.
 func (a *addresses) of(id raft.ServerID) string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -79,8 +79,8 @@ func (a *addresses) toldOf(members []IntroducedMember) {
 	}
 }
 
-// committed records the addresses in the replicated state. An address that changes while this node runs is treated as
-// current. The addresses found at startup may be outdated.
+// committed takes the nodes' addresses from the replicated state. An address that changes while this node runs is
+// treated as current. The addresses found at startup may be outdated.
 func (a *addresses) committed(members []core.Member) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

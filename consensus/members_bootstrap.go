@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/core"
 )
 
-// How often a node that has not found its cluster asks again.
+// discoverInterval is how often a node asks its peers again while it has not found its cluster.
 const discoverInterval = 200 * time.Millisecond
 
 // ErrForeignDisk means that the cluster has a member with this node's name but a different data directory. This node's
@@ -63,7 +63,7 @@ const (
 )
 
 // decide asks each peer once, and decides whether this empty node joins a cluster, creates one, or waits. If the
-// decision is keepWaiting, why gives the reason.
+// decision is keepWaiting, the second result gives the reason.
 func (ms *members) decide() (d decision, why string, err error) {
 	if ms.self.seeds != nil {
 		return joinAsNew, "", nil
@@ -103,8 +103,8 @@ func (ms *members) decide() (d decision, why string, err error) {
 }
 
 // decideAmong decides what an empty node does if a peer already belongs to a cluster. The node may join only if the
-// cluster's bootstrap was interrupted, or if the node is expected as a replacement. Only the leader's answer can rule
-// that out, because another member may not have applied all acknowledged entries yet.
+// cluster's bootstrap was interrupted, or if the node is expected as a replacement. The node gives up only if the
+// leader itself denies both, because another member may not have applied all acknowledged entries yet.
 func (ms *members) decideAmong(in Introduction) (d decision, why string, err error) {
 	if in.Leader != in.ServerID && !in.knows(ms.serverID) && !in.Expected {
 		if in, why = ms.introduceToLeader(in); why != "" {
@@ -126,8 +126,8 @@ func (ms *members) decideAmong(in Introduction) (d decision, why string, err err
 	return keepWaiting, "", fmt.Errorf("%w: %s has no member %q; start it with --join and the API URL of a member", ErrNotMember, in.ServerID, ms.self.name)
 }
 
-// introduceToLeader exchanges introductions with the leader that another node names. If that
-// fails, why is the reason.
+// introduceToLeader takes another node's Introduction, and asks the leader named there for its own Introduction. If
+// that fails, the second result gives the reason.
 func (ms *members) introduceToLeader(by Introduction) (leader Introduction, why string) {
 	unknown := by.ServerID + " does not know this disk, and the cluster has no leader that could take it in"
 	i := slices.IndexFunc(by.Members, func(m IntroducedMember) bool { return m.ServerID == by.Leader })
@@ -151,7 +151,7 @@ func (ms *members) firstConfiguration() raft.Configuration {
 		configuration.Servers = append(configuration.Servers, raft.Server{
 			Suffrage: raft.Voter,
 			ID:       raft.ServerID(ms.introductions[p.Name].ServerID),
-			Address:  raft.ServerAddress(ms.introductions[p.Name].ServerID), // see transport.Config.ID
+			Address:  raft.ServerAddress(ms.introductions[p.Name].ServerID), // the transport resolves ids
 		})
 	}
 	return configuration

@@ -19,8 +19,9 @@ func (ms *members) RemoveMember(ctx context.Context, server string, force bool) 
 	return r.Server, ms.awaitChange(ctx, r.Number)
 }
 
-// ExpectReplacement lets the next node that joins under name replace the member server. An empty name means the
-// member's own name. It returns the member's server id, and is safe to repeat.
+// ExpectReplacement announces that a new node will replace a cluster member. The argument server is the member's name
+// or server id. The next node that joins with the given name replaces that member. An empty name means the member's own
+// name. The call returns the member's server id, and is safe to repeat.
 func (ms *members) ExpectReplacement(ctx context.Context, server, name string) (string, error) {
 	r, err := ms.askLeader(ctx, memberRequest{Op: memberExpect, Server: server, Name: name})
 	return r.Server, err

@@ -16,8 +16,8 @@ const (
 	// changePatience is how long a membership change waits for a node that does not answer. Then the change is
 	// abandoned, so that another can begin.
 	changePatience = time.Minute
-	// anyConfiguration tells Raft not to check which configuration a step is based on. Only the leader's driver changes
-	// the configuration, and it reads the configuration anew before each step.
+	// anyConfiguration tells Raft to change its configuration without checking for a concurrent change. That is safe:
+	// only the leader's driveChanges loop changes the configuration, and it reads it again before each change.
 	anyConfiguration = 0
 )
 
@@ -26,15 +26,15 @@ const (
 type driver struct {
 	members *members
 	term    uint64
-	since   time.Time // when this node was first seen leading in term
+	since   time.Time // when this node was first seen leading in this term
 	number  uint64    // number of the current change
 	stuck   time.Time // since when the change has been blocked; zero if it is not
 	catchUp catchUp
 	told    string
 }
 
-// driveChanges runs the driver. While no change is pending, it sleeps until an entry is applied. It misses nothing,
-// because each change and each leader's term begins with an entry.
+// driveChanges carries out changes of the cluster's membership while this node leads. While no change is pending, it
+// sleeps until an entry is applied. It misses nothing, because each change and each leader's term begins with an entry.
 func (ms *members) driveChanges() {
 	defer ms.tasks.Done()
 	ticker := time.NewTicker(changeInterval)
@@ -61,7 +61,7 @@ func (ms *members) driveChanges() {
 	}
 }
 
-// tick takes the next step of the pending change, and reports whether a change is pending.
+// tick takes the next step of the pending membership change, and reports whether a change is pending.
 func (d *driver) tick() (busy bool, err error) {
 	ms := d.members
 	if !ms.leads() {
@@ -100,7 +100,7 @@ func (d *driver) silent(id raft.ServerID) (silent, answers bool) {
 	return !answers && time.Since(d.since) > deadAfter, answers
 }
 
-// decide gathers the facts and decides the next step.
+// decide chooses the next step of a membership change, from the current condition of the joining and the leaving node.
 func (d *driver) decide(c core.Change, known knownMembers) step {
 	ms := d.members
 	newID, oldID := raft.ServerID(c.New), raft.ServerID(c.Old)
@@ -120,7 +120,8 @@ func (d *driver) decide(c core.Change, known knownMembers) step {
 	return nextStep(c.Kind, f)
 }
 
-// take executes one step. If the step's outcome is unknown, the next tick learns it from Raft's configuration.
+// take executes one step of a membership change. If the step's outcome is unknown, the next tick learns it from Raft's
+// configuration.
 func (d *driver) take(c core.Change, known knownMembers, s step) error {
 	ms, r := d.members, d.members.raft.Load()
 	if s.do != stepWait {
@@ -146,7 +147,7 @@ func (d *driver) take(c core.Change, known knownMembers, s step) error {
 	return d.wait(c, known, s)
 }
 
-// wait logs why the change cannot continue. It abandons a change that has been stuck for changePatience.
+// wait logs why a membership change cannot continue. It abandons a change that has been stuck for changePatience.
 func (d *driver) wait(c core.Change, known knownMembers, s step) error {
 	if s.why != d.told {
 		d.told = s.why
@@ -177,7 +178,8 @@ func (d *driver) configure(future raft.IndexFuture) error {
 	return nil
 }
 
-// end commits the end of a change. reason is empty if the change succeeded, and otherwise says why it was abandoned.
+// end commits the end of a membership change. The argument reason is empty if the change succeeded, and otherwise says
+// why it was abandoned.
 func (d *driver) end(c core.Change, known knownMembers, reason string) error {
 	ms := d.members
 	removed := ""

@@ -11,24 +11,24 @@ import (
 )
 
 const (
-	introduceInterval = 200 * time.Millisecond // time between introductions while no leader is known
+	introduceInterval = 200 * time.Millisecond // how often a node without a leader contacts the other nodes
 	// seekInterval is how often a node checks that it still knows a leader, and how often a leader checks for silent
-	// members. A node without a leader also waits this long before it asks its seeds for more addresses.
+	// members. A node without a leader also waits this long before it asks Config.Seeds for more addresses.
 	seekInterval = time.Second
-	introduceFor = time.Second // timeout of one introduction
+	introduceFor = time.Second // timeout of one exchange of Introduction messages
 )
 
 // ErrRemoved means that this node was removed from the cluster. Its id can never be used again. The node can join as a
 // new member after its data directory is deleted.
 var ErrRemoved = errors.New("this node was removed from the cluster")
 
-// discoverPeers lets nodes find each other again after their addresses change. A node without a leader introduces
-// itself to all members, and a leader to the members that do not answer. The node stops if an answer says that it was
-// removed.
+// discoverPeers lets nodes find each other again after their addresses change. A node without a leader sends its id and
+// address to all other nodes. A leader sends them to the nodes that do not answer. The node stops if an answer says
+// that it was removed.
 func (ms *members) discoverPeers() {
 	defer ms.tasks.Done()
 	var alone time.Time  // since when no leader has been known; zero if a leader is known
-	sought := time.Now() // when the seeds or the silent members were last asked
+	sought := time.Now() // when Config.Seeds or the nodes that do not answer were last asked
 	for pause := time.Duration(0); ms.pause(pause); {
 		pause = introduceInterval
 		if ids, leaderless := ms.unreached(); leaderless {
@@ -58,7 +58,7 @@ func (ms *members) discoverPeers() {
 func (ms *members) unreached() (ids []raft.ServerID, leaderless bool) {
 	r := ms.raft.Load()
 	if r == nil {
-		return nil, false // the search for the cluster is under way
+		return nil, false // Raft has not started, because the node is still looking for its cluster
 	}
 	_, leader := r.LeaderWithID()
 	leading := r.State() == raft.Leader
@@ -77,8 +77,8 @@ func (ms *members) unreached() (ids []raft.ServerID, leaderless bool) {
 	return ids, false
 }
 
-// introduceTo exchanges introductions at every possible address of the given servers. If seek is true, it also tries
-// the addresses from the seeds.
+// introduceTo sends this node's id and address to every possible address of the given servers. If the argument seek is
+// true, it also tries the addresses from Config.Seeds. It stops this node if a reply says that it was removed.
 func (ms *members) introduceTo(ids []raft.ServerID, seek bool) {
 	targets := ms.addresses.all(ids)
 	if seek && ms.self.seeds != nil {
@@ -97,7 +97,8 @@ func (ms *members) introduceTo(ids []raft.ServerID, seek bool) {
 	calls.Wait()
 }
 
-// introduceAt exchanges introductions with the node at an address.
+// introduceAt sends this node's Introduction (its id, address and view of the cluster) to the node at an address. It
+// returns that node's Introduction, and remembers the addresses in it.
 func (ms *members) introduceAt(address string) (Introduction, error) {
 	own, err := ms.introduction()
 	if err != nil {

@@ -7,12 +7,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Introduction is a message between nodes outside Raft: who the sender is, where it
-// is reached, and its knowledge of the cluster.
+// Introduction is the message by which nodes find each other, outside Raft. It has the sender's id and address, and
+// says what the sender knows about the cluster.
 type Introduction struct {
 	ServerID string   `json:"server_id"`
 	Address  string   `json:"address"`         // the sender's advertised Raft address
-	Empty    bool     `json:"empty,omitempty"` // nothing in raft log or state
+	Empty    bool     `json:"empty,omitempty"` // the sender has no Raft log entries and no state
 	Peers    []string `json:"peers,omitempty"` // NAME=HOST:PORT, sorted by name
 
 	// Leader is the leader's server id, or empty if it is unknown. A new leader names itself only after it has applied
@@ -32,12 +32,13 @@ type IntroducedMember struct {
 	Address  string `json:"address,omitempty"`
 }
 
-// knows reports whether a server is among the members.
+// knows reports whether the sender lists the given server as a member of its cluster.
 func (in Introduction) knows(id raft.ServerID) bool {
 	return slices.ContainsFunc(in.Members, func(m IntroducedMember) bool { return m.ServerID == string(id) })
 }
 
-// Introduce answers a node that introduces itself.
+// Introduce records the address of a calling node, and returns this node's own Introduction. The reply also says
+// whether the caller was removed from the cluster, or is expected as a replacement.
 func (ms *members) Introduce(caller Introduction) (Introduction, error) {
 	in, err := ms.introduction()
 	if err != nil || caller.ServerID == "" {
@@ -85,7 +86,7 @@ func (ms *members) isSoleMember() bool {
 	return r != nil && len(r.GetConfiguration().Configuration().Servers) == 1 && ms.votes()
 }
 
-// introduction returns this node's own Introduction.
+// introduction builds the message that tells other nodes this node's id, address and view of the cluster.
 func (ms *members) introduction() (Introduction, error) {
 	empty, err := ms.isEmpty()
 	if err != nil {

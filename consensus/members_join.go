@@ -16,8 +16,8 @@ import (
 // leader may have abandoned the change meanwhile.
 const joinAgain = time.Second
 
-// requestJoin asks the cluster once to add this node. An error is a final refusal. Otherwise why gives the reason to
-// retry, or is empty if the cluster has accepted the node.
+// requestJoin asks the cluster once to add this node. An error is a final refusal. Otherwise the returned string gives
+// the reason to retry, or is empty if the cluster has accepted the node.
 //
 // It finds the leader through any member that answers. It asks the leader because the other nodes may have an outdated
 // list of members.
@@ -71,7 +71,8 @@ func (ms *members) askToJoin(leader raft.ServerID) (why string, err error) {
 	return joinVerdict(err)
 }
 
-// joinVerdict classifies a refused request to join as temporary (why) or permanent (final).
+// joinVerdict classifies the error of a request to join the cluster. It returns a temporary failure as a string, and a
+// permanent refusal as an error. Both results are empty if err is nil.
 func joinVerdict(err error) (why string, final error) {
 	var refused *event.Error
 	if err == nil || !errors.As(err, &refused) {
@@ -95,7 +96,7 @@ func textOf(err error) string {
 	return err.Error()
 }
 
-// seeds are the raft addresses to ask.
+// seeds returns the Raft addresses at which this node looks for its cluster.
 func (ms *members) seeds() []string {
 	found := ms.addresses.all(nil)
 	if ms.self.seeds != nil {
@@ -128,6 +129,6 @@ func (ms *members) keepJoining() error {
 	return nil
 }
 
-// hasPeers reports whether this node's settings or its roster file name any other node. It does not rely on the
-// addresses in the state, because the state may be damaged.
+// hasPeers reports whether this node's settings or its saved addresses (members.json) name any other node. It does not
+// rely on the addresses in the state, because the state may be damaged.
 func (ms *members) hasPeers() bool { return ms.self.seeds != nil || len(ms.addresses.all(nil)) > 0 }

@@ -66,8 +66,7 @@ func (k knownMembers) find(name string) (raft.ServerID, error) {
 	return "", event.Errorf(event.CodeInvalid, "%q is the name of several members; use one of these server ids: %s", name, strings.Join(named, ", "))
 }
 
-// gone returns a removed server of this name or server id, empty if there is
-// none.
+// gone returns the id of a removed server with the given name or server id, or "" if there is none.
 func (k knownMembers) gone(name string) string {
 	for id := range k.removed {
 		if id == name || nodeName(raft.ServerID(id)) == name {
@@ -113,8 +112,8 @@ func voters(servers []raft.Server) int {
 	return count
 }
 
-// losesQuorum says why these servers would have no quorum now, empty if they
-// have one.
+// losesQuorum checks whether a cluster of the given servers would have a quorum now. It returns "" if a majority of the
+// voters answer. Otherwise it returns a message that names the silent voters.
 func (ms *members) losesQuorum(servers []raft.Server) string {
 	answering := 0
 	var silent []string

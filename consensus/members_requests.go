@@ -17,12 +17,12 @@ import (
 type memberRequest struct {
 	Op      string `json:"op"`                // one of the constants below
 	Server  string `json:"server"`            // name or server id
-	Address string `json:"address,omitempty"` // join: raft address
-	Replace string `json:"replace,omitempty"` // join: name or server id of the member to replace
-	Feature uint32 `json:"feature,omitempty"` // join: highest feature level that the node supports
-	Epoch   string `json:"epoch,omitempty"`   // join: epoch of the node's state, if it has a state
-	Name    string `json:"name,omitempty"`    // expect: name of the new node; empty means the old name
-	Force   bool   `json:"force,omitempty"`   // remove: even if the quorum is lost
+	Address string `json:"address,omitempty"` // for memberJoin: the node's Raft address
+	Replace string `json:"replace,omitempty"` // for memberJoin: name or server id of the member to replace
+	Feature uint32 `json:"feature,omitempty"` // for memberJoin: highest feature level that the node supports
+	Epoch   string `json:"epoch,omitempty"`   // for memberJoin: epoch of the node's state, if it has a state
+	Name    string `json:"name,omitempty"`    // for memberExpect: name of the new node; empty means the old name
+	Force   bool   `json:"force,omitempty"`   // for memberRemove: remove the node even if the quorum is lost
 	By      string `json:"by,omitempty"`      // principal who asks; see AskedBy
 }
 
@@ -33,13 +33,13 @@ const (
 	memberForget = "forget" // cancels memberExpect
 )
 
-// memberReply is the leader's answer.
+// memberReply is the leader's answer to a memberRequest.
 type memberReply struct {
 	Server string `json:"server,omitempty"` // id of the server that the request referred to
 	Number uint64 `json:"number,omitempty"` // number of the pending change; 0 if there is nothing to wait for
 }
 
-// askMember sends a request about members to the leader, which may be this node.
+// askMember sends a request for a membership change to the leader, which may be this node.
 func (ms *members) askMember(ctx context.Context, leader raft.ServerID, q memberRequest) (memberReply, error) {
 	if leader == ms.serverID {
 		return ms.changeMembers(ctx, q)
@@ -132,7 +132,7 @@ func (ms *members) changeMembers(ctx context.Context, q memberRequest) (memberRe
 func (ms *members) beginJoin(ctx context.Context, known knownMembers, q memberRequest) (memberReply, error) {
 	id := raft.ServerID(q.Server)
 	if level := ms.core.Load().FeatureLevel(); q.Feature < level {
-		// The joining node learns the cluster's level from its next introduction, and then stops.
+		// The joining node learns the cluster's feature level when it next contacts a node, and then stops.
 		return memberReply{}, event.Errorf(event.CodeUnavailable, "the cluster has feature level %d, but the binary of %s supports only up to %d; upgrade that node", level, id, q.Feature)
 	}
 	if epoch := ms.core.Load().Meta().Epoch.String(); q.Epoch != "" && q.Epoch != epoch {

@@ -16,7 +16,7 @@ import (
 // only hints.
 const rosterFile = "members.json"
 
-// saveRoster writes the members' addresses to rosterFile if they have changed. Only one goroutine calls it.
+// saveRoster writes the cluster members' addresses to rosterFile if they have changed. Only one goroutine calls it.
 func (ms *members) saveRoster(members map[string]core.Member) error {
 	roster := []string{}
 	for _, m := range members {
@@ -43,7 +43,7 @@ func (ms *members) saveRoster(members map[string]core.Member) error {
 // values.
 func (ms *members) advertise() {
 	if ms.resyncing() {
-		return // the placeholder state has no addresses
+		return // the state is an empty placeholder until the damaged state is replaced
 	}
 	members, err := ms.rows()
 	if err != nil {

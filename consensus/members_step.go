@@ -25,30 +25,30 @@ var stepNames = [...]string{"wait", "add as non-voter", "promote to voter", "rem
 
 func (k stepKind) String() string { return stepNames[k] }
 
-// step is the next step of a change. For stepWait, why gives the reason, and stuck is true if the change is blocked,
-// for example by a node that does not answer.
+// step is the next action in a membership change. If the action is stepWait, the field why gives the reason. The field
+// stuck is true if the change is blocked, for example by a node that does not answer.
 type step struct {
 	do    stepKind
 	why   string
 	stuck bool
 }
 
-// changeFacts decide the next step of a change. They are collected again before each step, so a new leader can continue
-// a change that another leader began.
+// changeFacts holds the facts that decide the next step of a membership change. They are collected again before each
+// step, so a new leader can continue a change that another leader began.
 type changeFacts struct {
-	new, old    raft.ServerSuffrage // absent: not in the configuration
+	new, old    raft.ServerSuffrage // voting status of the joining and the leaving node; absent for a non-member
 	newSilent   bool
 	caughtUp    bool
 	oldSilent   bool
 	oldAnswers  bool   // on a new leader, both oldSilent and oldAnswers may be false for a while
-	oldLeads    bool   // the old member leads and can hand over; a leader that cannot removes itself
+	oldLeads    bool   // the leaving node leads and can transfer the leadership; if it cannot, it removes itself
 	voters      int    // current number of voters
 	addLoses    string // why promoting the new member would lose the quorum, or ""
 	removeLoses string // why removing the old member would lose the quorum, or ""
 	force       bool
 }
 
-// nextStep decides how a change goes on.
+// nextStep returns the next step of a membership change, which adds, replaces or removes a node.
 //
 // A replacement never reduces the number of failures that the cluster tolerates. If the old member is silent, it is
 // removed before the new member is promoted, because with both as voters the quorum would be larger. If the old member

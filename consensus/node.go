@@ -23,7 +23,8 @@ type Node struct {
 	lock  *store.DirLock
 	peers *links
 
-	// The parts, in the order of their creation. Each part uses only the parts above it.
+	// These are the components (parts) of a node, in the order of their creation. Each part uses only the parts above
+	// it.
 	*succession
 	*writes
 	*files
@@ -63,7 +64,8 @@ func Open(cfg Config) (*Node, error) {
 	return n, nil
 }
 
-// newNode creates the parts in dependency order. Each constructor takes the other parts that it uses.
+// newNode creates the components (parts) of a node in dependency order. Each constructor takes the other parts that it
+// uses.
 func newNode(cfg Config) *Node {
 	s, peers := newShared(cfg), &links{}
 	succession := newSuccession(s, cfg, peers)
@@ -150,8 +152,8 @@ func (n *Node) close(ctx context.Context) error {
 	return errors.Join(err, n.release())
 }
 
-// HandOver passes the leadership on, if the node has it. First it uploads the last writes to the
-// archive, since the other nodes may be stopping too.
+// HandOver transfers the leadership to another node, if this node is the leader. First it uploads the last writes to
+// the archive, since the other nodes may be stopping too.
 func (n *Node) HandOver(ctx context.Context) {
 	n.archiving.drain(ctx)
 	n.succession.HandOver(ctx)
@@ -160,7 +162,7 @@ func (n *Node) HandOver(ctx context.Context) {
 // shutdownPatience is how long a stopping node waits for answers before it closes its connections.
 const shutdownPatience = 500 * time.Millisecond
 
-// halt ends everything that runs. Entries that were applied and not flushed are
+// halt stops Raft and all of the node's goroutines, without a flush. Entries that were applied and not flushed are
 // applied again from the log at the next start.
 func (n *Node) halt() {
 	n.stop()
@@ -193,7 +195,7 @@ func (n *Node) shutDown(r *raft.Raft) {
 	}
 }
 
-// release undoes open, in reverse order.
+// release closes the network and the files, and unlocks the data directory. This reverses the order of Node.open.
 func (n *Node) release() error {
 	var errs []error
 	if n.peers.Network != nil {

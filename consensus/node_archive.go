@@ -20,12 +20,12 @@ type ArchiveStatus struct {
 	ArchiveProgress
 	keeper.Report
 	Keep     time.Duration // how far back a restore can go
-	Problems []string      // alarms, failures and faults of objects
+	Problems []string      // the archive's alarms, failed operations, and faults found in its files
 	KeyID    string        // id of the key that encrypts new objects; empty if there is none
 }
 
-// ArchiveStatus reports on the archive. Unless brief is true, it lists the archive's objects. An error of that listing
-// appears in Problems.
+// ArchiveStatus reports on the archive. Unless the argument brief is true, it lists the archive's objects. An error of
+// that listing appears in Problems.
 func (n *Node) ArchiveStatus(ctx context.Context, brief bool) (ArchiveStatus, error) {
 	v := n.View()
 	settings, err := v.Archive()
@@ -85,7 +85,8 @@ func (n *Node) SetArchiveKeepNow(ctx context.Context, keep time.Duration) error 
 	if err := n.checkArchiveKeep(ctx, keep); err != nil {
 		return err
 	}
-	// Set the new period before clearing the undo record, because the current period may be too short by mistake.
+	// The undo record keeps the previous, longer period in force for a day. Set the new period before clearing that
+	// record, because the current period may be too short by mistake.
 	if err := n.commitArchiveKeep(ctx, keep); err != nil {
 		return err
 	}
@@ -107,9 +108,9 @@ func (n *Node) commitArchiveKeep(ctx context.Context, keep time.Duration) error 
 	return n.writes.execute(ctx, func(waiter uint64) []byte { return core.SettingCommit(core.SettingArchiveKeep, uint64(keep), waiter) })
 }
 
-// ResumeArchive makes this cluster the archive's only writer. It replaces the cluster that it was restored from, and
-// any other restored clusters. A restored cluster adopts the last writer's retention period, if that is longer. Call it
-// on the leader. It is safe to repeat.
+// ResumeArchive makes this cluster the archive's only writer. This cluster takes over from the cluster that it was
+// restored from, and from any other restored clusters. A restored cluster adopts the last writer's retention period, if
+// that is longer. Call ResumeArchive on the leader. It is safe to repeat.
 func (n *Node) ResumeArchive(ctx context.Context) error {
 	if n.uploads == nil {
 		return event.Errorf(event.CodeNotFound, "the leader has no archive; give all nodes the setting 'archive'")
@@ -136,7 +137,8 @@ func (n *Node) ResumeArchive(ctx context.Context) error {
 	return err
 }
 
-// awaitArchiveLevel waits until the node's state is current, and refuses a cluster with older nodes.
+// awaitArchiveLevel waits until this node has caught up with the leader. It then returns an error if the cluster's
+// feature level is too low for the archive.
 func (n *Node) awaitArchiveLevel(ctx context.Context) error {
 	if err := n.reads.Await(ctx, true, 0); err != nil {
 		return err

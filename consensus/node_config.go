@@ -57,7 +57,7 @@ type Config struct {
 	LogSegmentBytes  int           // size of each raft log file; default 32 MiB
 	TrailingLogBytes int64         // amount of raft log kept so that followers can catch up; default 128 MiB
 
-	CatchupRate   int64         // bytes per second of sealed segments sent to nodes that catch up; default 96 MiB
+	CatchupRate   int64         // bytes per second of journal files sent to nodes that catch up; default 96 MiB
 	ScrubRate     int64         // bytes per second that the background corruption check reads; default 4 MiB
 	ScrubInterval time.Duration // time between two complete corruption checks; default 24 h
 
@@ -78,15 +78,15 @@ type Config struct {
 	// not lead again until they have returned. If a function returns an error, the node stops.
 	Leading []func(context.Context, *Node) error
 
-	// Fatal ends the process with an exit code; it is called at most once and
-	// must not return in production. The node does nothing any more afterwards.
+	// Fatal exits the process with the given code after a fatal error. The node calls it at most once, and does no more
+	// work afterwards. In production it must not return.
 	Fatal func(code int, err error)
 
 	Logger     *slog.Logger // by default, logs are discarded
 	RaftLogger hclog.Logger // the Raft library's logger; by default, logs are discarded
 	Seam       fault.Seam   // injects faults in tests
 
-	// FeatureLevel and HashInterval are for tests, see CoreConfig.
+	// FeatureLevel and HashInterval are for tests; see core.Config.
 	FeatureLevel uint32
 	HashInterval uint64
 
@@ -155,7 +155,7 @@ func (c Config) normalise() (Config, error) {
 	}
 	c.Peers = slices.SortedFunc(slices.Values(c.Peers), func(a, b Peer) int { return cmp.Compare(a.Name, b.Name) })
 	if c.Window > core.MaxWindow {
-		// The cluster would reject this window and use the default instead.
+		// The cluster would reject a deduplication window of this size, and use the default instead.
 		return c, fmt.Errorf("consensus: Config.Window is %d, must be at most %d", c.Window, core.MaxWindow)
 	}
 	return c, c.checkPeers()
@@ -203,7 +203,7 @@ func (c Config) raftConfig(id raft.ServerID) *raft.Config {
 	return r
 }
 
-// firstSettings are the replicated settings with which a cluster begins.
+// firstSettings returns the commits that set the initial settings of a new cluster.
 func (c Config) firstSettings() [][]byte {
 	size := cmp.Or(c.SegmentBytes, core.DefaultSegmentBytes)
 	settings := [][]byte{core.SettingCommit(core.SettingSegmentBytes, uint64(size), 0)}
@@ -225,6 +225,6 @@ func (c Config) coreConfig() core.Config {
 	}
 }
 
-// beat returns the time between two heartbeats, by default 100 ms. This time counts as silence for the leader's
-// lease and for the followers' timeouts, so it must be well below both.
+// beat returns the time between two heartbeats, by default 100 ms. The leader's lease and the followers' timeouts keep
+// running between heartbeats, so this time must be well below both.
 func (c *Config) beat() time.Duration { return min(c.LeaseTimeout/2, c.HeartbeatTimeout*2/7) }

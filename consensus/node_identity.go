@@ -52,7 +52,8 @@ func HasIdentity(dir string) bool {
 	return err == nil
 }
 
-// loadIdentity reads the identity of the data directory, or gives it one.
+// loadIdentity reads the node's name and random id from the data directory. In a new directory it creates and stores
+// them.
 func loadIdentity(seam fault.Seam, dir, name string) (identity, error) {
 	id, err := readIdentity(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -71,7 +72,8 @@ func (i identity) foreign(dir, name string) error {
 	return fmt.Errorf("data directory %s belongs to node %q, not to %q; correct node-id or data-dir", dir, i.Name, name)
 }
 
-// readIdentity returns fs.ErrNotExist if no node has used the directory.
+// readIdentity reads the node's name and random id from the data directory. It returns fs.ErrNotExist if no node has
+// used the directory.
 func readIdentity(dir string) (identity, error) {
 	path := filepath.Join(dir, identityFile)
 	text, checked, err := store.ReadChecked(path)
@@ -100,9 +102,9 @@ func (i identity) write(seam fault.Seam, dir string) error {
 	return store.WriteChecked(seam, filepath.Join(dir, identityFile), text)
 }
 
-// confirm checks an identity that has no checksum against the servers that the state knows. An unknown id is no error,
-// because the node may still be joining. But an id that differs from a known id in only a few bytes is damaged, because
-// two random ids are never that similar.
+// confirm looks for damage in an identity file that has no checksum. It compares the file's id with the server ids in
+// the state. An unknown id is no error, because the node may still be joining. But an id that differs from a known id
+// in only a few bytes is damaged, because two random ids are never that similar.
 func (i identity) confirm(dir string, servers []raft.ServerID) (known bool, err error) {
 	if i.checked || slices.Contains(servers, i.ServerID()) {
 		return true, nil

@@ -19,9 +19,9 @@ import (
 
 // Inspection is the result of Inspect.
 type Inspection struct {
-	ServerID   string    // empty: the directory has no identity yet
-	Generation string    // directory in use
-	Meta       core.Meta // as of the last flush
+	ServerID   string    // empty if no node has started in the directory yet
+	Generation string    // the subdirectory with the current state and journal, such as data-000001
+	Meta       core.Meta // the state's metadata, as last written to the disk
 	Members    []InspectedMember
 	Rows       map[string]int // number of rows in each table of the state
 	Segments   []InspectedSegment
@@ -119,8 +119,8 @@ func (i *inspector) generation(context.Context) error {
 		return nil
 	}
 	i.Generation = filepath.Base(path)
-	// Report a mark of damage even if the files are intact, as after a fault in memory. The node never opens a marked
-	// generation again.
+	// Report a DAMAGED marker file even if the data is intact, as it may be after a fault in memory. The node never
+	// opens a directory with that marker again.
 	why, err := gens.marked(path)
 	if err != nil || why == "" {
 		return err
@@ -163,7 +163,7 @@ func (i *inspector) notes(context.Context) error {
 	return i.note(filepath.Join(generation, originFile), checkOrigin(generation, i.Meta.Index, i.Meta.Term))
 }
 
-// state reads every row of the state.
+// state reads and checks every row of the state file.
 func (i *inspector) state(ctx context.Context) error {
 	path := filepath.Join(i.dir, i.Generation, core.StateFile)
 	if i.Generation == "" {
@@ -209,7 +209,7 @@ func decodeServers(b []byte) (members []InspectedMember, err error) {
 	return members, nil
 }
 
-// journal reads every segment.
+// journal reads and checks every file (segment) of the journal.
 func (i *inspector) journal(ctx context.Context) error {
 	if i.Generation == "" {
 		return nil
@@ -239,7 +239,7 @@ func (i *inspector) journal(ctx context.Context) error {
 	return i.complete(dir)
 }
 
-// complete looks for segments that are missing.
+// complete checks that the journal's files cover all positions that the state expects. It records a gap in i.Damage.
 func (i *inspector) complete(dir string) error {
 	mark := i.Meta.Mark
 	if mark.Segment == 0 {

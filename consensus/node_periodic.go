@@ -5,17 +5,16 @@ import (
 )
 
 const (
-	// How often a node compares its addresses in the state with its real ones, and how
-	// often the leader looks for idle sessions.
+	// advertiseInterval is how often a node checks that the replicated state has its current addresses. sessionInterval
+	// is how often the leader looks for idle client sessions.
 	advertiseInterval = time.Second
 	sessionInterval   = 10 * time.Second
 	// How often the leader applies retention.
 	retentionInterval = time.Second
 )
 
-// maintain does the periodic work: it gives up submissions that nobody will answer,
-// tells the cluster this node's addresses, and on the leader ends idle sessions and
-// applies retention.
+// maintain does the node's periodic work. It times out commits that have waited too long for their result, and tells
+// the cluster this node's addresses. On the leader it also ends idle client sessions and applies retention.
 func (n *Node) maintain() {
 	defer n.tasks.Done()
 	addresses := time.NewTicker(advertiseInterval)

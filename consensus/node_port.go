@@ -50,8 +50,8 @@ func (n *Node) connect() (Network, error) {
 	return port{p}, nil
 }
 
-// answerHello answers another node's introduction on the raft port. from is the server id that the caller's
-// certificate proves, or "" if there is no such proof.
+// answerHello answers another node's Introduction message on the Raft port. The argument from is the server id that the
+// caller's certificate proves, or "" if there is no such proof.
 func (n *Node) answerHello(from raft.ServerID, introduction []byte) ([]byte, error) {
 	var caller Introduction
 	if err := json.Unmarshal(introduction, &caller); err != nil {
@@ -161,12 +161,12 @@ func (p port) Introduce(ctx context.Context, address string, own Introduction) (
 	return in, nil
 }
 
-// ReachesAPIs reports whether DialAPI reaches every member. Members of earlier versions are
-// called at their URLs.
+// ReachesAPIs reports whether all nodes support DialAPI. Nodes of earlier versions do not, so they must be called at
+// their API URLs.
 func (n *Node) ReachesAPIs() bool { return n.core.Load().FeatureLevel() >= feature.APIOverRaftPort }
 
-// DialAPI opens a connection to the API of another member, over its raft port. The connection is
-// closed when this node loses that member.
+// DialAPI opens a connection to the API of another node, over its raft port. The connection is closed when this node
+// finds that the other node has stopped answering.
 func (n *Node) DialAPI(ctx context.Context, serverID string) (net.Conn, error) {
 	return n.losses.dialUntilLost(ctx, raft.ServerID(serverID), n.peers.DialAPI)
 }

@@ -60,14 +60,15 @@ type RestoreConfig struct {
 	RaftAddress string // host:port where others will dial the node's raft port
 	// Paused suspends the cluster's background work, such as deliveries and schedules, until Node.Resume.
 	Paused bool
-	// NewSite gives the restored cluster a new cluster id.
+	// NewSite gives the restored cluster a new cluster id, so that linked clusters treat it as a different cluster.
 	NewSite bool
 	// Inspect is called with the restored state. If it returns an *event.Error with the code check_failed, the restore
 	// is undone, and the directory can be used for another restore.
 	Inspect func(*core.View) error
-	// Machines are told of the restore, see core.StateMachine.Restored.
+	// Machines holds the state machines that Restore notifies; see core.StateMachine.Restored.
 	Machines *core.Mux
-	// Fill writes state.db and journal/ of the backup into a directory. It may refuse as Inspect does.
+	// Fill writes state.db and journal/ of the backup into a directory. If it returns an error with the code
+	// check_failed, the restore is undone.
 	Fill func(ctx context.Context, seam fault.Seam, dir string) error
 
 	Seam   fault.Seam   // lets tests inject disk faults
@@ -81,8 +82,8 @@ type Restored struct {
 	Before      event.Epoch // the epoch of the cluster that was backed up
 	Index       uint64
 	First, Last event.Position
-	Sessions    int // number of sessions that the restore ended
-	Producers   int // number of named producers that the restore kept
+	Sessions    int // number of client sessions that the restore ended
+	Producers   int // number of named producers (permanent sessions) that the restore kept
 }
 
 // Restore creates the data directory of a one-node cluster, with the journal and the state of a backup and a new epoch.
@@ -110,8 +111,8 @@ func Restore(ctx context.Context, cfg RestoreConfig) (Restored, error) {
 	return restored, errors.Join(err, lock.Unlock())
 }
 
-// requireEmptyDir returns ErrNotEmpty if a directory holds anything but the lock, a marker
-// that was never completed, a file system's own lost+found, and the node's secrets.
+// requireEmptyDir returns ErrNotEmpty if a directory is not empty. It ignores the lock file, a half-written RESTORING
+// file, the file system's lost+found, and the node's secrets.
 func requireEmptyDir(dir string) error {
 	if err := refuseHalfRestored(dir); err != nil {
 		return err
@@ -183,7 +184,7 @@ func (cfg *RestoreConfig) undo(generation, marker string) error {
 }
 
 // begin opens the restored state and gives it a new epoch and membership. Opening also cuts off the journal's events
-// beyond the state.
+// that are newer than the state.
 func (cfg *RestoreConfig) begin(generation string, id raft.ServerID) (r Restored, term uint64, err error) {
 	state, err := core.Open(generation, core.Config{Machines: cfg.Machines, Seam: cfg.Seam, Logger: cfg.Logger})
 	if err != nil {
@@ -228,7 +229,7 @@ func (cfg *RestoreConfig) lineage(state *core.State, id raft.ServerID) (core.Lin
 	l := core.Lineage{
 		Self: core.Member{ServerID: string(id), RaftAddress: cfg.RaftAddress}, Paused: cfg.Paused,
 		Configuration: raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{
-			Suffrage: raft.Voter, ID: id, Address: raft.ServerAddress(id), // see transport.Config.ID
+			Suffrage: raft.Voter, ID: id, Address: raft.ServerAddress(id), // the transport resolves ids to addresses
 		}}}),
 	}
 	if cfg.NewSite {

@@ -13,14 +13,14 @@ import (
 // minRetentionAge prevents an age with the wrong unit from deleting the whole history at once.
 const minRetentionAge = time.Second
 
-// RetentionChange has the new values of retention's settings; nil: unchanged.
+// RetentionChange has new values for the retention settings. A nil field leaves its setting unchanged.
 type RetentionChange struct {
 	Age    *time.Duration
 	Bytes  *uint64
 	Events *uint64
 }
 
-// Check returns the *event.Error with which SetRetention refuses the change.
+// Check validates the change. It returns the *event.Error with which SetRetention would refuse the change, or nil.
 func (change RetentionChange) Check() error {
 	_, err := change.settings()
 	return err
@@ -68,8 +68,8 @@ func (n *Node) SetRetention(ctx context.Context, change RetentionChange) error {
 	return nil
 }
 
-// SetRule sets a retention rule, or removes it if its age is 0. Removing a rule does not bring deleted events back. The
-// call is safe to repeat.
+// SetRule sets a retention rule, which gives some streams or event types their own maximum age. An age of 0 removes the
+// rule. Removing a rule does not bring deleted events back. The call is safe to repeat.
 func (n *Node) SetRule(ctx context.Context, r core.Rule) error {
 	if err := CheckRule(r); err != nil {
 		return err
@@ -77,7 +77,8 @@ func (n *Node) SetRule(ctx context.Context, r core.Rule) error {
 	return n.writes.execute(ctx, func(waiter uint64) []byte { return core.SetRuleCommit(r, waiter) })
 }
 
-// CheckRule validates a retention rule without the cluster's state. It returns the *event.Error that SetRule would.
+// CheckRule validates a retention rule without the cluster's state. It returns the *event.Error that SetRule would
+// return.
 func CheckRule(r core.Rule) error {
 	if r.StreamPrefix == "" && r.TypePrefix == "" {
 		return event.Errorf(event.CodeInvalid, "a rule of retention needs a prefix of streams, of types, or both")
@@ -123,7 +124,8 @@ func (n *Node) purge(ctx context.Context, stream string, before event.Revision) 
 	if err := n.purgeDependents(ctx, stream, before); err != nil || d.To == 0 {
 		return err
 	}
-	// Take a new view without the dependent events, whose loss has already been reported.
+	// Read the state again, now that purgeDependents has deleted the dependent events. Their readers have already been
+	// notified, and must not be notified twice.
 	v = n.View()
 	plan, err := v.PlanPurge(stream, before, d.To)
 	v.Close()
@@ -134,8 +136,8 @@ func (n *Node) purge(ctx context.Context, stream string, before event.Revision) 
 }
 
 // Erase removes purged and expired events from the disks of all nodes. It also removes leftover data of deleted keys,
-// runs and dead letters from the state. Each node works in the background. A member has finished when its Pulse reports
-// the returned position, or a later position.
+// runs and dead letters from the state. Each node works in the background. A node has finished when Pulse.Erased in its
+// status is the returned position, or a later position.
 func (n *Node) Erase(ctx context.Context) (event.Position, error) {
 	id, err := uuid.NewV7()
 	if err != nil {
@@ -148,7 +150,7 @@ func (n *Node) Erase(ctx context.Context) (event.Position, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := n.reads.Await(ctx, true, 0); err != nil { // another node may have executed it
+	if err := n.reads.Await(ctx, true, 0); err != nil { // catch up, since another node may have executed the commit
 		return 0, err
 	}
 	v := n.View()

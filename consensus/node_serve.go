@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Serve answers another node's request; reply may be called from any goroutine. from is the
-// node's server id if its certificate proves it, else "".
+// Serve answers another node's request. It may call the reply callback from any goroutine. The argument from is the
+// sender's server id if its certificate proves that id, and otherwise "".
 func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([]byte)) {
 	// A peer may remember this node as the leader while it starts or stops.
 	if n.raft.Load() == nil || !n.beginTask() {
@@ -68,8 +68,9 @@ func (n *Node) Serve(from raft.ServerID, kind byte, payload []byte, reply func([
 	}
 }
 
-// withCommitNotice wraps reply, so that the leader also sends its commit index to the followers at once. The follower
-// that gets the reply needs that index, because it waits until it has applied the log.
+// withCommitNotice wraps the reply callback, so that the leader also sends its commit index to the followers at once.
+// The follower that gets the reply needs that index, because it must apply the committed entries before it answers its
+// client.
 func (n *Node) withCommitNotice(reply func([]byte)) func([]byte) {
 	return func(b []byte) {
 		n.files.news.Urge()

@@ -32,13 +32,13 @@ type Status struct {
 	Paused       bool              // the cluster starts no work by itself until Node.Resume
 	Diverged     bool              // some member's state differs from this node's
 	Change       *core.Change      // the membership change in progress, or nil
-	Expected     map[string]string // maps the name of each expected node to the server id that it replaces
+	Expected     map[string]string // maps the name of each announced replacement node to the id that it replaces
 	NotReady     string            // why the node should get no requests, or empty if it is ready
 	Alarms       []string          // faults that need an operator
 	Scrub        Scrub
 	// PrivateAlarms holds the alarms that a caller needs a permission to read. The key is the index in Alarms.
 	PrivateAlarms map[int]core.PrivateAlarm
-	// RoundTrips has the round-trip times between the members, as far as they are measured.
+	// RoundTrips has the round-trip times between the cluster members, as far as they are measured.
 	RoundTrips []RoundTrip
 	// Warnings describe settings that do not suit this cluster. Unlike alarms, they report no fault.
 	Warnings []string
@@ -64,7 +64,7 @@ type Pulse struct {
 	Age          time.Duration // time since the member's last report
 	ClockKnown   bool
 	ClockSkew    time.Duration // how far its clock is ahead of the cluster's time
-	Stalled      bool          // a write of its raft log hangs
+	Stalled      bool          // a write to the node's Raft log is taking too long
 	DiskFree     uint64        // free bytes on the data directory's disk; all Disk fields are 0 if unknown
 	DiskTotal    uint64
 	DiskReserve  uint64
@@ -116,7 +116,7 @@ func (n *Node) windowAge() time.Duration {
 	return max(0, time.Duration(n.health.clocks.now()-oldest.Record().Stamp))
 }
 
-// addMembers adds the members and any pending membership change to s.
+// addMembers adds the cluster members and any pending membership change to s.
 func (n *Node) addMembers(s *Status, r *raft.Raft) error {
 	members, err := n.members.rows()
 	if err != nil {
@@ -189,11 +189,12 @@ func (n *Node) Ready() error {
 	return err
 }
 
-// View pins the state and the journal as of one moment. It must be short-lived:
-// no network I/O while it is open.
+// View returns a consistent, read-only view of the state and the journal. Close the view soon, and do no network I/O
+// while it is open.
 func (n *Node) View() *core.View { return n.core.View() }
 
-// Alarm raises an alarm about a subject, or updates its description. The alarm appears in the log and the status.
+// Alarm raises an alarm or updates its description. The argument subject is the key that identifies the alarm. The
+// alarm appears in the log and the status.
 func (n *Node) Alarm(subject, what string) { n.alarms.raise(subject, what) }
 
 // PrivateAlarm is like Alarm, but callers need a permission to read the description.
@@ -201,12 +202,13 @@ func (n *Node) PrivateAlarm(subject string, alarm core.PrivateAlarm) {
 	n.alarms.raisePrivate(subject, alarm)
 }
 
-// ClearAlarm ends the alarm of a subject.
+// ClearAlarm ends the alarm that was raised with the given key.
 func (n *Node) ClearAlarm(subject string) { n.alarms.clear(subject) }
 
-// ClearAlarms ends the alarms whose subjects begin with kind and are not in keep.
+// ClearAlarms ends a group of alarms. The argument kind is the prefix of their keys (subjects). The argument keep lists
+// the keys of the alarms that stay.
 func (n *Node) ClearAlarms(kind string, keep []string) { n.alarms.clearOthers(kind, keep) }
 
-// Quarantined returns the number of items in the node's quarantine. Damage restarts a node and
-// resets its counters, but these items stay until a person deletes them.
+// Quarantined returns the number of damaged files and directories in the node's quarantine folder. Corruption makes a
+// node restart, which resets its counters. These items, however, stay until an operator deletes them.
 func (n *Node) Quarantined() (int, error) { return n.gens.quarantined() }

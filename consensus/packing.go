@@ -24,9 +24,9 @@ const (
 	packPause = time.Minute
 )
 
-// packing is the part of a node that rewrites sealed segments of the journal. It compresses each segment soon after it
-// is sealed, and any older uncompressed segments in between. It also removes erased events (packing_erase.go), and
-// writes the segments' summaries.
+// packing is the part of a node that rewrites the journal's completed files (sealed segments). It compresses each
+// segment soon after it is completed, and otherwise works on older uncompressed segments. It also removes erased events
+// (packing_erase.go), and writes a Bloom filter for each segment so that reads can skip it.
 type packing struct {
 	shared
 	room   func(self raft.ServerID) diskSpace
@@ -60,8 +60,8 @@ func (p *packing) run() {
 	}
 }
 
-// summarizeOne writes the summary (a Bloom filter) of one segment. It then pauses for as long as that took, to limit
-// the load if many segments lack a summary.
+// summarizeOne writes the summary of one journal segment: a Bloom filter that lets reads skip the segment. summarizeOne
+// then pauses for as long as that took, to limit the load if many segments lack a summary.
 func (p *packing) summarizeOne(ctx context.Context) (more bool, err error) {
 	state, began := p.core.Load(), time.Now()
 	if more, err = state.Journal().Summarize(); !more {
@@ -79,7 +79,8 @@ func (p *packing) summarizeOne(ctx context.Context) (more bool, err error) {
 // node. Other errors are harmless, and the call may be retried.
 func (p *packing) packOne(ctx context.Context) (more bool, err error) {
 	state := p.core.Load()
-	// Use the feature level on disk. It must stop an older binary before that binary reads a compressed segment.
+	// Use the feature level that is already on disk. Only that level keeps an older binary, which cannot read
+	// compressed segments, from starting after a crash.
 	durable := state.Durable()
 	if durable.Feature < feature.PackedSegments || !p.hasRoom() {
 		return false, nil
@@ -111,7 +112,7 @@ func (p *packing) written(ctx context.Context, state *core.State, err error) err
 	return err
 }
 
-// hasRoom reports whether the disk can hold a second copy of a segment without using its reserve.
+// hasRoom reports whether the disk can hold a second copy of a segment and still keep its reserve of free space.
 func (p *packing) hasRoom() bool {
 	d := p.room(p.serverID)
 	return d.total == 0 || d.free >= d.reserve+core.DefaultSegmentBytes

@@ -9,11 +9,12 @@ import (
 	"github.com/edri-io/edri/store"
 )
 
-// keepUpFactor is 2 because the rate limiter counts each byte twice: when it is written and when it is checked.
+// keepUpFactor is how many bytes the rate limiter counts for each byte that is compressed. It counts each byte twice:
+// when the byte is written and when it is checked.
 const keepUpFactor = 2
 
-// awaitedByArchive returns the oldest segment that cannot be uploaded yet because it is not compressed. It returns
-// false on a follower, because only the leader uploads.
+// awaitedByArchive returns the oldest segment that cannot be uploaded to the archive yet because it is not compressed.
+// It returns false on a follower, because only the leader uploads.
 func (p *packing) awaitedByArchive(state *core.State) (log.SegmentInfo, bool) {
 	if !p.archived || !p.leads() {
 		return log.SegmentInfo{}, false
@@ -39,9 +40,9 @@ func (p *packing) awaitedByArchive(state *core.State) (log.SegmentInfo, bool) {
 	return log.SegmentInfo{}, false
 }
 
-// keepUp returns a rate limiter that lets compression keep up with new events. The segment is finished before the same
-// number of new events has arrived. Each new event lets some bytes pass without delay, and only the remaining bytes
-// wait for the usual limiter.
+// keepUp returns a rate limiter that lets the compression of a journal segment keep up with new events. A segment with
+// n events is finished before n new events have arrived. Each new event lets some bytes pass without delay. Only the
+// remaining bytes wait for the limiter in the argument usual.
 func keepUp(segment log.SegmentInfo, last func() event.Position, usual store.Pace) store.Pace {
 	perEvent := keepUpFactor * segment.Bytes / int64(segment.Last-segment.First+1)
 	start := last()

@@ -24,7 +24,8 @@ func (p *packing) erase(ctx context.Context) error {
 	if erasure <= state.Erased() || state.Durable().Mark.Segment < erasure {
 		return nil
 	}
-	// awaitCopies also runs before eraseRows, so that the slow search of the rows is not repeated while copies exist.
+	// awaitCopies appears twice. Its first call keeps the slow search in eraseRows from being repeated while a backup
+	// or a snapshot transfer delays the erasure.
 	for _, step := range []erasureStep{p.eraseJournal, p.awaitCopies, p.eraseRows, p.awaitCopies, p.wipeState} {
 		if done, err := step(ctx, state, erasure); !done || err != nil {
 			return p.written(ctx, state, err)
@@ -64,7 +65,7 @@ func (p *packing) eraseRows(ctx context.Context, state *core.State, erasure even
 		}
 		if err := p.writes.Propose(ctx, l.Op, l.Body); err != nil {
 			p.logger.Debug("deleted data was not removed from rows", "error", err)
-			break // the next call finds them again
+			break // the next call finds the remaining rows again
 		}
 	}
 	if len(leftovers) > 0 {
@@ -77,11 +78,12 @@ func (p *packing) eraseRows(ctx context.Context, state *core.State, erasure even
 	return true, nil
 }
 
-// erasedStagedTTL replaces stagedTTL during an erasure: staged segments are kept this long for a transfer to resume.
+// erasedStagedTTL is how long an erasure lets the downloaded segments of an interrupted snapshot transfer stay on disk,
+// so that the transfer can resume. Without an erasure, the longer stagedTTL applies.
 const erasedStagedTTL = time.Minute
 
-// awaitCopies reports whether all copies of the state and the journal are gone from the data directory. Backups,
-// snapshot transfers and replaced generations leave such copies. Copies made after eraseRows have no erased data.
+// awaitCopies reports whether all extra copies of the state and the journal are gone from the data directory. Backups,
+// snapshot transfers and replaced states leave such copies. Copies made after eraseRows have no erased data.
 func (p *packing) awaitCopies(context.Context, *core.State, event.Position) (bool, error) {
 	if err := p.files.staged.expire(time.Now(), erasedStagedTTL); err != nil {
 		return false, err

@@ -19,14 +19,14 @@ type reads struct {
 	peers     readsNetwork
 	resyncing func() bool  // reports whether the state is corrupt and has not been replaced yet
 	joins     bool         // this node joins an existing cluster
-	indexes   *readIndexes // set before shared.raft is set
+	indexes   *readIndexes // set before other goroutines can see the Raft instance
 	untilLost func(raft.ServerID) context.Context
 
 	tails    atomic.Int64              // the number of WaitBeyond calls in progress
 	lastTail atomic.Pointer[time.Time] // when the last WaitBeyond call returned
 }
 
-// readsNetwork is the part of the Network that reads use.
+// readsNetwork has the methods of Network that the type reads uses.
 type readsNetwork interface {
 	rounds
 	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
@@ -36,7 +36,8 @@ func newReads(s shared, cfg Config, peers readsNetwork, files *files, succession
 	return &reads{shared: s, peers: peers, resyncing: files.resyncing, joins: cfg.Seeds != nil, untilLost: succession.losses.untilLost}
 }
 
-// begin prepares to serve read indexes. It is called while the node starts Raft.
+// begin sets up r.indexes, which finds the Raft index that a linearizable read must wait for. The node calls begin
+// while it starts Raft.
 func (r *reads) begin(own leadership) {
 	r.indexes = &readIndexes{
 		raft: own, rounds: r.peers, ask: r.askTerm, local: r.serverID, established: r.progress.lastTerm,
@@ -44,8 +45,8 @@ func (r *reads) begin(own leadership) {
 	}
 }
 
-// Await waits until this node has applied position min. For a linearizable read, it also waits until the node has
-// applied every commit that was acknowledged before the call.
+// Await waits until this node has applied the events up to the given position. For a linearizable read, it also waits
+// until the node has applied every commit that was acknowledged before the call.
 func (r *reads) Await(ctx context.Context, linearizable bool, min event.Position) error {
 	if err := r.withoutState(); err != nil {
 		return err
@@ -91,8 +92,8 @@ func (r *reads) readError(err error) error {
 // afterwards includes these entries.
 func (r *reads) Applied() <-chan struct{} { return r.progress.watch() }
 
-// WhenApplied calls do as soon as this node has applied all entries that Raft has committed so far, which may be
-// immediately. On the leader, these entries include every acknowledged commit.
+// WhenApplied calls the given function as soon as this node has applied all entries that Raft has committed so far,
+// which may be immediately. On the leader, these entries include every acknowledged commit.
 func (r *reads) WhenApplied(do func()) {
 	committed := r.raft.Load().CommitIndex()
 	if applied, _ := r.progress.get(); applied >= committed {
@@ -121,7 +122,7 @@ func (r *reads) withoutState() error {
 	return nil
 }
 
-// WaitBeyond waits until this node has applied an event after position. While callers wait on a follower, the
+// WaitBeyond waits until this node has applied an event after the given position. While callers wait on a follower, the
 // leader notifies that follower of each commit immediately. The notifications start within a second.
 func (r *reads) WaitBeyond(ctx context.Context, position event.Position) error {
 	r.tails.Add(1)
@@ -158,8 +159,8 @@ func (r *reads) AwaitCluster(ctx context.Context) error {
 	}
 }
 
-// leaderReadIndex gets a read index from the current leader. The index covers every commit that was acknowledged
-// before the call.
+// leaderReadIndex asks the leader which Raft index this node must apply before it answers a linearizable read. The
+// index covers every commit that was acknowledged before the call.
 func (r *reads) leaderReadIndex(ctx context.Context) (uint64, error) {
 	own := r.raft.Load()
 	if own == nil {
@@ -185,7 +186,7 @@ func (r *reads) leaderReadIndex(ctx context.Context) (uint64, error) {
 		}
 		return parseNumberReply(got.reply)
 	case <-r.untilLost(leader).Done():
-		return r.leaderReadIndex(ctx) // another node leads
+		return r.leaderReadIndex(ctx) // the leader stopped answering and was replaced, so ask the new leader
 	case <-ctx.Done():
 		return 0, ctx.Err()
 	}
@@ -194,11 +195,11 @@ func (r *reads) leaderReadIndex(ctx context.Context) (uint64, error) {
 // establishPoll is the time between retries of a read while a new leader is not ready yet.
 const establishPoll = 5 * time.Millisecond
 
-// localReadIndex returns a read index on the leader. A new leader first waits until it has applied a command from
-// its own term.
+// localReadIndex runs on the leader, and returns the Raft index that a linearizable read must wait for. A new leader
+// first waits until it has applied a command from its own term.
 func (r *reads) localReadIndex(ctx context.Context) (uint64, error) {
 	for {
-		ready := r.leads() // check first, because the node may become ready just after get has failed
+		ready := r.leads() // check first, because the node may become ready just after r.indexes.get has failed
 		index, err := r.indexes.get(ctx)
 		own := r.raft.Load()
 		if err == nil || own == nil || own.State() != raft.Leader || ready || event.CodeOf(err) != event.CodeUnavailable {

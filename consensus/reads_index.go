@@ -11,14 +11,15 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// errLeadershipChanged fails a read round, because its answers are valid only in the term in which it began.
+// errLeadershipChanged means that the term or the leader changed while this node was confirming its leadership for a
+// read. The voters' answers are valid only in the term in which the node asked.
 var errLeadershipChanged = errors.New("leadership changed during the read round")
 
-// If the answers of a round are this late, the leader asks again and also sends heartbeats. Its first
-// messages may have been lost with a connection.
+// askAgain is how long the leader waits for the voters to confirm its leadership for a read. It then asks again and
+// also sends heartbeats, because a broken connection may have dropped its first messages.
 const askAgain = 100 * time.Millisecond
 
-// leadership is the part of raft.Raft that a read round needs.
+// leadership has the methods of raft.Raft that the leader needs to confirm its leadership for a read.
 type leadership interface {
 	State() raft.RaftState
 	CurrentTerm() uint64
@@ -27,7 +28,8 @@ type leadership interface {
 	GetConfiguration() raft.ConfigurationFuture
 }
 
-// rounds numbers this node's messages to its followers; see transport.Rounds.
+// rounds groups this node's messages to its followers into numbered rounds. The leader can then tell whether a follower
+// has answered a message that was sent after a read began. See transport.Rounds.
 type rounds interface {
 	// Begin starts a round: messages sent from now on belong to it.
 	Begin() uint64
@@ -41,10 +43,10 @@ type rounds interface {
 // readIndexes finds the index that a linearizable read has to wait for.
 //
 // raft.VerifyLeader is not enough, for two reasons. It counts answers to heartbeats that were sent before the read
-// arrived. And a new leader's commit index may be behind the last entry that the previous leader acknowledged. So
-// the leader must first apply a command from its own term (see established). Then it records its term and commit
-// index, and begins a round. The round succeeds if a majority of the voters answer messages of that round, and the
-// term has not changed at the end.
+// arrived. And a new leader's commit index may be behind the last entry that the previous leader acknowledged. So the
+// leader must first apply a command from its own term (see the field established). Then it records its term and commit
+// index, and begins a round of messages to the voters. The round succeeds if a majority of the voters answer messages
+// of that round, and the term has not changed at the end.
 //
 // In a round, the leader asks each voter for its term. The voter answers from memory. That costs a third as much as
 // a heartbeat, which passes through Raft on both nodes, and it is equally safe. A voter stores a newer term before
@@ -57,7 +59,7 @@ type rounds interface {
 type readIndexes struct {
 	raft   leadership
 	rounds rounds
-	// ask asks a voter for its term. done is called once, from any goroutine.
+	// ask asks a voter for its term. The done callback is called once, from any goroutine.
 	ask         func(id raft.ServerID, done func(term uint64, err error))
 	local       raft.ServerID
 	established func() uint64 // the term of the last command that was applied here
@@ -65,8 +67,8 @@ type readIndexes struct {
 	tasks       *sync.WaitGroup
 
 	mu          sync.Mutex
-	running     bool // run has not returned
-	overlapping int  // rounds that have their own goroutine
+	running     bool // the goroutine of readIndexes.run is active
+	overlapping int  // the number of leadership checks (rounds) that run in their own goroutines
 	waiting     []chan readIndex
 }
 
@@ -95,8 +97,8 @@ func (r *readIndexes) get(ctx context.Context) (uint64, error) {
 	}
 }
 
-// run serves rounds until no read waits. Each round is bounded in time, so that
-// the goroutine ends by itself.
+// run answers the waiting reads in batches, with one leadership check (round) for each batch. It returns when no read
+// waits. Each round has a timeout, so the goroutine ends by itself.
 func (r *readIndexes) run() {
 	defer r.tasks.Done()
 	for {
@@ -109,7 +111,7 @@ func (r *readIndexes) run() {
 			return
 		}
 		count, gap := r.distances.overlap()
-		if r.overlapping >= 2*count { // the quorum is near, or much slower than measured
+		if r.overlapping >= 2*count { // start no parallel round: the voters are near, or much slower than measured
 			r.mu.Unlock()
 			r.answer(batch)
 			continue
@@ -126,7 +128,7 @@ func (r *readIndexes) run() {
 	}
 }
 
-// answer runs one round, and sends its result to each of the reads.
+// answer confirms once that this node still leads. It then sends each read the Raft index to wait for, or the error.
 func (r *readIndexes) answer(reads []chan readIndex) {
 	index, err := r.round()
 	for _, result := range reads {
@@ -134,8 +136,8 @@ func (r *readIndexes) answer(reads []chan readIndex) {
 	}
 }
 
-// maxRound is the timeout of a round. It is much longer than the lease, so a leader that reaches no quorum for this
-// long has lost its leadership anyway.
+// maxRound is the timeout of a round, in which the leader asks the voters to confirm its leadership. It is much longer
+// than Raft's leader lease, so a leader that reaches no quorum for this long has lost its leadership anyway.
 const maxRound = 2 * time.Second
 
 func (r *readIndexes) round() (uint64, error) {
@@ -157,7 +159,7 @@ func (r *readIndexes) round() (uint64, error) {
 	return index, nil
 }
 
-// maxAnswers bounds the answers that a round has not read yet.
+// maxAnswers is how many of the voters' answers can be buffered until awaitQuorum reads them.
 const maxAnswers = 8
 
 func (r *readIndexes) awaitQuorum(round, term uint64) error {
@@ -210,8 +212,8 @@ type answeredTerm struct {
 	err  error
 }
 
-// askVoters asks the other voters for their terms. An answer that finds the channel full is dropped:
-// the round has ended, or will ask again.
+// askVoters asks the other voters for their terms. It drops an answer if the channel is full. That is harmless, because
+// awaitQuorum has either returned or will ask again.
 func (r *readIndexes) askVoters(voters []raft.ServerID, answers chan<- answeredTerm) {
 	for _, id := range voters {
 		if id == r.local {
@@ -226,8 +228,8 @@ func (r *readIndexes) askVoters(voters []raft.ServerID, answers chan<- answeredT
 	}
 }
 
-// quorum reports whether a majority of the voters has answered in the round. This node counts only if it is a
-// voter.
+// quorum reports whether a majority of the voters has confirmed this node's leadership in the given round of messages.
+// This node counts only if it is a voter.
 func (r *readIndexes) quorum(voters []raft.ServerID, confirmed map[raft.ServerID]bool, round uint64) bool {
 	answered := 0
 	for _, id := range voters {

@@ -15,8 +15,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// repair is the part of a node that looks for damage, fetches a damaged state from another
-// node, and writes backups.
+// repair is the part of a node that looks for corruption, replaces a damaged state with another node's copy, and writes
+// backups.
 type repair struct {
 	shared
 	level         uint32 // highest feature level that this binary supports
@@ -24,7 +24,7 @@ type repair struct {
 	scrubInterval time.Duration
 	members       peerFinder
 
-	resyncing      func() bool // the state is damaged and not fetched yet
+	resyncing      func() bool // reports whether the state is damaged and not replaced yet
 	flush          func() error
 	await          func(ctx context.Context, linearizable bool, min event.Position) error
 	room           func(self raft.ServerID) diskSpace
@@ -48,7 +48,7 @@ func newRepair(s shared, cfg Config, files *files, reads *reads, members peerFin
 	}
 }
 
-// peerFinder finds the nodes from which a damaged state can be fetched; see members.
+// peerFinder finds the nodes that can supply a replacement for a damaged state. The type members implements it.
 type peerFinder interface {
 	hasPeers() bool
 	seeds() []string
@@ -56,16 +56,17 @@ type peerFinder interface {
 	PeerAddress(id raft.ServerID) string
 }
 
-// markDamaged is called before the node stops because of corruption. It marks the generation, so that the next start
-// need not find the damage again. The returned error wraps ErrRestart if that start can repair the damage.
+// markDamaged is called before the node stops because of corruption. It writes a marker file into the state's
+// directory, so that the next start need not find the damage again. The returned error wraps ErrRestart if that start
+// can repair the damage.
 func (rp *repair) markDamaged(err error) error {
-	// The Raft log needs no mark, because every start checks it; see salvageLog.
+	// A damaged Raft log needs no marker file, because every start checks the log; see salvageLog.
 	inLog := errors.Is(err, raftlog.ErrCorrupt)
 	switch {
 	case rp.resyncing() || !inLog && !rp.members.hasPeers():
 		return err // a restart cannot repair the damage
 	case errors.Is(err, ErrDiverged):
-		return err // the disk is intact but apply gave a different result, so an operator must investigate
+		return err // the disk is intact, but the state differs from other nodes; an operator must investigate
 	}
 	if !inLog {
 		generation := filepath.Dir(rp.core.Load().Store().Path())
@@ -117,7 +118,7 @@ func (rp *repair) fetchStateFrom(address string) error {
 	case err != nil:
 		return err
 	case in.ServerID == string(rp.serverID):
-		return errNoImage // a seed may be this node's own address
+		return errNoImage // the list of addresses may include this node's own address
 	case in.Removed:
 		return fmt.Errorf("%w: %s reports the removal of %s", ErrRemoved, in.ServerID, rp.serverID)
 	case in.Feature > rp.level:

@@ -21,25 +21,26 @@ import (
 
 // BackupRequest configures a backup.
 type BackupRequest struct {
-	// Have maps the digests of sealed segments to the earlier backups that hold them. This backup omits these segments.
+	// Have maps the digests of completed journal segments to the earlier backups that hold them. This backup omits
+	// these segments.
 	Have map[[32]byte]backup.Ancestor
-	// Stale backs up the state that the node has applied, which works without a leader.
-	// Otherwise the backup has every commit that was acknowledged before the call.
+	// If Stale is true, the backup has the state that the node has applied, which works without a leader. Otherwise the
+	// backup has every commit that was acknowledged before the call.
 	Stale bool
 	// Rate limits reading, in bytes per second. 0 means no limit.
 	Rate int64
 }
 
-// maxBackupTries is how often a backup restarts because retention or a snapshot replaced its files
-// before anything was written.
+// maxBackupTries limits the attempts to collect a backup's files. An attempt fails if retention or a snapshot replaces
+// the files meanwhile. No output has been written at that point.
 const maxBackupTries = 5
 
 // Backup writes a backup of this node's state and journal at one position, while writes continue. It works on any node.
 // A node makes only one backup at a time.
 //
-// The state and the active segment are first copied to the staging directory, so that a slow w keeps no transaction
-// open. Sealed segments never change, and are hard-linked there, so that retention cannot delete them during the
-// backup.
+// The state and the last journal segment are first copied to a temporary directory, so that a slow writer w keeps no
+// transaction open. The earlier segments never change. They are hard-linked into that directory, so that retention
+// cannot delete them during the backup.
 func (rp *repair) Backup(ctx context.Context, r BackupRequest, w io.Writer) error {
 	if !rp.beginTask() {
 		return event.Errorf(event.CodeUnavailable, "the node is stopping")
@@ -82,7 +83,8 @@ func (rp *repair) takeBackup(ctx context.Context, r BackupRequest, w io.Writer) 
 	return nil
 }
 
-// flushAndStage stages a backup of all that the node has applied.
+// flushAndStage writes all applied changes to the disk, and then collects the files for a backup in a temporary
+// directory. It retries if the files are replaced meanwhile.
 func (rp *repair) flushAndStage(ctx context.Context, r BackupRequest) (*stagedBackup, error) {
 	for try := 1; ; try++ {
 		if err := rp.flush(); err != nil {
@@ -102,7 +104,8 @@ func (rp *repair) flushAndStage(ctx context.Context, r BackupRequest) (*stagedBa
 // errMoved means that retention or a snapshot removed files that the backup needed.
 var errMoved = event.Errorf(event.CodeUnavailable, "the journal's files were replaced during the backup; try again")
 
-// stagedBackup is a backup whose files are in the staging directory, safe from retention.
+// stagedBackup is a backup whose files are copied or linked into a temporary directory, where retention cannot delete
+// them.
 type stagedBackup struct {
 	dir      string
 	head     backup.Head
@@ -153,7 +156,8 @@ func (rp *repair) stageBackup(ctx context.Context, r BackupRequest) (_ *stagedBa
 	return s, s.stageSegments(state, pin.Meta.Mark, r, p)
 }
 
-// roomToStage refuses a backup whose temporary copies would use the disk reserve, because a full disk stops the node.
+// roomToStage refuses a backup whose temporary copies would use the disk space that the node must keep free, because a
+// full disk stops the node.
 func (rp *repair) roomToStage(state *core.State, pin *core.DurablePin) error {
 	need := uint64(pin.State.Size())
 	if mark := pin.Meta.Mark; mark.Segment > 0 {
@@ -172,10 +176,11 @@ func (rp *repair) roomToStage(state *core.State, pin *core.DurablePin) error {
 	return nil
 }
 
-// stageSegments stages the segments that hold the positions from mark.First to mark.Last.
+// stageSegments copies or links the journal segments with the positions mark.First to mark.Last into the backup's
+// temporary directory. It only lists the segments that an earlier backup holds.
 func (s *stagedBackup) stageSegments(state *core.State, mark log.Mark, r BackupRequest, p *pace.Pace) error {
 	used := map[string]bool{}
-	infos, err := state.Journal().Settle() // finishes sealing, since a backup may have only one unsealed segment
+	infos, err := state.Journal().Settle() // finalizes full segments, since only a backup's last segment may be open
 	if err != nil {
 		return err
 	}
@@ -200,7 +205,7 @@ func (s *stagedBackup) stageSegments(state *core.State, mark log.Mark, r BackupR
 		if info.Sealed {
 			entry.Digest = hex.EncodeToString(info.Digest[:])
 		} else {
-			// Events that a flush added since the state was pinned do not count.
+			// Leave out the events that are newer than the backup's copy of the state.
 			entry.Last = min(info.Last, mark.Last)
 			if entry.First == mark.Segment {
 				entry.Bytes = mark.SegmentBytes
@@ -229,14 +234,16 @@ func (s *stagedBackup) stageSegment(state *core.State, info log.SegmentInfo, p *
 	return nil
 }
 
-// segmentFile is the name of a segment's file within a generation.
+// segmentFile returns the path of the journal segment that begins at the given position. The path is relative to the
+// directory with the state file.
 func segmentFile(first event.Position) string {
 	return fmt.Sprintf("%s/%020d.seg", journalDir, uint64(first))
 }
 
 func (s *stagedBackup) path(name string) string { return filepath.Join(s.dir, filepath.Base(name)) }
 
-// stage copies one file. It need not survive a crash.
+// stage creates one temporary file of the backup, and fills it with the write callback. It does not sync the file,
+// which need not survive a crash.
 func (s *stagedBackup) stage(name string, write func(io.Writer) (int64, error)) error {
 	file, err := os.OpenFile(s.path(name), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -257,7 +264,7 @@ func (rp *repair) moved(state *core.State, err error) error {
 	return err
 }
 
-// check verifies the staged files, because copying does not detect corruption.
+// check verifies the backup's temporary files, because copying does not detect corruption.
 func (s *stagedBackup) check(ctx context.Context) error {
 	for _, entry := range s.segments {
 		if entry.In != "" {
@@ -270,10 +277,10 @@ func (s *stagedBackup) check(ctx context.Context) error {
 	return store.CheckFile(ctx, s.path(stateFile))
 }
 
-// remove deletes the staged files. If it fails, the next start deletes them.
+// remove deletes the backup's temporary files. If it fails, the node's next start deletes them.
 func (s *stagedBackup) remove() { _ = os.RemoveAll(s.dir) }
 
-// write writes the staged backup to w, which may be slow.
+// write encodes the backup from its temporary files to w. The writer w may be slow.
 func (s *stagedBackup) write(ctx context.Context, r BackupRequest, w io.Writer) error {
 	b, err := backup.NewWriter(w, s.head)
 	if err != nil {
@@ -296,7 +303,7 @@ func (s *stagedBackup) write(ctx context.Context, r BackupRequest, w io.Writer) 
 	return b.Close()
 }
 
-// read calls use with the content of a staged file, and then removes the file.
+// read passes the content of one of the backup's temporary files to the callback, and then removes the file.
 func (s *stagedBackup) read(name string, p *pace.Pace, use func(io.Reader) error) error {
 	file, err := os.Open(s.path(name))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -15,16 +15,16 @@ import (
 const (
 	scrubRate     = 4 << 20 // bytes a second
 	scrubInterval = 24 * time.Hour
-	// The first round waits until a node that was just started has caught up.
+	// scrubDelay postpones the first background check for corruption, so that a node can catch up after its start.
 	scrubDelay = time.Minute
-	// scrubStateWithin limits the time for reading the state file, even if that exceeds the scrub rate. The file's
-	// freed pages cannot be reused during the read.
+	// scrubStateWithin is the time within which the corruption check reads the state file, even if it must exceed its
+	// rate limit. The reason is that the file's freed pages cannot be reused during the read.
 	scrubStateWithin = 10 * time.Second
 )
 
 // scrub counts the work of the scrubber, which reads stored data in the background. The scrubber finds corruption in
-// rarely read data while other nodes still have an intact copy. A round reads every sealed segment and the state file.
-// It skips the active segment and the Raft log, which are read constantly or checked at each start.
+// rarely read data while other nodes still have an intact copy. A round reads every completed journal segment and the
+// state file. It skips the last segment and the Raft log, which are read constantly or checked at each start.
 type scrub struct {
 	bytes    atomic.Uint64 // bytes read in all rounds
 	rounds   atomic.Uint64 // completed rounds
@@ -35,9 +35,9 @@ type scrub struct {
 // Scrub has the counters of the background check for corruption, since the node started.
 type Scrub struct {
 	Bytes    uint64    // bytes read
-	Rounds   uint64    // completed rounds
+	Rounds   uint64    // completed passes over the node's data
 	Damaged  uint64    // files found damaged
-	Complete time.Time // when the last complete round ended; zero: none did
+	Complete time.Time // when the last complete pass ended; zero if there was none
 }
 
 func (s *scrub) status() Scrub {
@@ -48,7 +48,8 @@ func (s *scrub) status() Scrub {
 	return out
 }
 
-// scrubLoop begins a round every ScrubInterval. If a round takes longer, the next round begins right after it.
+// scrubLoop checks the node's files for corruption once every Config.ScrubInterval. If a check takes longer, the next
+// check begins right after it.
 func (rp *repair) scrubLoop() {
 	defer rp.tasks.Done()
 	state := rp.core.Load()
@@ -72,7 +73,7 @@ func (rp *repair) scrubLoop() {
 	}
 }
 
-// scrubbed logs the result of a round, and counts the round if it was complete.
+// scrubbed logs the result of one check of all files for corruption, and counts the check if it was complete.
 func (rp *repair) scrubbed(began time.Time, err error) {
 	if err != nil {
 		rp.logger.Warn("scrub did not read all", "error", err)
@@ -83,8 +84,8 @@ func (rp *repair) scrubbed(began time.Time, err error) {
 	rp.logger.Info("scrub has read all", "took", time.Since(began), "bytes_total", rp.scrub.bytes.Load())
 }
 
-// scrubRound reads all sealed segments and the state once. Corruption stops the node at once. The returned error names
-// the files that could not be read.
+// scrubRound checks all completed journal segments and the state file for corruption. Corruption stops the node at
+// once. The returned error names the files that could not be read.
 func (rp *repair) scrubRound(ctx context.Context) error {
 	state := rp.core.Load()
 	var errs []error

@@ -9,14 +9,15 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// shared has the fields that all parts of a node use. None of them depends on a part.
+// shared has the fields that all parts of a node, such as reads and writes, use. These fields depend on none of the
+// parts.
 type shared struct {
 	*lifecycle
 	*failstop
 	*role
 	core   *current
 	gens   generations // the data directory
-	clocks *clocks     // the cluster's time, which health derives from the members' clocks
+	clocks *clocks     // the cluster's time, which is the median of the voters' clocks
 	alarms *alarms
 	logger *slog.Logger
 
@@ -37,8 +38,8 @@ func newShared(cfg Config) shared {
 	}
 }
 
-// links holds the node's Network, which is set only when the node opens. Each part declares an interface with the
-// methods that it uses.
+// links holds the node's Network, which is set only when the node opens. Each part of the node declares an interface
+// with the methods that it uses.
 type links struct{ Network }
 
 // Leader returns the leader's server id and API URL, empty when unknown.

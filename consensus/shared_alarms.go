@@ -16,7 +16,7 @@ type alarms struct {
 	logger *slog.Logger
 
 	mu     sync.Mutex
-	active map[string]core.PrivateAlarm // keyed by subject; an alarm with an empty Object is public
+	active map[string]core.PrivateAlarm // by alarm key; anyone may read an alarm whose Object field is empty
 }
 
 func newAlarms(logger *slog.Logger) *alarms {
@@ -58,7 +58,8 @@ func (a *alarms) clear(subject string) {
 	}
 }
 
-// clearOthers ends the alarms whose subject begins with kind, except for the subjects in keep.
+// clearOthers ends a group of alarms. The argument kind is the prefix of their keys (subjects). The argument keep lists
+// the keys of the alarms that stay.
 func (a *alarms) clearOthers(kind string, keep []string) {
 	a.mu.Lock()
 	var over []string
@@ -73,8 +74,8 @@ func (a *alarms) clearOthers(kind string, keep []string) {
 	}
 }
 
-// list returns the texts of all alarms, sorted by subject. private has the private alarms, keyed by their index in
-// texts.
+// list returns the texts of all alarms, sorted by the alarms' keys. The second result has the alarms that a caller
+// needs a permission to read, keyed by their index in the first result.
 func (a *alarms) list() (texts []string, private map[int]core.PrivateAlarm) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -8,23 +8,23 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// If the quorum is distant, the leader starts a new entry or read round before the earlier ones are answered.
-// It starts at most startsPerTrip of them in each round trip, and at least minStartGap apart. Waiting for
-// a start then adds a thirty-second of a round trip on average.
+// If the round trip to a majority of the voters is long, the leader does not wait for earlier answers. It starts the
+// next Raft entry, or the next leadership check for reads, while earlier ones are in flight. It starts at most
+// startsPerTrip of them in each round trip, and at least minStartGap apart. On average, a write or a read then waits
+// 1/32 of a round trip for its start.
 const (
 	startsPerTrip = 16
 	minStartGap   = time.Millisecond
 )
 
-// distances holds the round-trip times from this node to the other members. health measures them.
-// They only decide how long the node waits, so a wrong time costs speed, but never safety.
-// The zero value knows no member.
+// distances holds the round-trip times from this node to the other members. The health checks measure them. The times
+// only decide how long the node waits, so a wrong time costs speed, but never safety. The zero value knows no member.
 type distances struct {
 	byMember atomic.Pointer[map[raft.ServerID]time.Duration] // the map is replaced as a whole, never modified
 	quorum   atomic.Int64                                    // nanoseconds until a majority of the voters has answered
 }
 
-// all returns the times that are known. The caller must not change the map.
+// all returns the known round-trip times to the other nodes. The caller must not change the map.
 func (d *distances) all() map[raft.ServerID]time.Duration {
 	if byMember := d.byMember.Load(); byMember != nil {
 		return *byMember
@@ -32,13 +32,13 @@ func (d *distances) all() map[raft.ServerID]time.Duration {
 	return nil
 }
 
-// to returns the round-trip time to a member, or 0 if it is unknown.
+// to returns the round-trip time to a cluster member, or 0 if it is unknown.
 func (d *distances) to(member raft.ServerID) time.Duration { return d.all()[member] }
 
 // toQuorum returns the time in which a majority of the voters can answer this node.
 func (d *distances) toQuorum() time.Duration { return time.Duration(d.quorum.Load()) }
 
-// toNearest returns the round-trip time to the nth nearest of the members, or 0 if there are fewer than n.
+// toNearest returns the round-trip time to the nth nearest of the cluster members, or 0 if there are fewer than n.
 func (d *distances) toNearest(n int, members []raft.ServerID) time.Duration {
 	if len(members) < n {
 		return 0
@@ -51,7 +51,7 @@ func (d *distances) toNearest(n int, members []raft.ServerID) time.Duration {
 	return trips[n-1]
 }
 
-// toFarthest returns the longest round-trip time to a member.
+// toFarthest returns the longest round-trip time to a cluster member.
 func (d *distances) toFarthest() (longest time.Duration) {
 	for _, trip := range d.all() {
 		longest = max(longest, trip)
@@ -59,8 +59,9 @@ func (d *distances) toFarthest() (longest time.Duration) {
 	return longest
 }
 
-// overlap returns how many further entries or read rounds fit into the round trip to the quorum, and
-// the time between their starts. The count is 0 if the quorum is near.
+// overlap returns how many extra Raft entries, or leadership checks for reads, the leader may start during one round
+// trip to a majority of the voters. It also returns the time between two starts. The count is 0 if the round trip is
+// shorter than minStartGap.
 func (d *distances) overlap() (count int, gap time.Duration) {
 	trip := d.toQuorum()
 	gap = max(trip/startsPerTrip, minStartGap)

@@ -13,13 +13,13 @@ import (
 // may differ from the disk, and after corruption no read can be trusted.
 type failstop struct {
 	fatal       func(code int, err error) // ends the process
-	markDamaged func(error) error         // called on damage, before fatal
+	markDamaged func(error) error         // records corruption on disk before the process exits
 
 	mu     sync.Mutex
 	failed bool
 }
 
-// fail stops the node for good.
+// fail exits the process because of a fatal error. The kind of error decides the exit code.
 func (f *failstop) fail(err error) { f.failWith(ExitCode(err), err) }
 
 func (f *failstop) failWith(code int, err error) {

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// lifecycle has the node's lifetime, and the tasks that Close waits for.
+// lifecycle holds the context that is cancelled when the node stops, and counts the goroutines that Node.Close waits
+// for.
 type lifecycle struct {
 	lifetime context.Context // ends with the node
 	end      context.CancelFunc
@@ -22,14 +23,15 @@ func newLifecycle() *lifecycle {
 	return l
 }
 
-// stop ends the lifetime. Afterwards beginTask returns false.
+// stop cancels the node's context. Afterwards beginTask returns false.
 func (l *lifecycle) stop() {
 	l.ending.Lock()
 	defer l.ending.Unlock()
 	l.end()
 }
 
-// beginTask adds a task for an outside caller. It returns false once the node is stopping.
+// beginTask registers work that Node.Close must wait for. The caller must call l.tasks.Done when the work ends. Once
+// the node is stopping, beginTask registers nothing and returns false.
 func (l *lifecycle) beginTask() bool {
 	l.ending.Lock()
 	defer l.ending.Unlock()

@@ -25,16 +25,15 @@ type Network interface {
 	// LastAck returns when the server last answered any call.
 	LastAck(id raft.ServerID) time.Time
 
-	// Gone reports whether a peer's address refuses connections, so that no process is there.
+	// Gone reports whether a peer's address refuses connections, which suggests that its process has exited.
 	Gone(peer raft.ServerID) bool
 
 	// Match returns the index up to which the server's log matches the leader's log, or 0 if that is unknown in this
 	// term.
 	Match(id raft.ServerID) uint64
 
-	// Go sends a request to a peer, in order with those sent to it before. done
-	// is called once, with transport.ErrNotSent if the request certainly did not
-	// leave this node.
+	// Go sends a request to a peer. Requests to the same peer keep their order. The done callback is called once. It
+	// gets transport.ErrNotSent if the request certainly did not leave this node.
 	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
 
 	// Introduce sends this node's Introduction to the node at an address, and returns that node's Introduction.
@@ -43,8 +42,7 @@ type Network interface {
 	// DialAPI opens a connection to the API of a peer.
 	DialAPI(ctx context.Context, peer raft.ServerID) (net.Conn, error)
 
-	// FetchSegment copies a sealed segment of a peer to w and returns its size; see
-	// transport.Port.
+	// FetchSegment copies one of a peer's completed journal files to w and returns its size; see transport.Port.
 	FetchSegment(ctx context.Context, peer raft.ServerID, address raft.ServerAddress, s transport.Segment, w io.Writer) (int64, error)
 
 	// FetchImage writes a peer's state and journal to w, in the stream format of Node.Image. It returns errors from w

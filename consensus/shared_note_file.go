@@ -11,8 +11,8 @@ import (
 )
 
 // loadNote decodes a small optional JSON file and returns its content, or nil if the file does not exist. A damaged
-// file goes to quarantine, and an alarm asks the operator to check the disk. The node continues, and writes the file
-// again later.
+// file is moved to the quarantine folder, and an alarm asks the operator to check the disk. The node continues, and
+// writes the file again later.
 func (s shared) loadNote(name string, into any) (text []byte, err error) {
 	path := filepath.Join(s.gens.dir, name)
 	text, err = readNote(path, into)

@@ -11,8 +11,9 @@ import (
 // pieceBytes is how many bytes the rate limiter lets pass between two pauses.
 const pieceBytes = 64 << 10
 
-// pace returns a rate limiter for reading a state's files, for use by one goroutine. It calls rate before each pause.
-// It fails once the state has been replaced, because closing the old state waits for its readers.
+// pace returns a rate limiter for reading a state's files, for use by one goroutine. Before each pause, the limiter
+// gets the allowed bytes per second from the rate callback. The limiter fails once the state has been replaced, because
+// closing the old state waits for its readers.
 func (s shared) pace(state *core.State, rate func() int64) store.Pace {
 	due := 0 // bytes since the last pause
 	return func(ctx context.Context, bytes int) error {

@@ -4,8 +4,8 @@ import "context"
 
 type askerKey struct{}
 
-// AskedBy returns a context for calls that change the cluster. The events of these changes name the principal as their
-// actor. An empty principal is anonymous.
+// AskedBy returns a context for calls that change the cluster. The events that record these changes name the principal
+// as the caller who made them. An empty principal is anonymous.
 func AskedBy(ctx context.Context, principal string) context.Context {
 	return context.WithValue(ctx, askerKey{}, principal)
 }

@@ -12,18 +12,20 @@ import (
 const (
 	kindCommits   byte = 1 // payload: commits, each with its length; reply: refusals
 	kindReadIndex byte = 2 // payload: none; reply: uvarint index, or an error
-	kindPulse     byte = 3 // payload: none, or the pulse of a diverged node that is stopping; reply: a pulse
+	kindPulse     byte = 3 // payload: none, or the sender's health report if its state diverged; reply: a report
 	kindMembers   byte = 4 // payload: a memberRequest; reply: a memberReply, or an error
 	kindTerm      byte = 5 // payload: none; reply: the node's current term as a uvarint, or an error
 	// Like kindCommits, but the payload begins with a uvarint term. The leader proposes the commits only in that term.
 	kindBoundCommits byte = 6
-	// payload: the sender's last log index as a uvarint, and the id of the stopped leader; reply: none, or an error
+	// kindPreVote asks whether the receiver would vote for the sender. The payload is the sender's last log index as a
+	// uvarint, and the id of the stopped leader. The reply is replyOK alone, or an error.
 	kindPreVote byte = 7
-	// payload: uvarint first and last index; reply: applied entries for the archive, see entrySource.serve
+	// kindEntries asks for applied Raft entries, to upload them to the archive. The payload is the first and the last
+	// index as uvarints. entrySource.serve describes the reply.
 	kindEntries byte = 8
 )
 
-// Replies begin with one of these.
+// The first byte of a reply between nodes is one of these values.
 const (
 	replyOK    byte = 0
 	replyError byte = 1 // the rest is an edri.v1.Error

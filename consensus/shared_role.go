@@ -46,7 +46,7 @@ func (o *role) leadsIn() uint64 {
 	return 0
 }
 
-// votes reports whether this node is a voter of the configuration that it knows.
+// votes reports whether this node is a voter in the latest Raft configuration that it knows.
 func (o *role) votes() bool {
 	for _, s := range o.raft.Load().GetConfiguration().Configuration().Servers {
 		if s.ID == o.serverID {
@@ -76,5 +76,5 @@ func (o *role) inTouch() error {
 	return nil
 }
 
-// setWaiting sets the reason why the node waits before Raft runs.
+// setWaiting records why Raft has not started yet. The node gives this reason when it reports that it is not ready.
 func (o *role) setWaiting(why string) { o.waiting.Store(&why) }

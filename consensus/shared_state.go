@@ -13,7 +13,7 @@ type current struct {
 	replacing sync.RWMutex // held while a view is taken, and while the state is replaced
 }
 
-// View pins the state and the journal as of one moment.
+// View returns a consistent, read-only view of the state and the journal. The caller must close the view.
 func (c *current) View() *core.View {
 	c.replacing.RLock()
 	defer c.replacing.RUnlock()

@@ -15,7 +15,7 @@ import (
 type succession struct {
 	shared
 	peers      successionNetwork
-	patience   time.Duration // a voter that is silent for this long is the last choice for a transfer
+	patience   time.Duration // a voter that is silent for this long is the last choice as the next leader
 	heartbeat  time.Duration // the configured heartbeat timeout
 	election   time.Duration // the configured election timeout
 	offers     offers
@@ -24,7 +24,7 @@ type succession struct {
 	lostLeader atomic.Pointer[lostLeader] // nil unless this node has detected that its leader has exited
 }
 
-// successionNetwork is the part of the Network that succession uses.
+// successionNetwork has the methods of Network that the type succession uses.
 type successionNetwork interface {
 	requester
 	Transport() raft.Transport

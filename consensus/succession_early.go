@@ -29,7 +29,8 @@ const (
 	// The leader's port is checked several times, because it may close a moment after the connections.
 	goneChecks = 6
 	goneEvery  = 20 * time.Millisecond
-	// successorTurn is the time in which a follower asks for pre-votes, if all members are near.
+	// After the leader's exit, the followers take turns to ask for pre-votes. successorTurn is the length of one turn,
+	// before the network's round-trip time is added.
 	successorTurn = 80 * time.Millisecond
 	preVoteEvery  = 10 * time.Millisecond
 )
@@ -48,7 +49,7 @@ func (sc *succession) HungUp() {
 	wakeup.Send(sc.hungUp)
 }
 
-// watchLeader checks the leader whenever a connection has ended.
+// watchLeader checks whether the leader's process has exited, each time an incoming Raft connection closes.
 func (sc *succession) watchLeader(r *raft.Raft) {
 	defer sc.tasks.Done()
 	for {
@@ -61,7 +62,7 @@ func (sc *succession) watchLeader(r *raft.Raft) {
 	}
 }
 
-// electEarly stands for election if the leader's process has ended.
+// electEarly starts an election without waiting for Raft's timeout, if the leader's process has exited.
 func (sc *succession) electEarly(r *raft.Raft) {
 	_, leader := r.LeaderWithID()
 	transport, able := sc.peers.Transport().(earlyElector)
@@ -80,7 +81,8 @@ func (sc *succession) electEarly(r *raft.Raft) {
 	voters := votersOf(r)
 	followers := slices.DeleteFunc(slices.Clone(voters), func(id raft.ServerID) bool { return id == leader })
 	quorum := len(voters)/2 + 1
-	// A pre-vote takes one round trip. The voter may need one and a half more to see that the leader's process has ended.
+	// Extend each follower's turn by 2.5 round trips. A pre-vote takes one round trip, and the voter may need 1.5 more
+	// to see that the leader's process has exited.
 	turn := successorTurn + sc.distances.toNearest(quorum, followers)*5/2
 	allAsked := time.Now().Add(time.Duration(len(followers)) * turn)
 	rank := max(0, slices.Index(followers, sc.serverID))
@@ -136,14 +138,14 @@ func (sc *succession) awaitPreVotes(r *raft.Raft, v *lostLeader, followers []raf
 	return leaderless()
 }
 
-// askPreVote asks one voter, and sends its id to the channel if it agrees.
+// askPreVote asks a voter whether it would vote for this node. If so, it sends the voter's id to the grants channel.
 func (sc *succession) askPreVote(voter, leader raft.ServerID, lastIndex uint64, grants chan<- raft.ServerID) {
 	question := append(binary.AppendUvarint(nil, lastIndex), leader...)
 	sc.peers.Go(voter, kindPreVote, question, func(reply []byte, err error) {
 		if err == nil && slices.Equal(reply, []byte{replyOK}) {
 			select {
 			case grants <- voter:
-			default: // the voter is asked again
+			default: // the channel is full; awaitPreVotes asks this voter again
 			}
 		}
 	})

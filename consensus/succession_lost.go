@@ -23,30 +23,30 @@ import (
 // establishLook is how often a new leader checks whether it has applied a command from its own term.
 const establishLook = 2 * time.Millisecond
 
-// losses tracks the members that this node considers lost.
+// losses tracks the nodes that have stopped answering this node (lost nodes), so that calls to them can be cancelled.
 type losses struct {
 	mu       sync.Mutex
 	leader   raft.ServerID // empty if no leader is known
-	lost     []string      // empty unless this node leads
-	outdated chan struct{} // closed when leader or lost changes; nil until LostMembers needs it
+	lost     []string      // the ids of the nodes that do not answer; empty unless this node leads
+	outdated chan struct{} // closed when one of the two fields above changes; nil until LostMembers needs it
 	contacts map[raft.ServerID]contact
 }
 
-// contact holds a context that is cancelled when a member is lost.
+// contact holds a context that is cancelled when another node stops answering.
 type contact struct {
 	ctx context.Context
 	end context.CancelFunc
 }
 
-// takeover is the start of this node's leadership.
+// takeover records when this node became the leader, and which node led before.
 type takeover struct {
 	term uint64
 	at   time.Time
 	from raft.ServerID // the previous leader, or empty if unknown
 }
 
-// LostMembers returns the members that do not answer this leader. On a follower the list is empty. The caller must
-// not modify the list. outdated is closed when the list or the leader changes.
+// LostMembers returns the members that do not answer this leader. On a follower the list is empty. The caller must not
+// modify the list. The returned channel is closed when the list or the leader changes.
 func (sc *succession) LostMembers() (serverIDs []string, outdated <-chan struct{}) {
 	l := &sc.losses
 	l.mu.Lock()
@@ -57,7 +57,8 @@ func (sc *succession) LostMembers() (serverIDs []string, outdated <-chan struct{
 	return l.lost, l.outdated
 }
 
-// untilLost returns a context that is cancelled the next time the member is lost.
+// untilLost returns a context that is cancelled the next time this node finds that the given node has stopped
+// answering.
 func (l *losses) untilLost(id raft.ServerID) context.Context {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -69,7 +70,7 @@ func (l *losses) untilLost(id raft.ServerID) context.Context {
 	return c.ctx
 }
 
-// lose ends the calls to a member.
+// lose cancels this node's calls to a node that has stopped answering.
 func (l *losses) lose(id raft.ServerID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -95,7 +96,8 @@ func (l *losses) publish(leader raft.ServerID, lost []string) {
 	}
 }
 
-// watchLosses keeps sc.losses up to date. On a follower, it sleeps until the leader changes.
+// watchLosses records in sc.losses which nodes have stopped answering. On a follower, it sleeps until the leader
+// changes.
 func (sc *succession) watchLosses(r *raft.Raft) {
 	defer sc.tasks.Done()
 	changes := leaderChanges(r)
@@ -129,7 +131,8 @@ func (sc *succession) watchLosses(r *raft.Raft) {
 	}
 }
 
-// loseIfSilent asks a former leader for its term, and ends the calls to it unless it answers soon.
+// loseIfSilent tests whether a former leader is still reachable, by asking for its term. If no answer comes soon, it
+// cancels all calls to that node.
 func (sc *succession) loseIfSilent(id raft.ServerID) {
 	late := time.AfterFunc(sc.heartbeat/5+sc.distances.to(id), func() { sc.losses.lose(id) })
 	sc.peers.Go(id, kindTerm, nil, func(_ []byte, err error) {
@@ -167,7 +170,7 @@ func (sc *succession) silentMembers(r *raft.Raft, own takeover) (ids []string, v
 	return ids, valid
 }
 
-// dialUntilLost opens a connection that is closed when the member is lost.
+// dialUntilLost opens a connection to another node. The connection is closed if that node stops answering.
 func (l *losses) dialUntilLost(ctx context.Context, id raft.ServerID, dial func(context.Context, raft.ServerID) (net.Conn, error)) (net.Conn, error) {
 	contact := l.untilLost(id)
 	ctx, cancel := context.WithCancel(ctx)
@@ -178,7 +181,7 @@ func (l *losses) dialUntilLost(ctx context.Context, id raft.ServerID, dial func(
 		return nil, err
 	}
 	return &watchedConn{conn, context.AfterFunc(contact, func() {
-		_ = conn.SetDeadline(time.Now()) // Close may wait for a write
+		_ = conn.SetDeadline(time.Now()) // interrupts a blocked write, for which Close might wait
 		_ = conn.Close()
 	})}, nil
 }

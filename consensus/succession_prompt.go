@@ -15,8 +15,8 @@ import (
 // The followers take turns in the order of their ids, a quarter of the timeout apart. If they became candidates at
 // the same time, they could split the vote.
 
-// promptElections triggers Raft's check of the leader if the leader is still silent when this follower's turn
-// comes.
+// promptElections makes Raft notice a silent leader soon after the heartbeat timeout expires. Each follower waits for a
+// different extra time, so that the followers do not split the vote.
 func (sc *succession) promptElections(r *raft.Raft) {
 	defer sc.tasks.Done()
 	changes := leaderChanges(r)

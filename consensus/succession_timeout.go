@@ -12,11 +12,12 @@ import (
 // pre-vote, which starts no new term.
 const (
 	maxElectionDoublings = 5
-	// electionLook is how often the terms are counted while there is no working leader.
+	// electionLook is how often paceElections updates the election timeout while there is no working leader.
 	electionLook = 50 * time.Millisecond
 )
 
-// paceElections sets Raft's election timeout by the number of terms since the last working leader.
+// paceElections doubles Raft's election timeout for each term since the last working leader, up to a limit. Elections
+// can then succeed even on slow disks.
 func (sc *succession) paceElections(r *raft.Raft) {
 	defer sc.tasks.Done()
 	changes := leaderChanges(r)

@@ -30,11 +30,12 @@ var (
 // node leads again.
 type offers struct {
 	mu     sync.Mutex
-	busy   bool                     // an offer is under way
+	busy   bool                     // a leadership transfer is in progress
 	latest map[raft.ServerID]uint64 // the term of the last offer to each server; another offer needs a later term
 }
 
-// open starts an offer. It returns the first of the servers that has had no offer in this term.
+// open records the start of an offer, which is an attempt to transfer the leadership. It returns the first of the
+// servers that has had no offer in this term.
 func (o *offers) open(term uint64, servers []raft.Server) (raft.Server, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -50,8 +51,9 @@ func (o *offers) open(term uint64, servers []raft.Server) (raft.Server, error) {
 	return raft.Server{}, errNoSuccessor
 }
 
-// close ends an offer. term must be the current term, because Raft may have started the transfer in a later term
-// than the term passed to open.
+// close records the end of an attempt to transfer the leadership. The argument made is false if Raft refused to try.
+// The argument term must be the current term, because Raft may have started the transfer in a later term than the term
+// passed to offers.open.
 func (o *offers) close(to raft.ServerID, made bool, term uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -65,15 +67,16 @@ func (o *offers) close(to raft.ServerID, made bool, term uint64) {
 	o.latest[to] = term
 }
 
-// left reports whether an offer is in progress, or one of the servers has had no offer in this term.
+// left reports whether a leadership transfer is in progress, or one of the servers has not been offered the leadership
+// in this term.
 func (o *offers) left(term uint64, servers []raft.Server) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.busy || slices.ContainsFunc(servers, func(s raft.Server) bool { return o.latest[s.ID] < term })
 }
 
-// offer transfers leadership to the first of the servers that has had no offer in this term. It returns after at
-// most two election timeouts.
+// offer transfers leadership to the first of the servers that this node has not tried yet in this term. It returns
+// after at most two election timeouts.
 func (sc *succession) offer(r *raft.Raft, servers []raft.Server) error {
 	to, err := sc.offers.open(r.CurrentTerm(), servers)
 	if err != nil {

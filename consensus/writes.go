@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// writes is the part of a node that accepts commits. It checks and seals them, passes them to the leader to be
-// proposed, and waits for their results.
+// writes is the part of a node that accepts commits. It checks them, and adds data such as the caller's identity (the
+// seal). It then passes them to the leader to be proposed, and waits for their results.
 type writes struct {
 	shared
 	machines *core.Mux
@@ -20,10 +20,10 @@ type writes struct {
 	level    uint32 // highest feature level that this binary supports
 	peers    requester
 	waiters  *waiters
-	proposer *proposer // set before role.raft is set
+	proposer *proposer // set before other goroutines can see the Raft instance
 	// catchUp waits until this node has applied every commit that was acknowledged before the call.
 	catchUp func(context.Context) error
-	// whenApplied is Node.WhenApplied.
+	// whenApplied calls its argument once this node has applied all entries committed so far; see Node.WhenApplied.
 	whenApplied func(do func())
 	// comingLevel is the feature level that the cluster is likely to have within seconds.
 	comingLevel func() uint32
@@ -39,12 +39,13 @@ func newWrites(s shared, cfg Config, peers requester) *writes {
 	return w
 }
 
-// requester is the part of the Network that writes use.
+// requester has the method of Network that sends a request to another node.
 type requester interface {
 	Go(peer raft.ServerID, kind byte, payload []byte, done func(reply []byte, err error))
 }
 
-// begin creates the proposer. Call it before other goroutines can see the Raft instance.
+// begin creates the proposer, which batches commits into Raft entries. Call begin before other goroutines can see the
+// Raft instance.
 func (w *writes) begin(own applier) {
 	w.proposer = newProposer(own, w.raftStopped, w.distances, w.stamp)
 }
@@ -52,7 +53,7 @@ func (w *writes) begin(own applier) {
 // refuseStoring makes commits that store data fail with the given error. nil allows them again.
 func (w *writes) refuseStoring(why *event.Error) { w.noSpace.Store(why) }
 
-// proposeIn says in which term this node may propose, 0 for none.
+// proposeIn allows this node to propose Raft entries in the given term. A term of 0 stops all proposals.
 func (w *writes) proposeIn(term uint64) { w.proposer.setTerm(term) }
 
 // submitInternal executes an internal commit, which clients are not allowed to send.

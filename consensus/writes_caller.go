@@ -13,39 +13,41 @@ type Caller struct {
 	// Principal is the caller's identity, or empty if it is anonymous. Only this principal can use the sessions that it
 	// opens.
 	Principal string
-	// Grants returns the caller's permissions and their edition (a version number). If Grants is nil, everything is
-	// allowed. It is called for each submission, and again if permissions are revoked before a commit is executed.
+	// Grants returns the caller's permissions and a version number, which rises when permissions are revoked. If Grants
+	// is nil, everything is allowed. Grants is called in each call of SubmitAs, and again if permissions are revoked
+	// before a commit is executed.
 	Grants func() (Grants, uint64)
 	// InsteadOfAppend returns an alternative permission that allows appending an event without permissions for its
 	// stream and source. It returns false if there is none. The field may be nil.
 	InsteadOfAppend func(v *core.View, stream string, encoded []byte) (core.Right, bool)
-	// Lacked is called with the missing permission when a commit is denied. If the commit settles a delivery, settles
-	// is the permission that allows the caller to settle it. Lacked may be nil.
+	// Lacked is called with the missing permission when a commit is denied. If the commit acknowledges or rejects a
+	// delivered event, the second argument is the caller's permission to do so. Lacked may be nil.
 	Lacked func(right, settles core.Right)
 }
 
-// Grants are the rights of a caller.
+// Grants are the permissions of a caller.
 type Grants interface {
 	Everything() bool         // if true, commits need no permission check
 	Allows(r core.Right) bool // returns false for unknown permissions
 }
 
-// permit checks the permissions and event schemas for the commits of one submission.
+// permit checks the permissions and event schemas for the commits of one SubmitAs call.
 type permit struct {
 	caller   Caller
 	seal     core.Seal
 	level    uint32                            // the cluster's feature level
 	grants   Grants                            // nil: everything is allowed
 	fits     func(encoded []byte) *event.Error // validates an event against its type; nil accepts all events
-	view     *core.View                        // nil if both grants and fits are nil
+	view     *core.View                        // nil if neither permissions nor events need a check
 	machines *core.Mux
-	caughtUp bool // the node has caught up with the leader for this submission
+	caughtUp bool // the node has already caught up with the leader once for these commits
 	// behind is true if the last checked commit refers to an object that this node does not know; see
 	// core.Right.Unseen.
 	behind bool
 }
 
-// permitOf returns a permit for a caller's commits. Close the permit after use.
+// permitOf returns a permit, which checks a caller's commits for missing permissions and invalid events. Close the
+// permit after use.
 func (w *writes) permitOf(caller Caller) permit {
 	meta := w.core.Load().Meta()
 	p := permit{caller: caller, seal: core.Seal{Principal: caller.Principal, Editions: meta.Editions}, level: meta.Feature, machines: w.machines}
@@ -71,8 +73,8 @@ func (p *permit) close() {
 	}
 }
 
-// check refuses a commit if the caller lacks a permission, and records the events that violate their types. The commit
-// must have passed CheckCommit.
+// check refuses a commit if the caller lacks a permission, and records the events that do not match the schemas of
+// their types. The commit must have passed CheckCommit.
 func (p *permit) check(commit []byte) error {
 	p.seal.Unseen, p.seal.Refused, p.behind = false, nil, false
 	if p.view == nil {
@@ -92,7 +94,7 @@ func (p *permit) check(commit []byte) error {
 			return
 		}
 		appended := r
-		// Rights reports the permission for an event's source right after the permission for its stream.
+		// machines.Rights reports the permission for an event's source right after the permission for its stream.
 		if r.Object == core.Sources {
 			appended = previous
 		}
@@ -116,7 +118,8 @@ func (p *permit) check(commit []byte) error {
 	return err
 }
 
-// allowsInstead reports whether the caller has a right that replaces the right to append an event.
+// allowsInstead reports whether the caller may append an event although it lacks the permission r, because it has an
+// alternative permission. See Caller.InsteadOfAppend.
 func (p *permit) allowsInstead(r core.Right) bool {
 	if r.Verb != core.Append || r.Event == nil || p.caller.InsteadOfAppend == nil {
 		return false
@@ -125,7 +128,8 @@ func (p *permit) allowsInstead(r core.Right) bool {
 	return ok && p.grants.Allows(other)
 }
 
-// validateEvents validates each event of a commit against its type, and records the violations in the seal.
+// validateEvents validates each event of a commit against the schema of its type. It records the violations in p.seal,
+// which goes into the Raft log with the commit.
 func (p *permit) validateEvents(commit []byte) error {
 	if p.fits == nil {
 		return nil
@@ -142,8 +146,8 @@ func (p *permit) validateEvents(commit []byte) error {
 	return err
 }
 
-// fit records in the seal that an event violates its type, if it does. Apply then refuses the event, unless it is a
-// duplicate of a stored event.
+// fit validates one event against the schema of its type. It records a violation in p.seal, which goes into the Raft
+// log with the commit. When the commit is applied, the event is refused unless it duplicates a stored event.
 func (p *permit) fit(op int, encoded []byte) *event.Error {
 	err := p.fits(encoded)
 	if err == nil || err.Code != event.CodeInvalid {
@@ -153,8 +157,9 @@ func (p *permit) fit(op int, encoded []byte) *event.Error {
 	return nil
 }
 
-// permit checks a commit. This node may lag behind, and not know of a new permission or of a run that was started
-// through another node. So if a permission or an object is missing, it catches up with the leader and checks again.
+// permit checks the permissions and the events of a commit. This node may lag behind, and not know of a new permission
+// or of a run that was started through another node. So if a permission or an object is missing, it catches up with the
+// leader and checks again.
 func (w *writes) permit(p *permit, caller Caller, commit []byte) error {
 	err := p.check(commit)
 	if code := event.CodeOf(err); p.caughtUp || code != event.CodeNotFound && code != event.CodeDenied && !p.behind {
@@ -171,14 +176,16 @@ func (w *writes) permit(p *permit, caller Caller, commit []byte) error {
 	return p.check(commit)
 }
 
-// appendTo appends a checked commit with its seal.
+// appendTo appends a checked commit to dst, together with its seal. The seal has the caller's identity, the results of
+// the checks, and the id of the call that waits for the result.
 func (p *permit) appendTo(dst, commit []byte, info core.CommitInfo, waiter uint64) []byte {
 	p.seal.Waiter = waiter
 	seal := p.seal.Within(p.level)
 	return seal.Append(dst, commit, info)
 }
 
-// outdated is a commit without a session that apply skipped, because permissions were revoked after it was checked.
+// outdated is a commit that was not executed, because permissions were revoked after it was checked. The commit has no
+// client session, so this node checks and submits it again itself.
 type outdated struct {
 	caller Caller
 	commit []byte
@@ -186,7 +193,8 @@ type outdated struct {
 	done   Done
 }
 
-// sendAgain checks and submits outdated commits again, in their original order.
+// sendAgain checks and submits again the commits that were not executed because their checks had become outdated. It
+// keeps their order.
 func (w *writes) sendAgain(list []outdated) {
 	if !w.beginTask() {
 		for _, o := range list {

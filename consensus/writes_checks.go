@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// withAdmission refuses the commits that a state machine does not admit, and returns the rest. It decodes only commits
-// with an operation that an Admitter checks.
+// withAdmission lets the state machines refuse commits before the leader proposes them, and returns the remaining
+// commits. It decodes only commits with an operation that needs such a check; see core.Mux.Admit.
 func (w *writes) withAdmission(items []queued) []queued {
 	if !slices.ContainsFunc(items, func(q queued) bool { return q.held }) {
 		return items
@@ -30,9 +30,10 @@ func (w *writes) withAdmission(items []queued) []queued {
 	return admitted
 }
 
-// refuseAdmission reports a state machine's refusal to the caller. A follower may acknowledge a new subscription before
-// the leader has applied it, so no_responder is checked again after the leader has caught up. If the commit would then
-// be admitted, the caller must retry, because proposing it that late would reorder its session.
+// refuseAdmission tells the caller that a state machine has refused its commit. The error no_responder may be wrong,
+// because a follower may acknowledge a new subscription before the leader has applied it. So the leader catches up and
+// checks again. If the commit then passes, the caller must retry. Proposing the commit that late would put it behind
+// later commits of the same client session.
 func (w *writes) refuseAdmission(q queued, err *event.Error) {
 	if !lacksResponder(err) {
 		q.from.refused(q.index, err)

@@ -12,8 +12,8 @@ import (
 )
 
 // forward sends commits to the leader, in order after the commits sent earlier. The leader replies once it has passed
-// each commit to Raft or refused it. The results come from this node's own apply, so they arrive even if the leader
-// dies.
+// each commit to Raft or refused it. This node gets the results when it applies the commits itself, so they arrive even
+// if the leader dies.
 //
 // If no reply comes, the commits may or may not be in the log. Commits with a session are safe to retry, so they get
 // outcome_unknown at once. The other commits wait until the next leader's first entry decides their outcome (see
@@ -72,7 +72,7 @@ func (w *writes) serve(term uint64, payload []byte, reply func([]byte)) {
 	frame := &forwarded{left: len(commits), reply: reply}
 	items := make([]queued, len(commits))
 	for i, c := range commits {
-		// The sender has checked the commit, but may run another version. Check again, because a commit that apply
+		// The sender has checked the commit, but may run another version. Check again, because a commit that the nodes
 		// cannot decode must not get into the log.
 		info, err := w.machines.CheckSealed(c)
 		if err != nil {

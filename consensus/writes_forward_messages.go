@@ -80,7 +80,8 @@ func appendRefusals(dst []byte, refusals []refusal) []byte {
 	return dst
 }
 
-// parseRefusals reads a reply about n commits.
+// parseRefusals decodes the leader's reply to n forwarded commits. It returns the index and the error of each commit
+// that the leader refused.
 func parseRefusals(b []byte, n int) ([]refusal, error) {
 	if len(b) == 0 {
 		return nil, errBadReply

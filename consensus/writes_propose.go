@@ -26,16 +26,16 @@ func (w *writes) Waiting() int {
 	return len(w.proposer.queue) + w.proposer.flying
 }
 
-// maxProposedBytes bounds an operation of Enqueue, so that state machines cannot make
-// larger entries than clients can.
+// maxProposedBytes limits the size of an operation passed to Enqueue, so that state machines cannot make larger Raft
+// entries than clients can.
 const maxProposedBytes = 4 << 20
 
 // Enqueue is like Propose, but works only on the leader and does not wait. When it returns, the operation is either
-// refused or in the proposer's queue. Operations from one goroutine keep their order.
+// refused or queued for the Raft log. Operations from one goroutine keep their order.
 //
-// done is called exactly once, from any goroutine, possibly before Enqueue returns. It must not block. It gets nil once
-// this node has applied the operation, or else the error that Propose would return. The caller may reuse body after
-// Enqueue returns.
+// The done callback is called exactly once, from any goroutine, possibly before Enqueue returns. It must not block. It
+// gets nil once this node has applied the operation, or else the error that Propose would return. The caller may reuse
+// body after Enqueue returns.
 func (w *writes) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 	if len(body) > maxProposedBytes {
 		done(event.TooLarge("proposed operation in bytes", int64(len(body)), maxProposedBytes))
@@ -73,7 +73,7 @@ func (w *writes) enqueueIn(term uint64, build func(waiter uint64) []byte, done f
 	}
 }
 
-// failureOf returns the error of a result, nil if the commit took effect.
+// failureOf returns the error in a commit's encoded result, or nil if the commit took effect.
 func failureOf(result []byte) *event.Error {
 	failed, err := core.DecodeResultError(result)
 	if err != nil {

@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// Entries are filled up to this size. A larger commit gets its own entry.
+	// Raft entries are filled with commits up to this size. A larger commit gets its own entry.
 	targetEntryBytes = 1 << 20
-	// proposerDepth is the number of entries in flight. The followers store one entry while the leader writes the
-	// next. A distant quorum allows extra entries; see dueLocked.
+	// proposerDepth is the number of entries in flight. The followers store one entry while the leader writes the next.
+	// More entries are allowed if the round trip to the followers is long; see dueLocked.
 	proposerDepth = 2
-	// maxOverlapBytes limits the extra entries for a distant quorum, because a leadership transfer waits for all
-	// entries in flight.
+	// maxOverlapBytes limits the bytes in flight up to which a long round trip to the followers allows extra entries.
+	// The limit exists because a leadership transfer waits for all entries in flight.
 	maxOverlapBytes = 4 << 20
 	// Each entry costs every node a message and a sync. While at least crowdedCommits commits are in flight, the
 	// next entry waits until it has fullEntryBytes. Under such load, larger batches help more than sending early.
@@ -31,14 +31,14 @@ const (
 	enqueueTimeout = 2 * time.Second
 )
 
-// origin is where a queued commit came from: a submission of this node or a
-// frame that another node forwarded. Each of its commits is settled once.
+// origin is the sender of a queued commit: a caller on this node, or another node that forwarded a batch. For each
+// commit, exactly one of the two methods is called.
 type origin interface {
 	// settled reports that the entry with commit i was passed to Raft. The outcome is known when the entry is
 	// applied.
 	settled(i int)
-	// refused says that the commit will never take effect through this call, or
-	// that the outcome is unknown.
+	// refused reports that this attempt to execute commit i has failed. The error says either that the commit was not
+	// executed, or that its outcome is unknown.
 	refused(i int, err *event.Error)
 }
 
@@ -46,7 +46,7 @@ type queued struct {
 	commit []byte
 	from   origin
 	index  int
-	held   bool // the commit has operations that need admission; see Admitter
+	held   bool // a state machine must approve the commit before it is proposed; see core.Mux.Admit
 	own    bool // the commit is internal to the cluster, and is accepted even while disks are full
 	// repeatable is true if the commit has a session, so that its sender can safely retry it.
 	repeatable bool
@@ -57,13 +57,12 @@ type applier interface {
 	ApplyLog(entry raft.Log, timeout time.Duration) raft.ApplyFuture
 }
 
-// proposer coalesces the commits that are pending on the leader into entries of
-// the Raft log. One goroutine owns the filling of entries; the queue is bounded
-// and refuses further commits as overloaded.
+// proposer batches the leader's queued commits into entries of the Raft log. A single goroutine builds the entries. If
+// the queue is full, further commits are refused with the error overloaded.
 type proposer struct {
 	raft        applier
 	raftStopped <-chan struct{}         // closed when Raft has shut down
-	header      func() core.EntryHeader // stamps an entry, on the proposer's goroutine
+	header      func() core.EntryHeader // returns the next entry's header; called on the proposer's goroutine
 	distances   *distances
 
 	mu          sync.Mutex
@@ -76,7 +75,8 @@ type proposer struct {
 	flying      int // the number of commits in flight
 	flyingBytes int // the total size of the commits in flight
 	running     sync.WaitGroup
-	// spacing is true for a short time after each entry, if the quorum is distant. See dueLocked.
+	// spacing is true for a short time after each entry, if the round trip to the followers is long. It spreads the
+	// entries evenly over the round trip; see dueLocked.
 	spacing bool
 }
 
@@ -156,8 +156,8 @@ func (p *proposer) run() {
 	}
 }
 
-// dueLocked reports whether the queued commits should become an entry now. If the quorum is distant,
-// further entries are spread over the round trip, so that no commit waits for the answer to an earlier entry.
+// dueLocked reports whether the queued commits should become a Raft entry now. If the round trip to the followers is
+// long, further entries are spread over the round trip, so that no commit waits for the answer to an earlier entry.
 func (p *proposer) dueLocked() bool {
 	if len(p.queue) == 0 {
 		return false
@@ -205,7 +205,7 @@ func (p *proposer) next() (items []queued, term uint64) {
 	p.queue = p.queue[n:]
 	p.bytes -= size
 	if len(p.queue) == 0 {
-		p.queue = nil // let go of the array that items still uses
+		p.queue = nil // lets the array be freed once the returned commits are done
 	}
 	p.flights++
 	p.flying += n

@@ -7,24 +7,23 @@ import (
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
-// answerPatience is how long a commit waits for its result before the outcome is reported as unknown. It is well above
-// the time of an election (about one second) or of a snapshot's install.
+// answerPatience is how long a commit waits for its result before its caller gets outcome_unknown. It is well above the
+// time of an election (about one second) or the time to install a snapshot.
 const answerPatience = 10 * time.Second
 
-// Submit executes commits in their order. Each is the wire form of an
-// edri.v1.Commit as it came from a client; it is checked here, sealed and handed
-// to the leader, wherever that is.
+// Submit executes commits in the given order. Each commit is an encoded edri.v1.Commit, as a client sent it. This node
+// checks the commits and passes them to the leader, which may be another node.
 //
-// done is called exactly once for each commit, from any goroutine, possibly
-// before Submit returns, and must not block: it may run on the goroutine that
-// applies. The commits' bytes must not be changed until then.
+// The done callback is called exactly once for each commit, from any goroutine, possibly before Submit returns. It must
+// not block, because it may run on the goroutine that applies Raft entries. Do not change a commit's bytes before its
+// callback.
 //
-// A commit that is refused here has not consumed its session's sequence.
+// If this node refuses a commit, the commit's sequence number in its client session stays unused.
 func (w *writes) Submit(commits [][]byte, done Done) { w.SubmitAs(Caller{}, commits, done) }
 
 // SubmitAs is like Submit, but checks the caller's permissions. Permissions may be revoked before a commit is executed.
 // A commit without a session is then checked and submitted again, after the other commits. A commit with a session
-// fails with unavailable, and its sender may retry it with the same sequence.
+// fails with unavailable, and its sender may retry it with the same sequence number.
 func (w *writes) SubmitAs(caller Caller, commits [][]byte, done Done) {
 	if spans.On() {
 		done = inSpans(w.lifetime, commits, done)
@@ -41,7 +40,8 @@ func (w *writes) SubmitAs(caller Caller, commits [][]byte, done Done) {
 	w.route(sub, w.seal(sub, commits))
 }
 
-// seal checks and seals the commits of a submission, and refuses those that may not be executed.
+// seal checks a caller's commits, and refuses the commits that may not be executed. It returns the others, each with
+// its seal: added data, such as the caller's identity, that the nodes need to apply the commit.
 func (w *writes) seal(sub *submission, commits [][]byte) []queued {
 	permit := w.permitOf(sub.caller)
 	defer permit.close()
@@ -67,10 +67,12 @@ func (w *writes) seal(sub *submission, commits [][]byte) []queued {
 	return items
 }
 
-// sealRoom estimates how many bytes the seal adds to a commit: 24 for one event's fingerprint, plus the waiter id.
+// sealRoom estimates how many bytes writes.seal adds to a commit. They are 24 bytes of hashes to detect a duplicate of
+// one event, plus the id of the call that waits for the result.
 const sealRoom = 48
 
-// route hands sealed commits of a submission to the proposer, here or on the leader's node.
+// route passes checked commits to the leader, which may be this node. If that fails, it reports the error to the
+// commits' sender.
 func (w *writes) route(s *submission, items []queued) {
 	if items = w.withinLevel(items); len(items) == 0 {
 		return
@@ -113,8 +115,9 @@ func (w *writes) propose(s *submission, items []queued, term uint64) ([]queued, 
 	return w.enqueue(items, term)
 }
 
-// enqueue checks disk space and admission, and queues the accepted commits for the given term (0 means any term). This
-// node must be the leader. On an error, it also returns the commits that the caller must refuse.
+// enqueue checks the disk space, and lets the state machines refuse commits. It queues the accepted commits for the
+// given term (0 means any term). This node must be the leader. On an error, it also returns the commits that the caller
+// must refuse.
 func (w *writes) enqueue(items []queued, term uint64) ([]queued, *event.Error) {
 	if items = w.withSpace(items); len(items) == 0 {
 		return nil, nil
@@ -125,8 +128,8 @@ func (w *writes) enqueue(items []queued, term uint64) ([]queued, *event.Error) {
 	return items, w.proposer.enqueue(items, term)
 }
 
-// A node refuses new commits while more than maxUnflushedBytes wait for its disk. Apply continues, unless memory is
-// short: see awaitFlushRoom.
+// A node refuses new commits while more than maxUnflushedBytes wait for its disk. It keeps applying committed entries,
+// unless memory is short: see awaitFlushRoom.
 const maxUnflushedBytes = 128 << 20
 
 func (w *writes) admit() *event.Error {

@@ -8,7 +8,8 @@ import (
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
-// inSpans begins a span for each trace in each commit. It returns a Done that also ends the spans.
+// inSpans starts an OpenTelemetry span for each trace that a commit takes part in. It returns a callback that ends a
+// commit's spans and then calls the done callback.
 func inSpans(ctx context.Context, commits [][]byte, done Done) Done {
 	var open [][]spans.Span // the open spans of each commit
 	for i, commit := range commits {

@@ -10,13 +10,12 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Done receives the outcome of the i-th commit of a submission: the wire bytes
-// of its CommitResult, or an error that says that it was not executed or that
-// its outcome is unknown. The result must not be modified.
+// Done receives the outcome of the i-th commit passed to Submit. It gets either the encoded CommitResult or an error.
+// The error says that the commit was not executed, or that its outcome is unknown. The result must not be modified.
 type Done func(i int, result []byte, err *event.Error)
 
-// submission is a list of commits whose results one caller waits for. The commits have consecutive waiter ids, starting
-// at first.
+// submission is a list of commits whose results one caller waits for. Each commit has a waiter id, by which its result
+// finds the caller. The ids are consecutive, and the field first holds the lowest.
 type submission struct {
 	waiters  *waiters
 	done     Done
@@ -25,34 +24,34 @@ type submission struct {
 	open     []owed // for each commit, whether it still needs an answer
 	left     int
 
-	// caller and commits are kept so that a commit can be submitted again; see outdated. commits is nil once all
-	// commits are answered.
+	// These two fields let the node submit a commit again if permissions change before it is executed. The field
+	// commits is nil once all commits are answered.
 	caller  Caller
 	commits [][]byte
 
 	term    uint64 // the term in which the commits were passed to the leader; 0 until then
 	bound   bool   // the commits can enter the log only in that term
-	skipped uint64 // the value of waiters.skipped when term was set
+	skipped uint64 // how many snapshots this node had installed when the commits were passed on
 }
 
-// owed says whether a submission still owes its caller the answer to one commit.
+// owed says whether the caller still waits for the answer to one commit.
 type owed uint8
 
 const (
-	owesNothing owed = iota // it was answered
+	owesNothing owed = iota // the caller has its answer
 	owesAnswer
-	owesRepeatable // the commit has a session, so that its sender may repeat it
+	owesRepeatable // like owesAnswer, but the commit has a client session, so its sender can safely retry it
 )
 
 var _ origin = (*submission)(nil)
 
-// settled implements origin. It does nothing, because the result comes from apply.
+// settled implements origin. It does nothing, because the result arrives when this node applies the commit.
 func (s *submission) settled(int) {}
 
 // refused implements origin.
 func (s *submission) refused(i int, err *event.Error) { s.waiters.refuse(s, i, err) }
 
-// waiters holds the submissions of this node that are not answered yet.
+// waiters holds the commits that were submitted on this node and whose callers still wait for a result.
 //
 // A commit is answered when this node applies its entry. So the answer arrives even if the leader dies, and never
 // before the commit's effects are visible on this node.
@@ -76,17 +75,18 @@ func newWaiters() *waiters {
 	var b [8]byte
 	_, _ = rand.Read(b[:]) // never fails (crypto/rand)
 	// Ids start at a random value, so that they differ between nodes and between restarts. A commit from another
-	// process then matches no waiter here.
+	// process then matches no call that waits on this node.
 	return &waiters{next: binary.LittleEndian.Uint64(b[:]), byID: map[uint64]*submission{}}
 }
 
-// add registers n commits and returns the submission, whose ids are
-// first..first+n-1. It returns nil once the node is closing.
+// add registers a caller that waits for the results of n commits. The commits get consecutive ids, starting at the
+// returned submission's field first. add returns nil once the node is closing.
 func (w *waiters) add(n int, deadline time.Time, done Done) *submission {
 	return w.enter(&submission{done: done, deadline: deadline}, n)
 }
 
-// enter is like add, for a submission that the caller has created.
+// enter registers s as waiting for the results of n commits, and gives the commits their ids. It returns nil once the
+// node is closing.
 func (w *waiters) enter(s *submission, n int) *submission {
 	s.waiters, s.open, s.left = w, make([]owed, n), n
 	w.mu.Lock()
@@ -104,8 +104,8 @@ func (w *waiters) enter(s *submission, n int) *submission {
 	return s
 }
 
-// handTo records that commits are about to be passed to the leader of a term. bound is true if the leader will propose
-// them only in that term. handTo returns false if this node has already seen a later term.
+// handTo records that commits are about to be passed to the leader of a term. The argument bound is true if the leader
+// will propose them only in that term. handTo returns false if this node has already seen a later term.
 func (s *submission) handTo(term uint64, bound bool, items []queued) bool {
 	w := s.waiters
 	w.mu.Lock()
@@ -122,7 +122,7 @@ func (s *submission) handTo(term uint64, bound bool, items []queued) bool {
 	return true
 }
 
-// answer is an outcome on its way to its caller.
+// answer holds the result or the error of one commit, until it is passed to the waiting caller.
 type answer struct {
 	sub    *submission
 	index  int
@@ -132,7 +132,8 @@ type answer struct {
 
 func (a answer) deliver() { a.sub.done(a.index, a.result, a.err) }
 
-// takeLocked removes the waiter with this id, if it exists, and returns its submission and its index there.
+// takeLocked marks the commit with the given id as answered. It returns the commit's batch (submission) and its index
+// in that batch, or false if no caller waits for the commit.
 func (w *waiters) takeLocked(id uint64) (*submission, int, bool) {
 	s, ok := w.byID[id]
 	if !ok {
@@ -148,8 +149,8 @@ func (w *waiters) takeLocked(id uint64) (*submission, int, bool) {
 	return s, i, true
 }
 
-// resolve passes the outcomes of applied entries to this node's waiters. term is the term of the last command in these
-// entries, or 0 if they had no command.
+// resolve passes the outcomes of applied entries to the callers that wait on this node. The argument term is the term
+// of the last command in these entries, or 0 if they had no command.
 func (w *waiters) resolve(outcomes []core.Outcome, term uint64) {
 	var answers []answer
 	var again []outdated
@@ -179,17 +180,18 @@ func (w *waiters) resolve(outcomes []core.Outcome, term uint64) {
 	}
 }
 
-// answerOf returns the answer with the outcome of an applied commit.
+// answerOf converts the outcome of an applied commit into the answer for its caller.
 func answerOf(s *submission, i int, o core.Outcome) answer {
 	if o.Outdated {
-		// Return an error instead of a result, because the commit did not use up its sequence number.
+		// The commit was skipped because its checks had become outdated. Return an error instead of a result, so that
+		// the client knows that the commit's sequence number is still unused.
 		return answer{sub: s, index: i, err: failureOf(o.Result)}
 	}
 	return answer{sub: s, index: i, result: o.Result}
 }
 
-// endTermsLocked appends answers for the commits that were handed to earlier leaders, and
-// whose outcomes will not come any more.
+// endTermsLocked appends an error answer for each commit that was passed to the leader of an earlier term, and whose
+// result this node no longer expects.
 func (w *waiters) endTermsLocked(answers []answer) []answer {
 	for _, s := range w.queue {
 		if s.left == 0 || s.term == 0 || s.term >= w.term {
@@ -205,8 +207,8 @@ func (w *waiters) endTermsLocked(answers []answer) []answer {
 	return answers
 }
 
-// lost returns the error for commit i after its term has ended without applying it. It returns nil if the commit is
-// already answered, or may still appear in a later entry.
+// lost returns the error for commit i if the leader's term has ended and this node has not applied the commit. It
+// returns nil if the commit is already answered, or may still appear in a later entry.
 func (s *submission) lost(i int) *event.Error {
 	owed, whole := s.open[i], s.skipped == s.waiters.skipped
 	switch {
@@ -228,7 +230,7 @@ func (w *waiters) skip() {
 	w.skipped++
 }
 
-// refuse answers one commit of a submission with an error, if it is still open.
+// refuse answers commit i of s with an error, unless that commit is already answered.
 func (w *waiters) refuse(s *submission, i int, err *event.Error) {
 	w.mu.Lock()
 	_, _, ok := w.takeLocked(s.first + uint64(i))
@@ -243,7 +245,7 @@ func (w *waiters) expire(now time.Time) {
 	w.giveUp(func(s *submission) bool { return s.left == 0 || now.After(s.deadline) })
 }
 
-// close answers everything and refuses later submissions.
+// close answers all waiting commits with outcome_unknown, and refuses later commits.
 func (w *waiters) close() {
 	w.mu.Lock()
 	w.closed = true
