@@ -11,19 +11,19 @@ import (
 )
 
 // Nothing can stop a step function that ignores its context. If the run no longer waits for its result, the
-// function is abandoned, and its slot goes to another step. A runner does this for at most as many functions as
-// it has slots. Further abandoned functions keep their slots, so that retries cannot pile up threads. The leader
-// then moves the waiting runs to other workers.
+// function is abandoned, and its slot (its place among the worker's concurrent steps) goes to another step.
+// A worker does this for at most as many functions as it has slots. Further abandoned functions keep their
+// slots, so that retries cannot pile up threads. The leader then moves the waiting runs to other workers.
 
-// stopTime is how long a function may take to return after a timeout.
+// stopTime is how long a step function may take to return after a timeout.
 const stopTime = time.Second
 
 // abandoned counts the step functions that still run, although no run waits for their results.
 type abandoned struct {
-	withoutSlot chan struct{} // holds a token for each function that has given up its slot
+	withoutSlot chan struct{} // has a token for each function that no longer counts toward Config.Steps
 	withSlot    atomic.Int64
-	// slots passes the slot of an abandoned function to a waiting at-most-once step, because no other worker may
-	// run that step.
+	// slots passes the slot of an abandoned function to a waiting at-most-once step, because no other
+	// worker may run that step. A slot is room for one running step.
 	slots chan struct{}
 }
 
@@ -31,7 +31,7 @@ type abandoned struct {
 // function has not returned a second after the timeout, the step fails with ErrorCanceled. Its result and
 // effects are then discarded, although it may still change other systems.
 //
-// In a run that began below feature level 5, it is the same as WithTimeout.
+// In a run that began below feature level 5, WithHardTimeout is the same as WithTimeout.
 func WithHardTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 	limited, cancel := WithTimeout(ctx, d)
 	if timer := limited.s.deadline; timer != nil {
@@ -46,8 +46,8 @@ func WithHardTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 	return limited, cancel
 }
 
-// timeOutSteps marks all open steps in a canceled scope as timed out, so that the run waits only briefly for
-// them. This includes steps that were canceled earlier.
+// timeOutSteps marks all unfinished steps of a canceled Context as timed out, so that the run waits only
+// briefly for them. This includes steps that were canceled earlier.
 func (s *scope) timeOutSteps() {
 	for _, o := range s.m.openSteps() {
 		for outer := o.scope; outer != nil && !o.timedOut; outer = outer.parent {
@@ -59,14 +59,14 @@ func (s *scope) timeOutSteps() {
 	}
 }
 
-// drop ends an attempt whose result nobody needs.
+// drop cancels a step's attempt whose result the run no longer needs.
 func (t *task) drop() {
 	t.cancel(errGone)
 	t.abandon(stopTime)
 }
 
-// abandon gives the task's slot away if the step function still runs after the given time. It starts a goroutine,
-// which exits when the function returns.
+// abandon lets another step run in this step's place, if the step function still runs after the given time.
+// It starts a goroutine, which exits when the function returns.
 func (t *task) abandon(after time.Duration) {
 	if t.abandoned.Swap(true) {
 		return
@@ -78,7 +78,7 @@ func (t *task) abandon(after time.Duration) {
 	}()
 }
 
-// outlasts reports whether the function still runs after a time.
+// outlasts waits up to d, and reports whether the step function is then still running.
 func (t *task) outlasts(d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -108,7 +108,8 @@ func (t *task) giveSlotAway() {
 	<-t.returned
 }
 
-// interrupt asks the attempt of a canceled step to end. After a timeout, the run waits only stopTime for that.
+// interrupt asks the attempt of a canceled step to end. After a timeout, the run waits only stopTime for
+// the attempt to end.
 func (t *task) interrupt(o *op) {
 	t.cancel(errStepCanceled)
 	if !o.timedOut || t.r.run.Rules < replayrules.Timeouts {
@@ -125,7 +126,8 @@ func (t *task) interrupt(o *op) {
 // succeededLate warns that a step has succeeded after the run stopped waiting for its result.
 func (t *task) succeededLate() {
 	t.r.h.cfg.Logger.Warn("a step has succeeded after its timeout; its result and effects are discarded", "run", t.r.run.ID, "step", t.step.name, "attempt", t.attempt)
-	// A step's own timeout is retried under the same effect id, but a canceled step is not.
+	// Tell the SDK only if the step was canceled. After the step's own timeout, a retry follows with the
+	// same effect id. After a cancel, no retry follows.
 	if t.foreign != nil && errors.Is(context.Cause(t.ctx), errStepCanceled) {
 		t.r.foreign.SucceededLate(t.foreign)
 	}

@@ -9,10 +9,10 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// A commit may have 4 MiB and 1,000 operations. The worker feeds inputs to the code while the records and the
-// step's effects stay below maxFedRecords and maxFedBytes. If the code then makes more records than
-// maxAdvanceRecords and maxAdvanceBytes allow, the rest goes into later advances. The inputs themselves are
-// always in the first advance.
+// These limits keep each advance (a commit of a run's progress) within a commit's 4 MiB and 1,000 operations. The
+// worker passes inputs to the workflow's code while the new history records and the step's effects stay below
+// maxFedRecords and maxFedBytes. If the code then makes more records than maxAdvanceRecords and maxAdvanceBytes allow,
+// the rest goes into later commits. The inputs themselves are always in the first commit.
 const (
 	maxFedRecords     = 400
 	maxFedBytes       = 1 << 20
@@ -20,7 +20,8 @@ const (
 	maxAdvanceBytes   = 3 << 19
 )
 
-// advance feeds the waiting inputs to the code. It returns the advance to commit, or nil if there is nothing to commit.
+// advance passes the waiting inputs, such as signals and step results, to the workflow's code. It returns
+// the progress to commit, or nil if there is nothing to commit.
 func (r *live) advance() *Advance {
 	m := r.m
 	a := r.newAdvance()
@@ -79,9 +80,9 @@ func (r *live) advance() *Advance {
 	return a
 }
 
-// recordable returns how many of the machine's records may be committed. A draining run stops before the
-// start of a step that runs at most once: the next worker replays the code, records the start and runs
-// the step. If later records must not be lost, this worker records the start and runs the step itself.
+// recordable returns how many of the new history records may be committed. If the run is about to leave this worker,
+// the count ends before the start of an at-most-once step. The next worker then replays the run, records the start and
+// runs the step. But if later records must not be lost, this worker records the start and runs the step itself.
 func (r *live) recordable() int {
 	m := r.m
 	if !r.draining || r.announced || len(r.tasks)+len(r.results)+len(r.front)+len(m.blocks) > 0 || m.halted() || m.call.open {
@@ -95,8 +96,8 @@ func (r *live) recordable() int {
 
 func isStart(r Record) bool { return r.Kind == KindStepStarted }
 
-// beginsByWaiting reports whether a run's first advance is needed although it has no records. Until then the
-// cluster assumes that the run is busy, and does not know which signals it waits for.
+// beginsByWaiting reports whether the worker must send its first commit for a run even without history records. Until
+// that commit, the cluster assumes that the run is busy, and does not know which signals the run waits for.
 func (r *live) beginsByWaiting(a *Advance) bool {
 	if r.run.Advance > 0 || r.m.halted() {
 		return false
@@ -104,16 +105,16 @@ func (r *live) beginsByWaiting(a *Advance) bool {
 	return !a.Busy || r.run.Feature >= feature.AwaitedSignals && len(r.m.awaitedSignals()) > 0
 }
 
-// callOnce calls the code once with all waiting inputs. If the entries do not fit into one advance, the call is
-// delayed until the advance that records the last entry.
+// callOnce runs the workflow's code once with all waiting inputs. If the inputs from the run's inbox need
+// several commits, the code runs only when the last of these commits is built.
 func (r *live) callOnce(a *Advance) {
 	m := r.m
 	if m.halted() || !m.call.open && len(m.left)+len(r.front)+len(r.entries)+len(r.results) == 0 {
 		return
 	}
 	isAgain := len(m.left) > 0
-	// The run's first steps began without a commit, so the code must ask for them again. A cancel in the same
-	// call would prevent that. So the inputs that the replay left get a call of their own.
+	// The run's first steps began without a commit, so the workflow's code must ask for them again. It would not ask if
+	// it saw a cancel at the same time. So first run the code with only the inputs that are left over from the replay.
 	alone := isAgain && r.run.Advance == 0 && r.recording.begun > 0 && r.cancelWaits()
 	m.callAt(r.h.clock.now())
 	for bytes := 0; m.halt == nil; {
@@ -139,20 +140,21 @@ func (r *live) callOnce(a *Advance) {
 	}
 }
 
-// nextIsEntry reports whether the next input is an entry.
+// nextIsEntry reports whether the next input comes from the run's inbox, as a signal does, and not from a step.
 func (r *live) nextIsEntry() bool {
 	if len(r.front) > 0 {
 		return r.front[0].entry != nil
 	}
-	// A draining worker starts no more steps, so it leaves a granted permit to the next worker.
+	// A worker that is giving up the run starts no more steps. If a queue now allows a step to start, leave
+	// that input to the next worker.
 	return len(r.entries) > 0 && !r.refusedOnce && !(r.draining && r.entries[0].Kind == KindPermitGranted)
 }
 
-// hasRoom reports whether an advance has room for another input.
+// hasRoom reports whether the run's next commit has room for another input.
 func (r *live) hasRoom(bytes int) bool { return len(r.m.out) < maxFedRecords && bytes < maxFedBytes }
 
-// giveNext gives the code the next input, if there is one, and returns how many bytes it adds
-// to the advance.
+// giveNext gives the workflow's code the next input, if there is one, and returns how many bytes the input
+// adds to the run's next commit.
 func (r *live) giveNext(a *Advance) (bytes int, ok bool) {
 	p := pending{result: r.nextJudgement()}
 	if p.result == nil {
@@ -186,7 +188,7 @@ func (r *live) newAdvance() *Advance {
 	return a
 }
 
-// endOf returns the End command of an advance, or nil if the advance does not end the run.
+// endOf returns the End command in a commit of a run's progress, or nil if the commit does not end the run.
 func endOf(a *Advance) *End {
 	for i := range a.Records {
 		if end, ok := a.Records[i].Do.(End); ok {
@@ -196,8 +198,8 @@ func endOf(a *Advance) *End {
 	return nil
 }
 
-// nextInput removes the next input from the run's queues. Entries come before step results, so that the code sees
-// them before a result ends the run. An advance may contain the effects of only one step.
+// nextInput takes the run's next waiting input. Inbox entries, such as signals, come before step results, so that the
+// workflow's code sees the entries before a result ends the run. One commit may contain the effects of only one step.
 func (r *live) nextInput(a *Advance) (p pending, ok bool) {
 	fits := func(res *result) bool {
 		return len(r.batch) == 0 || !res.hasEffects() || !hasEffects(&a.Effects) && effectsSize(&res.effects) < maxFedBytes
@@ -206,7 +208,7 @@ func (r *live) nextInput(a *Advance) (p pending, ok bool) {
 	case len(r.front) > 0:
 		p = r.front[0]
 		r.front = r.front[1:]
-	case r.nextIsEntry(): // new entries come after the inputs of a refused advance
+	case r.nextIsEntry(): // new inbox entries come after the inputs of a refused commit
 		p = pending{entry: &r.entries[0]}
 		r.entries = r.entries[1:]
 	case len(r.results) > 0 && fits(r.results[0]):
@@ -229,7 +231,8 @@ func (r *live) giveEntry(e *Entry) {
 	r.m.give(input{kind: e.Kind, time: e.Time, data: e.Data, record: &record})
 }
 
-// giveResult gives the code the result of an attempt, or its heartbeat, unless nobody waits for it.
+// giveResult passes the result or the heartbeat of a step's attempt to the workflow's code. It does nothing
+// if the run no longer waits for that attempt.
 func (r *live) giveResult(res *result, a *Advance) {
 	o := r.m.ops[res.seq]
 	if o == nil || o.kind != opStep || o.state != opAsked || o.attempt != res.attempt {
@@ -241,7 +244,7 @@ func (r *live) giveResult(res *result, a *Advance) {
 	}
 	record := Record{Kind: KindStepCompleted, Time: res.ended}
 	if at := r.m.call.at; !at.IsZero() {
-		record.Time = at // then the time of the call needs no separate record
+		record.Time = at // so the time that the workflow's code sees needs no separate record
 	}
 	switch {
 	case res.goesOn && res.suspect == "" && r.m.events >= maxHeartbeatEvents:
@@ -298,7 +301,7 @@ func failStep(rec *StepRecord, o *op, res *result) Command {
 	return nil
 }
 
-// mergeEffects returns a if it has any effects, and b otherwise.
+// mergeEffects returns its first argument if that has any effects, and its second argument otherwise.
 func mergeEffects(a, b managers.Effects) managers.Effects {
 	if hasEffects(&a) {
 		return a
@@ -306,8 +309,9 @@ func mergeEffects(a, b managers.Effects) managers.Effects {
 	return b
 }
 
-// reportHalt makes the advance block the run, or fail it after a panic if Options.PanicFails is set. A blocked run is
-// marked as busy, so that its code is called after a resume even without a new entry.
+// reportHalt is called when the workflow's code cannot continue. It makes the next commit pause the run, or
+// fail the run after a panic if Options.PanicFails is set. A paused run is marked as busy, so that a worker
+// runs its code after a resume even without a new input.
 func (r *live) reportHalt(a *Advance) {
 	f := r.m.halt
 	if f.reason == reasonDivergence && !f.keepsInputs {
@@ -324,9 +328,9 @@ func (r *live) reportHalt(a *Advance) {
 	a.Busy, a.Block = true, &Block{Reason: f.reason, Details: mustMarshal(f.details)}
 }
 
-// insistOnEnd sets End.Insist, which ends the run despite unconsumed entries, if the code can no longer see these
-// entries. Under replayrules.AllInputs it always does so, because the cluster refuses the advance if the code has
-// missed an important entry.
+// insistOnEnd sets End.Insist, which ends the run although its inbox has unread inputs. It does so if the
+// workflow's code can no longer see these inputs. For a run that follows replayrules.AllInputs it always
+// does so, because the cluster refuses the commit if the code has missed an important input.
 func (r *live) insistOnEnd(a *Advance) {
 	if !r.insist && len(r.entries) == 0 && r.run.Rules < replayrules.AllInputs {
 		return
@@ -339,8 +343,8 @@ func (r *live) insistOnEnd(a *Advance) {
 	}
 }
 
-// startAndCancelSteps handles the steps in machine.todo. It reports whether it has added results that the code
-// must get.
+// startAndCancelSteps starts and cancels the steps for which the workflow's code has requested it (machine.todo). It
+// reports whether some of these steps have failed at once, so that the code must get their results.
 func (r *live) startAndCancelSteps() (again bool) {
 	r.tellCommitted()
 	todo := r.m.todo

@@ -2,8 +2,8 @@ package workflows
 
 import "github.com/edri-io/edri/internal/format/replayrules"
 
-// arrivals keeps the order between the timers of a call and its other inputs. Without it, a signal that came
-// after its timeout would win if no worker ran in between.
+// arrivals keeps timers in order with other inputs, when the workflow's code gets several inputs in one
+// call. Without this order, a signal that came after its timeout would win if no worker ran in between.
 //
 // Timers divide a call's inputs into phases. All inputs are applied at once, so code that checks for signals
 // without waiting finds them all. But waiting code is woken one phase at a time.
@@ -14,17 +14,17 @@ import "github.com/edri-io/edri/internal/format/replayrules"
 // Code in another language already gets its results in order. It only needs to learn which timer fired before
 // each signal.
 type arrivals struct {
-	ordered bool // the call has phases, see CallRecord.Ordered
+	ordered bool // timers divide the current inputs into phases; see CallRecord.Ordered
 	giving  bool // an input is being applied
-	// last is the phase of the latest input. reached is the latest phase whose inputs may wake waiting code.
-	// Neither is reset between calls.
+	// Fired timers divide the inputs into numbered phases. The field last is the phase of the latest input. The field
+	// reached is the latest phase whose inputs may wake waiting code. Neither is reset between calls of the workflow.
 	last, reached int
-	first         int    // the call's first phase
-	resolved      int    // the last phase in which an op has ended
-	timer         uint64 // number of the last timer that fired in this call, or 0
+	first         int    // the first phase of the current group of inputs
+	resolved      int    // the last phase in which an operation has ended
+	timer         uint64 // number of the last timer that fired among the current inputs, or 0
 	afterTimer    bool   // the latest input was a timer
-	// late has an element for each unread signal whose phase is not reached yet. These signals are at the end of
-	// machine.unread.
+	// late has an element for each unread signal that must not wake the workflow's code yet, because an
+	// earlier timer comes first. These signals are at the end of machine.unread.
 	late []lateSignal
 }
 
@@ -33,12 +33,13 @@ type lateSignal struct {
 	timer uint64
 }
 
-// ordersInputs reports whether new calls have phases.
+// ordersInputs reports whether new inputs wake the workflow's code in their order of arrival relative to timers.
 func (m *machine) ordersInputs() bool {
 	return m.run.Rules >= replayrules.TimersInOrder && !m.def.olderSDK
 }
 
-// arrive gives the next input its phase.
+// arrive gives the next input its phase, which is its place in the order of waking the workflow's code.
+// Each fired timer has a phase of its own.
 func (m *machine) arrive(in input) {
 	a := &m.arrivals
 	if !a.ordered {
@@ -60,7 +61,8 @@ func (m *machine) arrive(in input) {
 	}
 }
 
-// phase returns the phase of something that happens now.
+// phase returns the phase of something that happens now. Phases number the groups of inputs, separated by
+// timers, that wake the workflow's code in turn.
 func (a *arrivals) phase() int {
 	if a.giving {
 		return a.last
@@ -70,7 +72,8 @@ func (a *arrivals) phase() int {
 
 func (a *arrivals) allReached() bool { return a.reached == a.last }
 
-// next moves on to the next phase, and reports whether there was one.
+// next lets the next phase (a timer, or the inputs between two timers) wake the workflow's code. It reports
+// false if no phase is left.
 func (a *arrivals) next() bool {
 	if a.allReached() {
 		return false
@@ -84,19 +87,22 @@ func (a *arrivals) next() bool {
 
 func (a *arrivals) endCall() { *a = arrivals{first: a.last, last: a.last, reached: a.last} }
 
-// timely returns the number of unread signals whose phase is reached, so that they can wake waiting code.
+// timely returns how many unread signals may wake waiting code now. The other signals must wait until the
+// workflow's code has seen an earlier timer.
 func (m *machine) timely() int { return len(m.unread) - len(m.arrivals.late) }
 
-// isReady reports whether the op is done and its phase is reached, so that it can wake waiting code.
+// isReady reports whether the operation is done, and may wake waiting code now. Results wake the workflow's
+// code in order with timers; see arrivals.
 func (o *op) isReady() bool { return o.done && o.phase <= o.m.arrivals.reached }
 
-// isOver reports whether the scope is canceled and the cancel's phase is reached, so that it can wake waiting code.
+// isOver reports whether the Context is canceled, and the cancel may wake waiting code now. A cancel wakes
+// the workflow's code in order with timers; see arrivals.
 func (s *scope) isOver() bool { return s.err != nil && s.phase <= s.m.arrivals.reached }
 
-// foreignSignal is a signal in a turn message to an SDK.
+// foreignSignal is a signal in the form in which it is sent to an SDK for another language.
 type foreignSignal struct {
 	SignalReceived
-	// After is the number of the last timer in this turn that fired before the signal arrived.
+	// After is the number of the last timer in the same message to the SDK that fired before the signal arrived.
 	After uint64 `json:"after,omitempty"`
 }
 

@@ -6,17 +6,18 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// Under replayrules.AllInputs, when the code gets a step's result, it also sees every signal that was
-// acknowledged before the step returned. Such a signal may still be on its way from the leader to the worker.
-// Most runs get no signals, so the worker assumes that there is none. If that is wrong, the cluster refuses the
-// advance (Advance.Strict). Once a run has had a signal or an update, the worker asks the leader first. That
-// costs a message, but avoids a replay.
+// Runs that follow replayrules.AllInputs have this guarantee: when the workflow's code gets a step's
+// result, it also sees every signal that was acknowledged before the step returned. Such a signal may still
+// be on its way from the leader to the worker. Most runs get no signals, so the worker assumes that there
+// is none. If that is wrong, the cluster refuses the worker's next commit (Advance.Strict). Once a run has
+// had a signal or an update, the worker asks the leader first. That costs a message, but avoids a replay.
 //
-// An advance that ends the run is always strict. If it is refused, the leader holds back new signals while the
-// code handles the missed signals. So a steady flow of signals cannot prevent a run from ending.
+// The cluster always makes that check for a commit that ends the run. If that commit is refused, the leader
+// holds back new signals while the workflow's code handles the missed signals. So a steady flow of signals
+// cannot prevent a run from ending.
 
-// asksFirst asks the leader for new entries if that is necessary before the code gets the waiting step results.
-// It reports whether it has asked.
+// asksFirst asks the leader for new inputs, such as signals, if the workflow's code may have to see some
+// before the waiting step results. It reports whether it has asked.
 func (r *live) asksFirst() bool {
 	if r.run.Rules < replayrules.AllInputs || len(r.results) == 0 || r.sure > 0 || !r.missedSignal && !r.m.hadMessages {
 		return false
@@ -25,13 +26,15 @@ func (r *live) asksFirst() bool {
 	return true
 }
 
-// ask asks the leader for all entries that have arrived. The code gets no input until the leader answers.
+// ask asks the leader for all inputs that have arrived in the run's inbox. The workflow's code gets no
+// input until the leader answers.
 func (r *live) ask() {
 	r.asking, r.asked = true, len(r.results)
 	r.h.send(Reply{Ask: &Ask{r.run.Number}})
 }
 
-// mayBeTruncated reports whether an assignment has so many entries that the leader may have sent only a part of them.
+// mayBeTruncated reports whether a newly assigned run came with so many inbox entries that the leader may
+// have sent only some of them.
 func mayBeTruncated(entries []Entry) bool {
 	bytes := 0
 	for i := range entries {
@@ -40,15 +43,16 @@ func mayBeTruncated(entries []Entry) bool {
 	return len(entries) >= 1000 || bytes >= 512<<10
 }
 
-// answered handles the leader's answer to ask. The worker now has all entries that had arrived when it asked.
+// answered is called when the leader has answered live.ask. The worker now has all inputs that were in the
+// run's inbox when it asked.
 func (r *live) answered() {
 	if r.asking {
 		r.asking, r.sure = false, r.asked
 	}
 }
 
-// askAndRedo discards the current advance and asks the leader for new entries. A rebuilt machine then gets the
-// same inputs again, with the new entries before the step results.
+// askAndRedo discards the run's uncommitted progress, and asks the leader for new inputs such as signals. After a
+// replay, the workflow's code gets the same inputs again, with the new inputs before the step results.
 func (r *live) askAndRedo() {
 	var entries []pending
 	var results []*result
@@ -65,14 +69,14 @@ func (r *live) askAndRedo() {
 	r.ask()
 }
 
-// cancelWaits reports whether a cancel is among the inputs that are not fed yet.
+// cancelWaits reports whether a cancel is among the inputs that the workflow's code has not got yet.
 func (r *live) cancelWaits() bool {
 	return slices.ContainsFunc(r.entries, func(e Entry) bool { return e.Kind == KindCancelRequested }) ||
 		slices.ContainsFunc(r.front, func(p pending) bool { return p.entry != nil && p.entry.Kind == KindCancelRequested })
 }
 
-// resendToNewLeader is called when a new session starts. It resends the question and the advance that the
-// previous leader has not answered.
+// resendToNewLeader is called when the worker has reconnected. It resends the request for new inputs and
+// the run's pending commit, if the previous leader has not answered them.
 func (r *live) resendToNewLeader() {
 	if r.asking {
 		r.ask()

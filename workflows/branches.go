@@ -7,32 +7,32 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// A function that fails or is canceled may leave branches: coroutines of Go, and handlers of updates. They
-// may hold locks, or have steps under way that still succeed. So the run cancels them, and lets them clean
-// up and register compensations. docs/host-protocol.md has the same rules for SDKs.
+// A workflow function that fails or is canceled may leave branches: coroutines that workflows.Go has started, and
+// handlers of updates. They may hold locks, or have steps under way that still succeed. So the run cancels them, and
+// lets them clean up and register compensations. docs/host-protocol.md has the same rules for SDKs.
 
 const (
-	// cleanupGrace is how long an ending run waits for branches that are only waiting themselves. The limit is
-	// needed because a branch may loop for ever, for example to renew a lease.
+	// cleanupGrace is how long an ending run waits for branches (its other coroutines) that only wait, for example for
+	// a timer. The limit is needed because a branch may loop for ever, for example to renew a lease.
 	cleanupGrace = time.Minute
-	// maxCanceledCalls is how many calls a canceled branch may make without waiting. A loop that ignores
-	// errors is then abandoned.
+	// maxCanceledCalls is how many API calls a canceled coroutine may make without waiting. A loop that
+	// ignores errors is then abandoned.
 	maxCanceledCalls = 10_000
-	// changeLateResults names a change of behaviour (see Version): an ending run waits until its branches have
-	// seen all inputs of the current call.
+	// changeLateResults names a change of behaviour (see Version): an ending run waits until its other
+	// coroutines have seen all inputs that arrived together.
 	changeLateResults = "edri.late-results"
 )
 
-// branches is the state of a run that stops its branches.
+// branches is the state of an ending run that stops its branches, which are all coroutines except the main function.
 type branches struct {
 	stopping bool
-	before   uint64      // number of the last op that was opened before the stop began
+	before   uint64      // number of the last operation that began before the run stopped its coroutines
 	grace    *op         // the timer for cleanupGrace, or nil if it is not set
-	released bool        // branches no longer wait for children that machine.spares left running
+	released bool        // coroutines no longer wait for child runs that machine.spares left running
 	until    func() bool // the condition that the main coroutine waits for, or nil
 }
 
-// activity says what the branches of an ending run do.
+// activity says what the remaining coroutines of an ending run are doing.
 type activity uint8
 
 const (
@@ -41,7 +41,7 @@ const (
 	branchesWork
 )
 
-// stopBranches cancels the branches, and waits for their cleanup.
+// stopBranches cancels the run's branches (all coroutines except the main function), and waits for their cleanup.
 func (m *machine) stopBranches() {
 	if !m.hasBranches() || !m.adopts(replayrules.ChangeCleanup) {
 		return
@@ -64,9 +64,9 @@ func (m *machine) stopBranches() {
 	}
 }
 
-// awaitBranches waits until cond holds and the branches have seen all inputs. The second condition matters if an
-// op ended after a timer in this call. That op is no longer open, but its branch has not been woken yet (see
-// arrival.go).
+// awaitBranches waits until cond holds and the run's other coroutines have seen all inputs. The second
+// condition matters if an operation ended after a timer, and both results arrived together. That operation
+// is no longer open, but its coroutine has not been woken yet (see arrival.go).
 func (m *machine) awaitBranches(cond func() bool) {
 	m.whenAllWait(cond)
 	unheard := max(m.arrivals.resolved, m.root.phase) > m.arrivals.reached
@@ -101,8 +101,8 @@ func (m *machine) activity() activity {
 	return found
 }
 
-// spares reports whether o is a child that a failing run does not cancel. The child's close policy then decides
-// what happens to it.
+// spares reports whether o is a child run that a failing run does not cancel. The child's close policy then
+// decides what happens to it.
 func (m *machine) spares(o *op) bool {
 	if o.kind == opChild && m.branches.stopping && o.seq <= m.branches.before && o.onClose() != CloseCancel {
 		o.spared = true
@@ -111,8 +111,8 @@ func (m *machine) spares(o *op) bool {
 	return o.spared
 }
 
-// outlastsWait reports whether code whose context is canceled stops waiting for the op, although the op has no
-// result yet.
+// outlastsWait reports whether code whose context is canceled stops waiting for the operation, although the
+// operation has no result yet.
 func (o *op) outlastsWait() bool {
 	if o.spared && !o.canceled {
 		return o.m.branches.released
@@ -120,7 +120,7 @@ func (o *op) outlastsWait() bool {
 	return o.scope.err == nil
 }
 
-// onClose returns the close policy of a child, or "" for any other op.
+// onClose returns the close policy of a child, or "" for any other operation.
 func (o *op) onClose() ClosePolicy {
 	start, _ := o.opened.do.(StartChild)
 	return start.OnClose
@@ -141,8 +141,8 @@ func (m *machine) runCoroutines() {
 	}
 }
 
-// abandonIfLooping counts an API call of a canceled branch. It suspends the branch for ever after too many calls
-// without a wait.
+// abandonIfLooping counts an API call of a canceled coroutine. It suspends the coroutine for ever after too
+// many calls without a wait.
 func (co *coroutine) abandonIfLooping() {
 	co.calls++
 	if co.calls > maxCanceledCalls {

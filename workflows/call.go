@@ -11,40 +11,45 @@ import (
 // call is the state of one call of the workflow's code. In a call, the code gets a group of inputs and runs until
 // it waits again.
 type call struct {
-	// at is the cluster's time of the call. If it is zero, the call uses the time of its last input.
+	// The field at is the cluster's time at which the workflow's code is called. If it is zero, the call
+	// uses the time of its last input.
 	at     time.Time
 	live   bool // the call is new, or an earlier call with these inputs produced nothing
 	open   bool // the call has at least one input
-	given  bool // at least one input was applied, and not put into late
-	begins bool // the inputs include the run's start or a reset
-	read   bool // the code read the time, and got a later time than the inputs have
+	given  bool // at least one input was applied, and not postponed in the field late
+	begins bool // this group of inputs includes the run's start or a reset
+	read   bool // the workflow's code read the time, and that time was later than the time of its inputs
 	looked bool // the code read the time or checked for signals
-	saw    bool // the code asked for a step after looked was set
+	saw    bool // the code asked for a step after it had read the time or checked for signals
 	late   []late
-	// The inputs that are not recorded are machine.out[from:to].
+	// The inputs that are not in the history yet have their records in machine.out[from:to].
 	from, to int
-	// recorded counts the call's inputs that are in the history already. notes counts the call's KindCalled events.
+	// The field recorded counts the inputs of this call of the workflow's code that are already in the
+	// history. The field notes counts the KindCalled events that describe the call.
 	recorded, notes int
-	// replays is the revision of the call's last input if the call is replayed from the history. It is 0 for a
-	// new call.
+	// If this call of the workflow's code is replayed from the history, the field replays is the revision
+	// of the call's last input. It is 0 for a new call.
 	replays event.Revision
-	// undecoded counts the values that the code cannot decode, and wasUndecoded is the recorded count.
+	// undecoded counts the values that the workflow's code cannot decode. wasUndecoded is the count that
+	// the history records for the same inputs.
 	undecoded, wasUndecoded int
 }
 
-// late is an input that the code gets only after it has run with the other inputs of the call.
+// late is a postponed input. The workflow's code gets it only after it has run with the other inputs that
+// arrived together.
 type late struct {
 	input
 	record int // index of the input's record in machine.out, or -1 if it is in the history
 }
 
-// feed calls the code with one input.
+// feed calls the workflow's code with one input.
 func (m *machine) feed(in input) {
 	m.give(in)
 	m.callCode()
 }
 
-// give adds an input to the next call.
+// give adds an input, such as a signal or a step's result, to the inputs that the workflow's code gets when
+// it next runs.
 func (m *machine) give(in input) {
 	if in.time.After(m.now) {
 		m.now = in.time
@@ -63,23 +68,23 @@ func (m *machine) give(in input) {
 	}
 	switch in.kind {
 	case KindUpdate:
-		// Apply the update last, because the other inputs may make the code register its handler.
+		// Apply the update last, because the other inputs may make the workflow's code register its handler.
 		c.late = append(c.late, late{in, place})
 		return
 	case KindStepResolved:
-		// Apply the result last, because the code may first have to ask for the step again. An earlier call that
-		// only asked for steps has left no record.
+		// Apply the operator's result last, because the workflow's code may first have to ask for the step
+		// again. Asking for a step leaves no record in the history.
 		c.late = append(c.late, late{in, place})
 		return
 	case KindPermitGranted:
-		// Apply the permit last. No worker has used it yet, so a lost worker among these inputs must not cost the
-		// step an attempt.
+		// Apply the queue's permission to start the step last. No worker has used the permission yet, so a
+		// lost worker among these inputs must not cost the step an attempt.
 		c.late = append(c.late, late{in, place})
 		return
 	case KindWorkerLost:
 		if c.begins {
-			// Apply the loss last, because the code must first ask again for the steps that the lost worker ran.
-			// An earlier call that only asked for steps has left no record.
+			// Apply the news of the lost worker last, because the workflow's code must first ask again for
+			// the steps that the lost worker ran. Asking for a step leaves no record in the history.
 			c.late = append(c.late, late{in, place})
 			return
 		}
@@ -94,9 +99,9 @@ func (m *machine) give(in input) {
 	m.arrivals.giving = false
 }
 
-// callCode calls the code with the inputs that were given.
+// callCode runs the workflow's code with the inputs that machine.give has collected.
 func (m *machine) callCode() {
-	kept := m.call.to // if the machine halts, the inputs are recorded nevertheless
+	kept := m.call.to // the inputs are recorded even if the workflow's code cannot continue
 	ending := m.ending()
 	if m.call.given {
 		m.turn()
@@ -116,7 +121,7 @@ func (m *machine) callCode() {
 	m.haltIfOversized(ending)
 	m.noteCall(kept, m.halt != nil)
 	if m.co.stuck {
-		return // the code still runs and may read the call, and no other call follows
+		return // the stuck code may still read m.call, so do not clear it; the code is not called again
 	}
 	m.arrivals.endCall()
 	m.call = call{}
@@ -125,8 +130,8 @@ func (m *machine) callCode() {
 	}
 }
 
-// giveLate calls the code with a late input. It reports false for an update that was not
-// validated, because the machine has halted.
+// giveLate calls the workflow's code with an input that machine.give has postponed. It reports false for an
+// update that was not validated, because the code cannot continue.
 func (m *machine) giveLate(l late) bool {
 	isNew := l.kind == KindUpdate && l.record >= 0
 	switch {
@@ -167,7 +172,7 @@ func (m *machine) validate(data []byte) *Error {
 	return m.reject(u)
 }
 
-// turn lets the code run until it waits.
+// turn lets the workflow's code run until it waits.
 func (m *machine) turn() {
 	if m.code != nil {
 		m.code.run()
@@ -182,8 +187,9 @@ func (m *machine) turn() {
 	}
 }
 
-// noteCall inserts a KindCalled record after the call's inputs, if a replay needs more than these inputs to
-// repeat the call. held means that the code will be called with these inputs and the next inputs together.
+// noteCall records how the workflow's code was called, if a replay needs more than the inputs to repeat the
+// call. It inserts a KindCalled record after the inputs. If the argument held is true, the code will be
+// called with these inputs and the next inputs together.
 func (m *machine) noteCall(inputs int, held bool) {
 	c := &m.call
 	if c.live {
@@ -205,8 +211,8 @@ func (m *machine) noteCall(inputs int, held bool) {
 			note.Undecoded = c.undecoded
 			note.Ordered = m.arrivals.last > m.arrivals.first
 		}
-		// If there is nothing to commit, steps start at once. But the next worker must ask for the same steps. So
-		// record the call first if the steps may depend on the time or on signals.
+		// If there is nothing to commit, steps start at once. But the next worker must ask for the same
+		// steps. So commit a KindCalled record first if the steps may depend on the time or on signals.
 		if note != (CallRecord{}) || c.saw && len(m.out) == 0 {
 			record := Record{Kind: KindCalled, Time: m.stamp(), Data: mustMarshal(note)}
 			m.out = slices.Insert(m.out, inputs, record)
@@ -223,20 +229,21 @@ func (m *machine) noteCall(inputs int, held bool) {
 	}
 }
 
-// holdCall records the inputs that were given, and leaves the call open for more.
+// holdCall records the inputs so far without running the workflow's code. The code gets them later,
+// together with further inputs.
 func (m *machine) holdCall() {
 	m.noteCall(m.call.to, true)
-	m.call.from, m.call.to = 0, 0 // all these records are in the next advance
+	m.call.from, m.call.to = 0, 0 // all these records are in the next commit
 }
 
-// signals returns the unreceived signals, and notes that the code has checked for them.
+// signals returns the unreceived signals, and notes that the workflow's code has checked for them.
 func (m *machine) signals() []SignalReceived {
 	m.call.looked = true
 	return m.unread
 }
 
-// time returns the run's time. Under replayrules.AllInputs this is the cluster's time of the call. It must then
-// be recorded, because the code depends on it.
+// time returns the time that the workflow's code sees. In a run that follows replayrules.AllInputs, this is the
+// cluster's time when the code was called. That time must then be recorded, so that a replay sees it too.
 func (m *machine) time() time.Time {
 	c := &m.call
 	c.looked = true
@@ -247,7 +254,7 @@ func (m *machine) time() time.Time {
 	return m.now
 }
 
-// stamp returns the time of a record that the code asks for.
+// stamp returns the time to put on the history record of an operation that the workflow's code asks for.
 func (m *machine) stamp() time.Time {
 	if m.call.at.After(m.now) {
 		return m.call.at

@@ -11,14 +11,15 @@ import (
 )
 
 // callIDs has the hashes of a run's steps, requests, children, spawns, sent signals and delayed events.
+// Each of these is a "call", and its effect id is made from its hash.
 //
 //  1. A call that the history records keeps its hash, even if new code changes its input. For the
 //     exception, see callinputs_astray.go.
 //  2. Any other call gets ids.Call with the lowest count whose hash no call of the run has.
 //  3. After a reset, all unfinished calls get hashes from the reset's key.
 //
-// Under older replay rules, effect ids are made from counters. Such a run still needs hashes: they are the causes
-// of the runs that its steps start.
+// In runs from before replayrules.HashedIDs, effect ids are made from counters. Such a run still needs
+// hashes: they become Start.Cause of the runs that its steps start.
 type callIDs struct {
 	key ids.Hash
 	// number is the run's number before its first retry, or 0 if it was never retried. Effect ids that are made
@@ -26,26 +27,27 @@ type callIDs struct {
 	number uint64
 	bySeq  map[uint64]callID
 	taken  map[ids.Hash]bool
-	counts map[ids.Hash]uint64 // for each digest, the count at which the search for a free hash starts
-	// replaced holds calls from before a retry, if a later event has given their sequence numbers to other calls.
+	counts map[ids.Hash]uint64 // for each call digest, the repeat count at which the search for a free hash starts
+	// replaced holds the ids of calls (steps, requests and so on) from before a retry of the run, if a
+	// later event has given their sequence numbers to other calls.
 	replaced []callID
-	// unrecorded has the numbers of the calls that the next advance records.
+	// unrecorded has the sequence numbers of the calls, such as steps, whose hashes the run's next commit must record.
 	unrecorded []uint64
-	// highest is the number of the last call that the replayed history records.
+	// highest is the sequence number of the last call, such as a step, that the replayed history records.
 	highest uint64
 }
 
 type callID struct {
 	hash  ids.Hash
-	name  uint32         // ids.NameSum
-	value uint32         // ids.RecordedCall.Value
-	input uint64         // ids.InputSum
+	name  uint32         // checksum of the call's name; see ids.NameSum
+	value uint32         // lets a replay detect a renamed step; see ids.RecordedCall.Value
+	input uint64         // checksum of the call's input; see ids.InputSum
 	at    event.Revision // revision of the replayed event that records the call, or 0
 }
 
-// callData distinguishes a call from the run's other calls of the same kind and name.
+// callData distinguishes a call, such as a step or a request, from the run's other calls of the same kind and name.
 type callData struct {
-	name   uint32 // ids.NameSum
+	name   uint32 // checksum of the call's name; see ids.NameSum
 	value  uint32
 	digest ids.Hash
 }
@@ -54,10 +56,12 @@ func (d *callData) id() callID {
 	return callID{name: d.name, value: d.value, input: ids.InputSum(d.digest)}
 }
 
-// callKinds names the kinds of calls. The names go into hashes, so they must never change.
+// callKinds names the kinds of calls. The names go into the hashes from which effect ids are made, so they
+// must never change.
 var callKinds = [...]string{opStep: "step", opRequest: "request", opChild: "child", opSend: "send"}
 
-// identify gives a call its hash. chosen has any id, stream or subject that the code chose.
+// identify gives a call, such as a step, the hash from which its effect id is made. The argument chosen has
+// any id, stream or subject that the workflow's code chose for the call.
 func (m *machine) identify(o *op, input []byte, chosen ...string) {
 	digest, value := ids.CallDigest(callKinds[o.kind], o.name, input, chosen...)
 	m.identifyByDigest(o, digest, value)
@@ -72,13 +76,13 @@ func (m *machine) identifyByDigest(o *op, digest ids.Hash, value uint32) {
 	m.ids.give(o)
 }
 
-// hashOf returns the hash that identify gave to a call. All attempts of the call have the same hash.
+// hashOf returns the hash from which an operation's effect id is made. All attempts have the same hash.
 func (m *machine) hashOf(o *op) ids.Hash { return m.ids.bySeq[o.seq].hash }
 
 // hashed reports whether the run's effect ids are made from hashes. Otherwise they are made from counters.
 func (m *machine) hashed() bool { return m.run.Rules >= replayrules.HashedIDs }
 
-// hasPassed reports whether the history records a call that the code has not reached yet.
+// hasPassed reports whether the history records a call, such as a step, that the workflow's code has not reached yet.
 func (m *machine) hasPassed() bool { return m.seq < m.ids.highest }
 
 func (c *callIDs) give(o *op) {
@@ -87,8 +91,8 @@ func (c *callIDs) give(o *op) {
 		if known.name == name {
 			return
 		}
-		// New code has inserted this call before the recorded calls. Free their hashes, so that they get the same
-		// hashes again from their inputs.
+		// Newly deployed code has inserted this call before calls that the history records. Free the hashes of the
+		// recorded calls, so that their inputs give them the same hashes, and so the same effect ids, again.
 		for seq, id := range c.bySeq {
 			if seq >= o.seq && id.at <= known.at {
 				c.forget(seq)
@@ -124,8 +128,8 @@ func (c *callIDs) forget(seq uint64) {
 	clear(c.counts)
 }
 
-// release frees a hash, unless a call still has it. If new code has given a call's number to other work, the call
-// can then get its hash again under a new number.
+// release makes the hash of an effect id available again, unless a call such as a step still has it. If newly deployed
+// code has given a call's number to other work, the call can then get its hash again under a new number.
 func (c *callIDs) release(hash ids.Hash) {
 	for _, id := range c.bySeq {
 		if id.hash == hash {
@@ -136,14 +140,16 @@ func (c *callIDs) release(hash ids.Hash) {
 	clear(c.counts)
 }
 
-// begin takes the key of the run's first event, unless the replay has read a reset already.
+// begin reads the run key, from which effect ids are made, from the run's first event. If the replay has
+// already read a reset, the reset's key stays.
 func (c *callIDs) begin(s *Started) {
 	if c.key.IsZero() {
 		c.key = keyOr(s.Key, s.Seed, 0)
 	}
 }
 
-// keyOr parses a run key. Events from below feature level 5 have no key, so keyOr derives one from number and at.
+// keyOr parses a run key, which is the hash from which a run's effect ids are made. Events from below
+// feature level 5 have no key, so keyOr derives one from the given number and time.
 func keyOr(key, number string, at int64) ids.Hash {
 	if parsed, ok := ids.Parse(key); ok {
 		return parsed
@@ -152,9 +158,9 @@ func keyOr(key, number string, at int64) ids.Hash {
 	return ids.KeylessRun(n, at)
 }
 
-// readIDs collects the hashes and keys in an event. A replay calls it when it reads the event, before the code
-// gets it. So if a reset lies between an input and the calls that the input causes, these calls already use the
-// reset's key.
+// readIDs reads from a history event the hashes and the run key from which effect ids are made. A replay
+// calls readIDs before the workflow's code gets the event. So if a reset lies between an input and the
+// operations that the input causes, these operations already use the reset's key.
 func (m *machine) readIDs(kind string, e *event.Recorded) {
 	c := &m.ids
 	for call := range ids.CallsOf(&e.Event) {
@@ -186,7 +192,7 @@ func (m *machine) readIDs(kind string, e *event.Recorded) {
 		return
 	}
 	var reset ResetRecord
-	_ = decode(e.Data, &reset) // apply reports an error
+	_ = decode(e.Data, &reset) // machine.apply reports invalid data later
 	if reset.Retry {
 		if c.number == 0 {
 			c.number, _ = strconv.ParseUint(reset.From, 10, 64)
@@ -202,7 +208,7 @@ func (m *machine) readIDs(kind string, e *event.Recorded) {
 	}
 }
 
-// cutIDs is called when the machine applies a reset. It forgets the hashes that the new run does not use.
+// cutIDs is called when a replay reaches a reset. It forgets the hashes of effect ids that the new run does not use.
 func (m *machine) cutIDs(cut event.Revision, reset *ResetRecord) {
 	c := &m.ids
 	firstFailure := slices.Min(append([]event.Revision{cut}, reset.Failures...))
@@ -212,10 +218,10 @@ func (m *machine) cutIDs(cut event.Revision, reset *ResetRecord) {
 	for seq, id := range c.bySeq {
 		switch {
 		case !reset.Retry && id.at == 0 && m.ops[seq] == nil:
-			// The call finished under the key from before the reset.
+			// The call has finished before the reset, so its effect id came from the old run's key.
 			c.forget(seq)
 		case seq > m.seq && firstFailure <= id.at && id.at < cut:
-			// The call came after a failure that the retry discards.
+			// The call came after a failure that the run's retry discards.
 			c.forget(seq)
 		case id.at != 0:
 			c.highest = max(c.highest, seq)

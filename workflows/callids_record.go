@@ -9,19 +9,20 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 )
 
-// recordIDsAfter is how long steps that began without a commit may run before their hashes get a commit of their own.
+// recordIDsAfter is how long a step may run while the hash of its effect id is not in the history. The
+// worker then makes a commit just to record the hash.
 const recordIDsAfter = time.Second
 
-// idRecording is a live run's state of recording the hashes of calls.
+// idRecording tracks when the worker must write the hashes of a run's new effect ids to the history.
 type idRecording struct {
 	begun uint64      // steps up to this number may have started on this worker
 	timer *time.Timer // fires after recordIDsAfter; nil if no step has an unrecorded hash
-	due   bool        // the hashes need an advance of their own
+	due   bool        // the hashes must be committed now, even if there is nothing else to commit
 }
 
-// recordIDs adds the unrecorded hashes to an advance. It attaches them to the last input, because a retry keeps
-// that event. A worker that replays before each input records them at once, so that its replays also compare the
-// inputs of the first steps.
+// recordIDs adds the hashes of new effect ids to the run's next commit. It attaches the hashes to the last
+// input, because a retry of the run keeps that event. A worker with host.alwaysReplays records the hashes
+// at once, so that its replays also compare the inputs of the first steps.
 func (r *live) recordIDs(a *Advance) {
 	m := r.m
 	if r.run.Feature < feature.RunKeys {
@@ -49,8 +50,8 @@ func (r *live) recordIDs(a *Advance) {
 	}
 }
 
-// carrierOf returns the index of the record that should carry the hashes. That is the last input, or else the
-// first record that becomes an event. It returns -1 if no record becomes an event.
+// carrierOf returns the index of the history record that should carry the hashes of new effect ids. That is the last
+// input, or else the first record that becomes an event. It returns -1 if no record becomes an event.
 func carrierOf(records []Record) int {
 	place := -1
 	for i := range records {
@@ -61,8 +62,9 @@ func carrierOf(records []Record) int {
 	return place
 }
 
-// takeUnrecorded returns the calls to record, and clears the list. If the machine has halted, it leaves out the
-// calls with numbers above begun, because they will never start.
+// takeUnrecorded returns the calls, such as steps, whose hashes are not in the history yet, and clears that
+// list. If the workflow's code has halted, it leaves out calls with numbers above the argument begun,
+// because they will never start.
 func (m *machine) takeUnrecorded(begun uint64) (calls []ids.RecordedCall) {
 	c := &m.ids
 	for _, seq := range c.unrecorded {
@@ -86,8 +88,8 @@ func (m *machine) takeUnrecorded(begun uint64) (calls []ids.RecordedCall) {
 	return calls
 }
 
-// recordIDsSoon is called after steps have started. It sets a timer to record their hashes, in case no advance
-// does so earlier.
+// recordIDsSoon is called after steps have started. It sets a timer to record the hashes of their effect
+// ids, in case no other commit does so earlier.
 func (r *live) recordIDsSoon() {
 	r.recording.begun = r.m.seq
 	if len(r.m.ids.unrecorded) > 0 && len(r.tasks) > 0 && r.recording.timer == nil {
@@ -95,8 +97,8 @@ func (r *live) recordIDsSoon() {
 	}
 }
 
-// recordIDsIfBegun requests an advance for the hashes only if a step is running. Steps that still wait for slots
-// do not need that commit.
+// recordIDsIfBegun requests a commit that records the hashes of new effect ids, but only if a step is
+// running. Steps that have not started yet do not need that commit.
 func (r *live) recordIDsIfBegun() {
 	r.recording.stop()
 	for _, t := range r.tasks {

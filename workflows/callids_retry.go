@@ -7,9 +7,9 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 )
 
-// findShifted gives a call its recorded hash, even if the history has the call under a higher number. This
-// happens after a retry. The code's reaction to the failure used up some numbers, and the retry leaves that
-// reaction out. So later calls of other branches get lower numbers.
+// findShifted gives a call, such as a step, the recorded hash of its effect id, even if the history has the call under
+// a higher number. This happens after a retry of the run. The code's reaction to the failure used up some numbers, and
+// the retry leaves that reaction out. So later calls of other coroutines get lower numbers.
 func (m *machine) findShifted(o *op) {
 	if len(m.replay.undone) == 0 {
 		return
@@ -44,7 +44,8 @@ func (m *machine) findShifted(o *op) {
 	}
 }
 
-// forgetReplaced frees the hashes in replaced that were recorded before the revision cut. No call has claimed them.
+// forgetReplaced frees the hashes of effect ids in c.replaced that were recorded before the given revision.
+// No call has reused these hashes after the run's retry.
 func (c *callIDs) forgetReplaced(cut event.Revision) {
 	isCut := func(id callID) bool { return id.at < cut }
 	for _, id := range c.replaced {
@@ -59,7 +60,8 @@ func (c *callIDs) forgetReplaced(cut event.Revision) {
 	}
 }
 
-// followsRetriedFailure reports whether an event lies between a failure and the retry that discards that failure.
+// followsRetriedFailure reports whether the history event with the given revision lies between a failure
+// and the retry that discards that failure.
 func (m *machine) followsRetriedFailure(at event.Revision) bool {
 	for failure, retry := range m.replay.undone {
 		if failure <= at && at < retry {

@@ -13,31 +13,34 @@ import (
 
 // Values of Divergence.Input.
 const (
-	// InputChanged says that the code passes another input to a recorded call. Only tests and checks fail for it.
+	// InputChanged says that the workflow's code passes a different input to a call, such as a step, than
+	// the history records. That fails only tests and checks, and the run continues.
 	InputChanged = "changed"
-	// InputMoved says that the code passes the recorded input of such a call to another call. The run is paused.
+	// InputMoved says that the input of a call, such as a step, has changed, and that the workflow's code
+	// passes the recorded input to another call. The run is paused.
 	InputMoved = "moved"
-	// InputAstray says that an unfinished call may get a new effect id, or that other work may get the call's id.
-	// The run is paused until the code matches the history again, or a retry accepts RiskRepeat.
+	// InputAstray says that an unfinished call may get a new effect id, or that other work may get the call's id. The
+	// run is paused until the workflow's code matches the history again, or a retry accepts RiskRepeat.
 	InputAstray = "astray"
 )
 
-// maxInputNotes is how many events of KindInputChanged a history gets.
+// maxInputNotes is the largest number of KindInputChanged events in one run's history.
 const maxInputNotes = 20
 
-// callInputs compares the inputs of a run's calls with the digests in its history. It stays empty
-// unless the run was replayed.
+// callInputs compares the inputs of a run's calls, such as steps, with the digests in its history. It stays
+// empty unless the run was replayed.
 //
 // A digest may be recorded after its call, and a later reset may invalidate it. So the comparison waits for the
 // end of the replay.
 type callInputs struct {
-	strict   bool              // a changed input halts the machine too
+	strict   bool              // even a changed input (InputChanged) stops the workflow's code
 	recorded map[uint64]callID // calls in the history that are not compared yet, by number
 	asked    []askedCall       // calls of the code that are not compared yet
 	changed  []askedCall
-	// displaced has the changed calls by their recorded digests.
+	// displaced has the calls whose input differs from the history. The map's key is the checksum of the
+	// recorded input.
 	displaced map[uint64]askedCall
-	noted     []string // the names that have an event of KindInputChanged
+	noted     []string // the names of the calls for which the history has a KindInputChanged event
 
 	protection protection
 }
@@ -62,7 +65,8 @@ func (c *callInputs) read(seq uint64, id callID) {
 	}
 }
 
-// askInput remembers a call that the code makes, so that compareInputs can check it.
+// askInput remembers a call, such as a step, that the workflow's code makes, so that compareInputs can
+// compare the call's input with the history.
 func (m *machine) askInput(o *op) {
 	c := &m.inputs
 	if len(c.recorded)+len(c.changed) > 0 || !m.replay.live.Load() {
@@ -70,20 +74,21 @@ func (m *machine) askInput(o *op) {
 	}
 }
 
-// cutInputs forgets the recorded digests of calls that count as new work after a reset. cutIDs does the same for
-// hashes.
+// cutInputs forgets the recorded input checksums of calls, such as steps, that count as new work after a
+// reset. cutIDs does the same for the hashes of effect ids.
 func (m *machine) cutInputs(cut, firstFailure event.Revision, isRetry bool) {
 	maps.DeleteFunc(m.inputs.recorded, func(seq uint64, id callID) bool {
 		if isRetry {
 			return seq > m.seq && firstFailure <= id.at && id.at < cut
 		}
-		// Also forget calls that followed a retried failure, because findShifted cannot match them without the old key.
+		// Also forget calls that followed a retried failure, because findShifted cannot match them any
+		// more: the reset has replaced the key from which their hashes were made.
 		return id.at < cut && (seq > m.seq || m.ops[seq] != nil || m.followsRetriedFailure(id.at))
 	})
 }
 
-// compareInputs compares the code's new calls with the history, and halts the machine at a divergence. None of
-// these calls has started yet.
+// compareInputs compares the inputs of the workflow's new calls, such as steps, with the history. It stops
+// the code if a difference must pause the run. None of these calls has started yet.
 func (m *machine) compareInputs() {
 	c := &m.inputs
 	if len(c.asked)+len(c.recorded) == 0 || m.halt != nil {
@@ -100,8 +105,8 @@ func (m *machine) compareInputs() {
 	}
 }
 
-// findMissing returns the first recorded call that the code has not made. Only a strict replay reports this,
-// because new code may put other work before a step that is under way.
+// findMissing returns the first recorded call, such as a step, that the code has not made. Only a replay
+// with callInputs.strict reports this, because new code may put other work before a step that is under way.
 func (m *machine) findMissing() *Divergence {
 	c := &m.inputs
 	if !c.strict {
@@ -125,8 +130,8 @@ func (m *machine) findMissing() *Divergence {
 	return nil
 }
 
-// takeAsked empties c.asked, and adds the calls whose inputs differ from the history to c.changed. It returns the
-// calls that may have received another call's input.
+// takeAsked empties c.asked, and adds the calls (steps, requests and so on) whose inputs differ from the
+// history to c.changed. It returns the calls that may have received another call's input.
 func (c *callInputs) takeAsked() (suspects []askedCall) {
 	known := len(c.changed)
 	for _, call := range c.asked {
@@ -173,8 +178,8 @@ func (c *callInputs) firstChange() *Divergence {
 	return &Divergence{Seq: call.seq, Revision: call.id.at, Input: InputChanged, Recorded: call.String(), Asked: call.String() + " with another input"}
 }
 
-// noteChangedInputs adds KindInputChanged records to an advance. A history gets at most one such event for each
-// name of a call.
+// noteChangedInputs adds KindInputChanged records to the run's next commit. They tell readers that a call, such as a
+// step, got a different input in a replay. A history gets at most one such event for each name of a call.
 func (r *live) noteChangedInputs(a *Advance) {
 	c := &r.m.inputs
 	if r.m.halt != nil || r.run.Feature < feature.RunKeys || len(a.Records) == 0 && r.m.underway == 0 {

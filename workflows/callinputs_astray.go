@@ -8,9 +8,9 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// A recorded call without a result may already have taken effect under its effect id. New code may change the
-// call's input, or insert other work before it. The id may then "go astray": it no longer belongs to the same
-// work. The run is paused only in these two cases:
+// A recorded call, such as a step, that has no result may already have taken effect under its effect id.
+// New code may change the call's input, or insert other work before it. The id may then "go astray": it no
+// longer belongs to the same work. The run is paused only in these two cases:
 //
 //  1. A call with another name and the same input is in a step's place. If the step was only renamed, the
 //     same work gets a second id.
@@ -19,22 +19,24 @@ import (
 
 // protection is the state that a replay needs to detect that an effect id no longer belongs to the same work.
 type protection struct {
-	// on enables the check. It is false in replays for queries and trial retries, which start no work.
+	// The field on enables that detection. It is false in replays that start no work, because they only
+	// answer a query or test a retry.
 	on bool
-	// failed has the calls that have ended with an error, which a retry may open again. It is nil unless
-	// the history of a failed run is checked.
+	// The map failed has the calls, such as steps, that have ended with an error, which a retry may start
+	// again. It is nil unless the history of a failed run is checked.
 	failed map[uint64]bool
 	// paused is true if the run's last pause was caused by InputAstray.
 	paused bool
-	// accepted is the revision at which an operator last accepted the risk of such a pause. The acceptance covers
-	// all calls that were recorded earlier.
+	// The field accepted is the revision at which an operator last accepted the risk that an InputAstray
+	// pause reported. The acceptance covers all calls that were recorded earlier.
 	accepted event.Revision
 	// renewed maps a call's number to the revision at which the call got a new effect id.
 	renewed map[uint64]event.Revision
 }
 
-// read tracks the pauses and resumes in the history. The operator's acceptance cannot be an ordinary input,
-// because the replay would halt before it got to that input.
+// read tracks the pauses and resumes in the history, to learn whether an operator has accepted the risk of
+// repeated work. The operator's acceptance cannot be an ordinary input, because the replay would halt
+// before it got to that input.
 func (p *protection) read(kind string, e *event.Recorded) {
 	if kind != KindPaused && kind != KindResumed {
 		return
@@ -52,8 +54,8 @@ func (p *protection) read(kind string, e *event.Recorded) {
 	p.paused = note.Details.Input == InputAstray
 }
 
-// findAstray returns a divergence for the first call whose effect id may no longer belong to the same work. If an
-// operator has accepted that risk for a step, the step gets a new id instead.
+// findAstray describes the first call, such as a step, whose effect id may no longer belong to the same
+// work. If an operator has accepted that risk for a step, the step gets a new id instead.
 func (m *machine) findAstray() *Divergence {
 	c := &m.inputs
 	if !c.protection.on || m.end != nil && c.protection.failed == nil {
@@ -75,7 +77,8 @@ func (m *machine) findAstray() *Divergence {
 		if unchanged == nil {
 			unchanged = m.unchangedNames()
 		}
-		// Only a step can get a new id. The cluster has already sent a request, or started a child.
+		// Only a step can get a new effect id. For a request or a child run it is too late: the cluster has
+		// sent or started it.
 		getsID := call.kind == callKinds[opStep] && m.showsHashes()
 		switch o := m.ops[call.seq]; {
 		case !unchanged[[2]string{call.kind, call.name}]:
@@ -91,8 +94,8 @@ func (m *machine) findAstray() *Divergence {
 	return nil
 }
 
-// forgetHeartbeats is called when a replay reads a new id for a call. It discards the earlier heartbeats, because
-// they describe other work.
+// forgetHeartbeats is called when a replay reads a new effect id for a step. It discards the earlier
+// heartbeats, because they describe other work.
 func (m *machine) forgetHeartbeats(seq uint64, before event.Revision) {
 	p := &m.inputs.protection
 	if p.renewed == nil {
@@ -104,17 +107,17 @@ func (m *machine) forgetHeartbeats(seq uint64, before event.Revision) {
 	}
 }
 
-// showsHashes reports whether the run's effect ids are made from hashes. Unlike hashed, it also works in Check,
-// which knows the run's rules only from the history.
+// showsHashes reports whether the run's effect ids are made from hashes. Unlike machine.hashed, it also
+// works in Check, which must infer the answer from the history.
 func (m *machine) showsHashes() bool { return m.hashed() || m.replay.rules >= replayrules.HashedIDs }
 
 func (m *machine) hasResult(call askedCall) bool {
 	return m.ops[call.seq] == nil && !m.inputs.protection.failed[call.seq]
 }
 
-// unchangedNames groups the finished calls by kind and name. For each group, it reports whether all inputs match
-// the history. It skips sends, which have no names, and names for which the run has already continued with a
-// changed input.
+// unchangedNames groups the finished calls (steps, requests and so on) by kind and name. For each group, it
+// reports whether all inputs match the history. It skips Send commands, which have no names. It also skips
+// names for which the run has already continued with a changed input.
 func (m *machine) unchangedNames() map[[2]string]bool {
 	c := &m.inputs
 	unchanged := map[[2]string]bool{}

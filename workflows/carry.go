@@ -1,9 +1,9 @@
 package workflows
 
-// When a run continues as new, its unreceived signals go to the next run. A few are sent with the End command.
-// They become part of the next run's first event, so its code has them from the start. The rest are sent in
-// advances before the end, in batches that fit a commit. All these signals are in the history, so another worker
-// can restart the transfer.
+// When a run continues as new, its unreceived signals go to the next run. A few are sent with the End
+// command. They become part of the next run's first event, so its code has them from the start. The rest
+// are sent in commits before the end, in batches that fit a commit. All these signals are in the history,
+// so another worker can restart the transfer.
 const (
 	maxEndSignals     = 400
 	maxEndSignalBytes = 256 << 10
@@ -14,7 +14,7 @@ const (
 // size estimates the length of a signal in JSON.
 func (s *Signal) size() int { return 2*len(s.Name) + len(s.Input) + 24 }
 
-// within returns the length of the longest prefix of signals that fits both limits.
+// within returns the length of the longest prefix of signals that stays within the given count and the given size.
 func within(signals []Signal, most, mostBytes int) int {
 	n := 0
 	for bytes := 0; n < len(signals) && n < most; n++ {
@@ -26,8 +26,9 @@ func within(signals []Signal, most, mostBytes int) int {
 	return n
 }
 
-// withEnd returns how many signals are sent with the End command. If other signals must be sent ahead, the number
-// is also limited by the space in the next run's first event. memo is the size of the memo in that event.
+// withEnd returns how many unread signals go to the next run with the End command, when a run continues as
+// new. If further signals need earlier commits, the space in the next run's first event also limits the
+// number. The argument memo is the size of the run's memo in that event.
 func (e *End) withEnd(memo int) int {
 	n := within(e.Signals, maxEndSignals, maxEndSignalBytes)
 	if n == len(e.Signals) {
@@ -36,8 +37,9 @@ func (e *End) withEnd(memo int) int {
 	return within(e.Signals[:n], n, min(maxEndSignalBytes, maxPayload-len(e.Next.Input)-memo-maxAttributes))
 }
 
-// sendAhead removes the End command from an advance if signals must still be sent before it, and reports whether
-// it did. If the advance is then empty, it gets the next batch of signals.
+// sendAhead delays the end of a run that continues as new, while unread signals must still be passed to the
+// next run. It removes the End command from the commit, and reports whether it did. If the commit is then
+// empty, sendAhead adds the next batch of signals.
 func (r *live) sendAhead(a *Advance) bool {
 	last := len(a.Records) - 1
 	if last < 0 {
@@ -53,7 +55,7 @@ func (r *live) sendAhead(a *Advance) bool {
 	case len(ahead) == 0:
 		return false
 	case len(ahead) == r.ahead:
-		// Insist, so that newer signals go to the next run too. The code cannot see them any more.
+		// Set End.Insist, so that newer signals go to the next run too. The workflow's code cannot see them any more.
 		end.Carried, end.Signals, end.Insist = r.ahead, end.Signals[:n], true
 		a.Records[last].Do = end
 		return false
@@ -67,7 +69,7 @@ func (r *live) sendAhead(a *Advance) bool {
 	return true
 }
 
-// unreceived returns the number and the approximate size of the signals that the code has not received.
+// unreceived returns the number and the approximate size of the signals that the workflow's code has not received.
 func (m *machine) unreceived() (signals, bytes int) {
 	for i := range m.unread {
 		s := Signal{Name: m.unread[i].Name, Input: m.unread[i].Input}

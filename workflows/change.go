@@ -6,15 +6,15 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// Version lets you change a workflow's code while runs are in progress. It returns the branch that
-// this run takes at the named change:
+// Version lets you change a workflow's code while runs are in progress. It returns the number of the branch
+// that this run takes at the named change:
 //
 //   - highest, if the run reaches this point for the first time
 //   - the recorded version, in a replay
 //   - lowest, if the run passed this point before the code had this call. A run whose next step is
 //     under way has passed it.
 //
-// The code must keep a branch for each version from lowest to highest:
+// The workflow's code must keep a branch for each version between the arguments lowest and highest:
 //
 //	if workflows.Version(ctx, "check address", 0, 1) >= 1 {
 //		… // only runs that have not passed here
@@ -29,7 +29,8 @@ func Version(ctx Context, change string, lowest, highest int) int {
 	return version
 }
 
-// checkVersion halts the machine if the code has no branch for a version.
+// checkVersion stops the workflow's code, which pauses the run, if the code has no branch for the run's
+// version of a change.
 func (m *machine) checkVersion(change string, version, lowest, highest int) {
 	if version < lowest || version > highest {
 		d := &Divergence{Revision: m.replay.seen, Recorded: fmt.Sprintf("version %d of change %q", version, change),
@@ -52,8 +53,8 @@ func (m *machine) version(change string, lowest, highest int) int {
 	return version
 }
 
-// adopts reports whether the run uses the new behaviour for a change in this package. It may record a version, so
-// call it only at a point where the old and the new behaviour differ.
+// adopts reports whether the run uses the new behaviour for a change in this package. It may record that choice in the
+// history, as Version does. So call it only at a point where the old and the new behaviour differ.
 func (m *machine) adopts(change string) bool {
 	// Record no version, because an older worker may have to replay the run.
 	if m.run.Rules < replayrules.Adopts && !m.replay.expects() {

@@ -14,11 +14,10 @@ import (
 	"github.com/edri-io/edri/internal/base/checking"
 )
 
-// CheckEnv names the environment variable that `edri workflow check -- PROGRAM` sets. Its value is
-// a folder of histories, which Runner.Run replays instead of working. If it is set, nothing that
-// the program does through edri's packages reaches a cluster. Managers do not run, and a client
-// finds an empty cluster that accepts each change and keeps none. The program is ended once its
-// histories are replayed.
+// CheckEnv names the environment variable that `edri workflow check -- PROGRAM` sets. Its value is a folder of
+// histories, which Runner.Run replays instead of executing runs. If the variable is set, nothing that the program does
+// through edri's packages reaches a cluster. Managers do not run, and a client finds an empty cluster that accepts each
+// change and keeps none. The program is ended once its histories are replayed.
 const CheckEnv = checking.Env
 
 // CheckResults is the name of the results file in the folder of CheckEnv. A Runner adds one
@@ -29,7 +28,7 @@ const CheckResults = "results"
 type CheckResult struct {
 	File  string `json:"file"`            // the history's path, relative to the folder
 	Error string `json:"error,omitempty"` // why the replay failed
-	// GoesOn says that Error is only about a changed input, which does not pause the run.
+	// GoesOn says that Error is only about a changed input of a step or another call, which does not pause the run.
 	GoesOn bool `json:"goes_on,omitempty"`
 	// Astray says that Error is about an effect id that may no longer belong to the same work: InputAstray or
 	// InputMoved.
@@ -37,7 +36,8 @@ type CheckResult struct {
 }
 
 const (
-	// startWithin is how long a checked program has to start its first Runner. Then the process exits.
+	// startWithin is how long a program under `edri workflow check` has to start its first Runner. Then the
+	// process exits.
 	startWithin = time.Minute
 	// nextWithin is how long the program has to start another Runner, if some histories have no result yet.
 	nextWithin = 5 * time.Second
@@ -85,8 +85,8 @@ func (r *Runner) checkInstead(check *checking.Check) error {
 	return nil
 }
 
-// replayFolder replays the histories that the runner has code for. files is how many there
-// are in all: another runner of the program may have code for the others.
+// replayFolder replays the histories that the runner has code for. The result files counts all histories in
+// the folder, because another runner of the program may have code for the others.
 func (r *Runner) replayFolder(dir string) (files int, results []CheckResult, err error) {
 	code := make([]Defined, len(r.defs))
 	for i, d := range r.defs {

@@ -95,21 +95,22 @@ func startChild[Out any](ctx Context, workflow string, in any, with ChildOptions
 	return child
 }
 
-// idOf is the default ID of a run that this run starts.
+// idOf returns the default ID of a child or spawned run. seq is the number of the operation that starts it.
 func (m *machine) idOf(seq uint64) string {
 	own := fmt.Sprintf("/%08x", uint32(m.seedOf(seq)))
 	return cut(m.run.ID, maxRunID-len(own)) + own
 }
 
-// lastingIDOf is like idOf, for a spawned run or a child that survives a reset of this run. After a reset it
-// returns a different ID, because the first ID is still in use.
+// lastingIDOf returns the default ID of a spawned run or a child that survives a reset of this run. After a
+// reset it returns a different ID, because the first ID is still in use.
 func (m *machine) lastingIDOf(kind string, seq uint64) string {
 	switch key := m.ids.key; {
 	case key == keyOr(m.begun.Key, m.begun.Seed, 0): // there was no reset
 	case m.replay.recorded(kind, seq):
 		return identityOf(m.replay.expected[0].data).ID
 	case m.hashed():
-		// Under earlier rules the ID must not change, because an older worker may replay the run.
+		// Only runs with hashed effect ids get a new ID. An older worker may replay the other runs, and
+		// must compute the same ID.
 		return m.idOf(seq ^ binary.BigEndian.Uint64(key[:]))
 	}
 	return m.idOf(seq)
@@ -132,7 +133,7 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// Cancel asks the run to end.
+// Cancel asks the child run to end.
 func (c *Child[Out]) Cancel(ctx Context, reason string) {
 	c.o.m.enterChanging()
 	if !c.o.done && !c.o.canceled {

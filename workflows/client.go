@@ -5,9 +5,8 @@ import "context"
 // Client is the part of a cluster that starts runs and talks to them, from outside of their code.
 // Package client implements it, and so does package workflowstest for tests.
 type Client interface {
-	// StartRun starts a run once, and returns its ID and number. A start without an ID gets one.
-	// byThis is false if the run existed already. The error is not_found if the workflow, or the
-	// requested version, is unknown.
+	// StartRun starts a run once, and returns its ID and number. If s has no ID, StartRun generates an ID. byThis is
+	// false if the run existed already. The error is not_found if the workflow, or the requested version, is unknown.
 	StartRun(ctx context.Context, s Start) (run RunID, byThis bool, err error)
 	// WaitRun waits until a run and all runs that continue it have ended.
 	WaitRun(ctx context.Context, run RunID) (RunOutcome, error)
@@ -25,8 +24,7 @@ type Client interface {
 	Define(ctx context.Context, d Definition) error
 }
 
-// RunID names a run: an ID and, unless 0, its number. Without a number it is the last run
-// of the ID.
+// RunID names a run by its ID and its unique number. If Number is 0, it names the latest run with that ID.
 type RunID struct {
 	ID     string
 	Number uint64
@@ -34,9 +32,9 @@ type RunID struct {
 
 // RunOutcome is how a run ended.
 type RunOutcome struct {
-	Run    RunID // the last run of the chain
+	Run    RunID // the run itself, or the last run that has continued it
 	Status Status
 	Result []byte // JSON, if the run completed
-	// Err is why it did not complete.
+	// Err is why the run did not complete.
 	Err *Error
 }

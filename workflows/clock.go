@@ -10,7 +10,7 @@ import (
 type clock struct {
 	mu   sync.Mutex
 	told time.Time // the time that the leader sent; zero until the first message
-	at   time.Time // when told was received, on the monotonic clock
+	at   time.Time // when the leader's time was received, on the monotonic clock
 	next bool      // accept the next time from the leader, even if it is earlier
 }
 

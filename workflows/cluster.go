@@ -12,8 +12,8 @@ import (
 
 // Cluster is the part of a cluster that workers of workflows need. Package client implements it.
 type Cluster interface {
-	// Define registers or updates a definition. It retries until ctx ends. The error is exists if
-	// the cluster has a higher version. A worker for older runs can ignore that.
+	// Define registers or updates a workflow's definition. It retries until ctx ends. The error has the
+	// code "exists" if the cluster has a higher version. A worker for older runs can ignore that.
 	Define(ctx context.Context, d Definition) error
 	// Work connects the caller to the leader as a worker. The session ends with an error when the
 	// leader changes or cannot be reached, or when ctx ends. To continue, call Work again with the
@@ -31,8 +31,8 @@ type Definition struct {
 	Description string
 	// Attributes declares the search attributes that runs may have; at most 20.
 	Attributes map[string]AttributeType
-	// Ended runs are deleted after RetentionAge (0: 7 days). The oldest are also deleted if there
-	// are more than RetentionCount (0: no limit).
+	// Ended runs are deleted after RetentionAge (0: 7 days). The oldest ended runs are also deleted if
+	// there are more than RetentionCount (0: no limit).
 	RetentionAge   time.Duration
 	RetentionCount uint64
 	// Queue and KeyAttribute are as in Options.
@@ -43,7 +43,7 @@ type Definition struct {
 // AttributeType is the type of an attribute's values.
 type AttributeType string
 
-// The types. Times are RFC 3339 text.
+// The types of search attributes. A time is an RFC 3339 string.
 const (
 	TypeString AttributeType = "string"
 	TypeNumber AttributeType = "number"
@@ -60,26 +60,27 @@ type Worker struct {
 	Credits int
 	// Held lists the runs that the worker still has from its previous session.
 	Held []Held
-	// Rules is the newest version of the calling rules that the worker supports (see
-	// internal/format/replayrules); 0 means 1.
+	// Rules is the newest version of the replay rules that the worker supports; 0 means 1. These rules say
+	// how a workflow's code is called and matched with its history. See internal/format/replayrules.
 	Rules uint32
-	// Epoch is the cluster epoch to which the definitions and the held runs belong; zero: any.
+	// Epoch is the cluster epoch to which the worker's workflow definitions and the runs in Held belong.
+	// Zero matches any epoch.
 	Epoch event.Epoch
-	// Instance is a secret that identifies a worker in another language, even if it moves to another host. It may
-	// be empty.
+	// Instance is a secret that identifies a worker in another language, even if it moves to another host
+	// (the process that connects it to the leader). It may be empty.
 	Instance string
-	// Resumes says that the instance has come from another host. The leader ends its earlier session,
-	// and assigns it the runs of that session again.
+	// Resumes says that the worker named by Instance was connected through another host process before. The
+	// leader ends the worker's earlier session, and assigns the runs of that session to the worker again.
 	Resumes bool
 	// SDK is the language and version of the worker's SDK, such as "go 1.2.0"; empty: unknown.
 	SDK string
 }
 
-// Load is how busy a worker is. The leader gives runs to workers with free slots first.
+// Load is how busy a worker is. The leader gives runs to workers that have room for more steps first.
 type Load struct {
 	// Slots is the number of steps that the worker can run at a time.
 	Slots int
-	// Steps counts the steps that are running or waiting for a slot. A run whose code has not been
+	// Steps counts the steps that are running or waiting for room to run. A run whose code has not been
 	// called yet counts as one step.
 	Steps int
 	// Assigned is how many runs the worker has received in this session so far.
@@ -95,7 +96,7 @@ type Workflow struct {
 // Held is a run that a worker has in its memory.
 type Held struct {
 	Number  uint64
-	Advance uint64 // number of the last advance that the worker knows to be committed
+	Advance uint64 // number of the last Advance (commit of the run's progress) that the worker knows to be committed
 }
 
 // Session is a worker's conversation with the leader.
@@ -116,21 +117,21 @@ type Run struct {
 	Number  uint64 // unique, never reused
 	Type    string
 	Version uint32
-	Advance uint64 // number of the last committed advance; 0: none
-	Entry   uint64 // number of the last entry of the inbox that was consumed
+	Advance uint64 // number of the last commit of the run's progress, or 0
+	Entry   uint64 // number of the last input that the run has consumed from its inbox
 	// Correlation is the correlation id in all events of the run and of its effects.
 	Correlation string
 	History     []Range
 	Ended       bool
 	// Feature is the cluster's feature level when the run was assigned; 0 means 1.
 	Feature uint32
-	// Rules is the version of the rules for calling the run's code. If it is 0, the first advance
-	// may set it; otherwise version 1 applies.
+	// Rules is the run's version of the replay rules. These rules say how a workflow's code is called and matched with
+	// its history. If Rules is 0, the worker's first commit for the run may set it; otherwise version 1 applies.
 	Rules uint32
 }
 
-// rules returns the version of the replay rules for the run. For a new run without rules, the worker chooses the
-// version.
+// rules returns the run's version of the replay rules. These rules say how a workflow's code is called and
+// matched with its history. For a new run that has no version yet, the worker chooses it.
 func (r *Run) rules() uint32 {
 	if r.Rules == 0 && r.Advance == 0 && r.Feature >= feature.ReplayRules {
 		return replayrules.Current
@@ -138,15 +139,15 @@ func (r *Run) rules() uint32 {
 	return max(replayrules.EachInput, r.Rules)
 }
 
-// Range is a part of the stream run/ID, both ends included.
+// Range is a range of revisions, both ends included, in the stream that stores a run's history (run/ID).
 type Range struct {
 	From, To event.Revision
 	// Since is a position at or before the range's first event, or 0 if none is known.
 	Since event.Position
 }
 
-// Entry is an input that has arrived for a run and was not consumed yet. When an advance consumes
-// it, it becomes an event of the history with the same kind, time and data.
+// Entry is an input, such as a signal or a fired timer, that has arrived for a run and was not consumed yet. When a
+// worker's commit consumes the entry, the entry becomes an event of the history with the same kind, time and data.
 type Entry struct {
 	Number uint64 // counts from 1 within the run
 	Kind   string

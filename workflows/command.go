@@ -12,50 +12,49 @@ import (
 type Advance struct {
 	Run    string
 	Number uint64 // the run's number
-	// Advance is the number of this advance: the number of the previous advance plus one.
+	// Advance numbers the commits of the run's progress. It is the previous commit's number plus one.
 	Advance uint64
-	// Nonce distinguishes a resent advance from another worker's advance.
+	// Nonce lets the cluster tell a resent commit from another worker's commit with the same number.
 	Nonce uint64
-	// Records are in the order in which a replay must see them.
+	// Records are the new events of the run's history, in the order in which a replay must see them.
 	Records []Record
-	// Busy says that the run needs a worker even without new entries. Either steps are running, or
-	// the code must be called when the run is resumed.
+	// Busy says that the run needs a worker even without new inputs. Either steps are running, or the
+	// workflow's code must be called when the run is resumed.
 	Busy bool
 	// Block pauses the run, until it is resumed or retried.
 	Block *Block
-	// Carry has signals for the run that will continue this one, if they are too many for End.
-	// CarryFrom is the number of signals that earlier advances carried; 0 starts again.
+	// Carry has unread signals for the run that will continue this run, if there are too many for the End command.
+	// CarryFrom is the number of signals that earlier commits have passed on. 0 restarts the transfer.
 	Carry     []Signal
 	CarryFrom int
-	// Unreceived counts the signals in the history that the code has not received. UnreceivedBytes
-	// is their approximate size. Both count toward the run's limits.
+	// Unreceived counts the signals in the history that the workflow's code has not received.
+	// UnreceivedBytes is their approximate size. Both count toward the run's limits.
 	Unreceived, UnreceivedBytes int
-	// Unread has the unreceived signals by name, for at most 100 names. It needs feature level 5.
+	// Unread counts the unreceived signals by name, for at most 100 names. It needs feature level 5.
 	Unread []SignalCount
-	// Unfinished is the work that the run leaves undone if it ends now. ExpectedError says that the advance
+	// Unfinished is the work that the run leaves undone if it ends now. ExpectedError says that this commit
 	// fails the run with one of Options.ExpectedErrors. Both need feature level 6.
 	Unfinished    []Unfinished
 	ExpectedError bool
-	// Signals names the signals that the code waits for, for display. It is empty below feature
-	// level 2.
+	// Signals names the signals that the workflow's code waits for, for display. It is empty below feature level 2.
 	Signals []string
-	// Rules sets the version of the rules for calling the code; 0: no change. It belongs in a run's
-	// first advance, and needs feature level 2.
+	// Rules sets the run's version of the replay rules, unless it is 0. These rules say how a workflow's code is called
+	// and matched with its history. The field belongs in a run's first Advance, and needs feature level 2.
 	Rules uint32
-	// Version is the code's version, and is sent with Rules. If the run has moved to another
-	// version, the advance fails with revision_conflict, and the worker loses the run.
+	// Version is the code's version, and is sent with Rules. If the run has moved to another version, the
+	// commit fails with revision_conflict, and the worker loses the run.
 	Version uint32
-	// Strict makes the advance fail with check_failed if signals, updates or a cancel have arrived
-	// that it does not consume. It needs feature level 2.
+	// Strict makes the commit fail with check_failed if signals, updates or a cancel have arrived that the
+	// commit does not consume. It needs feature level 2.
 	Strict bool
-	// TraceParent and TraceState are the trace of the runs that the advance starts, as in W3C Trace Context.
-	// They need feature level 4.
+	// TraceParent and TraceState are the trace of the runs that this commit starts, as in W3C Trace
+	// Context. They need feature level 4.
 	TraceParent, TraceState string
-	// Effects belong to one of the steps whose result is recorded. Their events have an id, a
-	// source and the run's correlation.
+	// Effects are the effects of one step whose result is in Records. Their events have an id, a source and
+	// the run's correlation.
 	Effects managers.Effects
 
-	sure bool // the worker asked the leader for new entries before the code got the step results
+	sure bool // the worker asked the leader for new inputs before the code got the step results
 }
 
 // Block says why a run cannot go on.
@@ -64,12 +63,14 @@ type Block struct {
 	Details []byte // JSON
 }
 
-// Record is one event of the history. It is either a consumed entry or an event that the worker has made.
+// Record is one event of a run's history. It is either an input from the run's inbox (an Entry) or an event
+// that the worker has made.
 type Record struct {
-	// Entry is the number of the consumed entry; 0: none. Entries are consumed in order, without
-	// gaps.
+	// Entry is the number of the inbox entry that this record consumes, or 0. Entries are consumed in
+	// order, without gaps.
 	Entry uint64
-	// Reject refuses the update in the entry, or a permit that is too old. The history does not record it.
+	// Reject refuses the consumed input, which is an update or an expired permit of a queue. The history
+	// does not record a refused input.
 	Reject *Error
 
 	Kind string
@@ -77,7 +78,8 @@ type Record struct {
 	Data []byte // JSON
 	// Do is the command that the cluster executes with the record, or nil.
 	Do Command
-	// CallIDs has the hashes of the code's new calls, for the event's attribute callids. It needs feature level 5.
+	// CallIDs has the hashes from which new calls, such as steps, get their effect ids. It becomes the
+	// event's attribute callids, and needs feature level 5.
 	CallIDs string
 }
 
@@ -85,33 +87,33 @@ type Record struct {
 // DropEvent, StartChild, CancelChild, FinishUpdate, SetAttributes, AskPermit, DropPermit, Send and End.
 type Command interface{ command() }
 
-// SetTimer sets the timer of a sequence number. When it is due, the run gets a KindTimerFired
-// entry.
+// SetTimer sets a timer for the operation with the number Seq. When the timer is due, the run gets a
+// KindTimerFired input.
 type SetTimer struct {
 	Seq   uint64
 	After time.Duration
 }
 
-// CancelTimer cancels a timer. If it has already fired, the run still gets its entry.
+// CancelTimer cancels a timer. If the timer has already fired, the run still gets the KindTimerFired input.
 type CancelTimer struct{ Seq uint64 }
 
-// SendRequest sends a request through the router. The run gets one entry for it: KindResponse or
-// KindRequestExpired.
+// SendRequest sends a request through the router. The run gets one input in reply: KindResponse or KindRequestExpired.
 type SendRequest struct {
 	Seq     uint64
 	Stream  string
 	Event   event.Event // the request event
 	Timeout time.Duration
-	// Call is the hash that all attempts of the request share. It is nil if the run's ids are made from counters.
+	// Call is the hash that all attempts of the request share. It is nil if the run's effect ids are made
+	// from counters.
 	Call []byte
 }
 
 // DropRequest ends the wait for a response.
 type DropRequest struct{ Seq uint64 }
 
-// AwaitEvent waits for the first event that has the type, matches the filter and has all values of
-// Match. It considers events after the position After, or after this commit if After is 0. The run
-// gets the event as a KindEvent entry. After needs feature level 2, and StreamPrefix level 3.
+// AwaitEvent waits for the first event that has the type, matches the filter and has all values of Match.
+// It considers events after the position After, or after this commit if After is 0. The run gets the event
+// as a KindEvent input. After needs feature level 2, and StreamPrefix level 3.
 type AwaitEvent struct {
 	Seq          uint64
 	Type         string
@@ -127,7 +129,7 @@ type AwaitEvent struct {
 type DropEvent struct{ Seq uint64 }
 
 // StartChild starts a child run. When the child ends, the parent gets a KindChildCompleted or
-// KindChildFailed entry. A child that cannot be started counts as failed.
+// KindChildFailed input. A child that cannot be started counts as failed.
 type StartChild struct {
 	Seq   uint64
 	Start Start
@@ -138,7 +140,7 @@ type StartChild struct {
 // ClosePolicy says what happens to a child when its parent ends.
 type ClosePolicy string
 
-// The policies. A parent that continues as new keeps no children.
+// The values of ClosePolicy. A parent that continues as new keeps no children.
 const (
 	CloseTerminate ClosePolicy = "terminate" // the default
 	CloseCancel    ClosePolicy = "cancel"
@@ -161,8 +163,8 @@ type FinishUpdate struct {
 // SetAttributes sets search attributes of the run; a nil value removes one.
 type SetAttributes struct{ Attributes map[string]any }
 
-// AskPermit makes an attempt of a step wait in a queue. The run gets a KindPermitGranted or KindPermitRefused
-// entry. It needs feature level 4, as DropPermit and Send do.
+// AskPermit makes an attempt of a step wait in a queue. The run gets a KindPermitGranted or
+// KindPermitRefused input. AskPermit needs feature level 4, as DropPermit and Send do.
 type AskPermit struct {
 	Seq      uint64
 	Queue    *Queue
@@ -170,11 +172,12 @@ type AskPermit struct {
 	Priority int
 }
 
-// DropPermit releases a step's permit, or ends its wait for one. The result of an attempt does so by itself.
+// DropPermit takes a step out of its queue, whether the step holds a permit to run or still waits.
+// Recording the result of an attempt does the same without this command.
 type DropPermit struct{ Seq uint64 }
 
-// Send commits one effect for the code: a start, a signal or a delayed event. The run gets a KindSendCompleted
-// or KindSendFailed entry.
+// Send commits one effect for the workflow's code: the start of a run, a signal or a delayed event. The run
+// gets a KindSendCompleted or KindSendFailed input.
 type Send struct {
 	Seq    uint64
 	Start  *Start
@@ -188,14 +191,13 @@ type End struct {
 	Status Status
 	Result []byte // JSON; set if Status is Completed
 	Err    *Error // set if Status is Failed or Canceled
-	// Next describes the new run if Status is Continued: its Input and Version (0: the same). The
-	// new run gets the unread signals. Either they are in Signals, or they were sent in
-	// Advance.Carry and Carried counts them.
+	// Next describes the new run if Status is Continued: its Input and Version (0 keeps the version). The new run gets
+	// the unread signals. Either they are in Signals, or they were sent in Advance.Carry and Carried counts them.
 	Next    *Start
 	Signals []Signal
 	Carried int
-	// Insist ends the run even if it has unconsumed entries. They are recorded as unhandled, and
-	// updates among them are answered.
+	// Insist ends the run even if its inbox has unconsumed inputs. The cluster records these inputs as
+	// unhandled, and answers the updates among them.
 	Insist bool
 }
 

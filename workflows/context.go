@@ -15,8 +15,8 @@ type scope struct {
 	parent   *scope
 	children []*scope
 	err      *Error // why the scope was canceled, or nil
-	phase    int    // the phase in which the scope was canceled; see arrivals
-	deadline *op    // the timer that will cancel it
+	phase    int    // the cancel's place in the order of timers and other inputs; see arrivals
+	deadline *op    // the timer that will cancel the scope
 }
 
 func (s *scope) child() *scope {
@@ -33,7 +33,7 @@ func (s *scope) each(f func(*scope)) {
 	}
 }
 
-// cancel cancels the scope, all scopes below it, and their ops.
+// cancel cancels a Context, all Contexts that are derived from it, and their operations.
 func (s *scope) cancel(why *Error) {
 	s.each(func(s *scope) {
 		if s.err == nil {
@@ -73,7 +73,7 @@ func WithCancel(ctx Context) (_ Context, cancel func()) {
 // the timer, so it survives crashes. If the timer cannot be set, for example for more than 100
 // years, the context is canceled at once and Err says why.
 //
-// A step that is under way is only asked to end, and its result counts. See WithHardTimeout.
+// A step that is under way is only asked to end, and the workflow still gets its result. See WithHardTimeout.
 func WithTimeout(ctx Context, d time.Duration) (_ Context, cancel func()) {
 	m := ctx.s.m
 	m.enterChanging()
@@ -110,7 +110,7 @@ func WithoutCancel(ctx Context) Context {
 	return Context{&scope{m: ctx.s.m}}
 }
 
-// finishScope cancels a scope and removes it from its parent.
+// finishScope cancels the scope of a Context, and removes it from its parent.
 func (m *machine) finishScope(parent, s *scope, why *Error) {
 	s.cancel(why)
 	if i := slices.Index(parent.children, s); i >= 0 {

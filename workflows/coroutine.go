@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// coroutines runs functions one at a time. Each function has its own goroutine, which runs only while the owner
-// waits for it. The owner is the goroutine that calls run. So the code of a run may share variables without
-// locks, and asks for operations in the same order on each replay.
+// coroutines runs functions one at a time. Each function has its own goroutine, which runs only while the
+// owner waits for it. The owner is the goroutine that calls coroutines.run. So the code of a run may share
+// variables without locks, and asks for operations in the same order on each replay.
 //
 //	owner      run ──▶ resume ─ … waits for back … ◀── run ──▶ resume ─ …
 //	coroutine  parked          runs ─▶ back ─▶ parked          runs
@@ -22,22 +22,22 @@ import (
 // Only the goroutine that has control may use the fields: either the owner or the running coroutine.
 type coroutines struct {
 	list []*coroutine
-	// current is the running coroutine. It is nil while the owner has control.
+	// current is the running coroutine. It is nil while the goroutine that schedules the coroutines has control.
 	current *coroutine
-	// back is the channel on which the running coroutine returns control to the owner.
+	// back is the channel on which the running coroutine returns control to the goroutine that schedules it.
 	back  chan struct{}
-	timer *time.Timer   // fires when the running coroutine exceeds limit
+	timer *time.Timer   // fires when the running coroutine exceeds the time limit
 	limit time.Duration // how long a coroutine may run without waiting
 
 	// running is the coroutine that may call the API, or nil. It is atomic because other goroutines read it.
 	running atomic.Pointer[coroutine]
-	// closing makes every goroutine exit that calls the API.
+	// If closing is true, every goroutine that calls the workflow API exits.
 	closing atomic.Bool
-	// abandoned is closed if the running coroutine does not return control in time. From then on that coroutine
-	// owns the fields, and the owner must not use them.
+	// abandoned is closed if the running coroutine does not return control in time. From then on that
+	// coroutine owns the fields, and the scheduling goroutine must not use them.
 	abandoned chan struct{}
 	mu        sync.Mutex
-	stuck     bool // only the owner writes it, and so may read it without mu
+	stuck     bool // only the goroutine that schedules the coroutines writes this, and so may read it without mu
 	// onStuck is called when a coroutine gets stuck. onGone is called when the last abandoned coroutine has
 	// exited. Both may be nil.
 	onStuck, onGone func()
@@ -55,15 +55,15 @@ type coroutine struct {
 	wait func() bool
 	// signals has the names of the signals that the coroutine is waiting for.
 	signals []string
-	// poll means that the coroutine is resumed to check its own condition. It sets idle if the condition is still
-	// false.
+	// poll means that the coroutine is resumed to check its condition of Await. The coroutine sets the
+	// field idle if the condition is still false.
 	poll, idle bool
-	calls      int // API calls since the last wait; counted only while the run stops its branches
+	calls      int // API calls since the last wait; counted only while an ending run stops its coroutines
 	started    bool
 	done       bool
 	returned   bool // fn returned normally
-	// readOnly marks a coroutine that must neither change the run nor wait. Its panic is returned to the caller of
-	// look.
+	// readOnly marks a coroutine that must neither change the run nor wait. Its panic is returned to the
+	// caller of coroutines.look.
 	readOnly bool
 	panic    any
 	stack    []byte
@@ -92,8 +92,8 @@ func (s *coroutines) look(fn func()) (panicked any, stack []byte) {
 	return co.panic, co.stack
 }
 
-// turn runs the coroutines that can continue, in the order of their creation. It returns when all of them wait,
-// or when stop returns true.
+// turn runs the coroutines that can continue, in the order of their creation. It returns when all of them
+// wait, or when the stop callback returns true.
 func (s *coroutines) turn(stop func() bool) {
 	for again := true; again; {
 		again = false
@@ -176,7 +176,7 @@ func (co *coroutine) main() {
 	co.returned = true
 }
 
-// park gives control back until wait says that the coroutine can go on.
+// park suspends the coroutine until the wait callback returns true.
 func (co *coroutine) park(wait func() bool) {
 	co.wait, co.calls = wait, 0
 	if !co.giveBack() {
@@ -186,8 +186,8 @@ func (co *coroutine) park(wait func() bool) {
 	co.set.leaveIfClosing()
 }
 
-// giveBack returns control to the owner. It reports false if the owner has stopped waiting. In that case, a
-// finished coroutine wakes the next coroutine, so that all of them exit.
+// giveBack returns control to the goroutine that schedules the coroutines. It reports false if that goroutine has
+// stopped waiting. In that case, a finished coroutine wakes the next coroutine, so that all of them exit.
 func (co *coroutine) giveBack() bool {
 	s := co.set
 	s.running.Store(nil)
@@ -237,10 +237,10 @@ func (s *coroutines) leaveIfClosing() {
 	}
 }
 
-// leaveIfAbandoned exits the calling coroutine if the owner has stopped waiting for it, because the owner then
-// uses the machine again. Call it after anything that may take long, such as user code or the encoding of a
-// value. A call before such work prevents a data race: the lock makes the coroutine's earlier writes visible to
-// an owner that stops waiting.
+// leaveIfAbandoned exits the calling coroutine if it has exceeded its time limit. The scheduling goroutine
+// has then stopped waiting, and uses the run's state again. Call leaveIfAbandoned after anything that may
+// take long, such as user code or the encoding of a value. A call before such work prevents a data race:
+// the lock makes the coroutine's earlier writes visible to the scheduling goroutine.
 func (s *coroutines) leaveIfAbandoned() {
 	s.mu.Lock()
 	stuck := s.stuck

@@ -21,24 +21,25 @@ type Options struct {
 	Description string // shown to operators
 	// Attributes declares the search attributes that runs may have, at most 20; see Upsert.
 	Attributes map[string]AttributeType
-	// Ended runs are deleted after RetentionAge (0: 7 days). The oldest are also deleted if there
-	// are more than RetentionCount (0: no limit).
+	// Ended runs are deleted after RetentionAge (0: 7 days). The oldest ended runs are also deleted if
+	// there are more than RetentionCount (0: no limit).
 	RetentionAge   time.Duration
 	RetentionCount uint64
-	// PanicFails makes a panic in the code fail the run. By default a panic blocks the run, which
-	// can continue after the code is fixed.
+	// PanicFails makes a panic in the workflow's code fail the run. By default a panic blocks the run,
+	// which can continue after the code is fixed.
 	PanicFails bool
-	// Queue makes each run wait for a permit, which it holds until it ends. KeyAttribute names the attribute whose
-	// value is the run's key there. It is a string unless Attributes declares it.
+	// Queue makes each run wait for a permit from this queue. The run holds the permit until it ends.
+	// KeyAttribute names the attribute whose value is the run's key for the queue's per-key limits. The
+	// attribute is a string unless Attributes declares it.
 	Queue        *Queue
 	KeyAttribute string
 	// RecordInputs sets StepOptions.RecordInput for all steps.
 	RecordInputs bool
-	// ExpectedErrors names the error types that are normal business outcomes, such as a declined card. A run that
-	// fails with such an error does not count as an unresolved failure, unless it leaves Unfinished work.
+	// ExpectedErrors names the error types that are normal business outcomes, such as a declined card. A run that fails
+	// with such an error does not count as a failure that an operator must resolve, unless it leaves Unfinished work.
 	ExpectedErrors []string
-	// Inherit names the members of a run's memo that its children and spawned runs get too, such as a tenant. If
-	// their own memo has the same member, it takes precedence.
+	// Inherit names the fields of a run's memo (its JSON metadata) that its children and spawned runs get
+	// too, such as a tenant. If their own memo has the same field, their own value takes precedence.
 	Inherit []string
 	// Around is the middleware around each attempt of a step, outermost first.
 	Around []managers.Middleware
@@ -47,30 +48,30 @@ type Options struct {
 // Defined is a Function with any type parameters.
 type Defined interface{ definition() *definition }
 
-// definition is a Function without its types.
+// definition is a Function without its type parameters.
 type definition struct {
 	name    string
 	version uint32
 	options Options
 	input   reflect.Type
-	// call calls the code. The result is JSON.
+	// call runs the workflow's Go function, and returns its result as JSON.
 	call func(ctx Context, input json.RawMessage) (json.RawMessage, error)
 	err  error // set if the arguments of Define were invalid
-	// worker runs the code if it is in another language; call is then unused. worker is nil for Go code.
+	// worker runs the workflow's code if it is in another language. The field call is then unused. worker
+	// is nil for Go code.
 	worker foreign.Worker
-	// olderSDK is the opposite of foreign.Workflow.ExactReplay.
+	// olderSDK is true if the workflow's SDK does not declare foreign.Workflow.ExactReplay.
 	olderSDK bool
-	// reportsUnfinished is foreign.Workflow.ReportsUnfinished.
+	// reportsUnfinished is true if the SDK reports the work that a run leaves undone; see foreign.Workflow.
 	reportsUnfinished bool
 }
 
 // Define defines one version of a workflow. Versions count from 1. One Runner can have several
 // versions of a workflow. Each run stays with the version that it was started with.
 //
-// The code must be deterministic: with the same input, and the same results from this package,
-// it makes the same calls to this package in the same order. All that varies (time, randomness,
-// the order of maps, goroutines, anything outside) belongs in steps, or comes from this package:
-// Now, Random, NewID, Go.
+// The workflow's code must be deterministic: with the same input, and the same results from this package, it makes the
+// same calls to this package in the same order. All that varies (time, randomness, the order of maps, goroutines,
+// anything outside) belongs in steps, or comes from this package: Now, Random, NewID, Go.
 func Define[In, Out any](name string, version uint32, code func(Context, In) (Out, error), options ...Options) *Function[In, Out] {
 	d := &definition{name: name, version: version, input: reflect.TypeFor[In]()}
 	if len(options) > 0 {
@@ -94,7 +95,7 @@ func Define[In, Out any](name string, version uint32, code func(Context, In) (Ou
 	return &Function[In, Out]{d}
 }
 
-// declareKey declares the attribute KeyAttribute, unless Attributes does.
+// declareKey declares the search attribute that KeyAttribute names as a string, unless Attributes already declares it.
 func (o *Options) declareKey() {
 	if key := o.KeyAttribute; key != "" && o.Attributes[key] == "" {
 		all := map[string]AttributeType{key: TypeString}
@@ -118,7 +119,7 @@ func (f *Function[In, Out]) definition() *definition { return f.def }
 // Name returns the workflow's name.
 func (f *Function[In, Out]) Name() string { return f.def.name }
 
-// Version returns which version of the code it is.
+// Version returns the version that was passed to Define.
 func (f *Function[In, Out]) Version() uint32 { return f.def.version }
 
 // forCluster returns the definition in the form that is sent to the cluster.
@@ -131,7 +132,7 @@ func (d *definition) forCluster() Definition {
 	}
 }
 
-// encode returns v as JSON, within the limit of a payload.
+// encode returns v as JSON, or an error if the JSON exceeds maxPayload. The argument what names v in errors.
 func encode(what string, v any) (json.RawMessage, error) {
 	return encodeWithin(what, v, maxPayload)
 }

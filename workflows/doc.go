@@ -94,17 +94,15 @@
 //	  │                      them is committed          ▼
 //	  └──────────────────────────────────────────── advance: inputs and records
 //
-// So a run of three steps costs four commits: its start, and one for each result. The last result
-// also ends the run. A run has one advance in progress at a time, and inputs are queued meanwhile.
-// Only a step's result is recorded, with two exceptions. A step that runs at most once, or may have killed
-// its worker, is also recorded before it begins. Heartbeat details are recorded from time to time
-// during an attempt.
+// So a run of three steps costs four commits: its start, and one for each result. The last result also ends
+// the run. A run has one commit in progress at a time, and inputs are queued meanwhile. Only a step's
+// result is recorded, with two exceptions. A step that runs at most once, or may have killed its worker, is
+// also recorded before it begins. Heartbeat details are recorded from time to time during an attempt.
 //
-// A worker that gets a run which is not new runs the code from its beginning and feeds it the
-// inputs of the history. The operations that the code asks for are compared with the recorded ones.
-// If the two differ, the run is blocked, with both in the details, and nothing is committed.
-// callinputs.go compares the inputs of the operations, and undecoded.go finds values that new code
-// cannot decode. arrival.go keeps timers in order with the other inputs of a call.
+// A worker that gets a run which is not new runs the code from its beginning and feeds it the inputs of the history.
+// The operations that the code asks for are compared with the recorded ones. If they differ, the run is paused, with
+// both operations in the details, and nothing is committed. callinputs.go compares the inputs of the operations, and
+// undecoded.go finds values that new code cannot decode. arrival.go keeps timers in order with the other inputs.
 //
 // The code may also be in another language, behind a socket: see foreign.go and package internal/worker/host.
 //
@@ -129,10 +127,10 @@
 // An attempt that is lost with its worker counts only against the step that killed the worker, which
 // suspect.go finds. An attempt that a graceful stop interrupts does not count.
 //
-// Heartbeat details ([HeartbeatDetails]) are recorded with the attempt's failure, or in the next advance after a
+// Heartbeat details ([HeartbeatDetails]) are recorded with the attempt's failure, or in the run's next commit after a
 // graceful stop. During an attempt they are recorded 10 s after the heartbeat, or later if the attempt is long.
 // Unrecorded details are lost with the worker. Older details never replace newer ones: the cluster detects resent
-// advances, and advances from a worker that has lost the run. Details of a finished attempt are not sent.
+// commits, and commits from a worker that has lost the run. Details of a finished attempt are not sent.
 //
 // # Invariants
 //
@@ -163,8 +161,8 @@
 // ignores the end of its context is abandoned after Config.Grace. Stuck workflow code is abandoned
 // too, and ends when it next uses its context or returns.
 //
-// Other limits bound the queues. The cluster limits a run's entries. Each step has at most one
-// result and one heartbeat. Config.CacheSize limits the runs.
+// Other limits bound the worker's internal queues. The cluster limits a run's inbox. Each step has at most
+// one result and one heartbeat. Config.CacheSize limits the runs.
 //
 // Lock order: live.mu may be taken while host.mu or suspectGate.mu is held, never the other way
 // around; task.mu is never held with another lock.

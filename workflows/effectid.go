@@ -8,18 +8,18 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 )
 
-// effectIDs makes the ids of one call's effects.
+// effectIDs makes the ids for the effects of one call, such as a step or a request.
 type effectIDs struct {
 	hashed      bool
 	hash        ids.Hash
-	number, seq uint64 // the numbers of the run and the call, used if hashed is false
+	number, seq uint64 // the numbers of the run and the call, used if the field hashed is false
 }
 
 func (m *machine) effectIDs(o *op) effectIDs {
 	return effectIDs{hashed: m.hashed(), hash: m.hashOf(o), number: cmp.Or(m.ids.number, m.run.Number), seq: o.seq}
 }
 
-// step returns the EffectID.
+// step returns the effect id of a step; see EffectID.
 func (e effectIDs) step(run string) string {
 	if e.hashed {
 		return ids.Step(run, e.hash)
@@ -27,7 +27,7 @@ func (e effectIDs) step(run string) string {
 	return fmt.Sprintf("%s/%d/%d", run, e.number, e.seq)
 }
 
-// event returns the id of one of the call's events.
+// event returns the id of an event that a step or another call sends. The argument which tells its events apart.
 func (e effectIDs) event(which string) string {
 	if e.hashed {
 		return e.hash.String() + "/" + which
@@ -35,15 +35,15 @@ func (e effectIDs) event(which string) string {
 	return fmt.Sprintf("%d/%d/%s", e.number, e.seq, which)
 }
 
-// run returns the default id of a run that a step starts. It is always made from counters, because the cluster
-// stores runs by id, and neighbouring ids cost fewer writes.
+// run returns the default id of a run that a step starts. The id is always made from counters and not from
+// a hash, because the cluster stores runs by id, and neighbouring ids cost fewer writes.
 func (e effectIDs) run(index int) string {
 	return fmt.Sprintf("%srun/%d/%d/%d", ids.DefaultRunPrefix, e.number, e.seq, index)
 }
 
-// withIDs completes a command with the cause of the run that it starts, or the id of the event that it sends. If
-// the run's ids are made from counters, the cluster sets the cause instead, because an older worker may send the
-// same command.
+// withIDs completes a command with Start.Cause of the run that the command starts, or the id of the event
+// that it sends. If the current run's effect ids are made from counters, the cluster sets the cause
+// instead, because an older worker may send the same command.
 func (m *machine) withIDs(o *op, do Command) Command {
 	switch c := do.(type) {
 	case StartChild:

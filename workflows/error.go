@@ -28,7 +28,8 @@ const (
 	ErrorPanic      = "edri.panic"       // a step panicked
 	ErrorWorkerLost = "edri.worker_lost" // the last attempt's worker is gone
 	ErrorTooLarge   = "edri.too_large"   // larger than a history can take, see docs/workflows-reference.md
-	// Awaited past events may have been deleted. Details has the oldest kept position.
+	// ErrorCompacted says that past events for which the run waits may have been deleted. Details has the
+	// oldest position that still exists.
 	ErrorCompacted = "edri.compacted"
 	ErrorNotFound  = "edri.not_found"
 	ErrorExists    = "edri.exists"

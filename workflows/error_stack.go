@@ -7,10 +7,11 @@ import (
 	"strings"
 )
 
-// maxStepStack bounds the stack of a failed attempt, in bytes: a history may have thousands of them.
+// maxStepStack bounds the stack trace of a failed attempt, in bytes, because a history may have thousands
+// of failed attempts.
 const maxStepStack = 2 << 10
 
-// printedCall finds a function and its place in a printed stack.
+// printedCall matches a function with its file and line in a printed stack trace.
 var printedCall = regexp.MustCompile(`(?m)^.+\n\t.+\.go:\d+`)
 
 // stackOfError returns the stack trace that an error prints with %+v, as errors of github.com/pkg/errors do.

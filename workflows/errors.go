@@ -21,7 +21,7 @@ func NewError(typ, message string, details any) *Error {
 		data, err := json.Marshal(details)
 		if err != nil {
 			data, _ = json.Marshal(fmt.Sprintf("details of type %T: %v", details, err))
-			// Workflow code gets no such note, because a replay must make the same error.
+			// Do not add this warning to the message in workflow code, because a replay must make the same error.
 		} else if err := lossless.Admit("details of error "+typ, details, lossless.OwnType); err != nil && !onCoroutine() {
 			e.Message += fmt.Sprintf(" (its details are incomplete: %v)", err)
 		}
@@ -98,7 +98,7 @@ func invalid(format string, args ...any) *Error {
 // refusal converts a validation error of package event to an *Error.
 func refusal(err error) *Error {
 	if e, ok := errors.AsType[*event.Error](err); ok {
-		return invalid("%s", e.Message) // leave out the code, which would repeat the error's type
+		return invalid("%s", e.Message) // leave out the error code, which would repeat the error's type
 	}
 	return invalid("%v", err)
 }
@@ -110,7 +110,7 @@ func tooLarge(what string, size, limit int) *Error {
 	}
 }
 
-// timedOut returns the error for the named timeout. last is the error of the last attempt, or nil.
+// timedOut returns the error for the named timeout. The argument last is the error of the last attempt, or nil.
 func timedOut(which string, last *Error) *Error {
 	details := struct {
 		Timeout string `json:"timeout"`

@@ -9,8 +9,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// readResets reads the resets in a history, and notes which earlier failures they discard. Call it before the replay,
-// because the code must not see these failures.
+// readResets reads the resets in a history, and notes which earlier failures they discard. Call it before
+// the replay, because the workflow's code must not see these failures.
 func (m *machine) readResets(history iter.Seq2[event.Recorded, error]) error {
 	for e, err := range history {
 		if err != nil {
@@ -36,8 +36,9 @@ func (m *machine) readResets(history iter.Seq2[event.Recorded, error]) error {
 	return nil
 }
 
-// holdForRetry handles a failure that a later retry discards: the op stays open until that retry. It reports
-// whether the input is fully handled. A step's failure is not, because it must still block the step.
+// holdForRetry handles a replayed failure that a later retry of the run discards. The failed operation
+// stays open until that retry. holdForRetry reports whether the input is fully handled. It reports false
+// for a step's failure, which the caller must still apply so that the step waits.
 func (m *machine) holdForRetry(in input) bool {
 	o := m.ops[identityOf(in.data).Seq]
 	if o == nil {
@@ -51,11 +52,12 @@ func (m *machine) holdForRetry(in input) bool {
 	return true
 }
 
-// awaitsRetry reports whether an op has failed, and the replay has not reached its retry yet.
+// awaitsRetry reports whether an operation has failed, and the replay has not reached the run's retry that
+// discards the failure.
 func (o *op) awaitsRetry() bool { return o.retriedAt > max(o.m.replay.reset, 1) }
 
-// loadResets calls machine.readResets with a run's resets. It reads only the first event of each later range of the
-// history, because a reset follows the discarded events and so always starts a range.
+// loadResets calls machine.readResets with a run's resets. It reads only the first event of each range in Run.History
+// after the first. That is enough, because a reset follows the discarded events, and so always starts a range.
 func (h *host) loadResets(m *machine, run *Run) error {
 	if len(run.History) < 2 {
 		return nil

@@ -20,15 +20,14 @@ type continued struct {
 
 func (c *continued) Error() string { return "continues as a new run" }
 
-// ContinueAsNew returns a special error for the workflow's function to return. It ends the run and
-// starts a new one with the same ID and the given input, which keeps histories short. The new run
-// gets the memo, the attributes, all unreceived signals, and the updates whose handlers have not
-// begun (see DrainUpdates). in must have the function's input type. An input of up to 956 KiB always
-// fits.
+// ContinueAsNew returns a special error for the workflow's function to return. It ends the run and starts a
+// new one with the same ID and the given input, which keeps histories short. The new run gets the memo, the
+// attributes, all unreceived signals, and the updates whose handlers have not begun (see DrainUpdates). The
+// argument in must have the function's input type. An input of up to 956 KiB always fits.
 func ContinueAsNew(in any) error { return &continued{input: in} }
 
-// ContinueAsVersion is ContinueAsNew with another version of the workflow's code. in must have that
-// version's input type.
+// ContinueAsVersion is ContinueAsNew with another version of the workflow's code. The argument in must have
+// that version's input type.
 func ContinueAsVersion(version uint32, in any) error { return &continued{in, version} }
 
 func asContinued(err error) *continued {
@@ -37,15 +36,15 @@ func asContinued(err error) *continued {
 	return c
 }
 
-// Compensate registers undo, which is called if the workflow's function returns an error. Use it to
-// reverse a completed step. Compensations run in reverse order, each with a context that is not
+// Compensate registers the function undo, which is called if the workflow's function returns an error. Use
+// it to reverse a completed step. Compensations run in reverse order, each with a context that is not
 // canceled. If one fails, the others still run, and the run's error reports the failure.
 func Compensate(ctx Context, undo func(Context) error) {
 	m := ctx.s.m
 	m.enterChanging()
 	m.undo = append(m.undo, undo)
 	m.unfinished.add(unfinished.CompensationOwed, "", 1)
-	m.co.leaveIfAbandoned() // the worker reports that count even if the code gets stuck next
+	m.co.leaveIfAbandoned() // the worker reports the owed compensations even if the code gets stuck next
 }
 
 // compensate calls the functions given to Compensate, the last first, and returns the run's
@@ -53,7 +52,8 @@ func Compensate(ctx Context, undo func(Context) error) {
 func (m *machine) compensate(err error) error {
 	failed := m.undoAll()
 	if m.hasBranches() {
-		// Release the waits only now, because a child that completes meanwhile may need its compensation.
+		// Only now do coroutines stop waiting for child runs that were left running. A child that completes
+		// during the first compensations may need its own compensation.
 		m.branches.released = true
 		failed = append(failed, m.undoAll()...)
 	}
@@ -65,7 +65,7 @@ func (m *machine) compensate(err error) error {
 	return &made
 }
 
-// undoAll stops the branches and calls the compensations, until no new ones are registered.
+// undoAll stops the run's other coroutines and calls the compensations, until no new compensations are registered.
 func (m *machine) undoAll() (failed []error) {
 	m.stopBranches()
 	m.forgetCaught()

@@ -14,12 +14,13 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// Foreign code is a workflow's code in another language, which an SDK runs behind a socket
-// (docs/host-protocol.md). Its machine has no coroutines. Instead of running Go code, the machine sends the new
-// inputs to the SDK in a "turn" message. The SDK answers with commands, and the machine calls the ordinary Go API
+// Foreign code is a workflow's code in another language, which an SDK runs behind a socket (docs/host-protocol.md). Its
+// machine, the type that executes a run's code, has no coroutines. Instead of running Go code, the machine sends the
+// new inputs to the SDK in a "turn" message. The SDK answers with commands, and the machine calls the ordinary Go API
 // for each. So histories, replay and limits are the same as for Go code.
 
-// DefineForeign defines a workflow whose code is in another language. It is for edri's own host: programs use Define.
+// DefineForeign defines a workflow whose code is in another language. It is for edri's own workflow host,
+// to which the SDKs connect. Other programs use Define.
 func DefineForeign(w foreign.Workflow, worker foreign.Worker) Defined {
 	options := Options{
 		Description: w.Description, RetentionAge: w.RetentionMs.Duration(), RetentionCount: w.RetentionCount, PanicFails: w.CrashFails,
@@ -40,36 +41,40 @@ func DefineForeign(w foreign.Workflow, worker foreign.Worker) Defined {
 	return d
 }
 
-// refusalBytes estimates the memory that the error of a refused op needs, in foreignCode.news and in the encoded turn.
+// refusalBytes estimates the memory that the error of a refused operation needs, in foreignCode.news and in
+// the encoded message to the SDK.
 const refusalBytes = 1 << 10
 
-// foreignCaller is a placeholder for the calling coroutine when foreign code uses the API. It is never modified.
+// foreignCaller is a placeholder for the calling coroutine when a workflow in another language uses the
+// API. It is never modified.
 var foreignCaller coroutine
 
-// foreignCode connects a machine to a copy, which is one execution of the run's code in an SDK. Only the
-// machine's goroutine uses it.
+// foreignCode connects a run's state in Go (its machine) to one execution of the run's code in an SDK for
+// another language. That execution is called a copy. Only the machine's goroutine uses a foreignCode.
 type foreignCode struct {
 	m     *machine
 	copy  foreign.Copy
-	scope scope // never canceled, because the SDK decides which ops a cancel affects
+	scope scope // never canceled, because the SDK decides which operations a cancel affects
 
-	// These fields collect the content of the next turn message.
+	// These fields collect the content of the next "turn" message, which gives the SDK new inputs.
 	starts    bool
 	news      []news
 	shown     int // number of signals in m.unread that were sent to the SDK
 	cancelled bool
-	marks     map[string]int // the versions that are recorded for the call being replayed
-	events    int            // length of the history when the call began
+	marks     map[string]int // the results of Version that the history records for the inputs being replayed
+	events    int            // length of the history when the workflow's code was called
 
 	awaits []string // names of the signals that the code waits for
-	// These fields estimate the memory of the open ops, of the records in m.out, and of the errors of refused ops.
+	// These fields estimate the memory of the open operations, of the records in m.out, and of the errors
+	// of refused operations.
 	opBytes, outBytes, refusedBytes int
 
-	guesses *guesses // nil unless a replay sends predicted turns ahead
+	guesses *guesses // nil unless a replay sends predicted inputs to the SDK early
 	trace   *trace   // nil unless commands report their source lines
 }
 
-// foreignTurn is the protocol's "turn" message, without the field that identifies the copy.
+// foreignTurn is the protocol's "turn" message, which gives new inputs to a workflow in an SDK. It lacks
+// the field that says which execution of the code is meant.
 type foreignTurn struct {
 	Now     int64           `json:"now"`
 	Events  int             `json:"events"`
@@ -94,7 +99,7 @@ type foreignStart struct {
 	Rules        uint32          `json:"rules,omitempty"`
 }
 
-// news tells the SDK that an op has ended, that an update has arrived, or that the run is canceled.
+// news tells the SDK that an operation has ended, that an update has arrived, or that the run is canceled.
 type news struct {
 	Seq    uint64          `json:"seq,omitempty"`
 	Value  json.RawMessage `json:"value,omitempty"`
@@ -107,7 +112,8 @@ func newForeignCode(m *machine, copy foreign.Copy) *foreignCode {
 	return &foreignCode{m: m, copy: copy, scope: scope{m: m}}
 }
 
-// run sends turns to the SDK until the code waits. If an op ends immediately, its result needs another turn.
+// run sends new inputs to the SDK until the workflow's code waits. If an operation ends immediately, its
+// result needs another message.
 func (c *foreignCode) run() {
 	m := c.m
 	for !m.halted() {
@@ -128,7 +134,7 @@ func (c *foreignCode) run() {
 	}
 }
 
-// nextTurn builds a turn from all inputs that the SDK does not have yet. ok is false if there are none.
+// nextTurn builds a "turn" message from all inputs that the SDK does not have yet. ok is false if there are none.
 func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 	m := c.m
 	if m.cancelled && !c.cancelled {
@@ -156,7 +162,8 @@ func (c *foreignCode) nextTurn() (t foreignTurn, ok bool) {
 	return t, t.Start != nil || len(t.Signals)+len(t.News) > 0
 }
 
-// receive returns the copy's next answer. If there is none, it halts the machine and returns an empty one.
+// receive returns the SDK's next answer for this run. If the SDK is lost or stuck, receive stops the run's
+// code and returns an empty answer.
 func (c *foreignCode) receive() *foreign.Did {
 	d, err := c.copy.Receive()
 	switch {
@@ -187,7 +194,7 @@ func (c *foreignCode) execute(d *foreign.Did, replay bool) (more bool) {
 	for i := 0; i < len(d.Do) && !m.halted(); i++ {
 		c.do(&d.Do[i], replay, d.Bytes/len(d.Do))
 	}
-	m.takeUnfinished(d.Unfinished) // after the commands, because it may refer to their ops
+	m.takeUnfinished(d.Unfinished) // after the commands, because the report may refer to their operations
 	if len(m.out) > records {
 		c.outBytes += d.Bytes
 	}
@@ -195,22 +202,22 @@ func (c *foreignCode) execute(d *foreign.Did, replay bool) (more bool) {
 	_, unread := m.unreceived()
 	if d.TooLarge || !c.copy.Keep(c.opBytes+c.refusedBytes+c.outBytes+unread+len(m.begun.Memo)) {
 		c.crash(reasonPanic, ErrorTooLarge, "the run's open operations take too much of the host's memory; pass references instead of large values, or start fewer at a time", "")
-		c.copy.Drop() // the rest of its answer is not kept
+		c.copy.Drop() // the rest of the SDK's answer is not kept
 	}
 	return d.More
 }
 
-// watch arranges that the SDK is told when the op ends. bytes is the op's estimated memory.
+// watch arranges that the SDK is told when the operation ends. The argument bytes is the operation's estimated memory.
 func (c *foreignCode) watch(o *op, bytes int) {
 	c.opBytes += bytes
 	c.trace.opened(o.seq)
 	o.then = func() {
 		c.opBytes -= bytes
-		// The SDK itself ends the ops that it cancels, except steps and children.
+		// The SDK itself ends the operations that it cancels, except steps and children.
 		if !o.canceled || o.kind == opStep || o.kind == opChild {
 			c.news = append(c.news, newsOf(o))
 		}
-		if o.step != nil { // free the result and the input, because m.todo may keep the op for a while
+		if o.step != nil { // free the result and the input, because m.todo may keep the operation for a while
 			o.result, o.step = nil, &stepCall{stepSpec: o.step.stepSpec}
 		}
 	}
@@ -236,7 +243,8 @@ func newsOf(o *op) news {
 
 func isJSON(data []byte) bool { return json.Valid(data) && utf8.Valid(data) }
 
-// look sends a read-only question to the code, such as a query or the validation of an update. The error is an *Error.
+// look sends a read-only question to the workflow's code, such as a query or the validation of an update.
+// The error is an *Error.
 func (c *foreignCode) look(kind, name string, input json.RawMessage) (json.RawMessage, error) {
 	if len(input) > 0 && !isJSON(input) {
 		return nil, invalid("input of %s %s: is no JSON", kind, name)
@@ -276,7 +284,8 @@ func errorOf(e *foreign.Error) *Error {
 	return made.bounded()
 }
 
-// valueOf prepares raw JSON for encode. An absent value becomes struct{}{}, which encode turns into no data.
+// valueOf prepares raw JSON for the function encode. An absent value becomes struct{}{}, which encode turns
+// into no data.
 func valueOf(raw json.RawMessage) any {
 	if len(raw) == 0 {
 		return struct{}{}

@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// do executes an SDK's command through the Go API. replay is the Replay flag of the turn that the command
-// answers. bytes is the command's estimated memory.
+// do executes an SDK's command through the Go API. The argument replay is true if the command answers
+// replayed inputs. The argument bytes is the command's estimated memory.
 func (c *foreignCode) do(do *foreign.Command, replay bool, bytes int) {
 	defer func() {
 		if p := recover(); p != nil { // treat it like a panic in Go workflow code
@@ -32,7 +32,7 @@ func (c *foreignCode) do(do *foreign.Command, replay bool, bytes int) {
 	}
 }
 
-// open starts the op that a command asks for. It returns nil if the command is of another kind.
+// open starts the operation that a command asks for. It returns nil if the command is of another kind.
 func (c *foreignCode) open(do *foreign.Command) *op {
 	ctx, value := Context{&c.scope}, valueOf(do.Value)
 	switch do.Op {
@@ -131,7 +131,7 @@ func queueOf(q *foreign.Queue) *Queue {
 	})
 }
 
-// refuse opens an op and fails it at once, so that the op still uses a sequence number.
+// refuse starts an operation and fails it at once. So even an invalid operation uses a sequence number.
 func (c *foreignCode) refuse(kind opKind, name string, err error) *op {
 	o := c.m.open(&c.scope, kind, name)
 	o.resolve(nil, err)
@@ -160,7 +160,8 @@ func retryOf(r *foreign.Retry) Retry {
 	return policy
 }
 
-// end executes a command that ends the code. It reports false if the command is of another kind.
+// end executes an SDK's command that ends the workflow's code, such as "return" or "fail". It reports false
+// if the command is of another kind.
 func (c *foreignCode) end(do *foreign.Command) bool {
 	m := c.m
 	var result json.RawMessage
@@ -191,7 +192,8 @@ func (c *foreignCode) end(do *foreign.Command) bool {
 	return true
 }
 
-// change executes a command that neither opens an op nor ends the code. It panics if the command is invalid.
+// change executes an SDK's command that neither starts an operation nor ends the workflow's code. It panics
+// if the command is invalid.
 func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	m := c.m
 	switch do.Op {
@@ -229,8 +231,8 @@ func (c *foreignCode) change(do *foreign.Command, replay bool) {
 	}
 }
 
-// version records the version that the SDK has chosen for a change. It records nothing if the run passed this
-// point before the change was added to the code.
+// version records the version that the SDK has chosen for a named change of a workflow (see Version). It
+// records nothing if the run passed this point before the change was added to the code.
 func (c *foreignCode) version(do *foreign.Command, replay bool) {
 	if err := event.CheckName("change", do.Name); err != nil {
 		panic(err)
@@ -250,7 +252,7 @@ func (c *foreignCode) version(do *foreign.Command, replay bool) {
 	}
 }
 
-// marksOf returns the versions among the records of a call.
+// marksOf returns the results of Version that these history records contain, by the name of the change.
 func marksOf(records []recorded) (marks map[string]int) {
 	for _, r := range records {
 		var v VersionRecord

@@ -9,30 +9,31 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// guesses predicts the turns of a replay from the history, so that they can be sent to the SDK early. A second
-// machine, the shadow, builds these turns. The shadow runs no code: it opens an op when the history shows that
-// the op has ended.
+// guesses speeds up the replay of a workflow in another language. It predicts the turns (the messages with inputs for
+// the SDK) from the history, so that they can be sent early. A second machine, the shadow, builds these turns. The
+// shadow runs no code: it opens an operation when the history shows that the operation has ended.
 type guesses struct {
 	real *foreignCode
-	of   *foreignCode // belongs to the shadow machine; nil until the first prediction
+	of   *foreignCode // builds the predicted messages; nil until the first prediction
 	tape tape
-	// open are the timers, requests and waits for events that the history has not ended.
+	// The map open has the timers, requests and waits for events that have not ended in the history read so far.
 	open map[uint64]opKind
-	// position is the position of the history's first event. large is set if the history exceeds aheadBytes. It
-	// frees the worker's slot for large replays.
+	// position is the position of the history's first event. The large callback is set if the history exceeds
+	// aheadBytes. A worker limits how many such replays run at a time, and the callback lets the next replay start.
 	position event.Position
 	large    func()
 
-	planned   []foreignTurn // predicted turns that are not sent yet
-	sent      [][]byte      // turns that were sent, and that the real machine has not reached yet
+	planned   []foreignTurn // predicted messages that are not sent to the SDK yet
+	sent      [][]byte      // predicted messages that were sent, and that the real replay has not reached yet
 	sentBytes int
 	right     int // number of predictions that were correct
-	limit     int // number of turns that may still be sent; negative means no limit
+	limit     int // number of predicted messages that may still be sent; negative means no limit
 }
 
 func newGuesses(real *foreignCode, limit int) *guesses { return &guesses{real: real, limit: limit} }
 
-// readAhead yields the events of history unchanged. It reads ahead of its caller, and predicts turns from these events.
+// readAhead yields the events of the history unchanged. It reads ahead of its caller, and predicts from
+// these events which messages the replay will send to the SDK.
 func (g *guesses) readAhead(history iter.Seq2[event.Recorded, error]) iter.Seq2[event.Recorded, error] {
 	return func(yield func(event.Recorded, error) bool) {
 		var queue []event.Recorded
@@ -55,7 +56,7 @@ func (g *guesses) readAhead(history iter.Seq2[event.Recorded, error]) iter.Seq2[
 				}
 			}
 		}
-		g.guess(len(g.tape.calls) - 1) // skip the last call, which may not be a replay
+		g.guess(len(g.tape.calls) - 1) // skip the last group of inputs, which may be new to the workflow's code
 		for _, e := range queue {
 			if !yield(e, nil) {
 				return
@@ -64,14 +65,15 @@ func (g *guesses) readAhead(history iter.Seq2[event.Recorded, error]) iter.Seq2[
 	}
 }
 
-// end frees the worker's slot for large replays, if this replay has taken one.
+// end lets another large replay start, if this replay has counted toward the worker's limit on large replays.
 func (g *guesses) end() {
 	if g.large != nil {
 		g.large()
 	}
 }
 
-// read adds the next event to the tape, as playHistory does.
+// read adds the next history event to the buffer from which messages to the SDK are predicted. It groups
+// events as playHistory does.
 func (g *guesses) read(e *event.Recorded) {
 	kind, ok := strings.CutPrefix(e.Type, HistoryPrefix)
 	if !ok || g.limit == 0 {
@@ -89,7 +91,7 @@ func (g *guesses) read(e *event.Recorded) {
 	case classAsked:
 		t.ask(r)
 	case classCall:
-		_ = t.join(r) // the real machine reports the error
+		_ = t.join(r) // the real replay reports the error
 	case classInput:
 		if t.isFull(kind) {
 			g.guess(len(t.calls))
@@ -100,7 +102,8 @@ func (g *guesses) read(e *event.Recorded) {
 	}
 }
 
-// guess predicts the turns for the given number of calls at the start of the tape.
+// guess predicts the messages to the SDK for the first buffered groups of inputs. The argument calls is the
+// number of groups.
 func (g *guesses) guess(calls int) {
 	if calls <= 0 || g.limit == 0 {
 		return
@@ -133,8 +136,9 @@ func (g *guesses) guess(calls int) {
 	}
 }
 
-// prepare converts an event to an input for the shadow machine, and opens the op that the input ends. records are
-// the records of the same call. If the code would not see the event, prepare returns an input that has no effect.
+// prepare converts a history event to an input for the shadow machine, which predicts the messages to the SDK. It also
+// opens the operation that the input ends. The argument records has the operations that the workflow's code asked for
+// after this input. If the code would not see the event, prepare returns an input that has no effect.
 func (g *guesses) prepare(r recorded, records []recorded) input {
 	in := input{kind: r.kind, time: r.time, data: r.data, at: r.revision}
 	silent, undone := input{kind: KindRetryRequested, time: r.time}, g.real.m.replay.undone[r.revision] != 0
@@ -155,11 +159,11 @@ func (g *guesses) prepare(r recorded, records []recorded) input {
 		g.expect(opStep, step.Seq, step.Name)
 		return in
 	case KindWorkerLost:
-		return in // it ends the steps that run at most once
+		return in // a lost worker ends the steps that run at most once
 	case KindPermitRefused:
 		g.expect(opStep, identityOf(r.data).Seq, "").state = opPermit
 		return in
-	case KindSendCompleted, KindSendFailed: // guesses.note has already opened the op
+	case KindSendCompleted, KindSendFailed: // guesses.note has already opened the operation
 		return in
 	case KindChildCompleted, KindChildFailed:
 		g.expect(opChild, identityOf(r.data).Seq, "")
@@ -177,7 +181,7 @@ func (g *guesses) prepare(r recorded, records []recorded) input {
 	return silent
 }
 
-// The ops of the shadow machine are never retried.
+// These placeholders stand for steps and requests while messages to the SDK are predicted. They are never retried.
 var (
 	shadowStep    = &stepCall{stepSpec: &stepSpec{options: StepOptions{Retry: Retry{Attempts: 1}}}}
 	shadowRequest = &requestCall{options: RequestOptions{Retry: Retry{Attempts: 1}}}
@@ -191,7 +195,7 @@ func (g *guesses) expect(kind opKind, seq uint64, name string) *op {
 	return o
 }
 
-// note tracks which ops a record opens or closes.
+// note tracks which operations a history record starts or ends.
 func (g *guesses) note(r recorded) {
 	id := identityOf(r.data)
 	switch _, open := g.open[id.Seq]; r.kind {
@@ -212,10 +216,11 @@ func (g *guesses) note(r recorded) {
 	}
 }
 
-// add queues a turn that the shadow machine has built.
+// add queues a predicted message for the SDK.
 func (g *guesses) add(t foreignTurn) { g.planned = append(g.planned, t) }
 
-// send sends more predicted turns, once the outstanding turns have fallen to half of the limits.
+// send sends more predicted messages to the SDK, once the outstanding messages have fallen to half of
+// aheadEvents and half of aheadBytes.
 func (g *guesses) send() {
 	if len(g.sent) > aheadEvents/2 || g.sentBytes > aheadBytes/2 {
 		return

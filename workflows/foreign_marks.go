@@ -6,15 +6,15 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// isOptional reports whether foreign code may skip the recorded version of a change in a replay. An older SDK
-// does not know the changes that a newer SDK records. It may continue the run as long as its commands match the
-// history.
+// isOptional reports whether an SDK may skip the recorded version of a named change (see Version) in a
+// replay. An older SDK does not know the changes that a newer SDK records. The older SDK may continue the
+// run as long as its commands match the history.
 func (m *machine) isOptional(change string) bool {
 	return change == replayrules.ValuesMark || change == replayrules.InputsMark || m.def.olderSDK && replayrules.IsSDKChange(change)
 }
 
-// skipOptionalMarks removes the optional version records from the records that the replay expects. It returns how
-// many it removed.
+// skipOptionalMarks removes the version records that an SDK may skip (see isOptional) from the records that
+// the replay expects. It returns how many it removed.
 func (m *machine) skipOptionalMarks() int {
 	if len(m.code.marks) == 0 {
 		return 0

@@ -9,24 +9,26 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// A replay of foreign code would cost one round trip for each turn. So the worker predicts the turns from the
-// history (foreign_guess.go), and sends them early. The machine still builds each turn itself. If a turn differs
-// from its prediction, the replay restarts with a new copy, and sends only the correct turns early. So
-// predictions affect only speed.
+// A replay of a workflow in another language would cost one round trip for each turn, which is a message with inputs
+// for the SDK. So the worker predicts the turns from the history (foreign_guess.go), and sends them early. The real
+// replay still builds each turn itself. If a turn differs from its prediction, the replay restarts with a new execution
+// of the code, and sends only the correct turns early. So predictions affect only speed.
 
 const (
-	// aheadEvents and aheadBytes limit how far the history is read ahead of the machine. They also limit the
-	// turns that are sent and not answered yet.
+	// aheadEvents and aheadBytes limit how far the history is read ahead of the replay. They also limit the
+	// predicted messages that are sent to the SDK and not answered yet.
 	aheadEvents = 4096
 	aheadBytes  = 2 << 20
-	// tapeBytes is the tape size at which a replay plays the first half of the tape, to free memory. This cannot
-	// split a call, because the inputs of one call are far smaller than the second half.
+	// tapeBytes limits a replay's buffer of history events (the tape). At this size, the replay plays the
+	// first half of the buffer to free memory. That cannot split a group of inputs that the workflow's code
+	// got together, because such a group is far smaller than the second half.
 	tapeBytes = 32 << 20
 )
 
 var errWrongGuess = errors.New("a turn differs from its guess")
 
-// replay is replayAll for foreign code. It may replace the machine's state and its code.
+// replay implements machine.replayAll for a workflow in another language. It may have to start again, and
+// then replaces all state in c.m, including c.m.code.
 func (c *foreignCode) replay(history iter.Seq2[event.Recorded, error], now time.Time) error {
 	m := c.m
 	var diverged *fault
@@ -60,7 +62,7 @@ func (c *foreignCode) replay(history iter.Seq2[event.Recorded, error], now time.
 	}
 }
 
-// restart resets the machine to its state before the replay, and starts a new execution of the code in the SDK.
+// restart discards the state that the replay has built, and starts a new execution of the workflow's code in the SDK.
 func (c *foreignCode) restart() *foreignCode {
 	m := c.m
 	c.copy.Drop()
@@ -71,8 +73,8 @@ func (c *foreignCode) restart() *foreignCode {
 	return m.code
 }
 
-// wentAhead reports whether this turn was already sent as a prediction. It halts the machine if the prediction
-// was wrong.
+// wentAhead reports whether this message was already sent to the SDK as a prediction. It stops the replay
+// if the prediction was wrong.
 func (c *foreignCode) wentAhead(body []byte) bool {
 	g := c.guesses
 	if g == nil {
@@ -128,8 +130,9 @@ func (t *trace) done() {
 	}
 }
 
-// explain adds the source line to the divergence that a second, traced replay has found. If that replay has not
-// diverged, the code is not deterministic, and explain returns the first replay's fault.
+// explain adds the source line to the error that says where the workflow's code differs from its history.
+// The argument again is the error of a second replay, which has traced source lines. If that replay has
+// found no difference, the code is not deterministic, and explain returns the first replay's error.
 func (t *trace) explain(again, first *fault) *fault {
 	if again == nil || again.reason != reasonDivergence {
 		return first
@@ -146,8 +149,8 @@ func (t *trace) explain(again, first *fault) *fault {
 	return again
 }
 
-// shorten plays and removes the first half of the tape, if the tape has reached the given size. Both play and
-// shorten report whether the replay can continue.
+// shorten replays and removes the first half of the buffered events, if the buffer has reached the given
+// size. Both shorten and the play callback report whether the replay can continue.
 func (t *tape) shorten(most int, play func(calls int, next recorded) bool) bool {
 	if t.bytes < most {
 		return true

@@ -22,7 +22,8 @@ func foreignStep(c *foreignCode, name string, options StepOptions) Step[any, any
 	}}
 }
 
-// attemptForeign is the Go function of every foreign step. It asks the SDK to run one attempt.
+// attemptForeign is the Go function of every step that is written in another language. It asks the SDK to
+// run one attempt.
 func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage, error) {
 	t := taskOf(ctx)
 	a := t.foreign
@@ -48,7 +49,8 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 	case r.Error != nil && r.Error.Type == ErrorCanceled && ctx.Err() != nil:
 		return nil, ctx.Err()
 	case r.Error != nil && r.Error.Type == ErrorCanceled && t.attached && t.step.options.anyTimeout() != "":
-		// The previous host interrupted the attempt for a timeout, and was lost before it committed the failure.
+		// The SDK was connected to another host process before. That host interrupted the attempt for a
+		// timeout, and was lost before it committed the failure.
 		return nil, timeoutError(t.step.options.anyTimeout())
 	case r.Error != nil && r.Pause:
 		return nil, refusedResult{errorOf(r.Error)}
@@ -67,7 +69,7 @@ func attemptForeign(ctx context.Context, input json.RawMessage) (json.RawMessage
 }
 
 // anyTimeout returns the name of a configured timeout that can interrupt an attempt, or "". It prefers the
-// heartbeat timeout, because this host would have detected the other timeouts from the attempt's age.
+// heartbeat timeout, because this process would have detected the other timeouts from the attempt's age.
 func (o *StepOptions) anyTimeout() string {
 	switch {
 	case o.Heartbeat > 0:
@@ -92,7 +94,8 @@ func whyCanceled(cause error) string {
 	return foreign.Gone
 }
 
-// attach takes over an attempt that the SDK started under another host. It reports whether there is such an attempt.
+// attach takes over a step's attempt that the SDK started while it was connected to another host process.
+// It reports whether there is such an attempt.
 func (r *live) attach(o *op) bool {
 	if r.foreign == nil {
 		return false
@@ -112,7 +115,8 @@ func (r *live) attach(o *op) bool {
 	return true
 }
 
-// forgetBatch lets the SDK forget the results that were fed: they are committed, or nobody waits for them.
+// forgetBatch tells the SDK that it need no longer keep the step results in r.batch. They are committed, or
+// the run no longer waits for them.
 func (r *live) forgetBatch() {
 	for i := 0; r.foreign != nil && i < len(r.batch); i++ {
 		if res := r.batch[i].result; res != nil && res.foreign != nil {
@@ -121,8 +125,9 @@ func (r *live) forgetBatch() {
 	}
 }
 
-// fits reports whether the host has enough memory to keep the run. It checks only once, after the first call of
-// foreign code. Nothing is committed or started by then, so the run can be released without loss.
+// fits reports whether this process has enough memory to keep a run whose code is in an SDK. It checks only
+// once, after that code has first run. Nothing is committed or started by then, so the run can be returned
+// to the leader without losing work.
 func (r *live) fits() bool {
 	first := r.foreign != nil && !r.admitted
 	r.admitted = true

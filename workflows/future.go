@@ -39,7 +39,8 @@ func (f *Future[T]) get(s *scope, co *coroutine) (T, error) {
 	}
 	if err := decode(o.result, &result); err != nil {
 		o.m.co.leaveIfAbandoned()
-		// The result comes from the history, but no code has read it before. Earlier code may have used another type.
+		// The result comes from the history, but no code has read it before. An earlier deploy may have
+		// written it with another type, so pause the run.
 		if o.replayed && o.m.call.live && o.m.hashed() && !co.readOnly {
 			o.m.pauseByValue(undecodable("result of "+o.name, err).Message)
 		}
@@ -66,8 +67,8 @@ func (f *Future[T]) failure() error {
 func (f *Future[T]) beginWait() { f.o.awaited, f.o.lostRace = true, false }
 func (f *Future[T]) endWait()   { f.o.lostRace = !f.o.done }
 
-// contender is an Awaitable that tracks when code waits for it. So an op that loses a race is not reported as
-// unfinished work.
+// contender is an Awaitable that tracks when code waits for it. So an operation that loses a race, as in
+// First, is not reported as unfinished work.
 type contender interface {
 	beginWait()
 	endWait()
@@ -169,9 +170,9 @@ func Await(ctx Context, cond func() bool) error {
 	return nil
 }
 
-// Go runs f as a coroutine; use it instead of the go statement. Only one coroutine runs at a time,
-// in the same order on each replay. If the workflow's function succeeds first, f is abandoned. If it fails or
-// the run is canceled, its context is canceled, and the run waits for f's cleanup before it compensates.
+// Go runs f as a coroutine; use it instead of the go statement. Only one coroutine runs at a time, in the same order on
+// each replay. If the workflow's function succeeds first, f is abandoned. If the workflow's function fails or the run
+// is canceled, the function's context is canceled, and the run waits for f's cleanup before it compensates.
 func Go[T any](ctx Context, f func(Context) (T, error)) *Future[T] {
 	m := ctx.s.m
 	m.enterChanging()

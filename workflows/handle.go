@@ -13,8 +13,8 @@ import (
 
 // StartOptions say how a run is started. The zero StartOptions are the defaults.
 type StartOptions struct {
-	// ID names the run; default: a new one. If you set ID and ReuseNever, you can safely repeat a
-	// start that got no answer. The error exists then means that the run was started before.
+	// ID names the run. By default, a new ID is generated. If you set ID and ReuseNever, you can safely repeat a start
+	// that got no answer. The error code "exists" then means that the run was started before.
 	ID    string
 	Reuse ReusePolicy // whether the ID of an ended run may be used again
 	// Conflict applies if a run with this ID is in progress.
@@ -25,28 +25,29 @@ type StartOptions struct {
 	Timeout    time.Duration
 	Attributes map[string]any // searchable values, which the workflow must declare
 	Memo       any            // encoded as JSON; at most 32 KiB
-	// Correlation is in each event of the run and of its effects; default: the ID.
+	// Correlation is the correlation id in each event of the run and of its effects. The default is the run's ID.
 	Correlation string
-	// Signal is the first signal of the new run. If the start uses an existing run, that run gets
-	// it. SignalOf.Message makes one.
+	// Signal is the first signal of the new run. If the start uses an existing run, that run gets it.
+	// SignalOf.Message makes a Signal.
 	Signal *Signal
-	// Priority is the priority in queues of the run, its steps and its children: 1, the highest, to 5; 0: 3.
+	// Priority applies when the run, its steps or its children wait in a queue. It is 1 (highest) to 5, and 0 means 3.
 	Priority int
-	// Cause is as in Start. By default, a spawned run has the call that spawns it as its cause.
+	// Cause says why the run starts, and decides its effect ids; see Start.Cause. By default, the cause of
+	// a spawned run is the call that spawns it.
 	Cause string
 	// PassSignal gives Signal to the next run if the existing run ends without reading it. See Start.PassSignal.
 	PassSignal bool
 }
 
-// RunOf is the handle of a run whose result is an Out.
+// RunOf refers to a run whose result has the type Out.
 type RunOf[Out any] struct {
 	client Client
 	run    RunID
 }
 
-// Start starts a run, with the workflow's current version for new runs. It needs no worker: Start
-// registers an unknown workflow, and the run waits for a worker. The handle has the ID even if
-// Start fails. After outcome_unknown the run may exist.
+// Start starts a run, with the workflow's current version for new runs. It needs no worker: Start registers
+// an unknown workflow, and the run waits for a worker. The returned RunOf has the ID even if Start fails.
+// After the error outcome_unknown, the run may exist.
 func (f *Function[In, Out]) Start(ctx context.Context, c Client, in In, options ...StartOptions) (RunOf[Out], error) {
 	var with StartOptions
 	if len(options) > 0 {
@@ -64,7 +65,7 @@ func (f *Function[In, Out]) Start(ctx context.Context, c Client, in In, options 
 		// Define the workflow only if it is unknown. Otherwise this definition could move new runs to a version
 		// that no worker has.
 		err = c.Define(ctx, f.def.forCluster())
-		if err != nil && event.CodeOf(err) != event.CodeExists { // exists means that a newer version is defined
+		if err != nil && event.CodeOf(err) != event.CodeExists { // CodeExists means that a newer version is defined
 			return RunOf[Out]{c, run}, fmt.Errorf("define workflow %s: %w", f.def.name, err)
 		}
 		run, _, err = c.StartRun(ctx, s)
@@ -89,7 +90,7 @@ func (d *definition) start(in any, with StartOptions) (Start, error) {
 	return s, err
 }
 
-// Attach returns a handle for the latest run with the ID. It does not contact the cluster.
+// Attach returns a RunOf for the latest run with the ID. It does not contact the cluster.
 func (f *Function[In, Out]) Attach(c Client, id string) RunOf[Out] {
 	return RunOf[Out]{c, RunID{ID: id}}
 }
@@ -98,7 +99,7 @@ func (f *Function[In, Out]) Attach(c Client, id string) RunOf[Out] {
 // continues it.
 func (r RunOf[Out]) ID() string { return r.run.ID }
 
-// RunID returns the ID with the run's number, which is 0 after Attach. Package client takes it.
+// RunID returns the ID with the run's number, which is 0 after Attach. The methods of package client accept a RunID.
 func (r RunOf[Out]) RunID() RunID { return r.run }
 
 // Result waits until the run and all runs that continue it have ended, and returns the result. If
@@ -116,7 +117,7 @@ func (r RunOf[Out]) Result(ctx context.Context) (Out, error) {
 	return decodeOutside[Out]("result of run "+r.run.ID, o.Result)
 }
 
-// encodeOutside is encode for callers outside of a run.
+// encodeOutside encodes a value as JSON for a caller that is not workflow code, such as a client that starts a run.
 func encodeOutside(what string, v any) ([]byte, error) {
 	data, err := encode(what, v)
 	if err != nil {
@@ -125,7 +126,7 @@ func encodeOutside(what string, v any) ([]byte, error) {
 	return data, nil
 }
 
-// decodeOutside decodes an answer of a run for a caller outside of it.
+// decodeOutside decodes an answer of a run for a caller that is not workflow code.
 func decodeOutside[T any](what string, data []byte) (T, error) {
 	var v, none T
 	if err := decode(data, &v); err != nil {

@@ -45,8 +45,8 @@ func HandleQuery[In, Out any](ctx Context, name string, handle func(In) (Out, er
 // HandleUpdate registers the handler of the named update. The handler runs as a coroutine (see Go)
 // and may do anything that workflow code may do. Its result answers the update.
 //
-// If validate is not nil, it is called first and may read the code's variables. If it returns an
-// error, the update is refused and does not appear in the history.
+// If the validate callback is not nil, it is called first and may read the code's variables. If it returns
+// an error, the update is refused and does not appear in the history.
 //
 // A run keeps the answers, so that a repeated update gets the same answer. It accepts at most 2,000
 // updates, including refused ones, and no more once its answers reach 16 MiB. A long-lived run must
@@ -85,13 +85,13 @@ func HandleUpdate[In, Out any](ctx Context, name string, handle func(Context, In
 	}
 }
 
-// DrainUpdates stops the run from accepting updates, and waits until the handlers of all accepted
-// updates have returned. Call it in the workflow's function, before you compute the result or the
-// input of [ContinueAsNew]. Otherwise an update whose handler still waits at the run's end fails with
-// ErrorUnhandled. A handler must not call it: it would wait for itself.
+// DrainUpdates stops the run from accepting updates, and waits until the handlers of all accepted updates
+// have returned. Call it in the workflow's function, before you compute the result or the input of
+// [ContinueAsNew]. Otherwise an update whose handler still waits at the run's end fails with
+// ErrorUnhandled. A handler must not call DrainUpdates, because the handler would wait for itself.
 //
-// Updates that arrive afterwards go to the run that continues this one. If the run ends in another
-// way, they fail with ErrorUnhandled. It returns an *Error if ctx is canceled first.
+// Updates that arrive afterwards go to the run that continues this one. If the run ends in another way,
+// they fail with ErrorUnhandled. DrainUpdates returns an *Error if ctx is canceled first.
 func DrainUpdates(ctx Context) error {
 	m := ctx.s.m
 	m.enterChanging()
@@ -116,7 +116,7 @@ func (m *machine) query(name string, input json.RawMessage) (json.RawMessage, *E
 	if err != nil {
 		return nil, err
 	}
-	if !utf8.Valid(result) { // the stream to the leader could not carry it
+	if !utf8.Valid(result) { // the stream to the leader could not carry invalid UTF-8
 		return nil, invalid("result of query %s: is not UTF-8", name)
 	}
 	return result, nil

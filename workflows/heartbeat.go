@@ -22,8 +22,8 @@ const (
 	maxHeartbeatEvents = 10_000
 )
 
-// Heartbeat reports that a step is alive. Call it more often than StepOptions.Heartbeat. details
-// describe the step's progress; nil keeps the previous details. The next attempt reads them with
+// Heartbeat reports that a step is alive. Call it more often than StepOptions.Heartbeat. The argument
+// details describes the step's progress; nil keeps the previous details. The next attempt reads them with
 // HeartbeatDetails, and the error of a heartbeat timeout includes them.
 //
 // Heartbeat returns an *Error if JSON cannot hold all of the details (ErrorInvalid) or if they exceed 64 KiB
@@ -45,10 +45,9 @@ func Heartbeat(ctx context.Context, details any) error {
 	return nil
 }
 
-// HeartbeatDetails returns the last details that earlier attempts of a step gave to Heartbeat, so
-// that this one can continue from there. The attempts may have come further than that. ok is false
-// if no details are known, or they cannot be decoded into a T: then the step must start from the
-// beginning.
+// HeartbeatDetails returns the last details that earlier attempts of a step gave to Heartbeat, so that this attempt can
+// continue from there. The earlier attempts may have done more than the details say. ok is false if no details are
+// known, or they cannot be decoded into a T: then the step must start from the beginning.
 //
 // The details are up to date if the attempt failed, timed out, or returned when its worker was
 // stopped. If the worker was lost, only recorded details are known. They may be behind by ten
@@ -92,15 +91,15 @@ func (t *task) setDetails(details json.RawMessage) {
 	t.details = details
 }
 
-// lastDetails returns the details of the last heartbeat that had any.
+// lastDetails returns the latest progress details that the step has passed to Heartbeat, or nil.
 func (t *task) lastDetails() json.RawMessage {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.details
 }
 
-// recordHeartbeat adds any unrecorded heartbeat details to the run's results. They replace an earlier heartbeat
-// of the same step that still waits there.
+// recordHeartbeat queues any unrecorded heartbeat details for the run's next commit. They replace an
+// earlier heartbeat of the same step that is still queued.
 func (t *task) recordHeartbeat() {
 	t.mu.Lock()
 	due := t.due
@@ -117,8 +116,8 @@ func (t *task) recordHeartbeat() {
 	})
 }
 
-// stopHeartbeats stops the timer that records details. It leaves t.due set, so that recordHeartbeat can still
-// record them.
+// stopHeartbeats stops the timer that records heartbeat details. It leaves t.due set, so that
+// recordHeartbeat can still record the details.
 func (t *task) stopHeartbeats() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -127,8 +126,8 @@ func (t *task) stopHeartbeats() {
 	}
 }
 
-// dropHeartbeats removes the heartbeat details from the inputs of a refused advance, and reports whether there
-// were any. The inputs are then fed again, so that heartbeat details never block a run.
+// dropHeartbeats removes the heartbeat details from the inputs of a commit that the cluster has refused, and reports
+// whether there were any. The workflow's code then gets the inputs again, so that heartbeat details never block a run.
 func (r *live) dropHeartbeats() bool {
 	var front []pending
 	dropped := false

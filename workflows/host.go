@@ -26,7 +26,7 @@ const (
 	// warnEvery is the least time between two warnings about the connection. Without a leader,
 	// a worker tries many times a second.
 	warnEvery    = 10 * time.Second
-	awaitEntries = time.Second // how long to wait for the entries that made the cluster refuse a run's end
+	awaitEntries = time.Second // how long to wait for the unread inputs that made the cluster refuse a run's end
 )
 
 // nearby is a Session with a cluster in the same process. It needs no keep-alive messages, so a test can skip a
@@ -44,8 +44,8 @@ type host struct {
 	epoch   event.Epoch // the cluster's epoch, or zero if it is not known
 	defs    map[Workflow]*definition
 
-	// alwaysReplays makes the worker drop a machine whenever its code waits, so that the run is replayed before
-	// each input.
+	// alwaysReplays makes the worker discard a run's state whenever the run's code waits, so that the run
+	// is replayed before each input.
 	alwaysReplays bool
 
 	gate  *foreign.Gate // nil for a worker in Go
@@ -53,10 +53,10 @@ type host struct {
 	turns *turnPool // the goroutines that process runs and queries
 	tasks sync.WaitGroup
 
-	base context.Context // the context for work that continues during the grace period
+	base context.Context // the context for work that continues while the worker shuts down
 	stop context.CancelCauseFunc
-	// warned is the time of the last warning. It needs no lock: work uses it only between sessions, and the
-	// receiving goroutine only during a session.
+	// warned is the time of the last warning. It needs no lock: host.work uses it only between sessions
+	// with the leader, and the receiving goroutine only during a session.
 	warned time.Time
 
 	mu      sync.Mutex
@@ -65,7 +65,7 @@ type host struct {
 	idle    *list.List // idle runs (*live), the most recently used first
 	load    load
 	closing bool
-	// emptied is closed when closing and no run is left.
+	// emptied is closed when the worker is stopping and holds no more runs.
 	emptied chan struct{}
 }
 
@@ -122,8 +122,8 @@ func isPermanent(err error) bool {
 	return false
 }
 
-// connect opens a session, which lasts until end is called. The session outlives ctx and the contexts of steps,
-// because canceled steps may still have results to commit.
+// connect opens a session with the leader, which lasts until the returned function end is called. The
+// session outlives ctx and the contexts of steps, because canceled steps may still have results to commit.
 func (h *host) connect(ctx context.Context) (s Session, end func(), err error) {
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
 	unlink := context.AfterFunc(ctx, end)
@@ -154,7 +154,7 @@ func (h *host) asWorker() Worker {
 	return w
 }
 
-// serve works in one session, until it ends or ctx does.
+// serve handles the leader's messages in one session, until the session or ctx ends.
 func (h *host) serve(ctx context.Context, s Session) {
 	h.begin(s)
 	ended := make(chan struct{})
@@ -199,8 +199,7 @@ func (h *host) serve(ctx context.Context, s Session) {
 	}
 }
 
-// begin makes a session the current one, and repeats to it the replies that may not have
-// arrived.
+// begin makes s the current session with the leader, and resends the messages that the leader may not have received.
 func (h *host) begin(s Session) {
 	h.mu.Lock()
 	h.session = s
@@ -235,7 +234,7 @@ func (h *host) giveCredit() {
 	}
 }
 
-// finishTasks gives the steps time to finish and to be committed.
+// finishTasks is called when the worker stops. It gives running steps time to finish and to commit their results.
 func (h *host) finishTasks(s Session, ended <-chan struct{}, tick *time.Ticker) {
 	h.mu.Lock()
 	h.closing = true
@@ -248,7 +247,7 @@ func (h *host) finishTasks(s Session, ended <-chan struct{}, tick *time.Ticker) 
 	grace := time.NewTimer(h.cfg.Grace)
 	defer grace.Stop()
 	if h.gate.IsClosed() {
-		grace.Stop() // a move to another host cancels no step
+		grace.Stop() // the SDK only moves to another host process, so its steps keep running
 	}
 	for patience := 2; patience > 0; {
 		select {
@@ -267,7 +266,7 @@ func (h *host) finishTasks(s Session, ended <-chan struct{}, tick *time.Ticker) 
 	}
 }
 
-// emptiedLocked closes h.emptied if the host is stopping and has no runs left.
+// emptiedLocked closes h.emptied if the worker is stopping and has no runs left.
 func (h *host) emptiedLocked() {
 	if h.closing && len(h.runs) == 0 {
 		select {
@@ -303,13 +302,13 @@ func (h *host) leave() {
 	}
 }
 
-// countWhileStuck makes Stats.Stuck count the machine while its code is stuck.
+// countWhileStuck makes Stats.Stuck count a run while the run's code is stuck.
 func (h *host) countWhileStuck(m *machine) {
 	m.co.onStuck = func() { h.stats.stuck.Add(1) }
 	m.co.onGone = func() { h.stats.stuck.Add(-1) }
 }
 
-// closeMachine closes a machine, and logs an error if its code is stuck.
+// closeMachine ends the execution of a run's code on this worker, and logs an error if its code is stuck.
 func (h *host) closeMachine(m *machine) {
 	stuck := m.co.stuck
 	if !stuck {

@@ -40,7 +40,7 @@ func (h *host) revoke(m *Revoke) {
 	r.post(r.drop)
 }
 
-// postToRun posts f to the mailbox of a run, if this worker holds the run.
+// postToRun queues f to be called on a run's goroutine, if this worker holds the run.
 func (h *host) postToRun(number uint64, f func(*live)) {
 	h.mu.Lock()
 	r := h.runs[number]
@@ -50,7 +50,7 @@ func (h *host) postToRun(number uint64, f func(*live)) {
 	}
 }
 
-// assign accepts a run from the leader, or releases it if the worker cannot run it.
+// assign accepts a run from the leader, or gives it back if the worker cannot run it.
 func (h *host) assign(a *Assign) {
 	def := h.defs[Workflow{a.Run.Type, a.Run.Version}]
 	h.mu.Lock()
@@ -78,7 +78,7 @@ func (h *host) assign(a *Assign) {
 	h.evict()
 }
 
-// evict releases the least recently used idle runs, to keep an eighth of the cache free for new runs.
+// evict returns the least recently used idle runs to the leader, to keep an eighth of the cache free for new runs.
 func (h *host) evict() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -93,7 +93,8 @@ func (h *host) evict() {
 	}
 }
 
-// markIdle adds a run that only waits for entries to the idle list, from which it can be evicted.
+// markIdle adds a run that only waits for inputs to the idle list, from which the worker evicts runs when
+// its cache fills.
 func (h *host) markIdle(r *live) {
 	h.mu.Lock()
 	if r.place == nil && !r.gone {
@@ -113,7 +114,7 @@ func (h *host) markActive(r *live) {
 	}
 }
 
-// forget removes a run from the host.
+// forget removes a run from the worker's table of runs.
 func (h *host) forget(r *live) {
 	h.markActive(r)
 	h.mu.Lock()

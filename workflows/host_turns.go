@@ -8,8 +8,9 @@ import (
 // maxIdleTurns is how many goroutines of a turnPool may wait for work.
 const maxIdleTurns = 64
 
-// turnPool runs the turns of a host's runs. It reuses goroutines, because a new one must first grow its stack,
-// which takes about a tenth of a short turn. A turn never waits for a free goroutine.
+// turnPool is a worker's pool of goroutines. Each job, called a turn, does the pending work of one run. It
+// reuses goroutines, because a new one must first grow its stack, which takes about a tenth of a short
+// turn. A turn never waits for a free goroutine.
 type turnPool struct {
 	group  sync.WaitGroup
 	next   chan func()
@@ -19,7 +20,7 @@ type turnPool struct {
 
 func newTurnPool() *turnPool { return &turnPool{next: make(chan func()), closed: make(chan struct{})} }
 
-// start runs turn on another goroutine.
+// start runs the given function on another goroutine.
 func (p *turnPool) start(turn func()) {
 	select {
 	case p.next <- turn:
@@ -35,7 +36,7 @@ func (p *turnPool) serve(turn func()) {
 	}
 }
 
-// await returns the goroutine's next turn, or nil if the pool does not need the goroutine.
+// await returns the goroutine's next job, or nil if the pool does not need the goroutine.
 func (p *turnPool) await() (turn func()) {
 	defer p.idle.Add(-1)
 	if p.idle.Add(1) <= maxIdleTurns {
@@ -47,7 +48,7 @@ func (p *turnPool) await() (turn func()) {
 	return turn
 }
 
-// close waits for all turns, including any that they start.
+// close waits for all jobs of the pool, including jobs that other jobs start.
 func (p *turnPool) close() {
 	close(p.closed)
 	p.group.Wait()

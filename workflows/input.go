@@ -8,13 +8,13 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// input is fed to a machine: an entry, the result of a step, or an event of the history that was
-// one of the two.
+// input is one thing that a workflow's code reacts to: an inbox entry such as a signal, or the result of a
+// step. It is either new or replayed from the history.
 type input struct {
 	kind string
 	time time.Time
 	data []byte
-	// step is the decoded form of data for a new step result, or nil.
+	// step is the decoded form of the field data for a new step result, or nil.
 	step *StepRecord
 	// record is the record to commit for this input. It is nil if the input is already in the history.
 	record *Record
@@ -26,8 +26,8 @@ type class uint8
 
 const (
 	classNote  class = iota // ignored by the code
-	classInput              // fed to the code
-	classAsked              // asked for by the code
+	classInput              // an input for the workflow's code
+	classAsked              // an operation that the workflow's code asked for
 	classCall               // describes how the code was called with the preceding inputs
 )
 
@@ -49,7 +49,7 @@ func classOf(kind string) class {
 	return classNote
 }
 
-// apply changes the machine's state by an input; the code runs after that.
+// apply updates the run's state with an input. It does not run the workflow's code; the caller does that afterwards.
 func (m *machine) apply(in input) {
 	if m.replay.undone[in.at] != 0 && m.holdForRetry(in) {
 		return
@@ -102,7 +102,7 @@ func (m *machine) apply(in input) {
 	}
 }
 
-// decodeInput decodes an input's data and passes it to f. If the data is invalid, it halts the machine.
+// decodeInput decodes an input's data and passes it to f. If the data is invalid, it stops the run's code.
 func decodeInput[T any](m *machine, in input, f func(T)) {
 	var data T
 	if err := json.Unmarshal(in.data, &data); err != nil {
@@ -116,8 +116,8 @@ func decodeInput[T any](m *machine, in input, f func(T)) {
 	f(data)
 }
 
-// find returns the open op with the number seq, or nil if that op has ended. It reports a divergence if the code
-// has never used that number, or if the op is of another kind.
+// find returns the open operation with the number seq, or nil if that operation has ended. It stops the run because
+// code and history differ, if the workflow's code has never used that number, or if the operation is of another kind.
 func (m *machine) find(in input, seq uint64, kinds ...opKind) *op {
 	o := m.ops[seq]
 	if o == nil {
@@ -135,7 +135,8 @@ func (m *machine) find(in input, seq uint64, kinds ...opKind) *op {
 	return nil
 }
 
-// asking and identity describe an open op, for a divergence.
+// The methods asking and identity describe an open operation, for the error that says how the workflow's
+// code differs from its history.
 func (o *op) asking() string {
 	return [...]string{opStep: "step", opTimer: KindTimerSet, opRequest: KindRequestSent, opEvent: KindEventAwaited, opChild: KindChildStarted, opLocal: "coroutine", opSend: o.opened.kind}[o.kind]
 }

@@ -14,13 +14,13 @@ import (
 	"github.com/edri-io/edri/internal/format/ids"
 )
 
-// The cluster enforces these limits. The worker checks them first, so that it can return an error to the code. If
-// the cluster refused the whole advance, the run would be blocked.
+// The cluster enforces these limits. The worker checks them first, so that it can return an error to the
+// workflow's code. If the cluster refused the worker's whole commit, the run would be blocked.
 const (
 	// maxPayload limits an input or a result. It leaves room for the other fields in the event's data.
 	maxPayload = event.MaxDataBytes - 4096
-	// maxMemo and maxAttributes limit a run's memo and attributes. They leave room for the input when the run
-	// continues as new.
+	// maxMemo and maxAttributes limit a run's memo (its JSON metadata) and search attributes. They leave
+	// room for the input when the run continues as new.
 	maxMemo       = 32 << 10
 	maxAttributes = 32 << 10
 	// maxMessage and maxDetails are the bytes that an error keeps of its message and details.
@@ -47,7 +47,7 @@ func note(s string) string {
 	return cut(s, maxNote)
 }
 
-// cut returns valid UTF-8 of at most n bytes.
+// cut shortens s to at most n bytes, and replaces invalid UTF-8.
 func cut(s string, n int) string {
 	// A replacement character can be longer than the bytes that it replaces, so truncate a second time.
 	return truncate(strings.ToValidUTF8(truncate(s, n), "\uFFFD"), n)

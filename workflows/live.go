@@ -22,14 +22,15 @@ import (
 //	             ▲                             │ refused
 //	             └──── the machine is made anew┘
 //
-// While an advance is being committed, the code gets no inputs. So that advance is the only uncommitted state.
+// An advance is one commit of the run's progress. While it is being committed, the workflow's code gets no
+// inputs. So that advance is the only uncommitted state.
 type live struct {
 	h         *host
 	def       *definition
 	foreign   foreign.Run   // tracks the step attempts in an SDK; nil for Go code
 	committed atomic.Uint64 // a copy of run.Advance that other goroutines may read
 
-	mu     sync.Mutex // guards the mailbox: box, active and gone
+	mu     sync.Mutex // guards the mailbox: the fields box, active and gone
 	box    []mail
 	active bool // a goroutine is processing the mailbox
 	gone   bool // the run has left this worker, and the mailbox is closed
@@ -37,59 +38,61 @@ type live struct {
 	place *list.Element // the run's element in host.idle, or nil; guarded by host.mu
 
 	run    Run              // id, number, type and version never change
-	events []event.Recorded // the start of the history, which came with the assignment
-	m      *machine         // nil if a replay must build the machine first
-	front  []pending        // inputs of a discarded advance, which the code gets first
-	// entries and results are the inputs that the code has not got yet. entries is ordered by number, and next is
-	// the number of the next expected entry.
+	events []event.Recorded // the start of the history, which the leader sent with the run
+	m      *machine         // executes the run's code; nil until a replay has built it
+	front  []pending        // inputs of a discarded commit, which the code gets first
+	// The fields entries (from the run's inbox) and results (from steps) are the inputs that the workflow's code has
+	// not got yet. Entries are ordered by number, and the field next is the number of the next expected entry.
 	entries []Entry
 	results []*result
 	next    uint64
-	tasks   map[uint64]*task // steps that wait for a slot or run, by seq
-	waits   atomic.Int32     // number of tasks that wait for a slot
+	tasks   map[uint64]*task // steps that are running or waiting to run, by sequence number
+	waits   atomic.Int32     // number of steps that wait because the worker is at Config.Steps
 	steps   int              // number of steps that the run adds to the worker's load; see load.go
 	trace   *runTrace        // nil if the run has no trace and the worker records no spans
 
 	recording idRecording
-	onCommit  []func() // see afterCommit
+	onCommit  []func() // callbacks that wait for a commit; see afterCommit
 
 	sent    *Advance
-	batch   []pending // the inputs of the current advance
+	batch   []pending // the inputs of the commit in progress
 	retry   *time.Timer
-	pauses  timing.Backoff // backoff for retrying a replay or an advance
-	insist  bool           // the end was refused once for unread entries
-	waiting bool           // the run waits for these unread entries to arrive
+	pauses  timing.Backoff // backoff for retrying a replay or a commit
+	insist  bool           // the cluster has once refused to end the run, because its inbox had unread inputs
+	waiting bool           // the worker waits for the leader to send these unread inputs
 	ahead   int            // number of signals already sent to the next run; see carry.go
 
-	// asking is true while the worker waits for the leader's answer to ask (see ask.go). missedSignal is true once the
-	// worker has missed a signal for this run. asked counts the step results that wait for the answer. sure
-	// counts the results that the last answer has cleared for the code.
+	// Before the workflow's code gets a step's result, the worker may ask the leader for missed signals
+	// (see ask.go). The field asking is true until the leader answers. missedSignal is true once the worker
+	// has missed a signal for this run. The field asked counts the step results that wait for the answer.
+	// The field sure counts the results that the code may get since the last answer.
 	asking, missedSignal bool
 	asked, sure          int
 	endedBefore          bool // the code ended in the replay
 
-	// The number and size of the signals that the code had not received at the last advance.
+	// The number and size of the signals that the workflow's code had not received at the run's last commit.
 	unreceived, unreceivedBytes int
 
-	// refusedOnce is true if the cluster refused an advance, and the worker blocks the run instead. The rebuilt
-	// machine may produce the same records again.
+	// refusedOnce is true if the cluster refused a commit of the run's progress, and the worker blocks the
+	// run instead. After a replay, the workflow's code may produce the same records again.
 	refusedOnce bool
-	draining    bool // start no more steps that another worker could start
+	draining    bool // the run is leaving this worker: start no step that another worker could start
 	announced   bool // the start of a step is committed, but the step has not begun yet
 	evicted     bool
-	admitted    bool // fits has already checked the run's memory
-	// caughtOversize turns off the check for oversized results in the next advance. A dry run has shown that no
-	// such result causes the run's end.
+	admitted    bool // live.fits has already checked the run's memory
+	// caughtOversize turns off the check for oversized step results until the next commit. A trial
+	// execution (see oversize.go) has shown that no such result causes the run's end.
 	caughtOversize bool
-	// replayDue tells a worker that replays before each input to rebuild the machine. It is set only after a
-	// committed advance. Until then, the history may lack the call that started the running steps.
+	// replayDue tells a worker with host.alwaysReplays to replay the run now. It is set only after a commit. Until
+	// then, the history may lack the call of the workflow's code that started the running steps.
 	replayDue bool
 }
 
-// mail is a function in a run's mailbox. If the run has left the worker by then, gone is called instead of do.
+// mail is a function in a run's mailbox. If the run has left the worker before the do callback runs, the
+// gone callback is called instead.
 type mail struct{ do, gone func() }
 
-// pending is an input that is not committed: an entry or a result.
+// pending is an input that is not committed: an entry from the run's inbox, or a step's result.
 type pending struct {
 	entry  *Entry
 	result *result
@@ -105,12 +108,12 @@ func newLive(h *host, def *definition, a *Assign) *live {
 	return r
 }
 
-// post queues f for the run's goroutine, which calls f and then advances the run. It reports false if the run has
-// left the worker. If the run leaves while f is queued, f is not called.
+// post queues f for the run's goroutine, which calls f and then lets the run continue. It reports false if
+// the run has left the worker. If the run leaves while f is queued, f is not called.
 func (r *live) post(f func()) bool { return r.postOr(f, nil) }
 
-// postOr is like post, for work that must not be lost. If the run leaves the worker while f is queued, gone is
-// called instead.
+// postOr is like live.post, for work that must not be lost. If the run leaves the worker while f is queued,
+// the gone callback is called instead.
 func (r *live) postOr(f, gone func()) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -125,7 +128,7 @@ func (r *live) postOr(f, gone func()) bool {
 	return true
 }
 
-// turn calls the posted functions and advances the run, until the mailbox is empty.
+// turn calls the posted functions and lets the run continue, until the mailbox is empty.
 func (r *live) turn() {
 	for {
 		r.mu.Lock()
@@ -151,7 +154,7 @@ func (r *live) turn() {
 	}
 }
 
-// goOn makes and sends the run's next advance, if there is one to make.
+// goOn gives the waiting inputs to the workflow's code, and sends any progress to the leader to be committed.
 func (r *live) goOn() {
 	for !r.gone && r.sent == nil && !r.waiting && !r.asking && r.load() {
 		if r.asksFirst() {
@@ -163,7 +166,7 @@ func (r *live) goOn() {
 		}
 		a := r.advance()
 		if r.m == nil {
-			return // callsAgain has discarded the machine
+			return // callsAgain has discarded the run's state, so a replay must come first
 		}
 		if !r.fits() {
 			r.release("the worker's host is full")
@@ -188,8 +191,8 @@ func (r *live) goOn() {
 		switch atRest := len(r.tasks) == 0; {
 		case r.m.underway == 0 && !r.draining && !r.evicted:
 			r.h.markIdle(r)
-		// If records are left, the next case releases the run explicitly. Otherwise a loss of this worker would
-		// count against the step.
+		// If uncommitted records are left, the next case releases the run explicitly. Otherwise the step
+		// would lose an attempt if this worker died.
 		case atRest && r.h.isClosing() && len(r.m.out) == 0:
 			r.drop()
 		case atRest && (r.draining || r.evicted && r.m.underway == 0):
@@ -217,7 +220,7 @@ func (r *live) assigned(a *Assign) {
 	r.take(a.Entries)
 	r.draining = r.draining || r.h.isClosing()
 	if r.run.Rules >= replayrules.AllInputs && mayBeTruncated(a.Entries) {
-		r.ask() // more entries may follow, and the code must see all of them
+		r.ask() // more inputs may follow, and the code must see all of them
 	}
 }
 
@@ -225,7 +228,8 @@ func (r *live) assigned(a *Assign) {
 func (r *live) assignedAgain(a *Assign) {
 	switch {
 	case a.Run.Advance <= r.run.Advance || r.sent != nil:
-		// Any unanswered advance is resent. The answer shows whether this worker or another one has advanced the run.
+		// The worker resends any unanswered commit. The leader's answer shows whether this worker or
+		// another one has advanced the run.
 		r.take(a.Entries)
 	default:
 		h := r.h
@@ -234,7 +238,8 @@ func (r *live) assignedAgain(a *Assign) {
 	}
 }
 
-// take queues new entries, and skips duplicates. It releases the run if an entry is missing.
+// take queues new inputs from the run's inbox, and skips duplicates. If their numbers have a gap, it
+// returns the run to the leader.
 func (r *live) take(entries []Entry) {
 	r.h.markActive(r)
 	r.evicted = false
@@ -253,14 +258,16 @@ func (r *live) take(entries []Entry) {
 	}
 }
 
-// load builds the machine by replaying the history, unless the machine exists. It reports whether the machine is ready.
+// load rebuilds the state of the run's code (r.m) by replaying the history, unless that state exists. It
+// reports whether the state is ready.
 func (r *live) load() bool {
 	if r.m != nil {
 		return true
 	}
 	m := newMachine(r.def, r.run, r.h.cfg.StuckAfter)
 	m.inputs.strict = r.h.alwaysReplays
-	// Below this feature level, an operator would have no way to accept the risk and resume the run.
+	// Pause the run if an effect id may no longer belong to the same work, but only from this feature level
+	// on. Below it, an operator could not accept the risk and resume the run.
 	m.inputs.protection.on = !r.h.alwaysReplays && r.run.Feature >= feature.ProtectedCalls
 	m.replay.onStrayGoroutine = func() { r.post(func() {}) }
 	r.h.countWhileStuck(m)
@@ -276,14 +283,14 @@ func (r *live) load() bool {
 		r.retryLater(fmt.Errorf("replay: %w", err))
 		return false
 	}
-	m.blocks = nil // these blocks come from the history, so do not report them again
+	m.blocks = nil // these blocked steps come from the history, so do not report them again
 	r.m, r.events, r.endedBefore = m, nil, m.end != nil
 	r.pauses.Reset()
 	return true
 }
 
-// history returns the events to replay. It uses the assignment's events if they are complete, and reads from the
-// cluster otherwise.
+// history returns the events to replay. It uses the events that the leader sent with the run if they are
+// complete, and reads from the cluster otherwise.
 func (r *live) history() iter.Seq2[event.Recorded, error] {
 	if n, ranges := len(r.events), len(r.run.History); n > 0 && (ranges == 0 || r.events[n-1].Revision >= r.run.History[ranges-1].To) {
 		r.learnTrace(&r.events[0].Event)
@@ -323,7 +330,7 @@ func (r *live) later(wait time.Duration, f func()) {
 func (r *live) release(why string) {
 	r.h.cfg.Logger.Debug("run is released", "run", r.run.ID, "reason", why)
 	if r.end() {
-		// Tell the leader only after end, because it may assign the run again at once.
+		// Tell the leader only after r.end, because the leader may assign the run again at once.
 		r.h.send(Reply{Release: &Release{r.run.Number}})
 		r.h.giveCredit()
 	}
@@ -336,7 +343,7 @@ func (r *live) drop() {
 	}
 }
 
-// end stops the run's steps and its machine on this worker. It reports false if that was already done.
+// end stops the run's steps and its code on this worker. It reports false if that was already done.
 func (r *live) end() bool {
 	r.mu.Lock()
 	gone := r.gone

@@ -9,22 +9,22 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// The leader prefers workers with free slots. So a worker reports its load: the number of steps that have a slot
-// or wait for one. Both sides count a newly assigned run as one step until its code is called. If that estimate
-// is right, the worker need not send a report.
+// The leader prefers workers with free slots. A slot is room for one running step. So a worker reports its
+// load: the number of steps that have a slot or wait for one. Both sides count a newly assigned run as one
+// step until its code is called. If that estimate is right, the worker need not send a report.
 
-// load tracks what the leader knows about a host's load. host.mu guards it.
+// load tracks what the leader knows about a worker's load. host.mu guards it.
 type load struct {
 	assigned uint64 // number of runs that were assigned in this session
 	told     Load
-	// tells is true once the leader is known to support load reports.
+	// The field tells is true once the leader is known to support load reports.
 	tells bool
 }
 
-// begin is called before a session begins.
+// begin resets the counts before a new session with the leader.
 func (l *load) begin() { l.assigned, l.told = 0, Load{} }
 
-// updateLoad updates the run's share of the worker's load: the number of its steps that have a slot or wait for one.
+// updateLoad updates the run's share of the worker's load: the number of its steps that are running or waiting to run.
 func (r *live) updateLoad() {
 	steps := r.steps
 	switch {
@@ -37,7 +37,7 @@ func (r *live) updateLoad() {
 	r.steps = steps
 }
 
-// countAssigned is called with each run that the leader gives.
+// countAssigned counts a run that the leader has assigned, for the worker's load reports.
 func (h *host) countAssigned(a *Assign) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -46,7 +46,7 @@ func (h *host) countAssigned(a *Assign) {
 }
 
 func (h *host) loadLocked() Load {
-	// Also count abandoned step functions that still hold a slot.
+	// Also count step functions that no run waits for any more, if they still count toward Config.Steps.
 	return Load{Slots: h.cfg.Steps, Steps: max(int(h.wanted.Load()+h.abandoned.withSlot.Load()), len(h.slots)), Assigned: h.load.assigned}
 }
 
@@ -69,8 +69,9 @@ func (h *host) tellLoadLocked() {
 	h.session.Send(Reply{Load: &now}) // send under mu, so that reports stay in order
 }
 
-// needsReport reports whether the leader's estimate, believed, needs a correction. It does if it is wrong about
-// whether a slot is free. If all slots are taken, it does if it is off by more than an eighth.
+// needsReport reports whether the worker must correct the leader's estimate of its steps, which is the
+// argument believed. A report is needed if the estimate is wrong about whether the worker has room for a
+// step. If the worker is full, a report is needed if the estimate is off by more than an eighth.
 func (l *Load) needsReport(believed int) bool {
 	more, less := max(l.Steps, believed), min(l.Steps, believed)
 	return more >= l.Slots && (less < l.Slots || (more-less)*8 > more)
@@ -78,12 +79,12 @@ func (l *Load) needsReport(believed int) bool {
 
 // The values of task.state.
 const (
-	taskWaits int32 = iota // the task waits for a slot
+	taskWaits int32 = iota // the step waits until the worker has room for it
 	taskBegun
 	taskWithdrawn
 )
 
-// acquire waits for a slot, and reports whether the step can begin.
+// acquire waits for a slot (room for one running step), and reports whether the step can begin.
 func (t *task) acquire() bool {
 	if t.attached { // the attempt is already running, so take a slot only if one is free
 		select {
@@ -140,7 +141,7 @@ func (t *task) awaitSlot() bool {
 	return false
 }
 
-// freeSlot releases the task's slot, if the task still holds one.
+// freeSlot makes room for another step on the worker, if this attempt still counts toward Config.Steps.
 func (t *task) freeSlot() {
 	if t.hasSlot.Swap(false) {
 		<-t.r.h.slots
@@ -150,8 +151,8 @@ func (t *task) freeSlot() {
 
 // isMovable reports whether another worker can begin the step instead.
 func (t *task) isMovable() bool {
-	// An at-most-once step cannot move, because the history already records its start. A task with a local
-	// backoff (after) cannot move, because its last failure is not in the history.
+	// An at-most-once step cannot move, because the history already records its start. A retry that waits
+	// in this worker (task.after) cannot move, because its last failure is not in the history.
 	return t.state.Load() != taskBegun && t.after == 0 && !t.step.once()
 }
 
@@ -166,7 +167,7 @@ func (r *live) drain() {
 	}
 }
 
-// giveBack releases runs whose steps all wait for a slot, the oldest first.
+// giveBack returns runs to the leader, the oldest first, if all their steps are still waiting for room on this worker.
 func (h *host) giveBack(g *GiveBack) {
 	h.mu.Lock()
 	var runs []*live
@@ -180,8 +181,8 @@ func (h *host) giveBack(g *GiveBack) {
 	releaseInOrder(runs, g.Most)
 }
 
-// releaseInOrder releases up to the given number of runs, in the order of the list. Each run decides on its own
-// goroutine, and then passes the rest of the list on.
+// releaseInOrder returns up to the given number of runs to the leader, in the order of the list. Each run
+// decides on its own goroutine, and then passes the rest of the list on.
 func releaseInOrder(runs []*live, most int) {
 	if len(runs) == 0 || most <= 0 {
 		return

@@ -23,25 +23,25 @@ const (
 	// maxSteps is how many steps of a run may be in progress at a time. It leaves room below maxOpen for other
 	// operations.
 	maxSteps = 1000
-	// maxAskedEvents is the history length from which the code's new operations fail. The rest of the 50,000
-	// events is reserved for the results of open ops, for compensations and for the run's end.
+	// maxAskedEvents is the history length from which the code's new operations fail. The rest of the 50,000 events is
+	// reserved for the results of open operations, for compensations and for the run's end.
 	maxAskedEvents = 45_000
 	// changeHistory names the change of behaviour (see Version) that enforces maxAskedEvents. Runs that passed
 	// the limit under an older release continue without it.
 	changeHistory = "edri.history"
 )
 
-// machine runs the code of one run. It is fed inputs, one after the other, and lets the code run
-// after each until it waits; the operations that the code asks for come out as records. It knows
-// neither clock nor cluster: the same inputs make the same records.
+// machine runs the code of one run. It gets inputs, such as signals and step results, and lets the
+// workflow's code run after each until the code waits. The operations that the code asks for come out as
+// history records. A machine knows neither clock nor cluster: the same inputs make the same records.
 //
-// It belongs to the goroutine that feeds it. The code runs on coroutines, while the feeder
-// waits.
+// A machine belongs to the goroutine that gives it inputs. That goroutine waits while the workflow's code
+// runs on coroutines.
 type machine struct {
 	def *definition
-	run Run // as it was when the machine was made
+	run Run // the run as it was when this machine was created
 	co  *coroutines
-	// code replaces the coroutines if the workflow is in another language. It is nil for Go code.
+	// The field code replaces the coroutines if the workflow is in another language. It is nil for Go code.
 	code *foreignCode
 
 	// The state that the workflow's code reads and changes.
@@ -49,11 +49,11 @@ type machine struct {
 	position    event.Position // position of the run's first event
 	now         time.Time
 	call        call       // the current or next call of the code
-	left        []recorded // inputs that a replay has left for the next call
+	left        []recorded // inputs at the history's end that the replay has not given to the code yet
 	random      *rand.Rand
 	seq         uint64
 	events      int            // length of the history, including uncommitted events
-	ops         map[uint64]*op // the open ops, by sequence number
+	ops         map[uint64]*op // the open operations, by sequence number
 	underway    int            // number of steps that are running or ready to run
 	stepLimit   stepLimit
 	ids         callIDs
@@ -70,7 +70,7 @@ type machine struct {
 	queries     map[string]queryHandler
 	updates     map[string]updateHandler
 	openUpdates []string // ids of the accepted updates that have no answer yet
-	// drainsUpdates is true once the code accepts no more updates.
+	// drainsUpdates is true once the workflow's code accepts no more updates.
 	drainsUpdates bool
 	versions      map[string]int
 	undo          []func(Context) error
@@ -79,26 +79,27 @@ type machine struct {
 	resolved      bool   // a person gave a step its result
 	cancelled     bool   // the run was asked to end
 
-	// The output.
+	// The output of the workflow's code, which the worker must commit or act on.
 	out    []Record
 	fed    int           // out[:fed] ends with the record of the last input
 	todo   []*op         // steps that a worker has to begin, or to cancel
-	blocks []stepBlocked // blocked steps that no advance has reported yet
+	blocks []stepBlocked // blocked steps that no commit has reported yet
 	end    *End          // set when the run has ended
 	endAt  event.Revision
-	halt   *fault // set when the machine cannot continue
+	halt   *fault // set when the workflow's code cannot continue
 
 	replay replay
 }
 
-// fault is why a machine cannot go on.
+// fault is the reason why a run's code cannot continue, such as a panic.
 type fault struct {
 	reason  string // becomes Block.Reason
 	details any
 	err     error
 	// kept is the number of records in machine.out that are committed despite the fault.
 	kept int
-	// keepsInputs commits these records even after a divergence, which normally commits none.
+	// keepsInputs commits the kept records even if the workflow's code differs from its history. Such a
+	// fault normally commits nothing.
 	keepsInputs bool
 }
 
@@ -112,7 +113,7 @@ func newMachine(def *definition, run Run, limit time.Duration) *machine {
 	return m
 }
 
-// close stops the code, without letting it ask for more operations. It reports false if the code is stuck.
+// close stops the workflow's code, without letting it ask for more operations. It reports false if the code is stuck.
 func (m *machine) close() bool {
 	if m.code != nil {
 		m.code.copy.Drop()
@@ -120,12 +121,12 @@ func (m *machine) close() bool {
 	return m.co.close()
 }
 
-// halted says that the machine takes no more inputs.
+// halted reports whether the run's code has ended or cannot continue, so that it takes no more inputs.
 func (m *machine) halted() bool { return m.halt != nil || m.end != nil }
 
-// take removes the records for the next advance from m.out. It returns all inputs, and as many other records as
-// fit beside the effects. most limits the number of records, and must be large enough for the inputs. more
-// reports whether records are left.
+// take removes the history records for the next commit from m.out. It returns all inputs, and as many other
+// records as fit beside a step's effects. The argument most limits the number of records, and must be large
+// enough for the inputs. The result more reports whether records are left.
 func (m *machine) take(most int, effects *managers.Effects) (records []Record, more bool) {
 	out, bytes := m.out, effectsSize(effects)
 	if m.halt != nil {
@@ -133,8 +134,8 @@ func (m *machine) take(most int, effects *managers.Effects) (records []Record, m
 	}
 	n := 0
 	for ; n < min(len(out), most) && (n < m.fed || n < maxAdvanceRecords && bytes < maxAdvanceBytes); n++ {
-		// A commit executes the step's effects last. So a start or a signal from the code waits for the next
-		// advance, or it would overtake the step's starts and signals.
+		// A commit executes the step's effects last. So a start or a signal from the workflow's code waits
+		// for the next commit, or it would overtake the step's starts and signals.
 		if _, sends := out[n].Do.(Send); sends && n >= m.fed && len(effects.Runs) > 0 {
 			break
 		}
@@ -152,7 +153,8 @@ func (m *machine) take(most int, effects *managers.Effects) (records []Record, m
 	return out[:n:n], len(m.out) > 0
 }
 
-// fail halts the machine. If it is called on a coroutine, that coroutine exits, and fail does not return.
+// fail stops the run's code because of a fault. If it is called on a coroutine, that coroutine exits, and
+// fail does not return.
 func (m *machine) fail(f *fault) {
 	if m.halt == nil {
 		m.halt = f
@@ -178,7 +180,7 @@ const (
 	reasonStuck = "stuck"
 )
 
-// panicked halts the machine after a panic in the workflow's code.
+// panicked records a panic in the workflow's code as the reason why the run cannot continue.
 func (m *machine) panicked(text string, stack []byte) {
 	if m.halt == nil {
 		err := &Error{Type: ErrorPanic, Message: text}
@@ -209,7 +211,7 @@ func (m *machine) enter() *coroutine {
 }
 
 // exitStrayGoroutine exits a goroutine that has called the API although it is not a coroutine. It saves the
-// stack, so that checkStrayGoroutine halts the machine.
+// stack, so that checkStrayGoroutine stops the run's code.
 func (m *machine) exitStrayGoroutine() {
 	stack := debug.Stack()
 	if i := bytes.LastIndex(stack, []byte("(*machine).enter")); i >= 0 { // start the trace at the API function
@@ -224,7 +226,7 @@ func (m *machine) exitStrayGoroutine() {
 	runtime.Goexit()
 }
 
-// checkStrayGoroutine halts the machine if its context was used by another goroutine.
+// checkStrayGoroutine stops the run's code if a goroutine that is not one of the run's coroutines has used its Context.
 func (m *machine) checkStrayGoroutine() {
 	stack := m.replay.strayStack.Load()
 	if m.halt != nil || stack == nil {
@@ -235,7 +237,8 @@ func (m *machine) checkStrayGoroutine() {
 	m.halt = &fault{reason: reasonPanic, details: newStackDetails(text, *stack), err: &Error{Type: ErrorPanic, Message: text}}
 }
 
-// enterChanging is enter for calls that a query or a validator must not make.
+// enterChanging is like machine.enter, for API functions that change the run or wait. It panics in a query
+// handler or in the validator of an update.
 func (m *machine) enterChanging() *coroutine {
 	co := m.enter()
 	if co.readOnly {
@@ -287,7 +290,8 @@ func (m *machine) nextSeq() uint64 {
 	return m.seq
 }
 
-// open adds an op that the code asked for and waits for.
+// open creates and numbers an operation that the workflow's code has asked for. The operation fails at once
+// if its Context is canceled or the run has reached a limit.
 func (m *machine) open(s *scope, kind opKind, name string) *op {
 	o := &op{m: m, scope: s, kind: kind, name: name, seq: m.nextSeq()}
 	switch {
@@ -310,7 +314,7 @@ func (m *machine) open(s *scope, kind opKind, name string) *op {
 	return o
 }
 
-// isLong reports whether the history is too long for the code to start more operations.
+// isLong reports whether the history is too long for the workflow's code to start more operations.
 func (m *machine) isLong() bool {
 	return m.events >= maxAskedEvents && !m.undoing && m.version(changeHistory, 0, 1) == 1
 }
@@ -322,7 +326,7 @@ func longHistory(events int) *Error {
 	}
 }
 
-// cancelOps cancels the open ops of canceled scopes, in the order in which they were asked for.
+// cancelOps cancels the open operations of canceled Contexts, in the order in which they were asked for.
 func (m *machine) cancelOps() {
 	var found []uint64
 	for seq, o := range m.ops {
@@ -341,7 +345,7 @@ func (m *machine) cancelOps() {
 	}
 }
 
-// openSteps returns the steps that are open, in order.
+// openSteps returns the steps that have no result yet, ordered by sequence number.
 func (m *machine) openSteps() []*op {
 	var found []*op
 	for _, seq := range slices.Sorted(maps.Keys(m.ops)) {

@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// Memo returns the memo of a step's run, or nil if the run has none. The caller must not change it.
+// Memo returns the memo (the JSON metadata) of a step's run, or nil if the run has none. The caller must not change it.
 func Memo(ctx context.Context) json.RawMessage { return taskOf(ctx).memo }
 
 // callWithMiddleware calls the step's function inside Options.Around.
@@ -23,7 +23,8 @@ func (t *task) callWithMiddleware(ctx context.Context) (json.RawMessage, error) 
 	})
 }
 
-// inheritMemo adds the members that Options.Inherit names to the memo of a child or a spawned run.
+// inheritMemo copies the fields that Options.Inherit names from this run's memo (its JSON metadata) to the
+// memo of a child or a spawned run.
 func (m *machine) inheritMemo(start *Start) error {
 	members := membersOf(m.begun.Memo, m.def.options.Inherit)
 	if len(members) == 0 {
@@ -38,7 +39,7 @@ func (m *machine) inheritMemo(start *Start) error {
 	return nil
 }
 
-// membersOf returns the named members of a memo. It returns nil if the memo is not a JSON object.
+// membersOf returns the named fields of a run's memo. It returns nil if the memo is not a JSON object.
 func membersOf(memo []byte, names []string) map[string]json.RawMessage {
 	if len(names) == 0 {
 		return nil

@@ -19,8 +19,8 @@ type Message struct {
 	Now time.Time
 }
 
-// Assign gives the worker a run with its unconsumed entries, and uses one credit. The worker holds
-// the run until it is released, ends or is revoked.
+// Assign gives the worker a run with its unconsumed inputs. It uses one of the worker's credits (see
+// Worker.Credits). The worker holds the run until it is released, ends or is revoked.
 type Assign struct {
 	Run     Run
 	Entries []Entry
@@ -29,16 +29,16 @@ type Assign struct {
 	Events []event.Recorded
 }
 
-// Entries are more entries of a run that the worker holds.
+// Entries brings new inputs, such as signals, for a run that the worker holds.
 type Entries struct {
 	Number  uint64
 	Entries []Entry
-	// All answers an Ask: the worker has all entries that had arrived by then.
+	// All marks the answer to an Ask message. The worker now has all inputs that had arrived when it asked.
 	All bool
 }
 
-// Advanced is the result of an advance. If Err is set, nothing was committed, unless it is
-// outcome_unknown. The errors mean:
+// Advanced is the leader's answer to an Advance, which commits a run's progress. If Err is set, nothing was
+// committed, unless Err is outcome_unknown. The errors mean:
 //
 //   - outcome_unknown, unavailable, not_leader, overloaded: the worker may send the same advance
 //     with the same nonce again.
@@ -51,21 +51,22 @@ type Advanced struct {
 	Number  uint64
 	Advance uint64
 	Err     *event.Error
-	// Revision is the end of the history, if Err is nil; 0: not reported.
+	// Revision is the last revision of the run's history, if Err is nil. It is 0 if the leader did not report it.
 	Revision event.Revision
 }
 
-// Query asks about a run, which the worker may hold or not. It takes no credit.
+// Query asks the worker to answer a query about a run, even if the worker does not hold the run. It does
+// not count against Worker.Credits.
 type Query struct {
 	ID    uint64 // identifies the query
 	Run   Run    // the run that is asked
 	Name  string // the name of the query handler
 	Input []byte // JSON, may be empty
-	// Entries are the run's unconsumed entries. The answer takes them into account.
+	// Entries are the run's unconsumed inputs, such as signals. The answer takes them into account.
 	Entries []Entry
 }
 
-// Drain asks the worker to start no more steps of a run, not even those that wait for a slot. The
+// Drain asks the worker to start no more steps of a run, not even steps that already wait to run. The
 // worker commits the results of the running steps and then releases the run.
 type Drain struct{ Number uint64 }
 
@@ -75,8 +76,8 @@ type Revoke struct {
 	Reason string
 }
 
-// GiveBack asks the worker to release runs whose steps all wait for a slot, since another worker
-// has free slots. Only workers that have reported their Load are asked.
+// GiveBack asks the worker to release runs whose steps all wait for room to run, because another worker has
+// room. Only workers that have reported their Load are asked.
 type GiveBack struct {
 	Most      int
 	Workflows []Workflow // the workflows that the other worker can run
@@ -91,16 +92,16 @@ type Reply struct {
 	Credits int
 	// Alive is a keep-alive message. A worker that is silent for 10 s counts as lost.
 	Alive bool
-	// Load needs feature level 2: an older leader would end the session.
+	// Load reports how busy the worker is. It needs feature level 2: an older leader would end the session.
 	Load *Load
 }
 
-// Release gives back a run that is idle, or that the worker will not continue. It adds no credit;
-// use Reply.Credits for that.
+// Release gives back a run that is idle, or that the worker will not continue. It does not allow the leader
+// to assign another run; use Reply.Credits for that.
 type Release struct{ Number uint64 }
 
-// Ask asks for all entries of a run that have arrived. The answer has Entries.All. Only workers of
-// runs with Rules 2 ask.
+// Ask asks the leader for all inputs that have arrived in a run's inbox. The answer has Entries.All set.
+// Workers ask only for runs whose Run.Rules is at least 2.
 type Ask struct{ Number uint64 }
 
 // Answer is the result of a query.

@@ -17,10 +17,11 @@ const (
 	opEvent
 	opChild
 	opLocal // a coroutine of the run; it has no number
-	opSend  // a start, a signal or a delayed event
+	opSend  // the start of a run, a signal or a delayed event
 )
 
-// op is an operation that the code has asked for, such as a step or a timer. It also holds the result. Its states are:
+// op is an operation that the workflow's code has asked for, such as a step or a timer. It also holds the
+// result. Its states are:
 //
 //	step     asked ─▶ (result) done
 //	           ▲ └──▶ backoff ─ timer ─┐    └─▶ blocked ─ retry.requested ─┐
@@ -38,22 +39,24 @@ type op struct {
 	state opState
 	seq   uint64
 	name  string
-	data  *callData // nil if the op has no hash or is done
+	data  *callData // the data for the hash of the effect id; nil if the operation has no hash or is done
 
 	done     bool
 	canceled bool
 	spared   bool // the failing run does not cancel this child; see machine.spares
-	timedOut bool // WithHardTimeout or an SDK's timeout has canceled it
-	phase    int  // the phase in which the op ended; see arrivals
+	timedOut bool // WithHardTimeout or an SDK's timeout has canceled the step
+	phase    int  // the result's place in the order of timers and other inputs; see arrivals
 	result   json.RawMessage
-	value    any // a Go value that replaces result for opEvent, opLocal and opSend
+	value    any // a Go value that replaces the JSON result for opEvent, opLocal and opSend
 	err      error
-	then     func() // called when it is done
+	then     func() // called when the operation is done
 	opened   asked
 	closing  Command // the CancelChild command of a canceled child
-	// failure tracks whether the code has read err. It is set only for a failed step, child or coroutine.
+	// failure tracks whether the workflow's code has read the operation's error. It is set only for a
+	// failed step, child or coroutine.
 	failure *callFailure
-	// awaited is true if the code has waited for the op. lostRace is true if the last wait ended before the op did.
+	// awaited is true if the workflow's code has waited for the operation. lostRace is true if the last
+	// wait ended before the operation did.
 	awaited, lostRace bool
 
 	// The remaining fields are for steps and requests.
@@ -70,9 +73,9 @@ type op struct {
 	lost bool
 	// suspicion tracks the workers that were lost while they ran this step.
 	suspicion suspicion
-	// retriedAt is the revision of the retry that discards the op's failure, or 0.
+	// retriedAt is the revision of the retry that discards the operation's failure, or 0.
 	retriedAt event.Revision
-	// claims is true if the step has a permit or waits for one.
+	// The field claims is true if the step holds or waits for a permit from its queue.
 	claims bool
 	// inputRecorded is true if the history has the step's input. replayed is true if the result came from the history.
 	inputRecorded, replayed bool
@@ -88,7 +91,7 @@ const (
 	opPermit
 )
 
-// resolve ends an op.
+// resolve ends an operation with a result or an error.
 func (o *op) resolve(result json.RawMessage, err error) {
 	if o.done {
 		return
@@ -117,8 +120,8 @@ func (o *op) resolve(result json.RawMessage, err error) {
 	}
 }
 
-// cancel ends an op whose scope was canceled. A running step or a child is only asked to stop, and stays open
-// until its outcome is known.
+// cancel ends an operation whose Context was canceled. A running step or a child is only asked to stop, and
+// stays open until its outcome is known.
 func (o *op) cancel(why *Error) {
 	o.canceled = true
 	m := o.m
@@ -156,7 +159,7 @@ func (o *op) ask() {
 	o.m.todo = append(o.m.todo, o)
 }
 
-// leaveAsked moves the op to a state in which it needs no worker, such as a backoff.
+// leaveAsked moves the operation to a state in which it needs no worker, such as a backoff.
 func (o *op) leaveAsked(state opState) {
 	if o.kind == opStep && o.state == opAsked {
 		o.m.underway--

@@ -9,11 +9,12 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// upgradePause is how long the worker keeps a run that needs a higher feature level. Then it releases the run,
-// because the next assignment tells it the cluster's current level.
+// upgradePause is how long the worker keeps a run that needs a higher feature level. Then the worker
+// returns the run to the leader, because the next assignment tells the worker the cluster's current level.
 const upgradePause = 10 * time.Second
 
-// resend sends the current advance, if there is one. It is safe to repeat, because the nonce identifies duplicates.
+// resend sends the run's pending commit to the leader, if there is one. It is safe to repeat, because the
+// cluster detects duplicates by Advance.Nonce.
 func (r *live) resend() {
 	switch {
 	case r.sent == nil:
@@ -26,7 +27,7 @@ func (r *live) resend() {
 	}
 }
 
-// level is the feature level that the cluster must have for an advance.
+// level returns the feature level that the cluster needs to execute this commit.
 func (a *Advance) level() uint32 {
 	level := uint32(feature.First)
 	for i := range a.Records {
@@ -53,10 +54,10 @@ func (a *Advance) level() uint32 {
 	return level
 }
 
-// advanced handles the leader's answer to an advance.
+// advanced handles the leader's answer to a commit of the run's progress.
 func (r *live) advanced(a *Advanced) {
 	if r.sent == nil || a.Advance != r.sent.Advance {
-		return // a second answer to an advance that was resent
+		return // a second answer to a commit that was resent
 	}
 	if a.Err != nil {
 		r.refused(a.Err)
@@ -91,7 +92,7 @@ func (r *live) advanced(a *Advanced) {
 		r.endPeriod(sent)
 	}
 	if r.m == nil {
-		return // blockInstead has discarded the machine
+		return // blockInstead has discarded the state of the run's code
 	}
 	switch {
 	case endOf(sent) != nil:
@@ -101,13 +102,13 @@ func (r *live) advanced(a *Advanced) {
 	}
 }
 
-// clearAdvance clears the state of the current advance, whether it was committed or not.
+// clearAdvance forgets the run's pending commit, whether the commit has succeeded or not.
 func (r *live) clearAdvance() {
 	r.sent, r.batch, r.insist = nil, nil, false
 	r.pauses.Reset()
 }
 
-// extend adds the records of a committed advance to the known length of the history.
+// extend updates the worker's copy of the history's last revision, after a commit has added records.
 func (r *live) extend(a *Advance, end event.Revision) {
 	if len(r.run.History) == 0 {
 		r.run.History = []Range{{From: 1, To: 1}}
@@ -124,9 +125,9 @@ func (r *live) extend(a *Advance, end event.Revision) {
 	}
 }
 
-// refused handles the error of an advance.
+// refused handles the error with which the leader has answered a commit of the run's progress.
 func (r *live) refused(err *event.Error) {
-	// own is true if the error is about the advance itself, and not about the step's effects.
+	// The variable own is true if the error is about the run's progress itself, and not about the step's effects.
 	own := !hasEffects(&r.sent.Effects) || err.Stream == HistoryStream(r.run.ID)
 	switch code := err.Code; {
 	case code == event.CodeOverloaded && err.Stream == HistoryStream(r.run.ID) && r.m != nil:
@@ -156,10 +157,10 @@ func (r *live) refused(err *event.Error) {
 	}
 }
 
-// redoWithUnreadEntries handles an end that was refused because of unread entries. It rebuilds the machine, so
-// that the code gets these entries before the step results that made it end.
+// redoWithUnreadEntries is called if the cluster has refused to end a run, because its inbox has unread
+// inputs. The run is replayed, so that its code gets these inputs before the step results that made it end.
 func (r *live) redoWithUnreadEntries() {
-	last := 0 // index after the last entry in the batch
+	last := 0 // index after the last inbox entry in r.batch
 	for i, p := range r.batch {
 		if p.entry != nil {
 			last = i + 1
@@ -179,7 +180,8 @@ func (r *live) redoWithUnreadEntries() {
 	}
 }
 
-// failEffects turns the result whose effects were refused into a failure, and feeds the inputs again.
+// failEffects turns a step's result into a failure, because the cluster has refused the step's effects. The
+// workflow's code then gets the uncommitted inputs again.
 func (r *live) failEffects(err *event.Error) {
 	for _, p := range r.batch {
 		if p.result != nil && p.result.hasEffects() {
@@ -189,7 +191,8 @@ func (r *live) failEffects(err *event.Error) {
 	r.restart(r.batch)
 }
 
-// restart discards the machine. The next machine replays the committed history, and then gets the inputs in front.
+// restart discards the state of the run's code. The worker then replays the committed history, and gives
+// the code the inputs in the argument front first.
 func (r *live) restart(front []pending) {
 	r.h.closeMachine(r.m)
 	r.m, r.ahead = nil, 0
@@ -197,7 +200,7 @@ func (r *live) restart(front []pending) {
 	r.front = front
 }
 
-// blockInstead replaces an advance that cannot be committed with an advance that blocks the run.
+// blockInstead is called if the run's progress cannot be committed. It sends a commit that only pauses the run.
 func (r *live) blockInstead(err *event.Error) {
 	r.restart(nil)
 	r.refusedOnce = true

@@ -18,15 +18,16 @@ import (
 )
 
 const (
-	// outputInterval is how long items are collected between two events.
+	// outputInterval is how long a step's output items are collected before they are appended as one event.
 	outputInterval = 50 * time.Millisecond
-	// maxOutputBytes limits one item, and all items of one event.
+	// maxOutputBytes limits the size of one output item, and the total size of the items in one event.
 	maxOutputBytes = 256 << 10
 )
 
 var errOutputEnded = errors.New("output: the step's attempt has ended")
 
-// OutputPart is a change of a run's output. A reader keeps a list of items for each Call.
+// OutputPart is a change of a run's output, which its steps write with Output. A reader keeps a list of
+// items for each Call.
 type OutputPart struct {
 	// Call identifies one call of a step, over all its attempts.
 	Call string `json:"call"`
@@ -36,7 +37,7 @@ type OutputPart struct {
 	Items []json.RawMessage `json:"items"`
 	// Replaces tells the reader to empty the call's list first, for example because the step is retried.
 	Replaces bool `json:"replaces"`
-	// Done says that the list now has all items of the attempt whose result was committed.
+	// Done says that the reader's list for this call now has all items of the attempt whose result was committed.
 	Done bool `json:"done"`
 	// Position is an opaque string with which a reader resumes after this part.
 	Position string `json:"position"`
@@ -72,14 +73,15 @@ func Output(ctx context.Context, item any) error {
 	return w.add(ctx, data)
 }
 
-// taskOutput is the output of an attempt.
+// taskOutput is the state of the items that one attempt of a step writes with Output.
 type taskOutput struct {
 	origin runoutput.Origin
 	once   sync.Once     // starts the writer, or prevents its start once the attempt has ended
 	writer *outputWriter // nil: the step has written nothing
 }
 
-// outputOrigin describes an attempt that begins now.
+// outputOrigin returns the data by which readers know from which run and step an output item comes. It is
+// for an attempt that begins now.
 func (r *live) outputOrigin(seq uint64) runoutput.Origin {
 	o := runoutput.Origin{Run: r.run.Number}
 	for _, part := range r.run.History {
@@ -116,18 +118,19 @@ func (r *live) locateOutputResult(a *Advance) {
 		if origin := r.outputOrigin(step.Seq); origin.Call == done.Origin.Call {
 			origin.History[len(origin.History)-1][1] += recorded
 			done.Origin.History = origin.History
-			a.Effects.Appends = slices.Clone(a.Effects.Appends) // an earlier advance may share the list
+			a.Effects.Appends = slices.Clone(a.Effects.Appends) // an earlier commit may share the list
 			a.Effects.Appends[at].Event.Data = done.Done().Data
 			return
 		}
 	}
 }
 
-// outputWriter appends the items of one try, in order. Its goroutine ends with the task at the latest.
+// outputWriter appends the output items of one attempt of a step, in order. Its goroutine ends with the
+// attempt at the latest.
 type outputWriter struct {
 	life    context.Context // canceled, with the reason, when no more items are accepted
 	stop    context.CancelCauseFunc
-	next    runoutput.Data // belongs to the goroutine until stopped is closed
+	next    runoutput.Data // only the writer's goroutine uses this until the channel stopped is closed
 	added   chan struct{}  // wakes the goroutine after an item was added
 	urgent  chan struct{}  // makes the goroutine send without waiting for outputInterval
 	stopped chan struct{}
@@ -135,7 +138,7 @@ type outputWriter struct {
 	mu      sync.Mutex
 	pending []json.RawMessage // unsent items, which always fit into one event
 	bytes   int
-	taken   chan struct{} // is closed and replaced when pending is emptied
+	taken   chan struct{} // is closed and replaced when the goroutine takes the unsent items
 	closed  bool
 }
 
@@ -156,8 +159,8 @@ func (t *task) startOutput() *outputWriter {
 	return w
 }
 
-// finishOutput stores the remaining items. It then adds an output.done event to the effects, which tells readers
-// that this try's output is final.
+// finishOutput stores the remaining output items. It then adds an output.done event to the step's effects,
+// which tells readers that this attempt's output is final.
 func (t *task) finishOutput() error {
 	t.output.once.Do(func() {})
 	w := t.output.writer
@@ -197,7 +200,7 @@ func (w *outputWriter) add(ctx context.Context, item json.RawMessage) error {
 		case <-room:
 		case <-w.life.Done():
 		case <-ctx.Done():
-			w.stop(context.Cause(ctx)) // the output would have a gap
+			w.stop(context.Cause(ctx)) // fail, because the output would have a gap without this item
 		}
 	}
 	return context.Cause(w.life)

@@ -18,29 +18,30 @@ import (
 //   - Otherwise the code halts, until new code catches the error or the run is canceled.
 //
 // An SDK reports the function's error only after the compensations. So the worker makes a dry run: it lets the
-// code run to its end while all operations fail at once. Then it discards that machine.
+// workflow's code run to its end while all operations fail at once. Then it discards the state of that execution.
 
-// maxDryTurns limits the dry run, because cleanup code may retry for ever.
+// maxDryTurns limits the rounds of machine.runDry, which fails all operations until the workflow's code
+// ends. The limit is needed because cleanup code may retry for ever.
 const maxDryTurns = 5000
 
 // oversize tracks finished work whose result was too large to record.
 type oversize struct {
 	results  []oversizedResult
-	watched  bool // in this call, an uncaught oversized result halts the machine
-	cleanup  bool // the code has begun to stop its branches
-	undoable bool // foreign code has ended with compensations
+	watched  bool // an oversized result that the workflow does not catch now stops its code
+	cleanup  bool // the code has begun to stop its other coroutines
+	undoable bool // code in another language has ended with compensations
 
 	uncaught *oversizedResult
-	spent    bool // a dry run ended for another reason, so the machine must be rebuilt
+	spent    bool // runDry found no oversized result to blame, but has spoiled the state, so the run needs a replay
 }
 
 type oversizedResult struct {
-	seq uint64 // the op's number, or 0 for the result of the workflow's function
+	seq uint64 // the operation's number, or 0 for the result of the workflow's function
 	err *Error
 
-	fresh bool   // the result arrived in the current call
-	late  bool   // the op was canceled because the run is ending
-	asked uint64 // number of the run's last op when the result arrived
+	fresh bool   // the result arrived with the current inputs
+	late  bool   // the operation was canceled because the run is ending
+	asked uint64 // number of the run's last operation when the result arrived
 	undos int    // number of registered Go compensations when the result arrived
 }
 
@@ -50,9 +51,9 @@ type refusalDetails struct {
 	Message string     `json:"message"`
 }
 
-// refusesResultOf reports whether e says that the op has finished, but its result was too large. A step or a
-// handler may also fail with ErrorTooLarge before it has done anything. With released SDKs, only the message
-// distinguishes the two cases.
+// refusesResultOf reports whether e says that the operation has finished, but its result was too large. A
+// step or a handler may also fail with ErrorTooLarge before it has done anything. With released SDKs, only
+// the message distinguishes the two cases.
 func (e *Error) refusesResultOf(o *op) bool {
 	if e.Type == ErrorInvalid || e.Type == ErrorRefused {
 		var details refusalDetails
@@ -84,8 +85,9 @@ func (m *machine) noteOversize(o *op, err *Error) {
 	}
 }
 
-// forgetCaught forgets an oversized result if the code has reacted to it with new work or a new compensation. It
-// does nothing if the call has several inputs, because the code may have reacted to another input.
+// forgetCaught forgets an oversized result if the workflow's code has reacted to it with new work or a new
+// compensation. It does nothing if the code got several inputs together, because the code may have reacted
+// to another input.
 func (m *machine) forgetCaught() {
 	if c := &m.call; m.undoing || c.recorded+c.to-c.from != 1 {
 		return
@@ -104,21 +106,21 @@ func (m *machine) hasWorkAfter(seq uint64) bool {
 	return false
 }
 
-// noteUnsentEnd remembers that the run's own result, or the next run's input, is too large. This matters only if
-// the code has compensations, because it is too late to run them.
+// noteUnsentEnd remembers that the run's own result, or the next run's input, is too large. This matters
+// only if the workflow's code has compensations, because it is too late to run them.
 func (m *machine) noteUnsentEnd(err error) {
 	if e := toError(err); e != nil && e.Type == ErrorTooLarge && (len(m.undo) > 0 || m.oversize.undoable) {
 		m.oversize.results = append(m.oversize.results, oversizedResult{err: e})
 	}
 }
 
-// ending says which stages of ending the run the code has reached.
+// ending says which stages of ending the run the workflow's code has reached.
 type ending struct{ cleanup, undoing, ended bool }
 
 func (m *machine) ending() ending { return ending{m.oversize.cleanup, m.undoing, m.end != nil} }
 
-// haltIfOversized runs at the end of a call. It halts the machine if an oversized result makes the workflow's
-// function fail.
+// haltIfOversized is called after the code has handled its inputs. It stops the code, which pauses the run,
+// if a result that is too large to record makes the workflow's function fail.
 func (m *machine) haltIfOversized(before ending) {
 	s := &m.oversize
 	if m.halt != nil {
@@ -145,8 +147,8 @@ func (m *machine) haltIfOversized(before ending) {
 	}
 }
 
-// pauseByOversize halts the machine if a Go workflow has failed because of an oversized result. It is called
-// before the compensations run.
+// pauseByOversize pauses the run if a Go workflow has failed because of a result that is too large to
+// record. It is called before the compensations run.
 func (m *machine) pauseByOversize(err error) {
 	m.forgetCaught()
 	if !m.watchesOversize() {
@@ -161,14 +163,14 @@ func (m *machine) watchesOversize() bool {
 	return m.oversize.watched && len(m.oversize.results) > 0 && !m.cancelled
 }
 
-// haltBy halts the machine because of r, and discards the outcome of any dry run.
+// haltBy stops the run's code because of the oversized result r. It discards any outcome that runDry has produced.
 func (m *machine) haltBy(r *oversizedResult) {
 	m.oversize.uncaught, m.end, m.halt = r, nil, nil
 	m.fail(&fault{reason: string(event.CodeTooLarge), details: Note{Reason: r.advice()}, err: r.err})
 }
 
-// mustBlock reports whether a step with an oversized result must block the run, because the code would neither
-// use nor undo its work.
+// mustBlock reports whether a step with an oversized result must block the run, because the workflow's code
+// would neither use nor undo its work.
 func (m *machine) mustBlock(seq uint64) bool {
 	s := &m.oversize
 	if s.uncaught != nil && s.uncaught.seq == seq {
@@ -178,7 +180,8 @@ func (m *machine) mustBlock(seq uint64) bool {
 	return !succeeds && slices.ContainsFunc(s.results, func(r oversizedResult) bool { return r.late && r.seq == seq })
 }
 
-// runDry fails every op without executing it, until the code ends.
+// runDry fails every operation without executing it, until the code ends. This shows which error the
+// workflow's function returns.
 func (m *machine) runDry() {
 	for turn := 0; turn < maxDryTurns && !m.halted() && len(m.ops) > 0; turn++ {
 		for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
@@ -211,15 +214,17 @@ func (r *oversizedResult) advice() string {
 	return fmt.Sprintf("%s; the work is done, and a failure of the run would not undo it: catch %s in the workflow, or cancel and resume the run", r.err.Message, r.err.Type)
 }
 
-// callWatched calls the code, and checks for uncaught oversized results unless a dry run has ruled them out.
+// callWatched runs the workflow's code, and checks whether it fails because a result was too large to
+// record. It skips the check if machine.runDry has already ruled that out.
 func (r *live) callWatched() {
 	r.m.oversize.watched = !r.caughtOversize
 	r.m.callCode()
 	r.m.oversize.watched = false
 }
 
-// callsAgain discards the machine after a dry run, or if a step must block the run. A new machine then gets the
-// same inputs. It reports whether it has discarded the machine.
+// callsAgain discards the state of the run's code after a trial execution (machine.runDry), or if a step's
+// oversized result must pause the run. After a replay, the code gets the same inputs again. callsAgain
+// reports whether it has discarded the state.
 func (r *live) callsAgain() bool {
 	s := &r.m.oversize
 	again := s.spent

@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// A step with a queue asks for a permit before each attempt. A replay follows the history and not the step's
-// options, so a step may gain or lose its queue while runs are under way.
+// A step with a queue asks the queue for a permit to run before each attempt. A replay follows the history
+// and not the step's options, so a step may gain or lose its queue while runs are under way.
 
 // answered is the data of the cluster's answer to an AskPermit or a Send command.
 type answered struct {
@@ -43,7 +43,7 @@ func (m *machine) needsPermit(o *op) bool {
 	return o.step.options.Queue != nil
 }
 
-// askPermit makes a step wait for a permit. The step must not be counted in m.underway.
+// askPermit makes a step wait for a permit to run from its queue. The step must not be counted in m.underway.
 func (m *machine) askPermit(o *op) {
 	options := &o.step.options
 	queue := cmp.Or(options.Queue, new(Queue)) // Queue is nil only in a replay, which sends no command
@@ -54,7 +54,7 @@ func (m *machine) askPermit(o *op) {
 	m.emitOpen(o, KindPermitAsked, data, AskPermit{o.seq, queue, options.Key, options.Priority})
 }
 
-// timeLeft returns how long a step may wait for a permit. 0 means no limit.
+// timeLeft returns how long a step may wait in its queue. 0 means no limit.
 func (o *op) timeLeft() time.Duration {
 	limit := o.step.options.ScheduleToClose
 	if limit <= 0 || o.m.run.Rules < replayrules.Timeouts {
@@ -63,7 +63,7 @@ func (o *op) timeLeft() time.Duration {
 	return max(time.Millisecond, o.asked.Add(limit).Sub(o.m.stamp()))
 }
 
-// timeOutInQueue fails or blocks a step whose ScheduleToClose timeout has expired while it waited for a permit.
+// timeOutInQueue fails or blocks a step whose ScheduleToClose timeout has expired while it waited in its queue.
 func (m *machine) timeOutInQueue(o *op, blocks bool) {
 	err := timedOut(timeoutScheduleToClose, nil)
 	o.claims = false
@@ -75,7 +75,7 @@ func (m *machine) timeOutInQueue(o *op, blocks bool) {
 	m.blocks = append(m.blocks, stepBlocked{o.seq, o.name, err})
 }
 
-// checkQueue returns why a cluster would refuse the permits of a step.
+// checkQueue returns an error if the cluster would refuse the step's queue, key or priority.
 func (o *StepOptions) checkQueue() error {
 	if o.Queue == nil {
 		return nil
@@ -93,8 +93,8 @@ func (o *StepOptions) checkQueue() error {
 	return nil
 }
 
-// dropPermit releases a step's permit, or ends its wait for one. The result of an attempt releases the permit
-// without this call.
+// dropPermit takes a step out of its queue, whether the step holds a permit to run or still waits.
+// Recording the result of an attempt does the same without dropPermit.
 func (m *machine) dropPermit(o *op) {
 	if o.claims {
 		o.claims = false
@@ -106,7 +106,7 @@ func (m *machine) applyPermit(in input, a answered) {
 	switch o := m.find(in, a.Seq, opStep); {
 	case o == nil || o.state != opPermit:
 	case in.at != 0 && in.at < m.replay.reset:
-		// The permit belongs to the old run, from before the reset.
+		// Ignore the queue's answer, because it was meant for the old run, from before the reset.
 	case a.Error != nil && a.Error.Type == ErrorTimeout:
 		m.timeOutInQueue(o, a.Blocks)
 	case a.Error != nil:
@@ -117,9 +117,9 @@ func (m *machine) applyPermit(in input, a answered) {
 	}
 }
 
-// isStale reports whether a newly granted permit has expired before the worker could use it.
+// isStale reports whether a queue's new permit to run a step has expired before the worker could use it.
 func (m *machine) isStale(in input) bool {
 	var a answered
-	_ = json.Unmarshal(in.data, &a) // apply reports an error
+	_ = json.Unmarshal(in.data, &a) // machine.apply reports invalid data later
 	return a.ValidMs != 0 && m.call.at.Sub(in.time) > time.Duration(a.ValidMs)*time.Millisecond
 }

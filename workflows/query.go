@@ -21,7 +21,7 @@ func (h *host) query(q *Query) {
 	h.queryCopy(q)
 }
 
-// queryCopy answers a query by replaying the run on a temporary machine.
+// queryCopy answers a query from a separate replay of the run, which it then discards.
 func (h *host) queryCopy(q *Query) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -50,8 +50,8 @@ func (h *host) replayQuery(q *Query) (json.RawMessage, *Error) {
 	if !m.readClock || run.Feature < feature.RunKeys || q.Name == QueryOpenSteps {
 		return result, err
 	}
-	// The code has read a time that is not recorded, and the real run will read a different time. Replay with a
-	// second time, and answer only if the results are equal.
+	// The workflow's code has read a time that is not recorded, and the real run will read a different
+	// time. Replay with a second time, and answer only if the results are equal.
 	other, otherErr := h.answerAt(newMachine(def, run, h.cfg.StuckAfter), q, now.Add(otherTime))
 	if !bytes.Equal(result, other) || (err == nil) != (otherErr == nil) {
 		return nil, &Error{Type: replayrules.TooEarly}
@@ -62,7 +62,8 @@ func (h *host) replayQuery(q *Query) (json.RawMessage, *Error) {
 // otherTime is an offset that changes every field of a timestamp, from the year to the nanosecond.
 const otherTime = 400*24*time.Hour + time.Hour + time.Minute + 1_001_001_001
 
-// answerAt answers a query with a new machine. now is the time of the calls that the history lacks.
+// answerAt replays a run in m, and answers a query. The argument now is the time that the workflow's code
+// sees for inputs that it has not handled before.
 func (h *host) answerAt(m *machine, q *Query, now time.Time) (json.RawMessage, *Error) {
 	h.countWhileStuck(m)
 	defer h.closeMachine(m)
@@ -80,8 +81,8 @@ func (h *host) answerAt(m *machine, q *Query, now time.Time) (json.RawMessage, *
 	return m.respond(q.Name, q.Input)
 }
 
-// previewEntries calls the code with the entries that the run has not consumed yet. It skips updates, because they may
-// still be refused.
+// previewEntries calls the workflow's code with the inputs that are still in the run's inbox, so that a
+// query reflects them. It skips updates, because they may still be refused.
 func (m *machine) previewEntries(entries []Entry, now time.Time) {
 	if m.run.Rules >= replayrules.AllInputs && !m.halted() {
 		m.callAt(now)
@@ -102,13 +103,14 @@ func (m *machine) previewEntries(entries []Entry, now time.Time) {
 	m.call = call{}
 }
 
-// knows reports whether the worker has already received all these entries.
+// knows reports whether the worker has already received all these entries of the run's inbox.
 func (r *live) knows(entries []Entry) bool {
 	n := len(entries)
 	return n == 0 || entries[n-1].Number < r.next
 }
 
-// query answers from the run's machine if that is up to date and has no uncommitted state. Otherwise it uses a replay.
+// query answers a query from the run's state in memory, if that state is up to date and fully committed.
+// Otherwise it uses a replay.
 func (r *live) query(q *Query) {
 	if r.m == nil || r.m.halted() || r.m.call.open || r.sent != nil || !r.knows(q.Entries) ||
 		len(r.m.left)+len(r.entries)+len(r.results)+len(r.front) > 0 {

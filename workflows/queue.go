@@ -11,8 +11,8 @@ type Queue struct {
 	limits Limits
 }
 
-// NewQueue declares a queue. Its first use creates it with these limits. They never change a queue that
-// exists: use `edri queues set` for that.
+// NewQueue declares a queue. Its first use creates it with these limits. The limits in the code never
+// change a queue that exists: use `edri queues set` for that.
 func NewQueue(name string, limits Limits) *Queue { return &Queue{name, limits} }
 
 // Name returns the queue's name.
@@ -21,15 +21,17 @@ func (q *Queue) Name() string { return q.name }
 // Limits returns the limits that the queue was declared with.
 func (q *Queue) Limits() Limits { return q.limits }
 
-// Limits say how many permits a queue grants. 0 means no limit, or the default.
+// Limits say how many permits a queue grants. A permit allows one run, or one attempt of a step, to
+// execute. 0 means no limit, or the default.
 type Limits struct {
-	// AtOnce and AtOncePerKey limit the permits that are held at a time, in all and by each key.
+	// AtOnce and AtOncePerKey limit how many runs and steps execute at a time, in the whole queue and for each key.
 	AtOnce, AtOncePerKey int
-	// Rate and RatePerKey limit the permits that are granted in any span of the length Per; default 1 s. Permits
-	// are spread evenly over the span.
+	// Rate and RatePerKey limit how many runs and steps may start in any period of the length Per, which is
+	// 1 s by default. The starts are spread evenly over the period.
 	Rate, RatePerKey int
 	Per              time.Duration
-	// MaxWaiting is how many runs and steps may wait; default 1,000,000. One more fails with quota_exceeded.
+	// MaxWaiting is how many runs and steps may wait; default 1,000,000. A further run or step fails with
+	// quota_exceeded.
 	MaxWaiting int
 	// AlarmAfter is how long work may wait before the cluster raises an alarm; default 1 hour.
 	AlarmAfter time.Duration
@@ -38,7 +40,8 @@ type Limits struct {
 // KeyLimits are the settings of one key in a queue. 0 means the same as for other keys.
 type KeyLimits struct {
 	AtOnce, Rate int // the key's concurrency limit and rate limit
-	// Weight is how many permits the key gets in each turn, at most 1,000; default 1.
+	// Weight is how many runs or steps the key may start in each turn, when several waiting keys take
+	// turns. It is at most 1,000; default 1.
 	Weight int
 }
 
@@ -52,10 +55,10 @@ type QueueStatus struct {
 	Name   string
 	Limits Limits
 	Paused bool
-	// Held counts the permits that are held, and Waiting the runs and steps that wait for one. Suspended counts
-	// others that wait until their run is resumed.
+	// Held counts the runs and steps that the queue currently permits to execute. Waiting counts the runs
+	// and steps that wait for a permit. Suspended counts further work that waits until its run is resumed.
 	Held, Waiting, Suspended uint64
-	// Granted counts the permits since the queue was created.
+	// Granted counts the permits to execute that the queue has granted since it was created.
 	Granted uint64
 	// Oldest is the time at which the longest current wait began. It is zero if nothing waits.
 	Oldest time.Time
@@ -71,12 +74,12 @@ type KeyStatus struct {
 	Held, Waiting uint64
 }
 
-// Permit is a permit that a run or a step has, or waits for.
+// Permit is a queue's permission to execute, which a run or a step holds or waits for.
 type Permit struct {
 	Queue, Key string
 	Priority   int
 	Seq        uint64    // the step's number, or 0 if the permit is for the run itself
-	Since      time.Time // when it was asked for
+	Since      time.Time // when the permit was asked for
 	Held       bool
 	// Why explains why the permit is not granted yet. It is empty for a caller who may not read the queue.
 	Why string

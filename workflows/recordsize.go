@@ -2,8 +2,8 @@ package workflows
 
 import "github.com/edri-io/edri/managers"
 
-// size estimates the bytes that a record and its command need in a commit. The worker uses it to split advances
-// that would exceed the limits of a commit.
+// size estimates the bytes that a record and its command need in a commit. The worker uses it to split a
+// run's progress over several commits if one would be too large.
 func (r *Record) size() int {
 	n := len(r.Data)
 	switch c := r.Do.(type) {
@@ -35,7 +35,7 @@ func (e *End) size() int {
 	for i := range e.Signals {
 		signals += e.Signals[i].size()
 	}
-	return n + min(signals, maxEndSignalBytes) // further signals are sent in earlier advances
+	return n + min(signals, maxEndSignalBytes) // further signals are sent in earlier commits
 }
 
 // effectsSize estimates the bytes that effects need in a commit.

@@ -14,43 +14,43 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// A history is a sequence of inputs, each followed by the operations that the code asked for:
+// A history is a sequence of inputs, each followed by the operations that the workflow's code asked for:
 //
 //	started  [timer.set, request.sent …]  signal.received  []  step.completed  [timer.set] …
 //	 input        asked for                  input              input           asked for
 //
-// Replay feeds the inputs in order, and compares the operations that the code asks for with the
-// recorded ones. At the last input, further operations are new.
+// Replay gives the workflow's code the inputs in order, and compares the operations that the code asks for
+// with the recorded ones. After the last input, the code may also ask for new operations.
 //
-// A reset may cut the history between an input and its operations. The code does not notice the cut. Some
-// operations for that input are then recorded before the reset, and the rest after it. They are followed by the
-// operations that the reset has asked for again.
+// A reset may cut the history between an input and its operations. The workflow's code does not notice the
+// cut. Some operations for that input are then recorded before the reset, and the rest after it. They are
+// followed by the operations that the reset has asked for again.
 //
 //	signal.received  [timer.set]  reset  [child.started, timer.set]
 //	                 asked for    cut    asked for   again
 //
-// If the code was called with several inputs at once, or read the time, a KindCalled event follows these inputs.
-// See replayrules.AllInputs and tape.go.
+// If the workflow's code was called with several inputs at once, or read the time, a KindCalled event
+// follows these inputs. See replayrules.AllInputs and tape.go.
 
-// replay is a machine's place in the recorded history.
+// replay tracks how far a run's code has come in its recorded history.
 type replay struct {
-	// live is true once the replay has reached the last input of the history.
+	// The field live is true once the replay has reached the last input of the history.
 	live atomic.Bool
-	// rules is the version of the replay rules that Check has inferred from the history, or 0. It decides how
-	// foreign code decodes values.
+	// The field rules is the version of the replay behaviour (package replayrules) that Check has inferred
+	// from the history, or 0. It decides how an SDK for another language decodes values.
 	rules uint32
-	// expected has the recorded operations for the current input that the code has not asked for yet. more is the
-	// next input in the history, or zero if there is none.
+	// The field expected has the recorded operations for the current input that the workflow's code has not
+	// asked for yet. The field more is the next input in the history, or zero if there is none.
 	expected []recorded
 	more     recorded
 	// undone maps the revision of each discarded failure to the revision of the retry that discards it. The value
 	// is 1 if a plain reset discards the failure. The step then starts again at any reset.
 	undone map[event.Revision]event.Revision
-	// reset is the revision of the last reset that the code was given; 0: none.
+	// reset is the revision of the last reset that the workflow's code was given; 0: none.
 	reset event.Revision
 	// seen is the revision of the last event that was replayed.
 	seen event.Revision
-	// matched is the number of the last operation that is known to match the history.
+	// The field matched is the number of the last operation that is known to match the history.
 	matched uint64
 	// strayStack is the stack of the first goroutine that used the run's Context although it is not a coroutine, or
 	// nil. onStrayGoroutine is called when that happens.
@@ -69,8 +69,8 @@ type recorded struct {
 // expects reports whether the code's next operation must match a record in the history.
 func (r *replay) expects() bool { return len(r.expected) > 0 || !r.live.Load() }
 
-// recorded reports whether the next expected record has this kind and number. Callers use it to accept a recorded
-// operation even if it breaks the current limits.
+// recorded reports whether the next expected record has this kind and number. Callers use it to accept a
+// recorded operation even if it would be refused now, such as a timer that is too long.
 func (r *replay) recorded(kind string, seq uint64) bool {
 	return len(r.expected) > 0 && r.expected[0].kind == kind && identityOf(r.expected[0].data).Seq == seq
 }
@@ -112,8 +112,8 @@ func describe(kind string, data []byte) string {
 	return b.String()
 }
 
-// matchRecorded compares a record from the code with the next record in the history, and returns that record's
-// revision. If they differ, it halts the machine.
+// matchRecorded compares a record from the workflow's code with the next record in the history, and returns
+// that record's revision. If they differ, it stops the code with a Divergence.
 func (m *machine) matchRecorded(kind string, data []byte) event.Revision {
 	r := &m.replay
 	if len(r.expected) == 0 {
@@ -136,15 +136,16 @@ func (m *machine) matchRecorded(kind string, data []byte) event.Revision {
 
 // Divergence says that the code of a run asks for another operation than the recorded one.
 type Divergence struct {
-	// Seq is the number of the operation that was recorded, or asked for; 0: it has none.
+	// Seq is the number of the operation that was recorded, or asked for. It is 0 if the operation has no number.
 	Seq uint64 `json:"seq"`
-	// Revision is the place in the history.
+	// Revision is the place in the history where the workflow's code differs.
 	Revision event.Revision `json:"revision"`
 	Recorded string         `json:"recorded"`
 	Asked    string         `json:"asked"`
-	// Input is InputChanged, InputMoved or InputAstray if only the digests of calls differ.
+	// Input is InputChanged, InputMoved or InputAstray if only the recorded checksums of calls, such as a
+	// step's input, differ.
 	Input string `json:"input,omitempty"`
-	// Risk says what could happen if a person accepts an InputAstray.
+	// Risk says what could happen if a person lets the run continue despite InputAstray.
 	Risk string `json:"risk,omitempty"`
 }
 
@@ -158,7 +159,7 @@ func (d *Divergence) Error() string {
 	return text
 }
 
-// diverge halts the machine because the code's operation (kind and data) differs from the recorded event.
+// diverge stops the run's code, because its operation (the arguments kind and data) differs from the recorded event.
 func (m *machine) diverge(was recorded, kind string, data []byte) {
 	d := &Divergence{Revision: was.revision, Recorded: describe(was.kind, was.data), Asked: describe(kind, data)}
 	d.Seq = identityOf(was.data).Seq
@@ -168,7 +169,7 @@ func (m *machine) diverge(was recorded, kind string, data []byte) {
 	m.fail(&fault{reason: reasonDivergence, details: d, err: d})
 }
 
-// open returns the ops that are not done.
+// open returns the operations that are not done.
 func open(ops []*op) []*op {
 	kept := ops[:0]
 	for _, o := range ops {
@@ -180,10 +181,10 @@ func open(ops []*op) []*op {
 	return kept
 }
 
-// Check replays a recorded history with other code. It returns a *Divergence if the code asks for
-// another operation than the recorded one, or passes it another input. It returns an *Error if the code
-// panics or cannot decode a recorded value. A run can continue with the code if the error is nil,
-// or a Divergence with InputChanged. For a failed run, InputAstray says that its retry would be paused.
+// Check replays a recorded history with other code. It returns a *Divergence if the workflow's code asks
+// for another operation than the recorded one, or passes it another input. It returns an *Error if the code
+// panics or cannot decode a recorded value. A run can continue with the code if the error is nil, or a
+// Divergence with InputChanged. For a failed run, InputAstray says that its retry would be paused.
 func Check(d Defined, history []event.Recorded) error {
 	def := d.definition()
 	if def.err != nil {
@@ -196,7 +197,7 @@ func Check(d Defined, history []event.Recorded) error {
 	m := newMachine(def, run, DefaultStuckAfter)
 	defer m.close()
 	if slices.ContainsFunc(history, func(e event.Recorded) bool { return ids.BeginsCounting(&e.Event) }) {
-		m.replay.rules = replayrules.HashedIDs // only runs with these rules have that marker; see announcesCounts
+		m.replay.rules = replayrules.HashedIDs // only runs with hashed effect ids have that marker; see announcesCounts
 	}
 	m.inputs.protection.on = true
 	if slices.ContainsFunc(history, func(e event.Recorded) bool { return e.Type == HistoryPrefix+KindFailed }) {
@@ -217,7 +218,8 @@ func Check(d Defined, history []event.Recorded) error {
 	}
 	m.callLeft(time.Time{})
 	if m.halt != nil && m.halt.reason == reasonDivergence && len(m.inputs.protection.failed) > 0 {
-		// Prefer this error. The divergence may lie in the code's reaction to the failure, which a retry discards.
+		// Prefer an error about an effect id. The other difference from the history may lie in the code's
+		// reaction to the failure, which a retry discards.
 		if d := m.findAstray(); d != nil {
 			return d
 		}

@@ -17,8 +17,8 @@ import (
 // DefaultRequestTimeout is the default of RequestOptions.Timeout.
 const DefaultRequestTimeout = 30 * time.Second
 
-// ErrorProblem is the error type of a request that was answered with a problem (RFC 9457). If the
-// problem has its own type, the error has that type instead. Details holds the problem.
+// ErrorProblem is the error type of a request that was answered with an error response, called a problem in
+// RFC 9457. If the problem has its own type, the error has that type instead. Details holds the problem.
 const ErrorProblem = "edri.problem"
 
 // Request is a step that another program does. The workflow sends a request event, and a manager
@@ -30,18 +30,18 @@ type Request[In, Out any] struct {
 
 // RequestOptions say how a request is made.
 type RequestOptions struct {
-	// Stream is where the requests go; default: their subject, else their source.
+	// Stream is the stream to which the requests are appended. The default is their subject, or else their source.
 	Stream  string
 	Subject string // the subject attribute of the request
 	// Timeout is how long each attempt may take, the wait for a worker included; 0: 30 s. A timeout
 	// of less than 1 ms or more than 30 days fails with ErrorInvalid.
 	Timeout time.Duration
-	// Retry sends a new request after a timeout or a temporary problem (status 408, 425, 429, or
-	// 500 and above). Retry.Exhausted is ignored.
+	// Retry sends a new request after a timeout or a temporary error response (status 408, 425, 429, or 500
+	// and above). Retry.Exhausted is ignored.
 	Retry Retry
 }
 
-// requestCall is the request of an op.
+// requestCall has the type, options and data of a request that a workflow has started.
 type requestCall struct {
 	typ     string
 	options RequestOptions
@@ -89,7 +89,7 @@ func (r Request[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	return &Future[Out]{o}
 }
 
-// send emits the current attempt of a request.
+// send adds the record and the command that make the cluster send the current attempt of a request.
 func (m *machine) send(o *op) {
 	r := o.request
 	e := event.Event{
@@ -183,7 +183,8 @@ func (m *machine) failRequest(o *op, err *Error) {
 	m.emitOpen(o, KindTimerSet, appendTimer(nil, o.seq, wait), SetTimer{o.seq, wait})
 }
 
-// jitter returns a pseudo-random number in [0, 1) for the op's current attempt. Each replay gets the same number.
+// jitter returns a pseudo-random number in [0, 1) for the operation's current attempt. Each replay gets the
+// same number.
 func (m *machine) jitter(o *op) float64 {
 	seed, _ := strconv.ParseUint(m.begun.Seed, 10, 64)
 	return rand.New(rand.NewPCG(seed, o.seq<<16|uint64(o.attempt))).Float64()

@@ -8,32 +8,33 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// asked is the latest record that opened an op. It is kept so that a reset can emit it again.
+// asked is the latest history record that started an operation. It is kept so that the operation can be
+// started again after a reset.
 type asked struct {
 	kind string
 	data []byte
 	do   Command
-	at   event.Revision // the record's revision; 0 if the record is new, or the op needs none
+	at   event.Revision // the record's revision; 0 if the record is new, or the operation needs none
 }
 
-// emitOpen is emit for a record that opens an op.
+// emitOpen records the start of an operation with machine.emit. It keeps the record, so that a reset can repeat it.
 func (m *machine) emitOpen(o *op, kind string, data []byte, do Command) {
 	o.opened = asked{kind, data, do, m.emit(kind, data, m.withIDs(o, do))}
 }
 
-// applyReset continues the run at the point where a reset has cut the history. The open ops belonged to the old
-// run, so the machine asks for them again. Steps restart without their heartbeats, and that does not count as an
-// attempt. At-most-once steps restart too, because the purpose of a reset is to repeat work.
+// applyReset continues the run at the point where a reset has cut the history. The open operations belonged to the old
+// run, so the worker asks the cluster for them again. Steps restart without their heartbeats, and that does not count
+// as an attempt. At-most-once steps restart too, because the purpose of a reset is to repeat work.
 //
 // The children in reset.Children are not started again, because their results follow the reset.
 //
-// After a retry, the machine asks for the ops in the same way, but the cluster continues the earlier work instead
-// of starting it again. Steps keep their heartbeats.
+// After a retry of the run, the worker asks for the operations in the same way, but the cluster continues
+// the earlier work instead of starting it again. Steps keep their heartbeats.
 func (m *machine) applyReset(cut event.Revision, reset *ResetRecord) {
 	for _, seq := range slices.Sorted(maps.Keys(m.ops)) {
 		o := m.ops[seq]
 		if o == nil || o.done {
-			continue // an earlier iteration of this loop has ended the op
+			continue // an earlier iteration of this loop has ended the operation
 		}
 		if o.awaitsRetry() {
 			continue
@@ -47,11 +48,11 @@ func (m *machine) applyReset(cut event.Revision, reset *ResetRecord) {
 		behind := o.opened.kind != "" && (o.opened.at == 0 || o.opened.at > cut)
 		switch {
 		case o.claims && (o.state == opAsked || !behind):
-			// The permit, or the place in the queue, belonged to the old run.
+			// The step must wait in its queue again, because its permit or its place there belonged to the old run.
 			o.leaveAsked(opBlocked)
 			o.claims = false
 			m.begin(o)
-		case behind: // the op was opened after the reset, so it belongs to the new run
+		case behind: // the operation was opened after the reset, so it belongs to the new run
 		case o.kind == opChild && slices.Contains(reset.Children, o.seq):
 		case o.kind == opStep && o.state == opBackoff:
 			o.attempt++

@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// An operator may set the result or the error of a stuck step. It arrives as an entry, and the code sees it as if
-// the step's function had returned it. The running attempt is canceled, and its result is dropped. That result
-// cannot win, because entries are fed before results, and the cluster refuses an advance from a worker that has
-// not seen the entry.
+// An operator may set the result or the error of a stuck step. The operator's value arrives as an entry in the run's
+// inbox, and the workflow's code sees it as if the step's function had returned it. The running attempt is canceled,
+// and its result is dropped. The attempt's result cannot win, because the code gets inbox entries before step results.
+// Also, the cluster refuses a commit from a worker that has not seen the entry.
 
-// QueryOpenSteps is a built-in query that lists a run's steps that have no result yet. Its input
-// may have a step's name and a result. The query then checks that the code can decode that result.
+// QueryOpenSteps is a built-in query that lists a run's steps that have no result yet. Its input may have a
+// step's name and a result. The query then checks that the workflow's code can decode that result.
 const QueryOpenSteps = "edri.steps"
 
 type openStepsQuery struct {
@@ -21,7 +21,7 @@ type openStepsQuery struct {
 
 type openSteps struct {
 	Steps []openStep `json:"steps"`
-	// Refusal says why the code could not decode the result.
+	// Refusal says why the workflow's code could not decode the result.
 	Refusal string `json:"refusal,omitempty"`
 }
 
@@ -36,7 +36,7 @@ func (m *machine) applyResolved(in input, r StepResolved) {
 	m.resolved = true
 	o, undone := m.resolvedStep(r), m.replay.undone[in.at] != 0
 	if o == nil || undone && m.replay.reset > in.at {
-		return // the step has ended, or a reset in the same call has restarted it
+		return // the step has ended, or a reset among the same inputs has restarted it
 	}
 	if o.state == opBackoff {
 		m.emitSeq(KindTimerCanceled, o.seq, CancelTimer{o.seq})
@@ -76,8 +76,8 @@ func (m *machine) resolvedStep(r StepResolved) *op {
 	return nil
 }
 
-// blockAgain reports the steps that are still blocked. Resolving one step resumes the run, so the other steps
-// must block it again.
+// blockAgain reports the steps that are still blocked. When an operator sets the result of one step, the
+// run resumes, so the other steps must block it again.
 func (m *machine) blockAgain() {
 	for _, o := range m.openSteps() {
 		if o.state == opBlocked {

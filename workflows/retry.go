@@ -16,8 +16,8 @@ type Retry struct {
 	Factor float64
 	// Max is the longest wait; default 100 times Initial. No wait is longer than 100 years.
 	Max time.Duration
-	// Jitter is the fraction by which a wait may be randomly longer or shorter, 0 to 1; default
-	// 0.2. NoJitter: none.
+	// Jitter is the fraction by which a wait may be randomly longer or shorter, 0 to 1; default 0.2.
+	// NoJitter turns jitter off.
 	Jitter float64
 	// Attempts is the maximum number of attempts; 0: unlimited. With 1 a step runs at most once,
 	// see Step.
@@ -37,12 +37,12 @@ type Exhausted uint8
 const (
 	// Fail returns the error to the workflow's code: the default.
 	Fail Exhausted = iota
-	// Pause blocks the run until a person retries it. The code does not see the error.
+	// Pause blocks the run until a person retries it. The workflow's code does not see the error.
 	Pause
 )
 
-// again returns the backoff after a failed attempt, and whether the policy allows a retry. random must return a
-// number in [0, 1).
+// again returns the backoff after a failed attempt, and whether the policy allows a retry. The random
+// callback must return a number in [0, 1).
 func (r *Retry) again(attempt int, err *Error, random func() float64) (time.Duration, bool) {
 	if err.Final || slices.Contains(r.NonRetryable, err.Type) || r.Attempts > 0 && attempt >= r.Attempts {
 		return 0, false

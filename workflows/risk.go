@@ -14,13 +14,16 @@ type Risks uint8
 
 // The kinds of risks.
 const (
-	// RiskRepeat says that work which has begun gets another effect id, or that an at-most-once step runs again.
+	// RiskRepeat says that work may be done twice: either work that has begun gets another effect id, or an
+	// at-most-once step runs again.
 	RiskRepeat Risks = 1 << iota
-	// RiskUndone says that finished work is kept, although the run may have undone it after a failure or a cancel.
+	// RiskUndone says that the retry or reset treats work as done, although the run may have undone it
+	// after a failure or a cancel.
 	RiskUndone
-	// RiskDecided says that a dismissal, a cancel, a person's result or the answer to an update is overruled.
+	// RiskDecided says that the retry or reset overrules an earlier decision: a dismissal, a cancel, a step
+	// result that a person has set, or the answer to an update.
 	RiskDecided
-	// RiskReplaced says that a parent or a later run may have done the work.
+	// RiskReplaced says that a parent or a later run may already have done the work that the retry or reset would do.
 	RiskReplaced
 	// RiskUnknown says that edri cannot judge a part of the history.
 	RiskUnknown
@@ -38,7 +41,7 @@ type Risk struct {
 	Why  string `json:"why"` // a human-readable explanation
 }
 
-// ParseRisks returns the kinds with these names.
+// ParseRisks returns the kinds of risks with these names.
 func ParseRisks(names ...string) (set Risks, _ error) {
 	for _, name := range names {
 		i := slices.Index(riskNames[:], name)
@@ -91,20 +94,20 @@ func (r Risks) Left(risks []Risk) (left []Risk, kinds Risks) {
 	return left, kinds
 }
 
-// Check returns check_failed if the set does not cover all risks of a list.
+// Check returns the error check_failed if the list has a risk whose kind is not in r, the set of accepted kinds.
 func (r Risks) Check(risks []Risk) error {
 	left, kinds := r.Left(risks)
 	if kinds == 0 {
 		return nil
 	}
 	var reasons []string
-	for kind := range kinds.Kinds() { // one example of each
+	for kind := range kinds.Kinds() { // one example of each kind
 		reasons = append(reasons, left[slices.IndexFunc(left, func(risk Risk) bool { return risk.Kind == kind })].Why)
 	}
 	return event.Errorf(event.CodeCheckFailed, "%s. If that is right, add --accept %s", strings.Join(reasons, "; "), kinds)
 }
 
-// SkippedRuns are the runs that a bulk repair has skipped for one kind of risk.
+// SkippedRuns are the runs that a bulk repair (a retry of many failed runs) has skipped for one kind of risk.
 type SkippedRuns struct {
 	Runs uint64 `json:"runs"`
 	// ID and Number identify the first skipped run. ID is empty if that run has been deleted.
@@ -112,7 +115,8 @@ type SkippedRuns struct {
 	Number uint64 `json:"number,string"`
 }
 
-// Skipped counts the runs that a bulk repair has skipped, by risk. A run may count for several kinds.
+// Skipped counts the runs that a bulk repair (a retry of many failed runs) has skipped, by risk. A run may
+// count for several kinds.
 type Skipped struct {
 	Repeat   SkippedRuns `json:"repeat,omitzero"`
 	Undone   SkippedRuns `json:"undone,omitzero"`
@@ -121,12 +125,12 @@ type Skipped struct {
 	Unknown  SkippedRuns `json:"unknown,omitzero"`
 }
 
-// Of returns the field of one kind.
+// Of returns the runs that were skipped for one kind of risk.
 func (s *Skipped) Of(kind Risks) *SkippedRuns {
 	return [...]*SkippedRuns{&s.Repeat, &s.Undone, &s.Decided, &s.Replaced, &s.Unknown}[bits.TrailingZeros8(uint8(kind))]
 }
 
-// Risks returns the kinds for which a run was skipped.
+// Risks returns the kinds of risks for which a run was skipped.
 func (s *Skipped) Risks() (set Risks) {
 	for kind := range AllRisks.Kinds() {
 		if s.Of(kind).Runs > 0 {

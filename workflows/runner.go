@@ -68,7 +68,7 @@ type Runner struct {
 	cfg   Config
 	defs  []*definition // sorted by ascending version
 	slots chan struct{} // a semaphore with a token for each running step function
-	// wanted counts the steps that have a slot or wait for one.
+	// The field wanted counts the steps that are running or waiting to run.
 	wanted    atomic.Int64
 	abandoned abandoned
 	suspects  suspectGate
@@ -80,8 +80,8 @@ type Stats struct {
 	Held     int64 // runs in memory
 	Steps    int64 // step functions that run
 	Replays  int64 // runs whose code was run again over their history
-	Advances int64 // committed advances
-	Blocked  int64 // runs that were blocked: divergence, panic, stuck, a step without attempts left
+	Advances int64 // successful commits of the runs' progress
+	Blocked  int64 // runs paused by a replay mismatch, a panic, stuck code or a step without attempts left
 	Stuck    int64 // abandoned goroutines that have not ended
 }
 
@@ -170,7 +170,7 @@ func (r *Runner) define(ctx context.Context, c Cluster) (epoch event.Epoch, err 
 	}
 	for _, d := range r.defs {
 		err := r.ask(d, func() error { return c.Define(ctx, d.forCluster()) })
-		if err != nil && event.CodeOf(err) != event.CodeExists { // exists means that a newer version is defined
+		if err != nil && event.CodeOf(err) != event.CodeExists { // CodeExists means that a newer version is defined
 			return epoch, err
 		}
 	}
@@ -190,7 +190,8 @@ func (r *Runner) ask(d *definition, call func() error) error {
 	return nil
 }
 
-// work runs all hosts until ctx ends or a host fails permanently. When it returns, the worker holds no runs.
+// work runs all hosts (the runner's connections to the leader) until ctx ends or a host fails permanently.
+// When it returns, the worker holds no runs.
 func (r *Runner) work(ctx context.Context, c Cluster, epoch event.Epoch) error {
 	hosts := r.hosts(c, epoch)
 	errs := make([]error, len(hosts))
@@ -209,8 +210,8 @@ func (r *Runner) work(ctx context.Context, c Cluster, epoch event.Epoch) error {
 	return errors.Join(errs...)
 }
 
-// hosts distributes the definitions over hosts, so that each host has at most one version of each workflow. The
-// first host gets the newest versions.
+// hosts distributes the workflows over hosts, which the leader sees as separate workers. Each host has at
+// most one version of each workflow. The first host gets the newest versions.
 func (r *Runner) hosts(c Cluster, epoch event.Epoch) []*host {
 	var hosts []*host
 	nth := make(map[string]int)

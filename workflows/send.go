@@ -18,13 +18,13 @@ type sendRecord struct {
 	At   time.Time `json:"at,omitzero"`
 }
 
-// SendTo sends the signal from a workflow's code to the last run of an ID, as SignalRun does.
+// SendTo sends the signal from a workflow's code to the latest run with the ID, as SignalRun does.
 func (s SignalOf[In]) SendTo(ctx Context, run string, in In) error {
 	return SignalRun(ctx, run, s.name, in)
 }
 
-// SignalRun sends a signal to the last run of an ID, exactly once, and waits until it is committed. An error is an
-// *Error, of type ErrorNotFound if there is no such run, and "edri.run_ended" if it has ended.
+// SignalRun sends a signal to the latest run with the ID, exactly once, and waits until it is committed. An
+// error is an *Error, of type ErrorNotFound if there is no such run, and "edri.run_ended" if it has ended.
 func SignalRun(ctx Context, run, name string, in any) error {
 	_, err := awaitSent(ctx, sendSignal(ctx, run, name, in))
 	return err
@@ -52,7 +52,7 @@ func SpawnNamed(ctx Context, workflow string, in any, options StartOptions) (Run
 	return RunID{ID: options.ID, Number: number}, err
 }
 
-// sendStart opens an op that spawns a run. If options.ID is empty, it sets the default ID there.
+// sendStart starts an operation that spawns a run. If options.ID is empty, it sets the default ID there.
 func sendStart(ctx Context, workflow string, in any, options *StartOptions) *op {
 	m := ctx.s.m
 	return send(ctx, KindRunStarted, func(o *op, c *Send, r *sendRecord) error {
@@ -90,7 +90,8 @@ func sendLater(ctx Context, at time.Time, stream, typ string, data any) *op {
 		effects.EmitAt(at, stream, typ, m.eventData(typ, data))
 		c.Later, r.Type = &effects.Appends[0], typ
 		e := &c.Later.Event
-		// Leave the time out of the hash, because code that runs again after a restore reads a later time.
+		// Leave the time out of the hash for the event's id, because code that runs again after a restore
+		// reads a later time.
 		if e.DataContentType == "application/json" {
 			m.identify(o, e.Data, KindEventDelayed, typ, stream)
 		} else {
@@ -122,7 +123,7 @@ func checkName(what, name string) error {
 	return nil
 }
 
-// send opens an op for a Send command. describe fills in the command and its record.
+// send starts an operation for a Send command. The describe callback fills in the command and its history record.
 func send(ctx Context, kind string, describe func(*op, *Send, *sendRecord) error) *op {
 	m := ctx.s.m
 	m.enterChanging()
@@ -138,9 +139,11 @@ func send(ctx Context, kind string, describe func(*op, *Send, *sendRecord) error
 	return o
 }
 
-// awaitSent waits for the answer to a send, and returns the number of the other run.
+// awaitSent waits for the cluster's answer to a Send command. It returns the number of the run that was
+// started or signaled.
 func awaitSent(ctx Context, o *op) (uint64, error) {
-	// A cancel does not end the wait: the answer is in the same commit, and says what has happened.
+	// A cancel does not end the wait. The cluster answers in the commit that executes the command, and the
+	// answer says whether the command took effect.
 	if !o.done {
 		ctx.s.m.co.current.park(func() bool { return o.done })
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// Channel receives the signals with one name. Signals are kept in order until the code receives
+// Channel receives the signals with one name. Signals are kept in order until the workflow's code receives
 // them. After ContinueAsNew, the new run gets the unreceived signals.
 type Channel[T any] struct {
 	m    *machine
@@ -47,7 +47,7 @@ func signalsOf(list []Awaitable) (names []string) {
 // maxAwaitedSignals limits the number of names in Advance.Signals.
 const maxAwaitedSignals = 20
 
-// awaitedSignals returns the sorted names of the signals that the code waits for.
+// awaitedSignals returns the sorted names of the signals that the workflow's code waits for.
 func (m *machine) awaitedSignals() []string {
 	if m.code != nil {
 		return m.code.awaits
@@ -62,7 +62,7 @@ func (m *machine) awaitedSignals() []string {
 // maxUnreadNames limits the number of names in Advance.Unread.
 const maxUnreadNames = 100
 
-// unreadByName counts the signals that the code has not received.
+// unreadByName counts the signals that the workflow's code has not received.
 func (m *machine) unreadByName() (counts []SignalCount) {
 	for _, s := range m.unread {
 		if i := slices.IndexFunc(counts, func(c SignalCount) bool { return c.Name == s.Name }); i >= 0 {
@@ -74,7 +74,8 @@ func (m *machine) unreadByName() (counts []SignalCount) {
 	return counts
 }
 
-// shownSignals prepares names for Advance.Signals. It sorts them in place, removes duplicates and applies the limit.
+// shownSignals prepares names for Advance.Signals. It sorts them in place, removes duplicates and applies
+// maxAwaitedSignals.
 func shownSignals(names []string) []string {
 	// Drop invalid names, because no such signal can arrive.
 	names = slices.DeleteFunc(names, func(name string) bool { return event.CheckName("signal", name) != nil })
@@ -83,9 +84,8 @@ func shownSignals(names []string) []string {
 	return names[:min(len(names), maxAwaitedSignals)]
 }
 
-// Receive waits for a signal. It returns an *Error if ctx is canceled, or if the signal's input
-// cannot be decoded into T (ErrorInvalid). Such a signal still counts as received, so the code can
-// continue with the next one.
+// Receive waits for a signal. It returns an *Error if ctx is canceled, or if the signal's input cannot be decoded into
+// T (ErrorInvalid). Such a signal still counts as received, so the workflow's code can continue with the next one.
 //
 // If the workflow's function returns that decoding error, the run does not fail: a bad signal must
 // not end a run. The run is paused until the code is fixed or the run is reset. To fail the run,
@@ -165,14 +165,14 @@ func (c Channel[T]) take() (value T, ok bool, err error) {
 
 const reasonSignal = "invalid signal"
 
-// signalDetails is the Block.Details for a signal that the code could not decode.
+// signalDetails is the Block.Details for a signal that the workflow's code could not decode.
 type signalDetails struct {
 	Reason string `json:"reason"`
 	Signal string `json:"signal"`
 }
 
-// pauseBySignal halts the machine if the workflow's function fails because it could not decode a signal. It does
-// nothing in a replay, because a run of an older release may have ended that way.
+// pauseBySignal pauses the run if the workflow's function fails because it could not decode a signal. It
+// does nothing in a replay, because a run of an older release may have ended that way.
 func (m *machine) pauseBySignal(err error) {
 	e := (*Error)(nil)
 	if errors.As(err, &e) && e.signal != "" && !m.replay.expects() {

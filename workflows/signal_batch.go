@@ -20,8 +20,9 @@ func (s SignalOf[In]) ReceiveBatch(ctx Context, options BatchOptions) ([]In, err
 	return Signals[In](ctx, s.name).ReceiveBatch(ctx, options)
 }
 
-// ReceiveBatch waits for a signal, and then for more until the batch is complete. It returns at least one signal,
-// oldest first. To debounce, use the last one. The signals stay in the channel until it returns, so a cancel loses none.
+// ReceiveBatch waits for a signal, and then for more until the batch is complete. It returns at least one
+// signal, oldest first. To debounce, use the last one. The signals stay in the channel until ReceiveBatch
+// returns, so a cancel loses none.
 //
 // A batch ends before a signal that cannot be decoded. The next call takes that signal alone, and fails as Receive does.
 func (c Channel[T]) ReceiveBatch(ctx Context, options BatchOptions) ([]T, error) {
@@ -43,7 +44,8 @@ func (c Channel[T]) ReceiveBatch(ctx Context, options BatchOptions) ([]T, error)
 	}
 }
 
-// countTimely returns how many of the channel's signals can wake waiting code now; see machine.timely.
+// countTimely returns how many of the channel's signals can wake waiting code now. It leaves out signals
+// that must wait until the workflow's code has seen an earlier timer.
 func (c Channel[T]) countTimely() (n int) {
 	for _, s := range c.m.signals()[:c.m.timely()] {
 		if s.Name == c.name {
@@ -100,7 +102,7 @@ func newBatchTimer(s *scope, d time.Duration) batchTimer {
 	return batchTimer{s.m.setTimer(s, d)}
 }
 
-// isOver reports whether the timer has fired, has failed, or was canceled with its scope.
+// isOver reports whether the timer has fired, has failed, or was canceled with its Context.
 func (t batchTimer) isOver() bool { return t.o != nil && t.o.isReady() }
 
 // stop cancels an open timer, or returns the error of a timer that is over.

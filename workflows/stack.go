@@ -1,7 +1,7 @@
 package workflows
 
-// growStack gives a new goroutine the 8 KiB of stack that it is about to need. Go doubles a full
-// stack and adjusts each frame on it, so growing once at the start is cheaper than twice deep down.
+// growStack gives a new goroutine the 8 KiB of stack that it is about to need. Go doubles a full stack and adjusts each
+// frame on it, so growing once at the start is cheaper than growing twice in deeply nested calls.
 //
 //go:noinline
 func growStack() {

@@ -8,7 +8,7 @@ import (
 
 // Start describes a run to start.
 type Start struct {
-	ID   string // empty: the client makes one
+	ID   string // if empty, the client generates an ID
 	Type string
 	// Version 0 selects the newest version that workers serve, or the version that an operator has set.
 	Version uint32
@@ -22,16 +22,16 @@ type Start struct {
 	Timeout    time.Duration
 	Attributes map[string]any
 	Memo       []byte // JSON of at most 32 KiB; stored and shown, but not searchable
-	// Correlation is in each event of the run and of its effects; default: the ID.
+	// Correlation is the correlation id in each event of the run and of its effects. The default is the run's ID.
 	Correlation string
 	// Signal is the first signal of the new run. If the start uses an existing run, that run gets
 	// it (signal-with-start).
 	Signal *Signal
-	// Priority is the priority in queues of the run, its steps and its children: 1, the highest, to 5; 0: 3.
+	// Priority applies when the run, its steps or its children wait in a queue. It is 1 (highest) to 5, and 0 means 3.
 	Priority int
-	// Cause says why the run starts, such as an invoice's number; at most 1,024 bytes. Runs with the same cause,
-	// workflow and input give their steps the same EffectID, if their IDs are equal up to the first slash.
-	// Empty: the run is new work. It needs feature level 5.
+	// Cause says why the run starts, such as an invoice's number; at most 1,024 bytes. Runs with the same
+	// cause, workflow and input give their steps the same EffectID, if their IDs are equal up to the first
+	// slash. A run without a cause gets new effect ids. Cause needs feature level 5.
 	Cause string
 	// PassSignal executes this start again if an existing run gets Signal and ends without reading it. So the next run
 	// gets the signal. It needs ConflictUse, ReuseAlways, no Cause, and feature level 5.
@@ -68,7 +68,7 @@ type Signal struct {
 // ReusePolicy says whether the ID of a run that has ended may be used again.
 type ReusePolicy string
 
-// The policies.
+// The values of ReusePolicy.
 const (
 	ReuseAlways   ReusePolicy = "always" // the default
 	ReuseIfFailed ReusePolicy = "if-failed"
@@ -78,9 +78,9 @@ const (
 // ConflictPolicy says what a start does if a run with its ID is in progress.
 type ConflictPolicy string
 
-// The policies.
+// The values of ConflictPolicy.
 const (
-	ConflictFail      ConflictPolicy = "fail" // the start fails with exists; the default
+	ConflictFail      ConflictPolicy = "fail" // the start fails with the error code "exists"; the default
 	ConflictUse       ConflictPolicy = "use"  // the start returns the existing run
 	ConflictTerminate ConflictPolicy = "terminate"
 )

@@ -23,17 +23,18 @@ type Step[In, Out any] struct{ spec *stepSpec }
 // StepOptions are a step's policies. A timeout of 0 means no limit.
 type StepOptions struct {
 	Retry Retry // the retry policy: the number of attempts and the backoff
-	// ScheduleToStart is how long an attempt may wait for a free slot on a worker.
+	// ScheduleToStart is how long an attempt may wait until its worker has room to run it (see Config.Steps).
 	ScheduleToStart time.Duration
 	// StartToClose is how long an attempt may run. Its context ends then.
 	StartToClose time.Duration
-	// ScheduleToClose is how long all attempts may take together, with the waits for retries, permits and slots.
+	// ScheduleToClose is how long all attempts may take together, including the waits for retries, in a
+	// queue, and for room on a worker.
 	ScheduleToClose time.Duration
 	// Heartbeat is the longest time allowed between calls of the function Heartbeat. Heartbeat
 	// details are kept even without this timeout.
 	Heartbeat time.Duration
-	// Queue makes each attempt wait for a permit. Key is the step's key there. Priority is 1, the highest,
-	// to 5; 0: the run's.
+	// Queue makes each attempt wait until this queue permits it. Key is the step's key for the queue's
+	// per-key limits. Priority is 1 (highest) to 5, and 0 means the run's priority.
 	Queue    *Queue
 	Key      string
 	Priority int
@@ -41,24 +42,24 @@ type StepOptions struct {
 	RecordInput bool
 }
 
-// stepSpec is a Step without its types.
+// stepSpec is a Step without its type parameters.
 type stepSpec struct {
 	name    string
 	options StepOptions
 	call    func(ctx context.Context, input json.RawMessage) (json.RawMessage, error)
-	// check returns an error if the code cannot decode a result.
+	// check returns an error if the workflow's code cannot decode a result.
 	check func(result json.RawMessage) error
 	err   error // set if the arguments of NewStep were invalid
 }
 
-// stepCall is the step of an op, with its input.
+// stepCall is one call of a step: the step's definition and its input.
 type stepCall struct {
 	*stepSpec
 	input  json.RawMessage
-	remote *remoteInput // set instead of input if an SDK keeps the input
+	remote *remoteInput // set instead of the field input if an SDK keeps the input
 }
 
-// once says that the step runs at most once.
+// once reports whether the step runs at most once.
 func (s *stepSpec) once() bool { return s.options.Retry.Attempts == 1 }
 
 // NewStep returns a step that runs f. The name identifies the step in histories.
@@ -99,7 +100,7 @@ func (s Step[In, Out]) With(options StepOptions) Step[In, Out] {
 	return Step[In, Out]{&spec}
 }
 
-// WithKey returns the same step with another key in its queue.
+// WithKey returns the same step with another key for the per-key limits of its queue.
 func (s Step[In, Out]) WithKey(key string) Step[In, Out] {
 	options := s.spec.options
 	options.Key = key
@@ -131,7 +132,7 @@ func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	}
 	if err != nil {
 		if o.state != opQueued {
-			o.state = opBlocked // so that resolve does not decrement m.underway
+			o.state = opBlocked // so that o.resolve does not decrement m.underway
 		}
 		o.resolve(nil, err)
 		return &Future[Out]{o}
@@ -141,8 +142,8 @@ func (s Step[In, Out]) Start(ctx Context, in In) *Future[Out] {
 	return &Future[Out]{o}
 }
 
-// begin starts an attempt of a step, or first asks for a permit if the step needs one. The step must not be
-// counted in m.underway.
+// begin starts an attempt of a step, or first makes the step wait in its queue if it has a queue. The step
+// must not be counted in m.underway.
 func (m *machine) begin(o *op) {
 	if m.needsPermit(o) {
 		m.askPermit(o)
@@ -151,7 +152,7 @@ func (m *machine) begin(o *op) {
 	}
 }
 
-// proceed starts an attempt of a step without waiting for a permit.
+// proceed starts an attempt of a step without waiting in the step's queue.
 func (m *machine) proceed(o *op) {
 	o.lost = false
 	if o.step.once() {
@@ -219,7 +220,8 @@ func (m *machine) applyStep(in input, r StepRecord) {
 	}
 }
 
-// applyWorkerLost ends the attempt of each step that was under way. See also suspect.go.
+// applyWorkerLost handles the news that the run's worker is gone. It ends the attempt of each step that was
+// under way. See also suspect.go.
 func (m *machine) applyWorkerLost(in input) {
 	for _, o := range m.openSteps() {
 		if o.state != opAsked {
@@ -231,8 +233,8 @@ func (m *machine) applyWorkerLost(in input) {
 		m.dropPermit(o)
 		switch {
 		case o.step.once() && m.call.begins:
-			// The lost worker cannot have run this step. The code asks for it only now, and its start must be
-			// committed first.
+			// The lost worker cannot have run this step. The workflow's code asks for it only now, and its
+			// start must be committed first.
 		case undone && retry.Attempts > 0 && o.attempt >= retry.Attempts:
 			o.block(lost)
 		case o.step.once():

@@ -1,12 +1,12 @@
 package workflows
 
-// A run may ask for any number of steps, but only maxSteps are in progress at a time. The others wait in the
-// order in which the code asked for them. When a step has its result, the next step starts. This depends only on
-// the inputs, so each replay has the same order.
+// A run may ask for any number of steps, but only maxSteps are in progress at a time. The others wait in
+// the order in which the workflow's code asked for them. When a step has its result, the next step starts.
+// This depends only on the inputs, so each replay has the same order.
 //
-// Runs of earlier versions of this package had up to maxOpen steps under way, and the next one
-// failed. So a run records which rule it follows when a step has to wait for the first time
-// (changeSteps), as code does by Version.
+// Runs of earlier versions of this package had up to maxOpen steps under way, and a further step failed. So
+// a run records which of the two behaviours it has, when a step has to wait for the first time
+// (changeSteps), as workflow code does with Version.
 
 // changeSteps names the change of behaviour (see Version) that makes steps beyond maxSteps wait.
 const changeSteps = "edri.steps"
@@ -18,11 +18,11 @@ type stepLimit struct {
 	queue   []*op // the waiting steps; may also contain steps that no longer wait
 }
 
-// openNow returns the number of ops that count toward maxOpen.
+// openNow returns the number of operations that count toward maxOpen.
 func (m *machine) openNow() int { return len(m.ops) - m.stepLimit.waiting }
 
 // mustWait reports whether a new step must wait for other steps to finish. It never waits if no step is in
-// progress, because the other open ops may never end.
+// progress, because the other open operations may never end.
 func (m *machine) mustWait() bool {
 	return !m.hasRoomForStep() && m.stepLimit.begun > 0 && m.version(changeSteps, 0, 1) == 1
 }
@@ -51,7 +51,7 @@ func (m *machine) beginFirst(o *op) {
 	m.begin(o)
 }
 
-// startQueuedSteps is called when an op is done. It starts as many queued steps as the limits now allow.
+// startQueuedSteps is called when an operation is done. It starts as many queued steps as the limits now allow.
 func (m *machine) startQueuedSteps(o *op) {
 	if o.state == opQueued {
 		m.stepLimit.waiting--

@@ -2,8 +2,9 @@ package workflows
 
 import "unicode/utf8"
 
-// stepData returns the data of an event about an attempt. The step's first event has its input, if an option asks
-// for it. So the input has no event of its own, and the history's permissions and erasure apply to it.
+// stepData returns the data of a history event about a step's attempt. The step's first event has the
+// step's input, if RecordInput or RecordInputs is set. So the input has no event of its own, and the
+// history's permissions and erasure apply to the input.
 func (o *op) stepData(r *StepRecord) []byte {
 	data := appendStep(nil, r)
 	if o.inputRecorded || !o.step.options.RecordInput && !o.m.def.options.RecordInputs {

@@ -18,14 +18,15 @@ const (
 	largeInput = 4 << 10
 )
 
-// remoteInput stands for an input that an SDK keeps.
+// remoteInput stands for a step's input that stays in an SDK for another language. Only the input's digest
+// is known here.
 type remoteInput struct {
 	foreign.Digest
 	hash ids.Hash
 	copy foreign.Copy
 }
 
-// newStepCall encodes a step's input. For foreign code, in may be a *foreign.Digest.
+// newStepCall encodes a step's input. For a workflow in another language, the argument in may be a *foreign.Digest.
 func (m *machine) newStepCall(o *op, spec *stepSpec, in any, reader lossless.Reader) (*stepCall, error) {
 	what := "input of step " + spec.name
 	if digest, ok := in.(*foreign.Digest); ok {
@@ -56,7 +57,8 @@ func (m *machine) encodeInput(o *op, what string, in any, reader lossless.Reader
 	return input, nil
 }
 
-// takeInputsMark consumes the recorded version that allows large inputs, even if new code has made the input small.
+// takeInputsMark replays the version record that allows the run large step inputs, if the history has it
+// next. It does so even if new code has made the input small, so that the replay still matches the history.
 func (m *machine) takeInputsMark() {
 	next := m.replay.expected
 	if len(next) > 0 && next[0].kind == KindVersionMarked && identityOf(next[0].data).Change == replayrules.InputsMark {
@@ -64,8 +66,8 @@ func (m *machine) takeInputsMark() {
 	}
 }
 
-// hasBegunBefore reports whether the history already records the step. Such a step needs no
-// replayrules.InputsMark, even if new code has made its input larger.
+// hasBegunBefore reports whether the history already records the step. Such a step needs no record that
+// allows large inputs (replayrules.InputsMark), even if new code has made its input larger.
 func (m *machine) hasBegunBefore(o *op) bool {
 	id := m.ids.bySeq[o.seq]
 	return id.at != 0 && id.name == ids.NameSum(o.name)
@@ -84,7 +86,8 @@ func (c *foreignCode) remoteInput(what string, d *foreign.Digest) (*remoteInput,
 	return &remoteInput{*d, hash, c.copy}, nil
 }
 
-// identifyStep gives a step the same hash, whether the worker has its input or only the digest.
+// identifyStep gives a step the hash for its effect id. The hash is the same whether the worker has the
+// step's input or only the input's digest.
 func (m *machine) identifyStep(o *op) {
 	if remote := o.step.remote; remote != nil {
 		m.identifyByDigest(o, remote.hash, remote.Sum)
@@ -101,8 +104,8 @@ func (o *op) freeInput() {
 	}
 }
 
-// goHoldingInput starts a task whose input is stored in the SDK. It makes the SDK keep that input, because the
-// execution of the code may be dropped while the task waits for a slot.
+// goHoldingInput starts a step's attempt whose input is stored in the SDK. It makes the SDK keep that
+// input, because the execution of the workflow's code may be dropped while the attempt waits to run.
 func (t *task) goHoldingInput() {
 	remote := t.step.remote
 	t.foreign.Ref = remote.Ref

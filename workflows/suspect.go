@@ -23,33 +23,33 @@ import (
 // The decision is recorded as an ordinary event of the step, before KindWorkerLost. So all releases replay it in
 // the same way (ADR 104).
 
-// Values of StepRecord.Suspect.
+// Values of StepRecord.Suspect, the state of a step that may have crashed its worker.
 const (
 	suspectWaits  = "waits"
 	suspectShared = "shared"
 	suspectOnly   = "only"
 	suspectAlone  = "alone"
-	// suspectSpared lowers the attempt number by one. The following KindWorkerLost raises it again, so the loss
-	// costs no attempt.
+	// suspectSpared says that the step is not blamed for a lost worker. Its record lowers the attempt number by one.
+	// The following KindWorkerLost raises it again, so the lost worker costs the step no attempt.
 	suspectSpared = "spared"
 	suspectBlamed = "blamed"
 )
 
 const (
 	suspectLosses = 2
-	// maxBlames is how many lost workers in a row may be blamed on a step. Then the run is paused, even if the
-	// step has attempts left.
+	// maxBlames is how many worker crashes in a row one step may be found to have caused. Then the run is
+	// paused, even if the step has attempts left.
 	maxBlames = 10
-	// A step that is blamed for a lost worker has its own backoff, which doubles with each loss. With its retry
-	// policy it could crash workers too often.
+	// A step that is blamed for a lost worker has its own backoff, which doubles with each lost worker.
+	// With its retry policy it could crash workers too often.
 	firstBlameWait   = time.Second
 	longestBlameWait = 10 * time.Minute
 )
 
 // suspicion tracks the workers that were lost while they had a step. It is derived from the history.
 type suspicion struct {
-	losses    int    // consecutive lost attempts that may have started
-	blames    int    // consecutive losses that were blamed on this step
+	losses    int    // consecutive attempts that may have started, and whose worker was lost
+	blames    int    // consecutive lost workers that were blamed on this step
 	uncounted int    // lost attempts that do not count, because another step may be the cause
 	state     string // the last StepRecord.Suspect of the attempt
 }
@@ -105,7 +105,7 @@ func (o *op) applySuspicion(kind string, r *StepRecord) {
 	}
 }
 
-// lose counts a lost attempt that will be retried.
+// lose counts an attempt whose worker was lost, and that will be retried.
 func (s *suspicion) lose() {
 	if s.state != suspectSpared {
 		s.losses++
@@ -128,7 +128,7 @@ func (r *live) triesSuspects() bool {
 	return r.run.Feature >= feature.SuspectSteps && r.run.Rules >= replayrules.AllInputs && r.m.events < maxAskedEvents
 }
 
-// nextIsLoss reports whether the next input is the loss of a worker.
+// nextIsLoss reports whether the next input says that the run's previous worker is gone.
 func (r *live) nextIsLoss() bool {
 	if !r.nextIsEntry() {
 		return false
@@ -139,9 +139,9 @@ func (r *live) nextIsLoss() bool {
 	return r.entries[0].Kind == KindWorkerLost
 }
 
-// nextJudgement returns a result that blames or spares a step, if the next input is the loss of a worker. It
-// returns nil if no step needs one. The result is derived from the machine's state, so it need not be kept if the
-// advance is refused.
+// nextJudgement decides whether a step has crashed its worker, if the next input says that the worker is
+// gone. It returns the decision as a step result, or nil if no step needs a decision. The result is derived
+// from the run's state, so it need not be kept if its commit is refused.
 func (r *live) nextJudgement() *result {
 	if !r.nextIsLoss() || !r.triesSuspects() {
 		return nil
@@ -162,8 +162,8 @@ func (r *live) nextJudgement() *result {
 	return nil
 }
 
-// sparedAttempt returns the attempt number to record for a spared step, so that the step still has an attempt
-// after the loss.
+// sparedAttempt returns the attempt number to record for a step that is not blamed for its lost worker. The
+// number leaves the step another attempt.
 func (o *op) sparedAttempt() int {
 	if o.isLastAttempt() {
 		return o.step.options.Retry.Attempts - 1

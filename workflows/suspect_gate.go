@@ -9,32 +9,36 @@ import (
 )
 
 const (
-	// firstTurnWait is how long a suspect waits for its turn before it begins anyway. Without a limit, two
-	// ordinary crashes would make all long steps run one after the other. It grows fourfold with each loss.
+	// Steps that may have crashed a worker run one at a time. firstTurnWait is how long such a step waits
+	// for its turn before it begins anyway. Without a limit, two ordinary crashes would make all long steps
+	// run one after the other. The wait grows fourfold with each lost worker.
 	firstTurnWait = 30 * time.Second
-	// longestTurnWait limits the wait of a step that has not been blamed, because its workers may just be short-lived.
+	// longestTurnWait limits the wait of a step that has lost workers but was never found to be the cause.
+	// Its workers may just be short-lived.
 	longestTurnWait = 32 * time.Minute
-	// headStart lets the steps with fewer losses begin first on a new worker.
+	// headStart delays a step that has lost many workers, so that steps which have lost fewer begin first
+	// on a new worker.
 	headStart = time.Second
-	// longestRecordWait is how long a step waits for the commit of a running suspect's new state.
+	// longestRecordWait limits the wait of a step that starts beside a step which may have crashed a
+	// worker. The new step waits until the history records that the suspected step no longer runs alone.
 	longestRecordWait = 5 * time.Second
 )
 
 // suspectGate lets steps that are suspected of crashing workers run one at a time. Other steps never wait for a turn.
 type suspectGate struct {
 	mu sync.Mutex
-	// inside holds the admitted attempts of steps that have lost a worker before. They stay until their results
-	// are committed.
+	// The map inside holds the admitted attempts of steps that have lost a worker before. They stay until
+	// their results are committed.
 	inside map[*task]bool
-	empty  chan struct{} // closed when inside becomes empty
+	empty  chan struct{} // closed when the map inside becomes empty
 
-	tried    *task           // the suspect that a crash would be blamed on, or nil
-	state    string          // the StepRecord.Suspect value of tried
+	tried    *task           // the attempt that a crash of this worker would be blamed on, or nil
+	state    string          // the StepRecord.Suspect value of that attempt
 	recorded <-chan struct{} // closed when the last change of that state is committed; may be nil
 }
 
-// enter admits an attempt and returns nil, if the gate is empty or force is true. Otherwise it returns a channel
-// that is closed when the gate is empty.
+// enter lets an attempt of a step that has lost workers run, if no other such attempt runs or the argument force is
+// true. It then returns nil. Otherwise it returns a channel that is closed when the other attempts have left.
 func (g *suspectGate) enter(t *task, force bool) (again <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -63,9 +67,9 @@ func (g *suspectGate) leave(t *task) {
 	}
 }
 
-// begin is called when an attempt has a slot and is about to start. It records the new state of the running
-// suspect, and of t if t is a suspect. Each returned channel is closed when its record is committed, and is nil
-// if there is no record.
+// begin is called when the attempt t is about to start. A suspect is a step that may have crashed a worker, and its
+// history must say whether it runs alone. begin records the new state of the running suspect, and of t if t is a
+// suspect. Each returned channel is closed when its record is committed, and is nil if there is no record.
 func (g *suspectGate) begin(t *task) (tried, own <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -91,7 +95,7 @@ func (g *suspectGate) begin(t *task) (tried, own <-chan struct{}) {
 	return g.recorded, t.recordSuspect(g.state)
 }
 
-// takeSuspicion copies the step's record of lost workers to a new task.
+// takeSuspicion copies the step's record of lost workers to a new attempt.
 func (t *task) takeSuspicion(o *op) {
 	if !t.r.triesSuspects() {
 		return
@@ -102,7 +106,7 @@ func (t *task) takeSuspicion(o *op) {
 	}
 }
 
-// turnWait returns how long the attempt may wait for its turn.
+// turnWait returns how long the attempt may wait for its turn. Steps that may have crashed a worker take turns.
 func (t *task) turnWait() time.Duration {
 	if t.losses < suspectLosses || t.attached {
 		return 0
@@ -117,7 +121,8 @@ func (t *task) turnWait() time.Duration {
 	return wait
 }
 
-// awaitTurn waits until the suspectGate admits the attempt. It reports false if the attempt is canceled first.
+// awaitTurn makes a step that may have crashed a worker wait for its turn to run (see suspectGate). It
+// reports false if the attempt is canceled first.
 func (t *task) awaitTurn() bool {
 	if t.losses == 0 {
 		return true
@@ -142,7 +147,8 @@ func (t *task) awaitTurn() bool {
 	return false
 }
 
-// awaitRecords waits until no loss can be blamed on the wrong step, and reports whether the attempt can go on.
+// awaitRecords waits until the history says which steps run together, so that a crash of the worker cannot
+// be blamed on the wrong step. It reports whether the attempt can go on.
 func (t *task) awaitRecords() bool {
 	tried, own := t.r.h.suspects.begin(t)
 	if tried != nil && !t.attached {
@@ -171,15 +177,16 @@ func (t *task) endsUnbegun() bool {
 	return true
 }
 
-// endTurn admits the next suspect once this attempt's result is committed, so that a crash cannot lose the result.
+// Steps that may have crashed a worker run one at a time. endTurn admits the next such step once this
+// attempt's result is committed, so that a crash cannot lose the result.
 func (t *task) endTurn() {
 	if t.losses > 0 {
 		t.r.afterCommit(func() { t.r.h.suspects.leave(t) })
 	}
 }
 
-// recordSuspect records the attempt's state. The returned channel is closed when the record is committed or the
-// run is gone.
+// recordSuspect writes to the history the state (StepRecord.Suspect) of an attempt that may crash its
+// worker. The returned channel is closed when the record is committed or the run has left the worker.
 func (t *task) recordSuspect(state string) <-chan struct{} {
 	done := make(chan struct{})
 	t.r.post(func() { t.addSuspectResult(state) })
@@ -192,7 +199,7 @@ func (t *task) addSuspectResult(state string) {
 	t.r.results = append(t.r.results, &result{seq: t.seq, attempt: t.attempt, began: now, ended: now, goesOn: true, suspect: state})
 }
 
-// afterCommit calls f when all results that were posted are committed, or the run is gone.
+// afterCommit calls f when all step results that are queued so far are committed, or when the run has left the worker.
 func (r *live) afterCommit(f func()) {
 	if !r.postOr(func() { r.onCommit = append(r.onCommit, f) }, f) {
 		f()

@@ -12,17 +12,18 @@ import (
 	"github.com/edri-io/edri/internal/format/replayrules"
 )
 
-// tape buffers the events that a replay has read but not yet given to the code. It groups them into calls, each
-// with its inputs and the records that the code asked for. The KindCalled event that joins several inputs into
-// one call comes after these inputs. So calls are played only when the code has asked for an operation and
-// another input follows.
+// tape buffers the events that a replay has read but not yet given to the workflow's code. It groups them
+// into calls of the code, each with its inputs and the records that the code asked for. The KindCalled
+// event that joins several inputs into one call comes after these inputs. So calls are played only when the
+// code has asked for an operation and another input follows.
 type tape struct {
 	inputs, asked []recorded
 	calls         []tapeCall
 	bytes         int // total size of the inputs' data
 }
 
-// tapeCall is one call on a tape. inputs and asked are the call's end indexes in the tape's slices of the same names.
+// tapeCall is one call of the workflow's code in a replay's buffer (the tape). The fields inputs and asked
+// are the call's end indexes in tape.inputs and tape.asked.
 type tapeCall struct {
 	inputs, asked int
 	at            time.Time
@@ -32,7 +33,7 @@ type tapeCall struct {
 	notes         int // number of the call's KindCalled events
 }
 
-// begins returns the start indexes of call i in t.inputs and t.asked.
+// begins returns where the i-th buffered call of the workflow's code starts in t.inputs and t.asked.
 func (t *tape) begins(i int) (inputs, asked int) {
 	if i == 0 {
 		return 0, 0
@@ -40,20 +41,20 @@ func (t *tape) begins(i int) (inputs, asked int) {
 	return t.calls[i-1].inputs, t.calls[i-1].asked
 }
 
-// isReset reports whether call i starts with a reset. The records after a reset may begin with the remaining
-// operations of the previous call.
+// isReset reports whether the i-th buffered call of the workflow's code starts with a reset. The records
+// after a reset may begin with the remaining operations of the previous call.
 func (t *tape) isReset(i int) bool {
 	input, _ := t.begins(i)
 	return i > 0 && t.inputs[input].kind == KindReset
 }
 
-// isQuiet reports whether the code has asked for no operation in call i or any later call.
+// isQuiet reports whether the workflow's code has asked for no operation from the i-th buffered group of inputs on.
 func (t *tape) isQuiet(i int) bool {
 	_, asked := t.begins(i)
 	return len(t.asked) == asked
 }
 
-// lacksStep reports whether inputs have the result of a step for which the code has not asked yet.
+// lacksStep reports whether the given inputs have the result of a step for which the workflow's code has not asked yet.
 func (m *machine) lacksStep(inputs []recorded) bool {
 	return slices.ContainsFunc(inputs, func(r recorded) bool {
 		isResult := r.kind == KindStepCompleted || r.kind == KindStepFailed || r.kind == KindStepHeartbeat || r.kind == KindStepResolved
@@ -61,14 +62,15 @@ func (m *machine) lacksStep(inputs []recorded) bool {
 	})
 }
 
-// forgetsLoss reports whether inputs contain the loss of a worker that a retry discards. Such a loss must not be
-// in the same call as an earlier retry. It would be applied last, and would block the step's new attempt for
-// ever.
+// forgetsLoss reports whether the inputs contain a KindWorkerLost event that a retry of the run discards.
+// The workflow's code must not get that event together with an earlier retry. The event would be applied
+// last, and would block the step's new attempt for ever.
 func (m *machine) forgetsLoss(inputs []recorded) bool {
 	return slices.ContainsFunc(inputs, func(r recorded) bool { return r.kind == KindWorkerLost && m.replay.undone[r.revision] != 0 })
 }
 
-// isFull reports whether the buffered calls are complete and can be played. next is the kind of the next input.
+// isFull reports whether the buffered groups of inputs are complete and can be replayed. The argument next
+// is the kind of the next input.
 func (t *tape) isFull(next string) bool {
 	if len(t.calls) == 0 || next == KindReset {
 		return false
@@ -88,7 +90,7 @@ func (t *tape) ask(r recorded) {
 	}
 }
 
-// join merges the last inputs into one call, as the KindCalled event r describes.
+// join merges the last inputs into one call of the workflow's code, as the KindCalled event r describes.
 func (t *tape) join(r recorded) error {
 	var record CallRecord
 	if err := json.Unmarshal(r.data, &record); err != nil {
@@ -110,9 +112,9 @@ func (t *tape) clear() {
 	t.inputs, t.asked, t.calls, t.bytes = t.inputs[:0], t.asked[:0], t.calls[:0], 0
 }
 
-// replayAll replays a history, after which the machine accepts new inputs. now is the time for calls that the
-// history does not record. It returns an error only if the history cannot be read; a divergence halts the
-// machine.
+// replayAll replays a history, after which the workflow's code can get new inputs. The argument now is the
+// time that the code sees where the history records no call of it. replayAll returns an error only if the
+// history cannot be read. If the code differs from the history, it sets m.halt.
 func (m *machine) replayAll(history iter.Seq2[event.Recorded, error], now time.Time) error {
 	if m.code != nil {
 		return m.code.replay(history, now)
@@ -125,7 +127,7 @@ func (m *machine) replayHistory(history iter.Seq2[event.Recorded, error], now ti
 		return err
 	}
 	m.judgeDoubt()
-	if len(m.left) == 0 { // otherwise compare later: a reset in m.left may invalidate digests
+	if len(m.left) == 0 { // otherwise compare later: a reset in m.left may invalidate the recorded input checksums
 		m.compareInputs()
 	}
 	return nil
@@ -182,28 +184,29 @@ func (m *machine) playHistory(history iter.Seq2[event.Recorded, error], now time
 	return nil
 }
 
-// playEnd plays the last calls of a history. If the code produced nothing from the last inputs, or may never have
-// seen them, they stay in m.left for the next call.
+// playEnd replays the last inputs of a history. If the workflow's code produced nothing from the last
+// inputs, or may never have seen them, these inputs stay in m.left until the code next runs.
 func (m *machine) playEnd(t *tape, now time.Time) {
 	last := len(t.calls) - 1
 	played, called, isNew := 0, last, m.run.Rules >= replayrules.AllInputs && m.run.Advance == 0
 	if isNew {
-		// A reset may have cut the history between inputs that belong to one call.
+		// A reset may have cut the history between inputs that the workflow's code got together.
 		for called > 0 && t.isQuiet(called-1) {
 			called--
 		}
-		// But inputs belong to separate calls if the code had to ask for a step between them, which leaves no record.
+		// But the workflow's code must get two inputs separately if it had to ask for a step between them.
+		// Asking for a step leaves no record.
 		for ; called < last; called++ {
 			if t.isReset(called) {
-				continue // a reset is played together with the previous call
+				continue // a reset is replayed together with the inputs before it
 			}
 			begin, _ := t.begins(called)
 			if !m.play(t, played, called, t.inputs[begin]) {
 				return
 			}
 			played = called
-			// Join the remaining inputs only if that is safe: in one call, the code may number its steps in
-			// another order.
+			// Join the remaining inputs only if that is safe. If the workflow's code gets them all at once,
+			// it may number its steps in another order.
 			if rest := t.inputs[begin:]; !m.lacksStep(rest) && !m.hasPassed() && !m.forgetsLoss(rest) {
 				break
 			}
@@ -228,8 +231,8 @@ func (m *machine) playEnd(t *tape, now time.Time) {
 	}
 }
 
-// play replays the calls in [from, n), and reports whether the machine accepts more inputs. If no input follows,
-// the code may ask for new operations in the last call.
+// play replays the buffered calls of the workflow's code with indexes in [from, n), and reports whether the
+// code accepts more inputs. If no input follows, the code may ask for new operations in the last call.
 func (m *machine) play(t *tape, from, n int, follows recorded) bool {
 	for to := from; from < n; from = to {
 		for to++; to < n && t.isReset(to); to++ {
@@ -246,7 +249,7 @@ func (m *machine) play(t *tape, from, n int, follows recorded) bool {
 	return true
 }
 
-// playOne feeds a call and the resets that cut the history after it.
+// playOne replays one call of the workflow's code, and any resets that directly follow that call in the history.
 func (m *machine) playOne(t *tape, from, to int, next recorded) bool {
 	if next.kind == "" {
 		m.replay.live.Store(true)
@@ -283,7 +286,7 @@ func (m *machine) playOne(t *tape, from, to int, next recorded) bool {
 	if m.halt == nil && m.end != nil && next.kind != "" {
 		m.diverge(next, KindCompleted, nil)
 	}
-	// Remove finished steps from todo now and then, and at the end of the replay.
+	// Remove finished steps from m.todo now and then, and at the end of the replay.
 	if len(m.todo) > 64+2*len(m.ops) || next.kind == "" {
 		m.todo = open(m.todo)
 	}
@@ -296,7 +299,8 @@ func (m *machine) giveAll(inputs []recorded) {
 	}
 }
 
-// callAt begins a new call at the given cluster time, with the inputs that a replay has left.
+// callAt prepares a new call of the workflow's code at the given cluster time. The call first gets the
+// inputs that are left over from the replay.
 func (m *machine) callAt(now time.Time) {
 	m.call.at, m.call.live = now, true
 	m.arrivals.ordered = m.ordersInputs()
@@ -304,7 +308,8 @@ func (m *machine) callAt(now time.Time) {
 	m.left = nil
 }
 
-// callLeft calls the code with the inputs that a replay left, if there are any.
+// callLeft calls the workflow's code with the inputs at the history's end that the replay has held back, if
+// there are any.
 func (m *machine) callLeft(now time.Time) {
 	if len(m.left) > 0 {
 		m.callAt(now)

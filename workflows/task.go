@@ -42,8 +42,8 @@ type timeoutError string
 
 func (e timeoutError) Error() string { return "timeout: " + string(e) }
 
-// task is an attempt of a step on a worker: it waits for a slot, runs the function, and
-// reports once.
+// task is an attempt of a step on a worker. It waits until the worker has room, runs the step function, and
+// reports one result to the run.
 type task struct {
 	r       *live
 	seq     uint64
@@ -56,7 +56,8 @@ type task struct {
 	before  json.RawMessage  // the last heartbeat details of earlier attempts, or nil
 	after   time.Duration    // backoff to wait before the attempt starts
 	foreign *foreign.Attempt // the attempt in the SDK; nil for Go code
-	// attached is true if an SDK started the attempt under another host. age is how long it had run by then.
+	// attached is true if an SDK started the attempt while it was connected to another host process. The
+	// field age is how long the attempt had run by then.
 	attached bool
 	age      time.Duration
 	// These fields say whether the step may have crashed earlier workers; see suspect.go.
@@ -71,8 +72,8 @@ type task struct {
 
 	state   atomic.Int32 // taskWaits, taskBegun or taskWithdrawn
 	hasSlot atomic.Bool
-	// called is set just before the step function is called; began is valid from then on. returned is closed when
-	// task.run returns. See abandon.go.
+	// The flag called is set just before the step function is called, and task.began is valid from then on.
+	// The channel returned is closed when task.run returns. See abandon.go.
 	called, abandoned atomic.Bool
 	returned          chan struct{}
 
@@ -85,11 +86,11 @@ type task struct {
 	mu      sync.Mutex
 	beat    *time.Timer     // the heartbeat timeout; nil if the step has none
 	details json.RawMessage // the latest heartbeat details
-	due     *time.Timer     // fires when details must be recorded; nil if there is nothing to record
-	pace    time.Duration   // the current delay before details are recorded
+	due     *time.Timer     // fires when heartbeat details must be recorded; nil if there is nothing to record
+	pace    time.Duration   // the current delay before heartbeat details are recorded
 }
 
-// result is the outcome of an attempt, or a report of its progress.
+// result is the outcome of a step's attempt, or a report of its progress.
 type result struct {
 	seq          uint64
 	attempt      int
@@ -132,7 +133,8 @@ type unrecordedRetry struct {
 	heartbeat json.RawMessage // the previous attempt's heartbeat details, or nil
 }
 
-// begin starts a task for the step's current attempt. again is nil unless this is an unrecorded retry.
+// begin starts a task for the step's current attempt. The argument again is nil unless the previous failure
+// was left out of a nearly full history.
 func (r *live) begin(o *op, again *unrecordedRetry) {
 	t := r.newTask(o)
 	if r.foreign != nil {
@@ -211,7 +213,7 @@ func (t *task) run() {
 	if span != nil {
 		t.endSpan(span, err)
 	}
-	t.freeSlot() // first, so that the leader learns of the free slot with the result
+	t.freeSlot() // first, so that the leader learns with the result that the worker has room again
 	if !t.report(out, err) && err == nil {
 		t.succeededLate()
 	}
@@ -284,7 +286,8 @@ func (t *task) call(ctx context.Context) (out json.RawMessage, err error) {
 	return out, err
 }
 
-// complete stores the output, gives the events of the effects their defaults, and checks the effects.
+// complete prepares a successful step's commit. It stores the step's output, fills in defaults such as
+// event ids in the effects, and checks the effects.
 func (t *task) complete() error {
 	if err := t.finishOutput(); err != nil {
 		return err
@@ -351,7 +354,7 @@ func (t *task) completeStart(c *managers.RunChange, index int) {
 	c.Correlation = cmp.Or(c.Correlation, t.r.run.Correlation)
 }
 
-// report gives the result to the run, unless the attempt has one already.
+// report passes the attempt's result to the run, unless a result was reported before.
 func (t *task) report(out json.RawMessage, err error) (first bool) {
 	t.once.Do(func() {
 		first = true
@@ -385,7 +388,7 @@ func (t *task) report(out json.RawMessage, err error) (first bool) {
 	return first
 }
 
-// leave removes the task from the run's tasks.
+// leave removes this attempt from the run's list of active attempts.
 func (t *task) leave() {
 	if t.r.tasks[t.seq] == t {
 		delete(t.r.tasks, t.seq)

@@ -9,11 +9,11 @@ import (
 	"github.com/edri-io/edri/internal/base/lossless"
 )
 
-// If a step's values or effects are refused permanently, the step is not retried, because each retry would repeat
-// its work in vain. The run is paused if the retry policy would never return that error to the code.
+// If a step's values or effects are refused permanently, the step is not retried, because each retry would repeat its
+// work in vain. The run is paused if the retry policy would never return that error to the workflow's code.
 
-// temporaryRefusals lists the message prefixes of invalid errors that depend on the cluster's state. Such an error
-// may go away later in a deploy. With released nodes, only the message identifies these errors.
+// temporaryRefusals lists the message prefixes of errors with the code "invalid" that depend on the cluster's state.
+// Such an error may go away later in a deploy. With released nodes, only the message identifies these errors.
 var temporaryRefusals = []string{
 	"event type ",                    // a registered schema
 	"attributes: workflow ",          // the attributes that a workflow declares
@@ -28,7 +28,8 @@ func isPermanentRefusal(err *event.Error) bool {
 	return err.Code == event.CodeInvalid && !slices.ContainsFunc(temporaryRefusals, begins)
 }
 
-// failsAfter returns the number of attempts after which the code gets an error of this type; 0: never.
+// failsAfter returns the number of attempts after which the workflow's code gets an error of this type. It
+// returns 0 if the code never gets the error.
 func (r *Retry) failsAfter(errorType string) int {
 	switch {
 	case slices.Contains(r.NonRetryable, errorType):
@@ -39,8 +40,8 @@ func (r *Retry) failsAfter(errorType string) int {
 	return r.Attempts
 }
 
-// stopAtRefusal makes err final if it reports a refused value. If the retry policy would never return the error
-// to the code, the result pauses the run instead.
+// stopAtRefusal prevents further retries of a step if err says that a value cannot be encoded or sent. If
+// the retry policy would never return the error to the workflow's code, the result pauses the run instead.
 func (t *task) stopAtRefusal(err error) error {
 	if _, ok := errors.AsType[lossless.Refused](err); !ok {
 		return err

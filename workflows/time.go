@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Now returns the run's time, which is the cluster's time when the code was last called. It does
+// Now returns the run's time, which is the cluster's time when the workflow's code was last called. It does
 // not change until the code waits, never goes backward, and is the same on each replay.
 func Now(ctx Context) time.Time {
 	ctx.s.m.enter()
@@ -75,8 +75,8 @@ type RunInfo struct {
 	Version uint32
 	Parent  string // the parent run as ID/number; empty if there is none
 	Memo    []byte // JSON
-	// ScheduledFor is the scheduled time, if a schedule started this run or one that it continues.
-	// Otherwise it is zero. In a backfill, it is the past time that the run stands for.
+	// ScheduledFor is the scheduled time, if a schedule started this run or one that it continues. Otherwise it is
+	// zero. If the schedule makes up for past times (a backfill), it is the past time that the run stands for.
 	ScheduledFor time.Time
 	// Position is the position of the first event of the run's history: no event that the run
 	// causes is before it. See Match.After.

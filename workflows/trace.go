@@ -9,16 +9,16 @@ import (
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
-// A run may wait for a month and move between workers, but a span is exported only when it ends. So a run has a
-// span for each period in which one worker works on it. The period begins with a new advance or attempt, which a
-// replay never makes. It ends when no step is under way.
+// A run may wait for a month and move between workers, but a tracing span is exported only when it ends. So
+// a run has a span for each period in which one worker works on it. The period begins with a new commit or
+// a step's attempt, which a replay never makes. It ends when no step is under way.
 
 // runTrace is the trace of a run in a worker.
 type runTrace struct {
 	// origin is the trace of the history's first event.
 	origin spans.Context
-	// first is the first span that this worker made for the run. If the run has no parent span, later spans use
-	// first as their parent.
+	// The field first is the first span that this worker made for the run. If the run has no parent span,
+	// later spans use this span as their parent.
 	first spans.Context
 	span  spans.Span // the span of the current period of work, or nil
 }
@@ -39,7 +39,7 @@ func (r *live) traceNow() spans.Context {
 	o := spans.Options{Name: "run " + r.run.Type, Kind: spans.Consumer, Parent: t.origin, Root: true, Attributes: r.spanAttributes()}
 	if r.m != nil {
 		o.Seed = r.run.ID + "/" + r.m.begun.Seed
-		if r.m.begun.Continues != "" { // start a new trace, or a chain of runs would make an endless one
+		if r.m.begun.Continues != "" { // start a new trace, or runs that continue as new would make an endless trace
 			o.Parent, o.Link = spans.Context{}, t.origin
 		}
 	}
@@ -67,7 +67,8 @@ func (r *live) spanAttributes(more ...slog.Attr) []slog.Attr {
 	return append(more, slog.String(spans.Workflow, r.run.Type), slog.Int("edri.workflow.version", int(r.run.Version)), slog.String(spans.Run, r.run.ID))
 }
 
-// endPeriod ends the run's span, if it has one. committed is the advance that has ended or blocked the run, or nil.
+// endPeriod ends the run's tracing span, if it has one. The argument committed is the commit that has ended
+// or blocked the run, or nil.
 func (r *live) endPeriod(committed *Advance) {
 	if r.trace == nil || r.trace.span == nil {
 		return
@@ -87,7 +88,7 @@ func (r *live) endPeriod(committed *Advance) {
 	r.trace.span = nil
 }
 
-// traceAdvance gives the run's trace to a new advance, and to the events that its code sends.
+// traceAdvance adds the run's trace context to a new commit, and to the events that the workflow's code sends in it.
 func (r *live) traceAdvance(a *Advance) {
 	trace := r.traceNow()
 	if trace.IsZero() {
@@ -109,7 +110,7 @@ func (r *live) traceAdvance(a *Advance) {
 	}
 }
 
-// startSpan begins the span of an attempt, which becomes the trace of its effects.
+// startSpan begins the tracing span of a step's attempt. The step's effects get this span as their trace context.
 func (t *task) startSpan(ctx context.Context) (context.Context, spans.Span) {
 	ctx, span := spans.Start(ctx, spans.Options{
 		Name: "step " + t.step.name, Kind: spans.Internal, Parent: t.trace, Root: true, Age: t.age,
@@ -119,7 +120,7 @@ func (t *task) startSpan(ctx context.Context) (context.Context, spans.Span) {
 	return ctx, span
 }
 
-// endSpan ends the span of an attempt.
+// endSpan ends the tracing span of a step's attempt.
 func (t *task) endSpan(span spans.Span, err error) {
 	if err == nil {
 		span.End("")

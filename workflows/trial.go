@@ -8,15 +8,15 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// trial is the input of replayrules.TrialQuery.
+// trial is the input of replayrules.TrialQuery, which asks a worker to test a retry of a run by replaying it.
 type trial struct {
 	Cut      event.Revision   `json:"cut"`
 	Doubtful []event.Revision `json:"doubtful"`
 	Sure     []event.Revision `json:"sure"`
 }
 
-// answerTrial answers replayrules.TrialQuery. It finds how many failures at the end of Doubtful a retry can
-// discard without a divergence.
+// answerTrial answers replayrules.TrialQuery. It finds how many failures at the end of trial.Doubtful a
+// retry of the run can discard, so that the workflow's code still matches the history.
 func (h *host) answerTrial(def *definition, run Run, input json.RawMessage) (json.RawMessage, *Error) {
 	var t trial
 	if err := decode(input, &t); err != nil {
@@ -33,7 +33,8 @@ func (h *host) answerTrial(def *definition, run Run, input json.RawMessage) (jso
 	return mustMarshal(map[string]int{"fit": len(t.Doubtful) - first}), toError(failed)
 }
 
-// replaysWithout replays the history that a retry would make, and reports whether the code agrees with it.
+// replaysWithout replays the history that a retry of the run would make by discarding the given failures,
+// and reports whether the workflow's code agrees with it.
 func (h *host) replaysWithout(def *definition, run Run, cut event.Revision, failures []event.Revision) (bool, error) {
 	now := h.clock.now()
 	retry := event.Recorded{Revision: cut + 1}

@@ -13,7 +13,7 @@ type SignalOf[In any] struct{ name string }
 // NewSignal declares a signal with the given name.
 func NewSignal[In any](name string) SignalOf[In] { return SignalOf[In]{name} }
 
-// Send sends the signal, once, to the last run of an ID.
+// Send sends the signal, once, to the latest run with the ID.
 func (s SignalOf[In]) Send(ctx context.Context, c Client, run string, in In) error {
 	message, err := s.Message(in)
 	if err != nil {
@@ -85,7 +85,7 @@ func (u UpdateOf[In, Out]) Handle(ctx Context, handle func(Context, In) (Out, er
 	HandleUpdate(ctx, u.name, handle, validate)
 }
 
-// ask encodes an input, and decodes the answer to it.
+// ask encodes the input of a query or an update, passes it to the send callback, and decodes the answer.
 func ask[Out, In any](what string, in In, send func([]byte) ([]byte, error)) (Out, error) {
 	var none Out
 	input, err := encodeOutside("input of "+what, in)

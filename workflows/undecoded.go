@@ -5,21 +5,21 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// Code that cannot decode a new value gets an error, and may catch it. But if earlier code has decoded
-// the value, that error would send the run down a path that it never took. Then the run is paused.
+// Code that cannot decode a new value gets an error, and may catch it. But if an earlier deploy of the workflow has
+// decoded the value, that error would send the run down a path that it never took. Then the run is paused.
 //
-// To tell the two cases apart, a call records how many values it could not decode (CallRecord.Undecoded). Older
-// workers and SDKs do not record this count. So a marker in the history (ids.CountsUndecoded) shows from which
-// event on the counts are complete. Before the marker, a decoding error pauses the run only if it leads to work,
-// or to an end, that the history lacks.
+// To tell the two cases apart, the history records how many values the workflow's code could not decode
+// (CallRecord.Undecoded). Older workers and SDKs do not record this count. So a marker in the history
+// (ids.CountsUndecoded) shows from which event on the counts are complete. Before the marker, a decoding
+// error pauses the run only if it leads to work, or to an end, that the history lacks.
 
 const reasonUndecodable = "undecodable history"
 
-// decoding tracks the values that the code could not decode.
+// decoding tracks the values that the workflow's code could not decode.
 type decoding struct {
-	countedFrom event.Revision // revision of the marker ids.CountsUndecoded, or 0 if none was replayed
-	announced   bool           // this machine has already added the marker, if it was needed
-	doubt       *doubt         // the last decoding error that was replayed before countedFrom
+	countedFrom event.Revision // revision from which the history counts all decoding errors (ids.CountsUndecoded), or 0
+	announced   bool           // the marker ids.CountsUndecoded has been added already, if it was needed
+	doubt       *doubt         // the last replayed decoding error from before the history counted such errors
 }
 
 type doubt struct {
@@ -44,26 +44,27 @@ func (m *machine) takeUndecoded(u foreign.Undecoded) {
 	switch {
 	case c.undecoded <= c.wasUndecoded:
 	case c.replays == 0 && (m.run.Advance > 0 || !m.hasPassed()):
-		// The call is new, so the code gets the error. The condition excludes the first call after a retry, which
-		// may repeat a recorded call.
+		// The inputs are new and not replayed, so the workflow's code gets the error. The condition
+		// excludes the first inputs after a retry of the run, which the code may have handled before.
 	case u.Of == foreign.OfUpdate, from != 0 && (c.replays == 0 || c.replays >= from):
-		// Earlier code has decoded this value: the counts are complete here, or the value is an accepted update.
+		// An earlier execution has decoded this value, so pause the run. Either the history counts all
+		// decoding errors here and lacks this error, or the value is an update that was accepted.
 		m.pauseByValue(u.Message)
 	case c.replays != 0:
 		m.decoding.doubt = &doubt{u, m.seq}
 	}
 }
 
-// judgeDoubt is called at the end of a replay. It pauses the run if an uncounted decoding error has led the code
-// away from its history.
+// judgeDoubt is called at the end of a replay. It pauses the run if a decoding error has led the workflow's
+// code away from its history. It covers the older part of a history, which does not record such errors.
 func (m *machine) judgeDoubt() {
 	d := m.decoding.doubt
 	if d == nil {
 		return
 	}
 	fails := m.end != nil && m.endAt == 0 && m.end.Status == Failed
-	// New work after an invalid signal proves nothing. Code often catches that error, and then starts a step that
-	// may not be recorded yet.
+	// New work after an invalid signal does not prove that the workflow's code has left its history. Code
+	// often catches that error, and then starts a step that may not be recorded yet.
 	works := m.end != nil || m.seq > d.seq && d.Of != foreign.OfSignal
 	diverges := m.halt != nil && m.halt.reason == reasonDivergence
 	wentOn := m.replay.matched > d.seq || m.endAt != 0
@@ -78,8 +79,8 @@ func (m *machine) pauseByValue(message string) {
 	m.fail(&fault{reason: reasonUndecodable, details: Note{Reason: e.Message}, err: e})
 }
 
-// announcesCounts reports whether the next advance must carry the marker ids.CountsUndecoded. It returns true at
-// most once.
+// announcesCounts reports whether the run's next commit must carry the marker ids.CountsUndecoded. The marker says that
+// the history counts all decoding errors from there on. announcesCounts returns true at most once.
 func (m *machine) announcesCounts() bool {
 	d := &m.decoding
 	due := !d.announced && d.countedFrom == 0 && m.hashed() && !m.def.olderSDK

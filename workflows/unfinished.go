@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/internal/format/unfinished"
 )
 
-// Unfinished counts the work of one kind and name that a run leaves undone. A run that ends with
-// such work is an unresolved failure, whatever its status.
+// Unfinished counts the work of one kind and name that a run leaves undone. A run that ends with such work
+// is listed for operators as an unresolved failure, whatever its status.
 type Unfinished struct {
 	// Kind is compensation_owed, compensating, compensation_failed, child_failure_unread, step_not_begun, step_failing,
 	// step_failure_unread, child_not_awaited, call_dropped, signal_dropped or cause_compensated. A later release may add kinds.
@@ -47,7 +47,8 @@ func (u Unfinished) String() string {
 	return text
 }
 
-// ForgottenFailures counts the runs of a workflow that retention has deleted while they were unresolved.
+// ForgottenFailures counts the failed runs of a workflow that retention has deleted before anyone resolved
+// their failures.
 type ForgottenFailures struct {
 	Workflow string
 	Runs     uint64

@@ -2,14 +2,14 @@ package workflows
 
 import "slices"
 
-// A run that fails with an expected error is not listed as an unresolved failure. That must not hide the failure
-// of a parallel step, such as a charge whose answer was lost.
+// A run that fails with one of Options.ExpectedErrors is not listed for operators as an unresolved failure.
+// That must not hide the failure of a parallel step, such as a charge whose answer was lost.
 
 // failedSteps records when steps have last failed, in terms of sequence numbers. 0 means that there was no such
 // failure.
 type failedSteps struct {
 	expected uint64 // the number of the last step that has failed with an expected error
-	other    uint64 // the number of the run's last call when a step failed in another way
+	other    uint64 // the number of the run's latest operation when a step failed in another way
 }
 
 func (m *machine) expects(err *Error) bool {
@@ -27,7 +27,8 @@ func (m *machine) noteStepError(o *op, err error) {
 	}
 }
 
-// hasOtherFailure reports whether a step still fails, or has failed since the code called the step with the expected error.
+// hasOtherFailure reports whether a step still fails, or has failed since the workflow's code called the
+// step that failed with one of Options.ExpectedErrors.
 func (m *machine) hasOtherFailure() bool {
 	for _, o := range m.ops {
 		if o.kind == opStep && o.hasFailedAttempt() {

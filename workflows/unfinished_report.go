@@ -12,18 +12,19 @@ import (
 	"github.com/edri-io/edri/internal/worker/foreign"
 )
 
-// A run can be terminated without a worker. So each advance reports what the run leaves undone if it ends now.
-// The report is not part of the history, and a replay makes it again.
+// A run can be terminated without a worker. So each commit of the run's progress reports what the run
+// leaves undone if it ends now. The report is not part of the history, and a replay makes it again.
 
-// maxUnfinishedNames is how many names of one kind a report has. The others are counted without a name.
+// maxUnfinishedNames is how many names a report of unfinished work lists for each kind of work. Further
+// work is counted without a name.
 const maxUnfinishedNames = 4
 
 // unfinishedWork tracks the work that the run would leave undone if it ended now.
 type unfinishedWork struct {
 	counts   map[workName]int        // counts compensations and unread failures
 	names    []string                // the compensation names that an SDK has reported
-	failures map[uint64]*callFailure // the failures of foreign code's ops, by sequence number
-	recorded []callID                // the calls that the replayed history records after its last reset
+	failures map[uint64]*callFailure // failed operations of code in another language, by sequence number
+	recorded []callID                // the steps and other calls that the replayed history records after its last reset
 	made     []uint64                // the numbers of the calls that the code has made
 	steps    failedSteps
 }
@@ -51,7 +52,7 @@ func (u *unfinishedWork) add(kind, name string, n int) {
 	}
 }
 
-// noteChildFailure counts the failure of a child as unread.
+// noteChildFailure counts the failure of a child run as unfinished work, until the parent's code reads the error.
 func (m *machine) noteChildFailure(o *op, status Status, err *Error) {
 	if status != Failed && status != TimedOut {
 		return
@@ -63,11 +64,11 @@ func (m *machine) noteChildFailure(o *op, status Status, err *Error) {
 	m.noteFailure(o, unfinished.ChildFailureUnread, err)
 }
 
-// seesReads reports whether the machine knows which results the code has awaited and read. Older SDKs do not
-// report this.
+// seesReads reports whether the worker knows which results the workflow's code has awaited and read. Older
+// SDKs do not report this.
 func (m *machine) seesReads() bool { return m.code == nil || m.def.reportsUnfinished }
 
-// noteFailure counts the failure of an op as unread.
+// noteFailure counts the failure of an operation as unfinished work, until the workflow's code reads the error.
 func (m *machine) noteFailure(o *op, kind string, err error) {
 	if !m.seesReads() {
 		return
@@ -84,7 +85,8 @@ func (m *machine) noteFailure(o *op, kind string, err error) {
 	u.failures[o.seq] = f
 }
 
-// setRead marks a failure as read or unread. f may be nil.
+// setRead records whether the workflow's code has read a failure, and updates the count of unread failures.
+// f may be nil.
 func (u *unfinishedWork) setRead(f *callFailure, read bool) {
 	if f == nil || f.unread != read {
 		return
@@ -97,16 +99,17 @@ func (u *unfinishedWork) setRead(f *callFailure, read bool) {
 	}
 }
 
-// readError notes that Go code has read the error of an op.
+// readError notes that Go code has read the error of an operation.
 func (o *op) readError() {
 	if o.failure != nil && !o.m.co.current.readOnly {
 		o.m.co.current.lastRead = o.failure
 		o.m.unfinished.setRead(o.failure, true)
-		o.m.co.leaveIfAbandoned() // the worker reports the count even if the code gets stuck next
+		o.m.co.leaveIfAbandoned() // the worker reports unread failures even if the code gets stuck next
 	}
 }
 
-// passOn makes a failure unread again if a coroutine returns it, until the code reads the coroutine's result.
+// passOn is called when a coroutine returns an error. If that error is the failure of a step or a child,
+// the failure counts as unread again until the workflow's code reads the coroutine's result.
 func (u *unfinishedWork) passOn(coroutine *op, err error) {
 	if f := coroutine.m.co.current.lastRead; f != nil && errors.Is(err, f.err) {
 		coroutine.failure = f
@@ -144,7 +147,7 @@ func (u *unfinishedWork) boundedName(name string) string {
 	return name
 }
 
-// reportUnfinished adds the unfinished work to an advance.
+// reportUnfinished adds to the run's next commit a list of the work that the run leaves undone if it ends now.
 func (r *live) reportUnfinished(a *Advance) {
 	if r.run.Feature < feature.KeepFailures {
 		return
@@ -195,7 +198,8 @@ func (r *live) reportOpenCalls(report *unfinishedWork, succeeds bool) {
 	}
 }
 
-// isForgottenChild reports whether the run's end terminates an open child that the code has neither awaited nor canceled.
+// isForgottenChild reports whether the run's end terminates an open child that the workflow's code has
+// neither awaited nor canceled.
 func (o *op) isForgottenChild() bool {
 	return o.m.seesReads() && !o.awaited && !o.canceled && o.scope.err == nil && o.onClose() == CloseTerminate
 }
@@ -209,8 +213,8 @@ func (r *live) hasBegun(o *op) bool {
 	return slices.ContainsFunc(r.results, isOwn) || slices.ContainsFunc(r.front, func(p pending) bool { return isOwn(p.result) })
 }
 
-// droppedCalls counts the recorded calls that the current code has not made. It skips the code's reaction to a
-// retried failure, which the retry drops on purpose.
+// droppedCalls counts the recorded calls, such as steps, that the current code has not made. It skips the
+// code's reaction to a retried failure, which the retry drops on purpose.
 func (m *machine) droppedCalls() int {
 	u := &m.unfinished
 	if len(u.recorded) == 0 || !m.hashed() {
@@ -228,7 +232,8 @@ func (m *machine) droppedCalls() int {
 	return len(dropped)
 }
 
-// items returns the counts, sorted by kind and name. It merges the names beyond maxUnfinishedNames into one item.
+// items returns the counts of unfinished work, sorted by kind and name. It merges the names beyond
+// maxUnfinishedNames into one item.
 func (u *unfinishedWork) items() (items []Unfinished) {
 	var all []Unfinished
 	for w, n := range u.counts {

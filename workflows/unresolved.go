@@ -6,7 +6,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// FailureState is the state of a run that has an unresolved failure.
+// FailureState is the state of a run with an unresolved failure, which is a failure that nobody has dealt with yet.
 type FailureState string
 
 // The states of unresolved failures.
@@ -15,7 +15,7 @@ const (
 	FailureTimedOut FailureState = "timed_out"
 	FailurePaused   FailureState = "paused"   // paused by a fault in the code, or by a step without attempts left
 	FailureRetrying FailureState = "retrying" // a step has failed, and gets another attempt
-	// FailureUnfinished is an ended run that counts only because of its Unfinished work.
+	// FailureUnfinished is an ended run that counts as a failure only because of its Unfinished work.
 	FailureUnfinished FailureState = "unfinished"
 )
 
@@ -55,13 +55,14 @@ type FailureCount struct {
 // BulkRepair asks the leader to retry or dismiss the unresolved failures that a workflow has now.
 type BulkRepair struct {
 	Workflow string `json:"workflow"`
-	Group    string `json:"group,omitempty"` // the id of a failure group; empty: all groups
+	Group    string `json:"group,omitempty"` // id of a group of failures with one state and cause; empty: all groups
 	Dismiss  bool   `json:"dismiss"`
-	// Accept has the accepted risks. The repair skips a run that has any other risk.
+	// Accept has the risks that the operator accepts, such as repeated work. The repair skips a run that
+	// has any other risk.
 	Accept Risks `json:"accept,omitempty"`
 }
 
-// Covers reports whether the repair can change a run in a state.
+// Covers reports whether the repair can change a run whose failure is in the state s.
 func (b BulkRepair) Covers(s FailureState) bool {
 	if b.Dismiss {
 		return s.Ended()
@@ -69,7 +70,7 @@ func (b BulkRepair) Covers(s FailureState) bool {
 	return s != "" && s != FailureTimedOut && s != FailureUnfinished
 }
 
-// BulkState says whether a bulk repair goes on.
+// BulkState says whether a bulk repair (the retry or dismissal of many failed runs) is still in progress.
 type BulkState string
 
 // The states of a bulk repair.
@@ -80,7 +81,7 @@ const (
 	BulkDenied   BulkState = "denied" // the person who started the repair lacks a permission
 )
 
-// BulkProgress says how far a bulk repair has come.
+// BulkProgress says how far a bulk repair (the retry or dismissal of many failed runs) has come.
 type BulkProgress struct {
 	BulkRepair
 	Number    uint64    `json:"number,string"`

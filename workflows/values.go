@@ -29,8 +29,8 @@ func checkOutside(what string, v any, reader lossless.Reader) error {
 	return nil
 }
 
-// refusedResult is the error of a step that may have had effects, and whose result cannot be sent. It pauses the
-// run, since the code would not compensate a step that has failed. The next attempt has the same effect id.
+// refusedResult is the error of a step that may have had effects, and whose result cannot be sent. It pauses the run,
+// since the workflow's code would not compensate a step that has failed. The next attempt has the same effect id.
 type refusedResult struct{ error }
 
 // encodeResult encodes a step's result. ctx is the context of the attempt.
@@ -57,7 +57,8 @@ func (t *task) checkSent(what string, v any, reader lossless.Reader) error {
 	return nil
 }
 
-// encodeSent is encode for a value that the run's code sends.
+// encodeSent encodes a value that the run's code sends, such as a child's input. It also checks that the
+// JSON loses no data; see mustArrive.
 func (m *machine) encodeSent(what string, v any, reader lossless.Reader) (json.RawMessage, error) {
 	m.co.leaveIfAbandoned()
 	data, err := encode(what, v)
@@ -68,8 +69,9 @@ func (m *machine) encodeSent(what string, v any, reader lossless.Reader) (json.R
 	return data, err
 }
 
-// mustArrive panics, and so pauses the run, if lossless.Admit refuses a value. A deploy can then fix the code. It
-// cannot return an error instead, because a replay skips the check and must take the same path.
+// mustArrive panics, and so pauses the run, if lossless.Admit refuses a value whose JSON would lose data. A
+// deploy can then fix the workflow's code. mustArrive cannot return an error instead, because a replay
+// skips the check and must take the same path.
 func (m *machine) mustArrive(what string, v any, reader lossless.Reader) {
 	if m.code != nil || m.run.Rules < replayrules.Lossless || m.replay.expects() || m.hasPassed() {
 		return
@@ -82,8 +84,8 @@ func (m *machine) mustArrive(what string, v any, reader lossless.Reader) {
 	}
 }
 
-// eventData encodes an event's data before managers.Effects gets it. Effects would check the value even in a
-// replay, which must skip that check.
+// eventData encodes an event's data before managers.Effects gets it. Effects would check the value for data
+// loss even in a replay, which must skip that check.
 func (m *machine) eventData(typ string, data any) any {
 	switch data.(type) {
 	case nil, []byte, json.RawMessage:

@@ -8,8 +8,9 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// AdvanceCommit converts an edri.v1.Advancing to a commit, which has the advance first and then its effects. It
-// also returns an Advanced with the numbers of the run and of the advance.
+// AdvanceCommit converts a worker's edri.v1.Advancing message to a commit. The commit has the run's
+// progress (the advance) first, and then a step's effects. AdvanceCommit also returns an Advanced with the
+// numbers of the run and of the advance.
 func AdvanceCommit(b []byte) (commit []byte, of workflows.Advanced, err error) {
 	advance, effects, err := splitAdvancing(b)
 	if err != nil {
@@ -22,8 +23,8 @@ func AdvanceCommit(b []byte) (commit []byte, of workflows.Advanced, err error) {
 	return append(wire.AppendOp(commit, ops.AdvanceRun, advance, nil), effects...), of, nil
 }
 
-// splitAdvancing splits an edri.v1.Advancing into its advance and its effects. The effects are encoded as
-// operations of a commit.
+// splitAdvancing splits an edri.v1.Advancing into the run's progress (the advance) and a step's effects.
+// The effects are encoded as operations of a commit.
 func splitAdvancing(b []byte) (advance, effects []byte, err error) {
 	f := intwire.Walk(b)
 	for f.Next() {
@@ -54,8 +55,8 @@ func nameOfAdvance(b []byte) (of workflows.Advanced, err error) {
 	return of, f.Err()
 }
 
-// SetOutcome stores the outcome of an advance's commit in an Advanced. refused is the error if the commit was not
-// executed. Otherwise result is its edri.v1.CommitResult.
+// SetOutcome fills in the answer to a worker that has asked to commit a run's progress. The argument refused is the
+// error if the commit was not executed. Otherwise the argument result is the commit's edri.v1.CommitResult.
 func SetOutcome(of *workflows.Advanced, result []byte, refused *event.Error) {
 	of.Err = whyNoAdvance(refused)
 	if refused == nil {
@@ -63,7 +64,8 @@ func SetOutcome(of *workflows.Advanced, result []byte, refused *event.Error) {
 	}
 }
 
-// resultOfAdvance reads the result of a commit whose first operation is an advance.
+// resultOfAdvance reads the result of a commit whose first operation records a run's progress. It returns
+// the history's new revision, or the error.
 func resultOfAdvance(result []byte) (event.Revision, *event.Error) {
 	var r wire.CommitResult
 	if err := r.Decode(result); err != nil {
@@ -82,8 +84,8 @@ func resultOfAdvance(result []byte) (event.Revision, *event.Error) {
 	return 0, whyNoAdvance(failed)
 }
 
-// whyNoAdvance returns the error of the first failed operation in an advance's commit. So an error of the advance
-// itself takes precedence over errors of its effects.
+// whyNoAdvance returns the error of the first failed operation in a commit of a run's progress. So an error
+// about the run itself takes precedence over errors of a step's effects.
 func whyNoAdvance(failed *event.Error) *event.Error {
 	if failed != nil && len(failed.Violations) > 0 {
 		return failed.Violations[0].Err

@@ -98,7 +98,7 @@ func encodeRunChange(c *managers.RunChange) ([]byte, error) {
 	return EncodeOp(ops.StartRun, m)
 }
 
-// WithID gives the event an id if it has none, so that it may be sent again.
+// WithID gives the event an id if it has none, so that the cluster detects a duplicate if the event is sent again.
 func WithID(e event.Event) (event.Event, error) {
 	if e.ID != "" {
 		return e, nil
@@ -130,7 +130,8 @@ func EncodeAppend(stream string, expected event.Expected, e *event.Event) ([]byt
 	if *scratch, err = event.AppendValid((*scratch)[:0], e); err != nil {
 		return nil, err
 	}
-	// overhead is an upper bound for the protobuf tags and lengths of op, append, stream, expected and event.
+	// overhead is an upper bound for the protobuf tags and lengths of the fields "op", "append", "stream",
+	// "expected" and "event".
 	const overhead = 6 * 8
 	encoded := make([]byte, 0, len(*scratch)+len(stream)+overhead)
 	encoded = wire.AppendAppendOp(encoded, stream, int64(expected), *scratch)
@@ -140,7 +141,7 @@ func EncodeAppend(stream string, expected event.Expected, e *event.Event) ([]byt
 	return encoded, nil
 }
 
-// EncodeStreamCheck returns the operation check_stream.
+// EncodeStreamCheck encodes the operation check_stream, which requires that a stream exists or is at a revision.
 func EncodeStreamCheck(check managers.StreamCheck) ([]byte, error) {
 	if err := event.CheckStream("stream", check.Stream); err != nil {
 		return nil, err
@@ -162,7 +163,7 @@ var scratches = sync.Pool{New: func() any { return new([]byte) }}
 
 const maxScratch = 64 << 10
 
-// PutKey returns the message of a change that puts a key.
+// PutKey converts a change that sets a key's value to its protobuf message.
 func PutKey(k *managers.KeyChange) *edriv1.PutKey {
 	m := &edriv1.PutKey{
 		Bucket: k.Bucket, Key: k.Key, Value: k.Value, ContentType: k.ContentType, Revision: (*uint64)(k.Expected),

@@ -7,12 +7,13 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// maxFrame limits the bytes in a frame to a worker. A larger item gets a frame of its own. The worker can still
-// read it, because an item is never larger than one event plus a run's first event.
+// maxFrame limits the bytes in a frame to a worker. A larger message gets a frame of its own. The worker
+// can still read it, because a message is never larger than one event plus a run's first event.
 const maxFrame = 1 << 20
 
-// Frames encodes messages into frames, and calls send for each frame. The first frame has the cluster's time.
-// Frames uses spare as its buffer, and returns the buffer for reuse. send must not keep a frame.
+// Frames encodes messages into frames, and calls the send callback for each frame. The first frame has the
+// cluster's time. Frames uses the argument spare as its buffer, and returns the buffer for reuse. The
+// callback must not keep a frame.
 func Frames(spare []byte, messages []workflows.Message, now int64, send func(frame []byte) error) ([]byte, error) {
 	frame := intwire.AppendUint(spare[:0], 2, uint64(now))
 	var item []byte
@@ -33,8 +34,8 @@ func Frames(spare []byte, messages []workflows.Message, now int64, send func(fra
 	return frame, send(frame)
 }
 
-// splitEntries splits a message whose entries do not fit into one frame, because a worker limits the size of the
-// frames that it reads. rest has the remaining entries, and is nil if all entries fit.
+// splitEntries splits a message whose entries (inputs for a run) do not fit into one frame, because a worker limits the
+// size of the frames that it reads. The result rest has the remaining entries, and is nil if all entries fit.
 func splitEntries(m *workflows.Message) (first workflows.Message, rest *workflows.Message) {
 	first = *m
 	var number uint64
@@ -119,7 +120,7 @@ func appendRunState(dst []byte, r *workflows.Run) []byte {
 	return intwire.AppendUint(intwire.AppendUint(dst, 10, uint64(r.Feature)), 11, uint64(r.Rules))
 }
 
-// appendRunEntries appends entries as a field.
+// appendRunEntries encodes a run's inbox entries as a repeated protobuf field with the given number.
 func appendRunEntries(dst []byte, list []workflows.Entry, field uint32) []byte {
 	for i := range list {
 		e := &list[i]

@@ -66,7 +66,7 @@ func EncodeReply(r workflows.Reply) ([]byte, error) {
 	return wire.AppendMessage(b, 5, advance), err
 }
 
-// EncodeAdvance returns an advance with its effects as an edri.v1.Advancing.
+// EncodeAdvance encodes one commit of a run's progress, with a step's effects, as an edri.v1.Advancing.
 func EncodeAdvance(a *workflows.Advance) ([]byte, error) {
 	m, err := advanceMessage(a)
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// StartMessage converts a start to its protobuf message. It returns the error invalid for an unknown policy.
+// StartMessage converts the start of a run to its protobuf message. It returns the error code "invalid" for
+// an unknown policy.
 func StartMessage(s workflows.Start) (*edriv1.StartRun, error) {
 	if err := s.CheckPassSignal(); err != nil {
 		return nil, err
@@ -18,8 +19,8 @@ func StartMessage(s workflows.Start) (*edriv1.StartRun, error) {
 	return startMessage(s)
 }
 
-// startMessage is like StartMessage, but allows PassSignal together with a cause. That is safe for a worker,
-// which gives each spawn and effect a unique cause.
+// startMessage is like StartMessage, but allows PassSignal together with Start.Cause. That is safe for a
+// worker, which gives each run that it starts a unique cause.
 func startMessage(s workflows.Start) (*edriv1.StartRun, error) {
 	m := &edriv1.StartRun{
 		Id: s.ID, Type: s.Type, Version: s.Version, Input: string(s.Input), Delay: int64(s.Delay), Timeout: int64(s.Timeout),
@@ -75,9 +76,9 @@ func StartOf(m *edriv1.StartRun) (workflows.Start, error) {
 	return s, nil
 }
 
-// ResetMessage returns the reset operation that nodes execute. through is the last revision that the caller has
-// read. signals are the signals up to that revision that the new run receives again. children has the outcomes of
-// the children that are not started again.
+// ResetMessage returns the reset operation that nodes execute. The argument through is the last revision
+// that the caller has read. The argument signals has the signals up to that revision that the new run
+// receives again. The argument children has the outcomes of the children that are not started again.
 func ResetMessage(m *edriv1.ResetRun, number uint64, through event.Revision, signals []workflows.Signal, children []string) *edriv1.ResetRun {
 	op := &edriv1.ResetRun{
 		Children: children,

@@ -7,8 +7,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine"
 )
 
-// Attributes returns the attributes of the last run of an id, each with the Go type that it was
-// set with.
+// Attributes returns the search attributes of the latest run with the id, each with the Go type that it was set with.
 func (c *Cluster) Attributes(id string) map[string]any {
 	v := c.state.View()
 	defer v.Close()

@@ -31,8 +31,8 @@ type Cluster struct {
 	engine *engine.Engine
 	node   *node
 
-	// mu is held while entries are applied and the leader's loops run. So when a call returns, the cluster has
-	// nothing left to do until alarm fires.
+	// mu is held while log entries are applied and the leader's loops run. So when a call returns, the
+	// cluster has nothing left to do until the timer in the field alarm fires.
 	mu       sync.Mutex
 	index    uint64 // index of the last log entry
 	epoch    event.Epoch
@@ -44,7 +44,7 @@ type Cluster struct {
 	onAdv    func(*workflows.Advance) Fate
 	onLoss   func()            // stops the worker that Test has started; may be nil
 	lastID   uint64            // the number in the last generated run ID
-	advanced map[uint64]uint64 // the last advance of each run
+	advanced map[uint64]uint64 // the number of each run's last commit of progress
 	handlers map[string]Handler
 	handled  event.Position // requests up to this position were given to the handlers
 	bucketed bool           // the test creates its buckets itself
@@ -93,7 +93,7 @@ func (c *Cluster) leadLocked() {
 	c.settleLocked()
 }
 
-// Define registers a definition.
+// Define registers a workflow's definition.
 func (c *Cluster) Define(ctx context.Context, d workflows.Definition) error {
 	m, err := wire.DefinitionMessage(d)
 	if err != nil {

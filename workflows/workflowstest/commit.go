@@ -15,7 +15,8 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// heldBackTimeout is how long commit retries while the leader holds back signals for a run that is about to end.
+// heldBackTimeout is how long Cluster.commit retries while the leader holds back signals for a run that is
+// about to end.
 const heldBackTimeout = 5 * time.Second
 
 // execute executes a message as the one operation of a commit, as a node's API does.
@@ -53,8 +54,8 @@ func (c *Cluster) commit(ctx context.Context, encoded []byte) (wire.OpResult, er
 	}
 }
 
-// commitLocked checks an edri.v1.Commit as a node does, executes it and returns its result. An
-// error says that it was not executed.
+// commitLocked checks an edri.v1.Commit as a node does, executes it and returns its result. An error says
+// that the commit was not executed.
 func (c *Cluster) commitLocked(b []byte) ([]byte, *event.Error) {
 	info, err := c.mux.CheckCommit(b, event.DefaultLimits())
 	if err != nil {

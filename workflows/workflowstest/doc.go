@@ -21,6 +21,6 @@
 // Unlike a node, Cluster creates a bucket as soon as a step uses it. It stops doing so once the
 // test calls [Cluster.CreateBucket].
 //
-// Cluster can lose workers and answers, and refuse advances: see [Cluster.OnAdvance] and
+// Cluster can lose workers and answers, and refuse commits of a run's progress: see [Cluster.OnAdvance] and
 // [Cluster.LoseWorkers].
 package workflowstest

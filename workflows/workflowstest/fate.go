@@ -8,25 +8,26 @@ import (
 	"github.com/edri-io/edri/workflows/wire"
 )
 
-// Fate says which failure a test injects into an advance.
+// Fate says which failure a test injects into an advance, which is one commit of a run's progress.
 type Fate struct {
-	// Refuse, if not nil, makes the advance fail with this error, without effect.
+	// Refuse, if not nil, makes the worker's commit fail with this error, without effect.
 	Refuse *event.Error
 	// LoseAnswer tells the worker that the outcome is unknown.
 	LoseAnswer bool
-	// LoseBefore loses all workers before the advance is committed, so it has no effect. LoseAfter
-	// loses them after the commit.
+	// LoseBefore simulates a crash of all workers before the commit, so the commit has no effect. LoseAfter
+	// simulates the crash after the commit.
 	LoseBefore, LoseAfter bool
 }
 
-// OnAdvance makes f decide the Fate of each advance. f is called with the cluster locked.
+// OnAdvance makes f decide which failure to inject into each advance (a commit of a run's progress). f is
+// called with the cluster locked.
 func (c *Cluster) OnAdvance(f func(*workflows.Advance) Fate) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.onAdv = f
 }
 
-// advanceLocked commits an advance and answers the worker, with any failure that OnAdvance injects.
+// advanceLocked commits a run's progress and answers the worker, with any failure that OnAdvance injects.
 func (c *Cluster) advanceLocked(s *workerSession, a *workflows.Advance) {
 	var fate Fate
 	if c.onAdv != nil {
@@ -50,7 +51,7 @@ func (c *Cluster) advanceLocked(s *workerSession, a *workflows.Advance) {
 	s.Advanced(told)
 }
 
-// commitAdvanceLocked encodes and commits an advance in the same way as a real client and node do.
+// commitAdvanceLocked encodes and commits a run's progress in the same way as a real client and node do.
 func (c *Cluster) commitAdvanceLocked(a *workflows.Advance) workflows.Advanced {
 	told := workflows.Advanced{Number: a.Number, Advance: a.Advance}
 	b, err := wire.EncodeAdvance(a)
@@ -81,7 +82,7 @@ func (c *Cluster) commitAdvanceLocked(a *workflows.Advance) workflows.Advanced {
 	result, refused := c.commitLocked(commit)
 	wire.SetOutcome(&told, result, refused)
 	if told.Err == nil {
-		c.advanced[a.Number] = max(c.advanced[a.Number], a.Advance) // it may have been sent twice
+		c.advanced[a.Number] = max(c.advanced[a.Number], a.Advance) // the commit may have been sent twice
 	}
 	return told
 }

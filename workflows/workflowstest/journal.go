@@ -18,7 +18,7 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// Handler answers the requests of a type. An error becomes a problem with status 500.
+// Handler answers the requests of a type. An error becomes an error response (RFC 9457) with status 500.
 type Handler func(request event.Event) (data any, err error)
 
 // Handle makes h answer the requests of a type, including those that are already waiting. Each call
@@ -162,7 +162,7 @@ func (c *Cluster) mustRead(q log.Query) []event.Recorded {
 	return found
 }
 
-// Recorded returns the history of a run by number.
+// Recorded returns the history of the run with the given number.
 func (c *Cluster) Recorded(number uint64) []event.Recorded {
 	v := c.state.View()
 	defer v.Close()

@@ -15,9 +15,9 @@ import (
 	"github.com/edri-io/edri/workflows/wire"
 )
 
-// CreateBucket makes a bucket. From the first call on, changes of keys in buckets that do not exist
-// fail, as they do in a real cluster. Before that the cluster makes each bucket that a step names,
-// so that small tests need not.
+// CreateBucket makes a bucket. From the first call on, changes of keys in buckets that do not exist fail,
+// as they do in a real cluster. Before that the cluster makes each bucket that a step names, so that small
+// tests need not create buckets.
 func (c *Cluster) CreateBucket(name string) error {
 	c.mu.Lock()
 	c.bucketed = true

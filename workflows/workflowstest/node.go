@@ -26,7 +26,7 @@ var (
 	_ timers.Cluster = (*node)(nil)
 )
 
-// proposal is an operation that a loop has enqueued.
+// proposal is an operation that one of the leader's background loops has queued for execution.
 type proposal struct {
 	commit []byte
 	done   func(*event.Error)
@@ -37,8 +37,8 @@ func (n *node) Now() int64 { return time.Now().UnixNano() }
 
 func (n *node) View() *core.View { return n.cluster.state.View() }
 
-// Enqueue queues an operation for settleLocked. It cannot execute it at once, because the caller may hold locks
-// that done needs.
+// Enqueue queues an operation for settleLocked. It cannot execute the operation at once, because the caller
+// may hold locks that the done callback needs.
 func (n *node) Enqueue(op uint32, body []byte, done func(*event.Error)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -61,7 +61,7 @@ func (n *node) Propose(_ context.Context, op uint32, body []byte) error {
 	return nil
 }
 
-// WhenApplied calls do at once, because this cluster applies each commit before it acknowledges it.
+// WhenApplied calls the do callback at once, because this cluster applies each commit before it acknowledges it.
 func (n *node) WhenApplied(do func()) { do() }
 
 // Applied returns nil. Only loops with their own goroutines need this channel.
@@ -73,7 +73,8 @@ func (n *node) Alarm(string, string) {}
 // ClearAlarms does nothing, because this cluster shows no alarms.
 func (n *node) ClearAlarms(string, []string) {}
 
-// applyLocked executes a sealed commit as an entry of its own, and returns its result.
+// applyLocked executes a commit that is ready for the log (see core.SealCommit) as a log entry of its own,
+// and returns its result.
 func (c *Cluster) applyLocked(commit []byte) []byte {
 	now := c.node.Now()
 	header := core.EntryHeader{Feature: core.FeatureLevel, Epoch: c.epoch, Now: now, Stamp: now}

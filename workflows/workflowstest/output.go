@@ -18,7 +18,8 @@ func (c *Cluster) AppendOutput(_ context.Context, stream string, e event.Event) 
 	return err
 }
 
-// Output returns the parts that a reader of the latest run with this id would have received so far.
+// Output returns the step output (see workflows.Output) that a reader of the latest run with this id would
+// have received so far.
 func (c *Cluster) Output(id string) (all []workflows.OutputPart, err error) {
 	reader, err := runoutput.NewReader(0, "", func(number uint64) (runoutput.Run, error) {
 		v := c.state.View()

@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// histories returns the histories of all runs that have made calls.
+// histories returns the histories of all runs that have recorded a call, such as a step or a request.
 func (c *Cluster) histories() (all [][]event.Recorded) {
 	numbers, _ := c.Runs()
 	for _, number := range numbers {
@@ -23,7 +23,7 @@ func (c *Cluster) histories() (all [][]event.Recorded) {
 	return all
 }
 
-// compareInputs replays histories, and returns the first difference in a call's input.
+// compareInputs replays histories, and returns the first difference in the input of a step or another call.
 func compareInputs(histories [][]event.Recorded, flows []workflows.Defined) error {
 	for _, history := range histories {
 		code := codeOf(history, flows)
@@ -44,7 +44,7 @@ func hasCalls(e event.Recorded) bool {
 	return false
 }
 
-// codeOf returns the workflow version with which a history began, or nil if it is not in flows.
+// codeOf returns the workflow version with which a history began, or nil if it is not in the argument flows.
 func codeOf(history []event.Recorded, flows []workflows.Defined) workflows.Defined {
 	type named interface {
 		Name() string

@@ -50,9 +50,9 @@ func (c *Cluster) Retry(id string) error {
 	return c.RetryFailed(id, nil, nil)
 }
 
-// RetryFailed is Retry for a failed or blocked run with work that may have taken effect, such as a step that runs at
-// most once. Name that work by a step's name or a child's ID. Work in repeat runs again. Work in results
-// does not, and has that JSON as its result.
+// RetryFailed is Retry for a failed or blocked run with work that may have taken effect, such as a step
+// that runs at most once. Name that work by a step's name or a child's ID. Work in the argument repeat runs
+// again. Work in the argument results does not run again, and gets the given JSON as its result.
 func (c *Cluster) RetryFailed(id string, repeat []string, results map[string]string) error {
 	next, err := c.repair(func() (engine.Plan, error) {
 		return c.engine.PlanRetry(context.Background(), c.state.View, engine.Retry{Run: id, Repeat: repeat, Results: results})
@@ -127,9 +127,9 @@ func (c *Cluster) Resume(id string) error {
 	return err
 }
 
-// Reset replaces the latest run with the id by a new run, and returns the new number. The new run
-// keeps the history up to and including revision, and receives later signals again. A revision at
-// which the code has ended is invalid. It accepts all risks.
+// Reset replaces the latest run with the id by a new run, and returns the new number. The new run keeps the
+// history up to and including the given revision, and receives later signals again. A revision at which the
+// workflow's code has ended is invalid. Reset accepts all risks, such as repeated work.
 func (c *Cluster) Reset(id string, revision event.Revision) (number uint64, err error) {
 	return c.repair(func() (engine.Plan, error) {
 		v := c.state.View()

@@ -15,7 +15,7 @@ type workerSession struct {
 	*engine.Session
 	c     *Cluster
 	ended chan struct{}
-	over  bool // true once ended is closed; guarded by c.mu
+	over  bool // true once the channel ended is closed; guarded by c.mu
 }
 
 // Work begins a session, which lasts until ctx ends.
@@ -115,7 +115,7 @@ func (c *Cluster) LoseWorkers() {
 }
 
 func (c *Cluster) loseAllLocked() {
-	c.settleLocked() // let the leader see the latest advances first
+	c.settleLocked() // let the leader see the latest commits first
 	for _, s := range slices.Clone(c.sessions) {
 		s.endLocked()
 		c.leader.Lose(s.Session)
@@ -143,7 +143,7 @@ func (c *Cluster) StealFrom(id string) {
 	c.withRun(id, func(number uint64) error { return c.leader.Steal(number) })
 }
 
-// Drain asks the worker of a run to give it back.
+// Drain asks the worker of a run to return the run to the leader.
 func (c *Cluster) Drain(id string) {
 	c.withRun(id, func(number uint64) error {
 		c.leader.Drain(number)
@@ -151,7 +151,7 @@ func (c *Cluster) Drain(id string) {
 	})
 }
 
-// withRun calls do with the number of the latest run with the id, if there is one.
+// withRun calls the do callback with the number of the latest run with the id, if there is one.
 func (c *Cluster) withRun(id string, do func(number uint64) error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -26,7 +26,7 @@ func (c *Cluster) Start(s workflows.Start) (number uint64, err error) {
 	return run.Number, err
 }
 
-// named gives the start a default ID if it has none.
+// named returns s with a default run ID, if s has no ID.
 func (c *Cluster) named(s workflows.Start) workflows.Start {
 	if s.ID == "" {
 		c.mu.Lock()
@@ -63,8 +63,8 @@ func (c *Cluster) StartScheduled(s workflows.Start, at time.Time) (number uint64
 	return r.Number, err
 }
 
-// startScheduled is an operation that only this test cluster has. Its body is the scheduled time in 8 bytes,
-// followed by an edri.v1.StartRun.
+// startScheduled is an operation that only this test cluster has. The stored layout is: the scheduled time
+// in 8 bytes, followed by an edri.v1.StartRun.
 const startScheduled = ops.MachineLast
 
 type scheduledStart struct {

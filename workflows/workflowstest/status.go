@@ -60,7 +60,7 @@ func (c *Cluster) await(ctx context.Context, run workflows.RunID) (engine.Outcom
 	return o, err
 }
 
-// Advances returns how many advances were committed.
+// Advances returns how many commits of progress the workers have made, for all runs together.
 func (c *Cluster) Advances() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -30,7 +30,7 @@ type Harness struct {
 	Reset             func(ctx context.Context, id string, to event.Revision) error
 	// Complete sets the JSON result of an open step in the latest run with the id.
 	Complete func(ctx context.Context, id, step, result string) error
-	// Append appends an event to a stream, and Read returns all events of one.
+	// Append appends an event to a stream, and Read returns all events of a stream.
 	Append func(ctx context.Context, stream string, e event.Event) error
 	Read   func(ctx context.Context, stream string) ([]event.Recorded, error)
 	// CreateBucket makes a bucket of keys.
@@ -60,8 +60,8 @@ func (c *Cluster) Harness() Harness {
 	}
 }
 
-// Run tests that a cluster gives the answers on which programs and their tests rely. The test
-// cluster and a real node must both pass. open returns an empty cluster.
+// Run tests that a cluster gives the answers on which programs and their tests rely. The test cluster and a
+// real node must both pass. The open callback returns an empty cluster.
 func Run(t *testing.T, open func(t *testing.T) Harness) {
 	h := open(t)
 	ctx := t.Context()
@@ -129,7 +129,7 @@ func (s *scene) tell(answer string, err error) string {
 
 var runNumber = regexp.MustCompile(`ID/[0-9]+`)
 
-// start starts a run of a workflow with the scene's id.
+// start starts a run of a workflow, with the test case's run id.
 func (s *scene) start(flow, input string) error {
 	_, err := s.begin(workflows.Start{Type: flow, Input: []byte(input)})
 	return err
@@ -190,7 +190,7 @@ func (s *scene) run(flow, input string) (string, error) {
 	return s.end()
 }
 
-// then returns a test case that calls do after a run of the workflow "echo" has ended.
+// then returns a test case that calls the do callback after a run of the workflow "echo" has ended.
 func then(do func(s *scene) error) func(*scene) (string, error) {
 	return func(s *scene) (string, error) {
 		if _, err := s.run("echo", `"x"`); err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine"
 )
 
-// Hooks are the parts of a cluster in memory that users' tests do not need.
+// Hooks gives the simulator the internals of an in-memory test cluster. Users' tests do not need them.
 type Hooks struct {
 	Engine *engine.Engine
 	Node   engine.Node
@@ -18,10 +18,11 @@ type Hooks struct {
 	Execute func(ctx context.Context, op int32, body []byte) error
 	// Settle lets the leader do the work that calls of Engine and Node have left for it.
 	Settle func()
-	// Restore replaces the state of an unused cluster with the result of some entries, in a new epoch. The
-	// cluster then keeps its entries. Call Of again afterwards.
+	// Restore replaces the state of an unused cluster by applying the given log entries, in a new epoch.
+	// The cluster then records all its log entries. Call Of again afterwards.
 	Restore func(entries []Entry) error
-	// Entries returns the entries that Restore got, and all later ones. Each prefix is a backup.
+	// Entries returns the log entries that Restore got, and all later entries. Each prefix of the list can
+	// serve as a backup.
 	Entries func() []Entry
 }
 
@@ -34,7 +35,7 @@ type Entry struct {
 // Holder is embedded in a cluster, so that Of can get the cluster's hooks.
 type Holder struct{ get func() Hooks }
 
-// NewHolder returns a Holder of the hooks that get returns.
+// NewHolder returns a Holder of the hooks that the get callback returns.
 func NewHolder(get func() Hooks) Holder { return Holder{get} }
 
 func (h Holder) hooks() Hooks { return h.get() }

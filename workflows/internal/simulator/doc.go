@@ -32,5 +32,6 @@
 //   - A restore covers the calls that the backup has not recorded.
 //   - A deploy covers the calls that are too young to be recorded, and a skipped call that is the first of its name.
 //
-// A seed fixes the program and the acts, but not the order of goroutines. So a failure prints all that happened.
+// A seed fixes the program and the injected faults and repairs, but not the order of goroutines. So a
+// failure prints all that happened.
 package simulator
