@@ -26,7 +26,7 @@ const (
 	accessList        unary[edriv1.ListAccessRequest, edriv1.ListAccessResponse] = edriv1connect.AccessListProcedure
 )
 
-// Role is a named set of rights. A principal gets them with BindRole.
+// Role is a named set of permissions. BindRole gives a role to a principal.
 type Role struct {
 	Name   string
 	Grants []Grant
@@ -35,8 +35,9 @@ type Role struct {
 	ReadyMade bool
 }
 
-// Grant allows each of its verbs on each of its names, if the verb applies to that kind of object. The verbs are
-// append, read, write, define, control, consume, respond, produce, start, signal, work, connect, push and use.
+// Grant is a set of permissions. It allows each verb in May on each object in Names, if the verb applies to that kind
+// of object. The verbs are append, read, write, define, control, consume, respond, produce, start, signal, work,
+// connect, push and use.
 //
 // The keys of Names are the kinds of objects: streams, sources, subscriptions, keys (BUCKET/KEY), schedules, workflows,
 // queues, links, producers, types, urls, secrets, cluster. A name is exact, or a prefix followed by *.
@@ -46,7 +47,7 @@ type Grant struct {
 }
 
 // RoleLimit is a rate limit, per node and second, that all callers with the role share. 0 means no limit. The node
-// refuses calls above the limit with overloaded, and the client retries them.
+// refuses calls above the limit with the error code overloaded, and the client retries them.
 type RoleLimit struct {
 	Requests uint64 // each commit counts as one request
 	Bytes    uint64 // total size of requests and responses
@@ -64,7 +65,7 @@ type AccessList struct {
 // TokenInfo describes a token, without the token itself.
 type TokenInfo struct {
 	ID   string // unique, even among tokens with the same name
-	Name string // its principal is token/NAME
+	Name string // the token authenticates its user as the principal token/NAME
 	Made time.Time
 	Ends time.Time // when the token expires; zero means never
 	hash []byte
@@ -109,8 +110,8 @@ func (c *Client) UnbindRole(ctx context.Context, principal, role string) error {
 	return changeAccess(ctx, c.once, &edriv1.BindRoleRequest{Principal: principal, Role: role}, accessUnbindRole)
 }
 
-// CreateToken creates a token for the principal token/NAME. The token expires at ends, or never if
-// ends is zero. Save the token: the cluster keeps only its hash.
+// CreateToken creates a token for the principal token/NAME. The argument ends is the token's expiry time; zero means
+// that it never expires. Save the token: the cluster keeps only its hash.
 func (c *Client) CreateToken(ctx context.Context, name string, ends time.Time) (token string, err error) {
 	var random [32]byte
 	_, _ = rand.Read(random[:]) // never fails (crypto/rand)
@@ -143,7 +144,8 @@ func (c *Client) RestoreKey(ctx context.Context, key [32]byte) error {
 	return changeAccess(ctx, c.once, &edriv1.RevokedKey{Key: key[:]}, accessRestoreKey)
 }
 
-// changeAccess calls an access control procedure with a retry policy: Client.repeat or Client.once.
+// changeAccess makes an RPC that changes access control. The argument by is the retry policy: Client.repeat for an
+// idempotent change, or else Client.once.
 func changeAccess[Req any](ctx context.Context, by retryPolicy,
 	request *Req, procedure unary[Req, edriv1.AccessChanged],
 ) error {

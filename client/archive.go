@@ -24,12 +24,12 @@ type ArchiveStatus struct {
 	// State is one of:
 	//
 	//	off       no archive is set
-	//	waiting   for the upgrade of all nodes, or for the first base
+	//	waiting   for the upgrade of all nodes, or for the first base backup
 	//	writing
 	//	restored  the cluster only reads the archive until Resume
 	//	stopped   another cluster writes to the archive
 	State string `json:"state"`
-	// Place is the folder or URL.
+	// Place is the directory or URL where the archive is stored.
 	Place string `json:"place,omitempty"`
 	// Keep is how far back a restore can go.
 	Keep time.Duration `json:"keep"`
@@ -39,18 +39,19 @@ type ArchiveStatus struct {
 	ArchivedUntil time.Time `json:"archivedUntil,omitzero"`
 	// Ranges are the times that a restore can reach, oldest first. Between two ranges is a gap.
 	Ranges []RestorableRange `json:"ranges,omitempty"`
-	// Objects and Bytes count this cluster's objects.
+	// Objects and Bytes are the number and total size of the files that this cluster has in the archive.
 	Objects uint64 `json:"objects,omitempty"`
 	Bytes   uint64 `json:"bytes,omitempty"`
-	// Checked is when the leader last finished its daily check.
+	// Checked is when the leader last finished its daily check of the archive.
 	Checked time.Time `json:"checked,omitzero"`
 	// ErasedUntil is set while the archive still has erased events. They are gone at about this time.
 	ErasedUntil time.Time `json:"erasedUntil,omitzero"`
-	// Problems are the faults that need a person.
+	// Problems describes the faults of the archive that an operator must fix.
 	Problems []string `json:"problems,omitempty"`
 	// Warnings are risks that do not stop a restore, such as a bucket that keeps deleted objects.
 	Warnings []string `json:"warnings,omitempty"`
-	// PreviousKeep is set after Keep was shortened. The leader keeps objects for this long until UndoUntil.
+	// PreviousKeep is the earlier value of Keep, if Keep was shortened. The leader still uses the earlier value until
+	// the time UndoUntil.
 	PreviousKeep time.Duration `json:"previousKeep,omitempty"`
 	// UndoUntil is when a shorter Keep takes effect.
 	UndoUntil time.Time `json:"undoUntil,omitzero"`
@@ -70,8 +71,8 @@ type RestorableRange struct {
 // Archive returns a handle for managing the cluster's continuous backup.
 func (c *Client) Archive() Archive { return Archive{c} }
 
-// Status asks the leader for its report. The leader lists the newest objects for it, unless brief is true.
-// A brief report lacks Ranges, Objects, Bytes, ErasedUntil and Warnings.
+// Status asks the leader for its report on the archive. If brief is true, the leader does not list the archive's
+// newest files, and the report lacks Ranges, Objects, Bytes, ErasedUntil and Warnings.
 func (a Archive) Status(ctx context.Context, brief bool) (ArchiveStatus, error) {
 	m, err := askIfKnown(ctx, a.c, archiveStatus, &edriv1.ArchiveStatusRequest{Brief: brief})
 	if err != nil {

@@ -11,15 +11,15 @@ import (
 
 // Backlog describes the unfinished events of a subscription.
 type Backlog struct {
-	// Matching counts the matching events after the cursor, up to 10,000. If More is true, there
-	// may be others.
+	// Matching counts the matching events that the subscription's cursor has not reached yet, up to 10,000. If More
+	// is true, there may be more such events.
 	Matching int
 	More     bool
 	// Pending are the oldest pending events, in the order of positions.
 	Pending []PendingEvent
 }
 
-// PendingEvent is an event at or below the cursor that is not done.
+// PendingEvent is an event that a subscription's cursor has reached, but whose handling is not finished.
 type PendingEvent struct {
 	Position event.Position
 	// Attempts counts the failed attempts. Last is the latest of them, if any.
@@ -27,7 +27,7 @@ type PendingEvent struct {
 	Last     Attempt
 	// Next is when the next attempt may be made; zero means now.
 	Next time.Time
-	// InFlight is true while a member has the event.
+	// InFlight is true while a member of the subscription is handling the event.
 	InFlight bool
 	// Behind is the position of an event with the same ordering key that must be done first, or 0. Held is true if that
 	// event is a dead letter.
@@ -56,8 +56,8 @@ func (c *Client) RetryPending(ctx context.Context, subscription string, p event.
 	return err
 }
 
-// SkipPending finishes a pending event without handling it. An event in the dead-letter stream records
-// the reason. If a member has the event, its settlement fails with all its effects. The error is
+// SkipPending finishes a pending event without handling it. An event in the dead-letter stream records the reason. If
+// a member is handling the event, the cluster refuses that handler's result and all its effects. The error is
 // not_found if the event is not pending.
 func (c *Client) SkipPending(ctx context.Context, subscription string, p event.Position, reason string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.ChangePending, &edriv1.ChangePending{Subscription: subscription, Position: uint64(p), Skip: true, Reason: reason}))

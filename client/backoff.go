@@ -48,7 +48,7 @@ type callLength bool
 
 const (
 	brief   callLength = false
-	lasting callLength = true // the answer waits for other programs
+	lasting callLength = true // the node may answer late, because it waits for other programs
 )
 
 // try makes one attempt at a call. If earlier attempts failed and the call is long-running, try also polls the node's

@@ -13,25 +13,27 @@ const adminBackup download[edriv1.BackupRequest, edriv1.BackupResponse] = edriv1
 
 // BackupOptions say how a backup is made.
 type BackupOptions struct {
-	// Since lists earlier backups. Their segments are left out, and restoring needs them too.
+	// Since lists earlier backups, for an incremental backup. The new backup omits the journal files that the earlier
+	// backups contain, so a restore needs those backups too.
 	Since []EarlierBackup
 	// Rate limits the bytes that the node reads in a second; 0 means no limit.
 	Rate int64
-	// Stale backs up the node's applied state, even without a leader. Otherwise the backup has
+	// If Stale is true, the node backs up the data that it has now, even without a leader. Otherwise the backup has
 	// every write that was acknowledged before the call.
 	Stale bool
 }
 
-// EarlierBackup identifies an earlier backup, and lists the digests of the sealed segments in its file.
+// EarlierBackup identifies an earlier backup, and lists the digests of the complete journal files (sealed segments)
+// in that backup.
 type EarlierBackup struct {
 	ID      string
 	Name    string // file name, so that a restore can find the backup
 	Digests [][32]byte
 }
 
-// Backup writes a backup from one node to the writer that begin returns. If the node fails, Backup
-// starts again with another node. It calls begin for each try, and begin must return an empty
-// writer each time. The backup is complete if the error is nil.
+// Backup writes a backup from one node to the writer that the begin callback returns. If the node fails, Backup
+// starts again with another node. It calls begin for each try, and begin must return an empty writer each time. The
+// backup is complete if the error is nil.
 func (c *Client) Backup(ctx context.Context, o BackupOptions, begin func() (io.Writer, error)) error {
 	request := &edriv1.BackupRequest{Rate: uint64(o.Rate), Stale: o.Stale}
 	for _, b := range o.Since {

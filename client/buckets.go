@@ -38,11 +38,11 @@ type BucketInfo struct {
 	BucketConfig
 	// ID is unique, also among earlier buckets of the same name.
 	ID uint64
-	// Keys counts its keys, ValueBytes the bytes of their values.
+	// Keys is the number of keys in the bucket, and ValueBytes is the total size of their values.
 	Keys, ValueBytes uint64
 }
 
-// CreateBucket makes a bucket, or fails with exists.
+// CreateBucket creates a bucket. If the name is taken, it fails with the error code exists.
 func (c *Client) CreateBucket(ctx context.Context, name string, config BucketConfig) (BucketInfo, error) {
 	return c.changeBucket(ctx, name, config, ops.CreateBucket, false)
 }
@@ -70,7 +70,8 @@ func (c *Client) changeBucket(ctx context.Context, name string, config BucketCon
 		}
 		keepUnknown(m, was.GetConfig())
 	}
-	op := keyOp(number, &edriv1.CreateBucket{Name: name, Config: m, Ensure: ensure}) // an update has the same fields
+	// An update uses the same message fields as CreateBucket.
+	op := keyOp(number, &edriv1.CreateBucket{Name: name, Config: m, Ensure: ensure})
 	result, err := c.Commit(ctx, op)
 	if err != nil {
 		return BucketInfo{}, err
@@ -115,7 +116,7 @@ func (c *Client) Buckets(ctx context.Context, prefix string, o KeyReadOptions) i
 	return c.BucketsAfter(ctx, prefix, "", o)
 }
 
-// BucketsAfter is like Buckets, but returns only names that are greater than after.
+// BucketsAfter is like Buckets, but resumes the list: the argument after is the last name to skip.
 func (c *Client) BucketsAfter(ctx context.Context, prefix, after string, o KeyReadOptions) iter.Seq2[BucketInfo, error] {
 	return func(yield func(BucketInfo, error) bool) {
 		request := &edriv1.ListBucketsRequest{Prefix: prefix, After: after, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}

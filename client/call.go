@@ -4,34 +4,37 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// call tracks one commit until it has a result. The pool owns its fields until a lane takes it. Then the lane's mu
-// guards them. After done is closed, they belong to the caller.
+// call tracks one commit until it has a result. The pool owns the fields until it assigns the call to a lane, which
+// is a queue of commits with its own stream. Then the lane's mu guards the fields. After the done channel is closed,
+// they belong to the caller.
 type call struct {
 	ops  []byte // the encoded operations
 	n    int    // how many operations
 	each bool
-	// unsearched is the first position that the caller has not searched for duplicates. It is 0 if there was no search.
+	// unsearched is the first journal position that the caller has not searched for duplicates of the commit's
+	// events. It is 0 if there was no search. See Producer.CommitSearched.
 	unsearched event.Position
 
-	// first and last are the range of sequences that the commit consumes. A Producer sets them itself. Otherwise they
-	// are 0 until the lane assigns a sequence.
+	// first and last are the range of sequence numbers that the commit uses in its session. A Producer sets both
+	// fields itself. Otherwise they are 0 until the commit is first sent.
 	first, last uint64
-	// sends counts how often the commit was written to a stream. void counts the sends that certainly had no effect,
-	// because there was no connection or because the node said so.
+	// The field sends counts how often the commit was written to a stream. The field void counts how many of these
+	// attempts certainly had no effect, because there was no connection or because the node said so.
 	sends, void int
-	// heard is the value of sends when a stream last answered the call.
+	// heard is the value that the counter sends had when a node last answered this commit. If heard is lower than
+	// sends, the latest attempt is still unanswered.
 	heard int
 	// settled is true once the caller has a result or an error.
 	settled bool
-	// finished is true once the cluster has answered, or can no longer answer, so the lane need not resend the call.
-	// The call stays in the queue until all earlier calls are finished too.
+	// finished is true once the cluster has answered, or can no longer answer, so the client need not resend the
+	// call. The call stays in the queue until all earlier calls are finished too.
 	finished bool
 	// abandoned is true if the caller no longer waits. It got outcome_unknown if the commit may have been executed.
 	abandoned bool
 
 	lane *lane // guarded by pool.mu
 	done chan struct{}
-	// Set before done is closed.
+	// result and err are set before the done channel is closed.
 	result Result
 	err    error
 }
@@ -51,7 +54,7 @@ func (c *call) settle(result Result, err error) {
 	close(c.done)
 }
 
-// finish gives the caller its result, and marks the call for removal from the lane's queue.
+// finish gives the caller its result, and marks the call for removal from the queue of commits.
 func (c *call) finish(result Result, err error) {
 	c.settle(result, err)
 	c.finished = true

@@ -44,14 +44,14 @@ type calls struct {
 	alone   int       // the number of open calls that use separate requests
 	without time.Time // no stream is opened before this time
 	running bool
-	ending  bool // the stream takes no more calls
+	ending  bool // the stream is about to close, and accepts no more calls
 	results bool // the stream has returned at least one result
 	lastID  uint64
 	out     []byte // the CallFrame to send next
 	open    map[uint64]chan callResult
 }
 
-// callsOf returns the client's calls at a server.
+// callsOf returns the tracker of the client's open calls at server n, and creates the tracker on first use.
 func (c *Client) callsOf(n *server) *calls {
 	n.beginCalls.Do(func() {
 		n.calls = &calls{client: c, server: n, wake: make(chan struct{}, 1), open: map[uint64]chan callResult{}}
@@ -64,7 +64,7 @@ type callResult struct {
 	err     error
 }
 
-// call makes a call once, and returns the encoded outcome.
+// call sends a request to the server without retries, and returns the encoded state and responses of the request.
 func (c *calls) call(ctx context.Context, request *sendFrame) ([]byte, error) {
 	id, result := c.join(request.Bytes)
 	if result == nil {
@@ -76,7 +76,8 @@ func (c *calls) call(ctx context.Context, request *sendFrame) ([]byte, error) {
 		return response.Bytes, nil
 	}
 	if t := httptrace.ContextClientTrace(ctx); t != nil && t.GotConn != nil {
-		t.GotConn(httptrace.GotConnInfo{}) // the call may be sent at any time from now on; see watchConnection
+		// Report a connection to watchConnection, because from now on the call may reach the server.
+		t.GotConn(httptrace.GotConnInfo{})
 	}
 	select {
 	case r := <-result:
@@ -90,8 +91,8 @@ func (c *calls) call(ctx context.Context, request *sendFrame) ([]byte, error) {
 	}
 }
 
-// join puts a call on the stream. If result is nil, the caller must send a separate request, and then call
-// leave.
+// join queues a request on the shared stream, and returns the channel for its result. If the channel is nil, the
+// caller must send a separate HTTP request instead, and then call the method leave.
 func (c *calls) join(request []byte) (id uint64, result chan callResult) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -178,8 +179,8 @@ func (c *calls) take(dst []byte) ([]byte, bool) {
 	return takeFrame(&c.out, dst)
 }
 
-// takeFrame removes up to maxFrame bytes of complete protobuf fields from a queue. If that empties the queue, spare
-// becomes the queue's new buffer.
+// takeFrame removes up to maxFrame bytes of complete protobuf fields from a queue, and returns them. If that empties
+// the queue, the argument spare becomes the queue's new buffer.
 func takeFrame(queue *[]byte, spare []byte) ([]byte, bool) {
 	frame, rest := fields.Cut(*queue, maxFrame)
 	*queue = rest
@@ -189,7 +190,7 @@ func takeFrame(queue *[]byte, spare []byte) ([]byte, bool) {
 	return duplex.IfAny(frame)
 }
 
-// accept hands results to their callers.
+// accept decodes a frame from the server, and passes each result in it to the caller that waits for that result.
 func (c *calls) accept(frame []byte) error {
 	results, err := wire.SplitCallResults(frame)
 	if err != nil {

@@ -14,9 +14,9 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// noCluster is a fake transport for a program that only replays histories (workflows.CheckEnv). It acts as an empty
-// cluster that accepts every change and stores nothing. So the program reaches its Runner.Run as usual, without sending
-// anything over the network.
+// noCluster is a fake transport for a program that only replays workflow histories to check its code
+// (workflows.CheckEnv). It acts as an empty cluster that accepts every change and stores nothing. So the program
+// reaches its Runner.Run as usual, without sending anything over the network.
 type noCluster struct{}
 
 // waiting lists the procedures whose responses depend on other programs. noCluster fails them with unavailable, so the

@@ -25,7 +25,7 @@ const (
 // Client talks to one cluster. Call Close when you no longer need it.
 type Client struct {
 	cfg     Config
-	ownHTTP bool // Config had no HTTPClient
+	ownHTTP bool // the client created its own HTTP client, because Config had none
 	callers callers
 	// checking is true if the program only replays workflow histories and connects to no cluster. See noCluster.
 	checking bool
@@ -39,14 +39,15 @@ type Client struct {
 
 	ctx     context.Context // the client's own lifetime
 	cancel  context.CancelCauseFunc
-	running sync.WaitGroup // the background goroutines, such as lanes, key reads and the member watch
+	running sync.WaitGroup // the background goroutines, which send commits, read keys and discover nodes
 
-	// These are watchInterval, firstPatience and leastPatience, unless a test changes them.
+	// These intervals are fields so that tests can change them. Their defaults are the constants watchInterval,
+	// firstPatience and leastPatience.
 	watchEvery, silenceAfter, monitorPatience time.Duration
 
 	mu       sync.Mutex
 	closed   bool
-	learning bool // keepLearning has been started
+	learning bool // the goroutine that discovers nodes (keepLearning) has been started
 }
 
 // New returns a client. It connects when it is first used.
@@ -82,7 +83,7 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// start runs the lane until the client is closed.
+// start starts the goroutine that sends the commits queued in l until the client is closed.
 func (c *Client) start(l *lane) {
 	c.running.Go(l.run)
 }
@@ -137,7 +138,8 @@ func (c *Client) Commit(ctx context.Context, ops ...Op) (Result, error) {
 	return result, err
 }
 
-// until returns a child of ctx that is also cancelled when the client closes. The caller must call end.
+// until returns a child of ctx that is also cancelled when the client closes. The caller must call the returned
+// function to release the context.
 func (c *Client) until(ctx context.Context) (_ context.Context, end func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := context.AfterFunc(c.ctx, func() { cancel(context.Cause(c.ctx)) })

@@ -43,17 +43,17 @@ type Config struct {
 	// http, as it does while moving to TLS. Only servers listed in Servers with http:// are called
 	// in plain text. The client then also ignores proxy settings in the environment.
 	TLS func() (*tls.Config, error)
-	// Token returns the token that names the caller, without "Bearer". It is called for each
-	// request and must be quick; see TokenFile. The token goes to other machines only by https. New
-	// refuses their URLs if they begin with http://, and the client uses https even for members
-	// that the cluster lists with http://. The token is not sent to a socket, which needs none.
+	// Token returns the token that names the caller, without "Bearer". It is called for each request and must be
+	// quick; see TokenFile. The token goes to other machines only by https. New refuses the URLs of other machines if
+	// they begin with http://, and the client uses https even for members that the cluster lists with http://. The
+	// token is not sent to a socket, which needs none.
 	Token func(context.Context) (string, error)
-	// HTTPClient sends all requests except those to sockets. It must support HTTP/2, for http://
-	// URLs also without TLS. It must not have a Timeout, which would end tails. It brings its own
+	// HTTPClient sends all requests except those to sockets. It must support HTTP/2, for http:// URLs also without
+	// TLS. It must not have a Timeout, which would end long-lived reads such as Client.Tail. It brings its own
 	// certificates, so do not set TLS too. Default: a client with connect timeouts and pings.
 	HTTPClient *http.Client
-	// Logger gets a debug line for each reconnect, and warnings, for example if no server has been
-	// available for 3 s. Default: none, but slog.Default gets the warnings of missing events, starts and restores.
+	// Logger gets a debug line for each reconnect, and warnings, for example if no server has been available for 3 s.
+	// If Logger is nil, slog.Default still gets the warnings about missing events, starts of runs and restores.
 	Logger *slog.Logger
 	// GiveUpAfter is how long a call retries while no server is available. The call then fails as
 	// if its context had ended. It fails at once if TLS fails with all servers for a permanent
@@ -108,7 +108,8 @@ func (cfg Config) normalised() (Config, error) {
 	return cfg, nil
 }
 
-// memberURL converts a member's advertised URL to the URL that this client must call, normalised like Servers.
+// memberURL converts the URL that a node advertises to the URL that this client must call. The result has the same
+// normalised form as Config.Servers.
 func (cfg Config) memberURL(named string) (string, error) {
 	base, err := cfg.normaliseServer(named)
 	if err != nil || slices.Contains(cfg.Servers, base) {

@@ -21,8 +21,8 @@ const (
 	defaultGrace         = 5 * time.Second
 )
 
-// settleTimeout is how long Consume waits at shutdown for the results of its last settlements. It leaves time for a
-// change of leader.
+// settleTimeout is how long Consume waits at shutdown for the cluster to confirm the last handler results, such as
+// acknowledgements. It leaves time for a change of leader.
 const settleTimeout = 10 * time.Second
 
 // maxConcurrency is the highest Concurrency of a Consumer.
@@ -34,10 +34,10 @@ var (
 	errEnding  = errors.New("the member leaves")
 )
 
-// Consume joins a subscription as a member and handles deliveries until ctx ends; see
-// managers.Cluster. It also returns when the client is closed, or with the last error when no
-// server has been available for Config.GiveUpAfter. k.Refused may be called from several
-// goroutines, and nothing is received while it runs.
+// Consume joins a subscription as a member and handles deliveries until ctx ends; see managers.Cluster. It also
+// returns when the client is closed, or with the last error when no server has been available for Config.GiveUpAfter.
+// The callback k.Refused may be called from several goroutines, and the member receives nothing while that callback
+// runs.
 func (c *Client) Consume(ctx context.Context, subscription string, k managers.Consumer) error {
 	if err := event.CheckName("subscription", subscription); err != nil {
 		return err
@@ -62,10 +62,11 @@ func (c *Client) Consume(ctx context.Context, subscription string, k managers.Co
 	}
 }
 
-// consume runs one member until ctx ends or the cluster's epoch changes. Its deliveries must end with the epoch. A
-// restored cluster may have a different event at the same position, and would accept the old token for it.
+// consume runs one member until ctx ends or the cluster's epoch changes. The member must drop its deliveries when the
+// epoch changes. A restored cluster may have a different event at the same position, and would accept an old
+// delivery's token as an acknowledgement of that event.
 func (c *Client) consume(ctx context.Context, subscription string, k managers.Consumer) (*member, error) {
-	// The member's streams outlive ctx, because handled deliveries must still be settled.
+	// The member's streams outlive ctx, because the member must still report its handlers' results to the cluster.
 	life, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	release := context.AfterFunc(c.ctx, func() { stop(ErrClosed) })
 	defer release()
@@ -103,7 +104,7 @@ func normaliseConsumer(k managers.Consumer) (managers.Consumer, error) {
 	return k, nil
 }
 
-// run keeps the member connected until it has left, and opens a new stream after each failure.
+// run keeps the member connected until it has shut down, and opens a new stream after each failure.
 func (m *member) run() error {
 	pause := m.client.newBackoff(maxWriteWait)
 	var tried tries
@@ -132,8 +133,9 @@ func (m *member) run() error {
 	return nil
 }
 
-// unsettledError returns the error of Consume if the member stops before its last settlements have results. It returns
-// nil if the caller asked Consume to stop, because these deliveries were either settled or will be redelivered.
+// unsettledError returns the error of Consume if the member stops before the cluster has confirmed its last handler
+// results. It returns nil if the caller asked Consume to stop, because the cluster has either committed those results
+// or will deliver the events again.
 func (m *member) unsettledError() error {
 	if m.asked.Err() == nil || m.client.ctx.Err() != nil {
 		return withCause(event.Errorf(event.CodeUnavailable, "consumer stopped"), context.Cause(m.life))
@@ -141,8 +143,8 @@ func (m *member) unsettledError() error {
 	return nil
 }
 
-// shutDownOnCancel shuts the member down when the context of Consume ends. The member takes no new deliveries, waits up
-// to Grace for its handlers, and then waits up to settleTimeout for their settlements.
+// shutDownOnCancel shuts the member down when the context of Consume ends. The member takes no new deliveries, waits
+// up to Grace for its handlers, and then waits up to settleTimeout for the cluster to confirm the handlers' results.
 func (m *member) shutDownOnCancel(stop context.CancelCauseFunc) {
 	select {
 	case <-m.asked.Done():

@@ -43,7 +43,7 @@ func (c *Client) DeadLetters(ctx context.Context, subscription string, consisten
 	return c.DeadLettersAfter(ctx, subscription, 0, consistency)
 }
 
-// DeadLettersAfter is like DeadLetters, but returns only positions above after.
+// DeadLettersAfter is like DeadLetters, but resumes the list: the argument after is the last position to skip.
 func (c *Client) DeadLettersAfter(ctx context.Context, subscription string, after event.Position, consistency Consistency) iter.Seq2[DeadLetter, error] {
 	return func(yield func(DeadLetter, error) bool) {
 		request := &edriv1.ListDeadRequest{Subscription: subscription, After: uint64(after), Consistency: consistency.wire()}
@@ -95,9 +95,9 @@ func (c *Client) Dismiss(ctx context.Context, subscription, reason string, posit
 	return int(response.GetCount()), err
 }
 
-// Redrive makes dead letters pending again, resets their attempts, and returns how many. Without
-// positions it redrives all dead letters, at most 1,000 a call. After an outcome_unknown it may
-// have taken effect: its events are then pending, settled, or dead letters again.
+// Redrive queues dead letters for delivery again, resets their attempts, and returns how many. Without positions it
+// redrives all dead letters, at most 1,000 a call. After an outcome_unknown it may have taken effect: its events are
+// then waiting, handled, or dead letters again.
 func (c *Client) Redrive(ctx context.Context, subscription string, positions ...event.Position) (count int, err error) {
 	request := &edriv1.Redrive{Subscription: subscription}
 	for _, p := range positions {

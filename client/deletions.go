@@ -21,27 +21,30 @@ type DeletionPreview struct {
 	// Events counts the events that the deletion selects. If More is true, there are too many to count.
 	Events uint64 `json:"events"`
 	More   bool   `json:"more,omitempty"`
-	// Losses are the first 1,000 readers that still need some of these events. Unlisted counts the others.
+	// Losses lists the first 1,000 readers, such as subscriptions, that still need some of the events to be deleted.
+	// Unlisted counts the remaining readers.
 	Losses   []Loss `json:"losses,omitempty"`
 	Unlisted uint64 `json:"unlisted,omitempty"`
-	// Unreached are the places that may keep data which a purge or an erasure deletes.
+	// Unreached lists the places that a purge or an erasure does not reach, and that may therefore keep the data.
 	Unreached []Unreached `json:"unreached,omitempty"`
 }
 
-// Loss describes the events of a deletion that one reader still needs.
+// Loss describes the events that a deletion would remove although one reader, such as a subscription, still needs
+// them.
 type Loss struct {
 	// Kind is "subscription", "push", "dead_letter", "request", "link", "run" or "tunnel".
 	Kind string `json:"kind"`
 	// Name is the name of the subscription or link, the id of the run, or the position of the request or tunnel. It is
 	// empty for a run whose workflow the caller may not read.
 	Name string `json:"name"`
-	// Events counts the events. If More is true, there may be others.
+	// Events counts the events that the reader would lose. If More is true, the real number may be higher.
 	Events uint64 `json:"events"`
 	More   bool   `json:"more,omitempty"`
 	// From and To bound the positions of the events, both included.
 	From event.Position `json:"from,string"`
 	To   event.Position `json:"to,string"`
-	// Held is true if retention still waits for the reader. A purge never waits.
+	// Held is true if retention delays the deletion because this reader needs the events. A purge never waits for
+	// readers.
 	Held bool `json:"held,omitempty"`
 }
 
@@ -100,13 +103,14 @@ func (c *Client) previewDeletion(ctx context.Context, request *edriv1.PreviewDel
 	return p, nil
 }
 
-// withoutCopied removes the losses of links that have already copied the events. The preview uses a link's stored
-// cursor, which is some seconds behind the cursor in the link's status.
+// withoutCopied removes a link from the list of readers that would lose events, if the link has already copied those
+// events. A deletion preview can list such a link because it uses the link's stored progress, which is some seconds
+// behind the link's status.
 func (c *Client) withoutCopied(ctx context.Context, losses []Loss) []Loss {
 	if !slices.ContainsFunc(losses, func(l Loss) bool { return l.Kind == "link" }) {
 		return losses
 	}
-	links, _, _ := c.Links(ctx) // without the status, all links stay listed
+	links, _, _ := c.Links(ctx) // if this fails, all links stay in the list
 	cursors := map[string]event.Position{}
 	for _, l := range links {
 		cursors[l.Name] = l.Sent.Cursor
@@ -124,7 +128,8 @@ func (c *Client) LinkBacklog(ctx context.Context, l Link) (Loss, error) {
 	return newLoss(m), nil
 }
 
-// askIfKnown is ask, but fails at once if the node is too old for the procedure.
+// askIfKnown makes a read-only RPC with retries, like Client.ask. But it fails at once if the node is too old to know
+// the procedure.
 func askIfKnown[Req, Res any](ctx context.Context, c *Client, procedure unary[Req, Res], request *Req) (response *Res, err error) {
 	err = c.ask(ctx, func(ctx context.Context, n *server) (err error) {
 		response, err = procedure.call(ctx, n, request)

@@ -36,7 +36,7 @@ func (r *refusals) note(scheme, address string, refused bool) {
 	r.last[scheme+"://"+address] = true
 }
 
-// of reports whether a server refused the last connection.
+// of reports whether the last connection to a server failed for a reason that a person must fix.
 func (r *refusals) of(server string) bool {
 	u, err := url.Parse(server)
 	if err != nil {
@@ -111,7 +111,7 @@ type quietWriter struct {
 	broken atomic.Bool // a write has failed, so all later writes must be dropped
 }
 
-// hearItOut is how long the reader may go on after a write has failed.
+// hearItOut is how long a connection stays readable after a write has failed, so that a read can report the cause.
 const hearItOut = time.Second
 
 // Write implements net.Conn.

@@ -15,14 +15,15 @@ import (
 
 // The SDKs for Python and TypeScript choose their node by the same rule and the same values (ADR 124).
 const (
-	// nearRoundTrip is the distance up to which a client stays with its node.
+	// nearRoundTrip is the round-trip time up to which a client keeps its node, and does not look for a nearer node.
 	nearRoundTrip = time.Millisecond
-	// firstReview delays the first measurement, so that a short program makes none.
+	// firstReview delays the first measurement of round-trip times, so that a short-lived program makes no
+	// measurement.
 	firstReview = 500 * time.Millisecond
-	// reviewInterval is how often a client in use asks its node who leads.
+	// reviewInterval is how often an active client asks its node which node is the leader.
 	reviewInterval = 5 * time.Second
-	// Load can spoil a survey of the servers. So a survey that finds nothing better is repeated, after
-	// pauses that double up to surveyInterval.
+	// A survey measures the round-trip times to all configured servers, and load can distort its result. So the
+	// client repeats a survey that finds no better server, after pauses that double up to surveyInterval.
 	firstSurveyPause = 4 * time.Second
 	surveyInterval   = time.Minute
 	// A measurement takes minSamples round trips, and up to maxSamples if they fit into sampleTime.
@@ -31,13 +32,14 @@ const (
 	sampleTime = 100 * time.Millisecond
 )
 
-// distance is what the client has measured at one address.
+// distance holds the round-trip times that the client has measured to one server address.
 type distance struct {
-	// shortest has the shortest round trip ever measured, by node id. Load cannot raise a minimum, so
-	// load never moves a client.
+	// shortest has the shortest round trip ever measured, by node id. Load cannot raise a minimum, so load never
+	// makes a client switch to another node.
 	shortest map[string]time.Duration
 	lastID   string
-	// balanced says that nodes take turns at this address, so the address does not lead to the leader.
+	// balanced is true if different nodes answer at this address, as behind a load balancer. The client then cannot
+	// rely on reaching the leader there.
 	balanced bool
 }
 
@@ -54,7 +56,7 @@ func (d *distance) add(id string, roundTrip time.Duration) time.Duration {
 	return roundTrip
 }
 
-// candidate is a node that has answered a measurement.
+// candidate is a node that the client could send its calls to, with the measured round-trip time.
 type candidate struct {
 	server    *server
 	status    *edriv1.StatusResponse
@@ -62,7 +64,8 @@ type candidate struct {
 	leads     bool
 }
 
-// cost doubles a follower's distance, because a follower passes most calls on to the leader.
+// cost estimates the latency of a call through this node. A follower's round-trip time counts twice, because a
+// follower passes most calls on to the leader.
 func (c *candidate) cost() time.Duration {
 	if c.leads {
 		return c.roundTrip
@@ -70,7 +73,8 @@ func (c *candidate) cost() time.Duration {
 	return 2 * c.roundTrip
 }
 
-// better returns the cheapest other node if it saves at least a quarter, and else nil. Items of others may be nil.
+// better returns the candidate with the lowest estimated latency, if that latency is at least a quarter below c's.
+// Otherwise it returns nil. The slice others may contain nil items.
 func (c *candidate) better(others []*candidate) (best *server) {
 	limit := c.cost() * 3 / 4
 	for _, other := range others {
@@ -87,14 +91,14 @@ func (c *candidate) better(others []*candidate) (best *server) {
 // chooser moves a client's reads and requests to the best configured server. One goroutine owns it.
 type chooser struct {
 	servers    *servers
-	leaderID   string // at the last survey
+	leaderID   string // the leader at the time when the servers were last measured
 	nextSurvey time.Time
 	pauses     timing.Backoff
 }
 
-// keepChoosing reviews the choice of server while the client is in use.
+// keepChoosing checks periodically whether another configured server would be faster, while the client is in use.
 func (c *Client) keepChoosing() {
-	// At a socket the client is a different caller, with different rights.
+	// Never switch to or from a Unix socket: there the client is a different principal, with different permissions.
 	if len(c.cfg.Servers) < 2 || c.checking || slices.ContainsFunc(c.cfg.Servers, isSocket) {
 		return
 	}
@@ -106,7 +110,7 @@ func (c *Client) keepChoosing() {
 	}
 }
 
-// review measures the configured servers if the leader has changed or the last survey is old.
+// review looks for a faster configured server, if the leader has changed or the last measurements are old.
 func (ch *chooser) review(ctx context.Context) {
 	current, others := ch.servers.alternatives()
 	own := current.probe(ctx)
@@ -152,7 +156,8 @@ func (n *server) probe(ctx context.Context) *candidate {
 	return &candidate{n, status, roundTrip, status.NodeId == status.LeaderId && !n.distance.balanced}
 }
 
-// sample times the node's cheapest route on the open connection. It stops at a round trip that is short enough.
+// sample measures round trips to the node with its cheapest HTTP route, on the open connection. It stops early if a
+// round trip takes no longer than the argument enough.
 func (c *candidate) sample(ctx context.Context, enough time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, locateTimeout)
 	defer cancel()

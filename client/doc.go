@@ -23,10 +23,10 @@
 //
 // # How writes travel
 //
-// Calls from any number of goroutines share lanes. A lane is a session of the cluster and one open
-// CommitStream. Its sender puts all pending commits into one frame and gives each the session's
-// next sequence number. Results carry the same numbers. A lane has at most 256 unanswered commits,
-// since the cluster keeps that many results of a session. If more callers wait, the client opens
+// Calls from any number of goroutines share lanes. A lane is a queue of commits with one open CommitStream and one
+// session. The cluster uses the session to recognize resent commits. The lane's sender puts all pending commits into
+// one frame and gives each the session's next sequence number. Results carry the same numbers. A lane has at most 256
+// unanswered commits, since the cluster keeps that many results of a session. If more callers wait, the client opens
 // more lanes, up to 16.
 //
 //	Append ─┐                       ┌─ sender ──── frames ───▶ leader
@@ -52,12 +52,12 @@
 //
 // # How events are delivered
 //
-// [Client.Consume] joins a subscription as a member, over one Deliver stream to the leader. Its
-// sender puts all pending settlements, effects, credits and lease extensions into one frame. Its
-// receiver starts a goroutine for each delivery. The member keeps a settlement until its result
-// arrives. If the stream breaks, the member connects to another node, presents the tokens of its
-// deliveries and resends the unanswered settlements. already_acked then means that an earlier try
-// succeeded. See member.go for the life of a delivery.
+// [Client.Consume] joins a subscription as a member, over one Deliver stream to the leader. A settlement reports a
+// handler's result, such as an acknowledgement. A credit allows the leader to send one more delivery. The member's
+// sender puts all pending settlements, effects, credits and lease extensions into one frame. Its receiver starts a
+// goroutine for each delivery. The member keeps a settlement until its result arrives. If the stream breaks, the
+// member connects to another node, presents the tokens of its deliveries and resends the unanswered settlements.
+// already_acked then means that an earlier try succeeded. See member.go for the life of a delivery.
 //
 // # Silent streams
 //

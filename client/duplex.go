@@ -8,12 +8,12 @@ import (
 	"connectrpc.com/connect"
 )
 
-// streamFailure describes the end of a stream to n, given the error of duplex.Run.
+// streamFailure converts the error with which duplex.Run ended a stream into a failed attempt at server n.
 func streamFailure(n *server, err error) failure {
 	return failure{n, streamEnd(err), errors.As(err, new(*connect.Error)) && answered(err)}
 }
 
-// alarm wakes a stream's sender after a time. Only the sender calls its methods.
+// alarm is a timer that wakes the goroutine that sends on a stream. Only that goroutine calls its methods.
 type alarm struct {
 	timer *time.Timer
 	armed bool
@@ -27,7 +27,7 @@ func newAlarm(wake func()) *alarm {
 	return a
 }
 
-// set arms the alarm, unless it is armed already or d is 0.
+// set starts the timer with the duration d, unless the timer is already set or d is 0.
 func (a *alarm) set(d time.Duration) {
 	if !a.armed && d > 0 {
 		a.timer.Reset(d)
@@ -35,7 +35,7 @@ func (a *alarm) set(d time.Duration) {
 	}
 }
 
-// rang reports whether the timer has fired, and disarms the alarm if so.
+// rang reports whether the timer has fired. If so, the timer can be set again.
 func (a *alarm) rang() bool {
 	if !a.fired.CompareAndSwap(true, false) {
 		return false
@@ -44,7 +44,7 @@ func (a *alarm) rang() bool {
 	return true
 }
 
-// stop disarms the alarm.
+// stop cancels the timer.
 func (a *alarm) stop() {
 	a.timer.Stop()
 	a.armed = false

@@ -12,11 +12,11 @@ import (
 	"github.com/edri-io/edri/internal/origin"
 )
 
-// epochHeader has the epoch of the node that answers.
+// epochHeader is the HTTP response header in which a node reports its cluster's epoch.
 const epochHeader = "Edri-Epoch"
 
-// maxSeen limits the size of each of the maps epochs.seen and epochs.older. If a stream or key is evicted, the program
-// must read it again before it can expect a revision.
+// maxSeen limits the size of each of the maps epochs.seen and epochs.older. If a stream or key is evicted, the
+// program must read it again before a write may require a revision of it.
 const maxSeen = 50_000
 
 // epochs detects when the cluster's epoch changes, as after a restore. A restored cluster reuses revision numbers for
@@ -28,12 +28,14 @@ type epochs struct {
 
 	mu      sync.Mutex
 	current event.Epoch
-	// seen and older hold the highest revisions seen in the current epoch. When seen is full, it replaces older. Both
-	// are nil until the epoch first changes.
+	// The maps seen and older hold the highest revision of each stream and key that the client has seen in the
+	// current epoch. When the map seen is full, it replaces the map older. Both are nil until the epoch first
+	// changes.
 	seen, older map[revised]uint64
 }
 
-// meet notes the epoch in which a server has answered.
+// meet records the epoch that server n has reported. If the epoch has changed, meet forgets all known revisions and
+// logs a warning.
 func (e *epochs) meet(n *server, epoch event.Epoch) {
 	e.mu.Lock()
 	before := e.current
@@ -49,8 +51,8 @@ func (e *epochs) meet(n *server, epoch event.Epoch) {
 	}
 }
 
-// of returns the epoch of a server's last response. Older nodes report their epoch only in their status. Until then,
-// they are assumed to have the current epoch.
+// of returns the epoch of a server's last response. Older nodes report their epoch only in their status. If a server
+// has not reported an epoch yet, the result is the current epoch.
 func (e *epochs) of(n *server) event.Epoch {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -78,7 +80,7 @@ func (e *epochs) saw(epoch event.Epoch, r revised, revision uint64) {
 	e.seen[r] = max(revision, e.seen[r], e.older[r])
 }
 
-// highest returns the highest revision of r that the client has seen in an epoch, or 0.
+// highest returns the highest revision of the stream or key r that the client has seen in an epoch, or 0.
 func (e *epochs) highest(epoch event.Epoch, r revised) uint64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -111,7 +113,8 @@ type epochClient struct {
 	next   connect.HTTPClient
 }
 
-// over returns the HTTP client for the program's calls to the server.
+// over wraps an HTTP client for calls to the server. The wrappers track the server's epoch, announce the size limit
+// for responses, and fail open requests if the node becomes unreachable.
 func (n *server) over(next connect.HTTPClient) connect.HTTPClient {
 	if n.epochs != nil {
 		next = epochClient{n, next}

@@ -14,7 +14,7 @@ import (
 
 const clusterErase unary[edriv1.EraseRequest, edriv1.EraseResponse] = edriv1connect.ClusterEraseProcedure
 
-// erasedPoll is how often WaitErased asks.
+// erasedPoll is how often WaitErased polls the cluster's status.
 const erasedPoll = 500 * time.Millisecond
 
 // Erase deletes purged events, and events that retention has removed, from the disks of all nodes. Each node does this
@@ -24,9 +24,9 @@ func (c *Client) Erase(ctx context.Context) (position event.Position, err error)
 	return event.Position(response.GetPosition()), err
 }
 
-// WaitErased waits until all members have finished an erasure. If waiting is not nil, it gets the
-// members that have not finished: at the start, and whenever their number changes. If a member is
-// down, WaitErased waits until it returns or is removed.
+// WaitErased waits until all nodes have finished an erasure. The optional callback waiting gets the nodes that have
+// not finished: at the start, and whenever their number changes. If a node is down, WaitErased waits until that node
+// returns or is removed.
 func (c *Client) WaitErased(ctx context.Context, position event.Position, waiting func(servers []string)) error {
 	told := -1
 	stayed := c.epochs.stay("it may have the events again; purge and erase them again")

@@ -39,7 +39,7 @@ func fromRPC(err error) *event.Error {
 		if rpc.Code() == connect.CodeUnimplemented { // another node may know the call
 			return event.Errorf(event.CodeUnavailable, "%s; check the address, and upgrade the node if it runs an older version", rpc.Message())
 		}
-		return event.Errorf(event.CodeUnavailable, "%s", rpc.Message()) // without connect's own code
+		return event.Errorf(event.CodeUnavailable, "%s", rpc.Message()) // omit the Connect error code
 	}
 	if rpc.Code() == connect.CodeUnimplemented {
 		return event.Errorf(fromStatus(rpc.Code()), "the server does not know this call; upgrade it if it runs an older version: %s", rpc.Message())
@@ -67,7 +67,7 @@ func fromStatus(code connect.Code) event.Code {
 	case connect.CodePermissionDenied:
 		return event.CodeDenied
 	case connect.CodeUnimplemented, connect.CodeNotFound:
-		// Not an edri server, or one of another version.
+		// The server is not an edri node, or runs another version of edri.
 		return event.CodeInternal
 	default:
 		return event.CodeUnavailable

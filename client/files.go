@@ -24,21 +24,22 @@ const (
 const (
 	// pieceBytes is how much of a file one call transfers. It is large, because each call costs CPU time.
 	pieceBytes = 1 << 20
-	// slowPieceBytes is how much one call asks for after a piece has not come in time.
+	// slowPieceBytes is how much of a file one call requests after an earlier transfer has timed out.
 	slowPieceBytes = 256 << 10
 	// piecesAhead is how many pieces of a file are requested concurrently.
 	piecesAhead = 4
-	// pieceTimeout limits one call. A working node answers within 15 s.
+	// pieceTimeout limits the call that transfers one piece of a file. A working node answers within 15 s.
 	pieceTimeout = 20 * time.Second
-	// holderTimeout is how long a reader waits if nobody offers its file.
+	// holderTimeout is how long a file's reader waits if no gateway offers the file (see OfferFiles).
 	holderTimeout = time.Minute
 )
 
-// OfferFiles lets the handlers of a request read its files, until ctx ends. It then returns nil. Gateways call it.
+// OfferFiles lets the handlers of a request read the request's uploaded files, until ctx ends. It then returns nil.
+// Gateways call it.
 //
-// stream is the request's stream, and key its attribute httpfiles. files has the contents by their SHA-256 in
-// hex. They are read from several goroutines. OfferFiles outlasts every outage of the cluster, and returns an
-// error only if the cluster refuses it or a file cannot be read.
+// The argument stream is the request's stream, and key is the value of the request's httpfiles attribute. The map
+// files holds each file under its SHA-256 in hex. OfferFiles reads the files from several goroutines. OfferFiles
+// outlasts every outage of the cluster, and returns an error only if the cluster refuses it or a file cannot be read.
 func (c *Client) OfferFiles(ctx context.Context, stream, key string, files map[string]io.ReaderAt) error {
 	offering, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -59,7 +60,8 @@ func (c *Client) OfferFiles(ctx context.Context, stream, key string, files map[s
 			if err == nil && wanted.Id == 0 { // no reader is waiting, so free the buffers
 				buffer, encoded.Bytes = nil, nil
 			} else if err == nil {
-				if first && wanted.Offset > 0 { // a small file needs only one waiting call
+				if first && wanted.Offset > 0 {
+					// The file has several pieces, so serve them concurrently. A small file needs only one call.
 					first = false
 					for range piecesAhead - 1 {
 						calls.Go(func() { offer(false) })
@@ -151,9 +153,10 @@ type fileReader struct {
 	ctx                       context.Context
 	cancel                    context.CancelFunc
 
-	asked   int64        // offset of the next piece to request
-	pending []chan piece // in the file's order; each has a goroutine that ends with ctx
-	piece                // the unread part of the current piece
+	asked int64 // offset of the next piece to request
+	// The requested pieces, in the file's order. A goroutine fetches each piece, and ends with ctx.
+	pending []chan piece
+	piece   // the unread part of the current piece
 }
 
 type piece struct {
@@ -191,7 +194,8 @@ func (r *fileReader) Close() error {
 	return nil
 }
 
-// fetch reads one piece. A node may give it in several parts.
+// fetch reads one piece of the file. That may take several calls, because a node may return fewer bytes than
+// requested.
 func (r *fileReader) fetch(offset, length int64) piece {
 	var data []byte
 	for since := time.Now(); int64(len(data)) < length; {

@@ -8,15 +8,16 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Fingerprinted is a recorded event's fingerprint, with its position and stream.
+// Fingerprinted is a recorded event's fingerprint, with its position and stream. A fingerprint consists of hashes of
+// the event's identity and content, and serves to detect duplicates.
 type Fingerprinted struct {
 	Position event.Position
 	Stream   []byte // valid until the next iteration
 	event.Fingerprint
 }
 
-// Fingerprints reads as Read does, but yields only the events' fingerprints. That costs half as
-// much as decoding the events.
+// Fingerprints reads as Read does, but yields only the events' fingerprints, which are the hashes that detect
+// duplicates. That costs half as much as decoding the events.
 func (c *Client) Fingerprints(ctx context.Context, q Query) iter.Seq2[Fingerprinted, error] {
 	return func(yield func(Fingerprinted, error) bool) {
 		r := c.OpenRead(ctx, q)

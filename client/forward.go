@@ -96,7 +96,8 @@ func (f forwarding) Forward(ctx context.Context, r *forward.Request) (event.Reco
 	return outcome.response()
 }
 
-// timeLeft returns the time until the deadline of ctx, and at least the shortest timeout of a request.
+// timeLeft returns the time until the deadline of ctx. The result is at least 1 ms, the shortest timeout that a
+// request may have.
 func timeLeft(ctx context.Context) time.Duration {
 	deadline, _ := ctx.Deadline()
 	return max(time.Until(deadline), time.Millisecond)

@@ -74,8 +74,8 @@ func (c *Client) Streams(ctx context.Context, prefix string) iter.Seq2[Stream, e
 	}
 }
 
-// StreamPage returns the streams whose names begin with prefix and sort after a name, at most limit
-// of them, and whether more follow. limit is at most 10,000; 0 means 1,000.
+// StreamPage returns one page of the streams whose names begin with prefix, and whether more follow. The argument
+// after is the last name to skip. The argument limit is the page size, at most 10,000; 0 means 1,000.
 func (c *Client) StreamPage(ctx context.Context, prefix, after string, limit uint32) (streams []Stream, more bool, err error) {
 	page, err := c.listStreams(ctx, &edriv1.ListStreamsRequest{Prefix: prefix, After: after, Limit: limit})
 	for _, s := range page.GetStreams() {
@@ -128,8 +128,8 @@ func (c *Client) ask(ctx context.Context, call func(context.Context, *server) er
 	return c.askFrom(ctx, c.servers.any, call)
 }
 
-// askLeader is like ask, but prefers the leader, which sees changes before the followers do. If the leader is unknown,
-// it uses any server.
+// askLeader retries a read-only call like Client.ask, but prefers the leader, which sees changes before the followers
+// do. If the leader is unknown, it uses any server.
 func (c *Client) askLeader(ctx context.Context, call func(context.Context, *server) error) error {
 	return c.askFrom(ctx, c.servers.towardsLeader, call)
 }
@@ -138,7 +138,8 @@ func (c *Client) askFrom(ctx context.Context, next func() *server, call func(con
 	return c.retry(ctx, next, brief, call)
 }
 
-// await is like askFrom, for a call that may wait indefinitely, such as for the end of a run.
+// await retries a read-only call that may wait indefinitely, such as for the end of a run. The next callback chooses
+// the server for each attempt.
 func (c *Client) await(ctx context.Context, next func() *server, call func(context.Context, *server) error) error {
 	return c.retry(ctx, next, lasting, call)
 }

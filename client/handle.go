@@ -14,7 +14,7 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// beginLocked starts or queues a new delivery. now is the time at which it arrived.
+// beginLocked starts the handler for a new delivery, or queues the delivery. The argument now is its arrival time.
 func (m *member) beginLocked(d *delivery, now time.Time) {
 	m.credits = max(0, m.credits-1)
 	if old := m.held[d.Position]; old != nil {
@@ -40,7 +40,8 @@ func (m *member) beginLocked(d *delivery, now time.Time) {
 // each time, which costs more than a small handler.
 type worker chan *delivery
 
-// workerLocked takes the worker that became idle last, or starts a worker.
+// workerLocked returns a goroutine that can run a handler. It reuses the goroutine that became idle last, or starts a
+// new one.
 func (m *member) workerLocked() worker {
 	if last := len(m.idle) - 1; last >= 0 {
 		w := m.idle[last]
@@ -67,7 +68,7 @@ func (m *member) releaseLocked(w worker) {
 	}
 }
 
-// endIdleLocked ends the idle workers.
+// endIdleLocked stops the handler goroutines that have no delivery.
 func (m *member) endIdleLocked() {
 	for _, w := range m.idle {
 		close(w)
@@ -83,7 +84,9 @@ func (m *member) work(w worker) {
 		isHosted := s.Hosted.Ops() != nil
 		if isHosted {
 			effects = s.Hosted.Ops()
-		} else if err == nil { // a hosted handler reads through its own client, so its revisions are unknown here
+		} else if err == nil {
+			// Check only Go handlers. A handler in another language reads through its own client, so this client does
+			// not know which revisions that handler has seen.
 			err = m.client.epochs.checkEffects(effects)
 		}
 		m.settle(w, d, s, m.traceEffects(d, effects, isHosted || len(s.Effects.Runs) > 0), err)
@@ -93,7 +96,9 @@ func (m *member) work(w worker) {
 func (m *member) handle(d *delivery) managers.Settlement {
 	if m.gate != nil {
 		if !d.IsRecorded() {
-			m.gate.Pin() // an unrecorded request waits only briefly for a member to return
+			// Keep the member on this host for a while. A request that is not stored in the journal waits only
+			// briefly for a member to reconnect.
+			m.gate.Pin()
 		}
 		if !m.gate.Enter() {
 			return managers.Settlement{Verb: managers.Nak, Hosted: hosted.GiveBack()}
@@ -115,8 +120,8 @@ func (m *member) handle(d *delivery) managers.Settlement {
 	return m.consumer.Handle(ctx, d.Delivery)
 }
 
-// encodeEffects returns the operations that are committed with an ack, as field ops of a
-// Commit.
+// encodeEffects returns the operations that are committed with a handler's acknowledgement. They are encoded as the
+// protobuf field Commit.ops.
 func encodeEffects(d *delivery, s managers.Settlement) ([]byte, error) {
 	if s.Verb != managers.Ack || len(s.Effects.Checks)+len(s.Effects.Appends)+len(s.Effects.Keys)+len(s.Effects.Runs) == 0 && s.Effects.Response == nil {
 		return nil, nil

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// lazyContext is a child of parent that ends when it is canceled, or with errTimeout at its deadline.
-// A child from package context costs a timer, a channel and an entry in its parent. Many handlers never
-// wait for anything, so lazyContext makes that child only when somebody needs it.
+// lazyContext is a child context that ends when it is canceled, or with errTimeout at its deadline. A child from
+// package context costs a timer, a channel and an entry in its parent. Many handlers never wait for anything, so
+// lazyContext makes that child only when somebody needs it.
 type lazyContext struct {
 	parent   context.Context
 	deadline time.Time // zero means none

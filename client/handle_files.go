@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// limitTime returns a handler's context, which is canceled with errTimeout after Consumer.Timeout. The lease is
-// extended until then.
+// limitTime returns a handler's context, which is canceled with errTimeout after Consumer.Timeout. Until then, the
+// member keeps extending its lease, so that the event is not redelivered.
 //
 // If the request has uploaded files, each read restarts the timeout. The context then has no deadline, since a deadline
 // must not move.

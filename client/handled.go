@@ -13,11 +13,10 @@ const subscriptionsWait unary[edriv1.WaitSubscriptionRequest, edriv1.Subscriptio
 // Handled says that a subscription has handled all events up to a position.
 type Handled struct {
 	Position event.Position
-	// Dead are the positions of its dead letters up to Position, newest first, at most 100. A
-	// projection lacks these events.
+	// Dead lists the positions of the subscription's dead letters up to Position, newest first, at most 100. A
+	// projection that the subscription builds lacks these events.
 	Dead []event.Position
-	// Held lists, in the same way, the events that wait behind a dead letter with their ordering
-	// key.
+	// Held lists the events that are blocked by a dead letter with the same ordering key, newest first, at most 100.
 	Held []event.Position
 }
 

@@ -18,9 +18,9 @@ const (
 
 // Identity is who the client is to the cluster, and what it may do.
 type Identity struct {
-	// Principal is token/NAME, client/NAME, cert/NAME, oidc/NAME, node/NAME, local or anonymous.
+	// Principal has one of these forms: token/NAME, client/NAME, cert/NAME, oidc/NAME, node/NAME, local or anonymous.
 	Principal string
-	// Roles are the principal's roles and the roles of anonymous, sorted by name.
+	// Roles are the principal's roles and the roles of the principal "anonymous", sorted by name.
 	Roles []string
 	// Everything is true if the principal may do everything. Otherwise Grants say what it may do.
 	Everything bool
@@ -47,13 +47,13 @@ type RateSample struct {
 	Deliveries, FailedDeliveries, DeadLetters uint64
 	// RunsFailed includes runs that timed out.
 	RunsStarted, RunsCompleted, RunsFailed uint64
-	// CommitP99 is the 99th percentile of the time that a majority took to store an entry. It is 0 if
-	// the node did not lead then, or had no entry.
+	// CommitP99 is the 99th percentile of the time that a majority of the nodes took to store a Raft log entry. It is
+	// 0 if the node was not the leader during the sample, or stored no entry.
 	CommitP99 time.Duration
 }
 
-// Rates returns the samples of the last hour, oldest first. Each node keeps them in memory, and the
-// leader answers. There are none for times at which that node was down or not ready.
+// Rates returns the cluster's throughput samples of the last hour, oldest first. Each node keeps its own samples in
+// memory, and Rates returns the leader's. Samples are missing for times at which that node was down or not ready.
 func (c *Client) Rates(ctx context.Context) ([]RateSample, error) {
 	m, err := invoke(ctx, c.ask, inspectRates, &edriv1.RatesRequest{})
 	var list []RateSample
@@ -78,7 +78,7 @@ type RunCounts struct {
 type RunCount struct {
 	Type   string
 	Status workflows.Status
-	Paused bool // paused runs are running, and have a count of their own
+	Paused bool // paused runs have the status running, but are counted separately
 	Runs   uint64
 }
 

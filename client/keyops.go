@@ -37,7 +37,7 @@ type DeleteOptions struct {
 type KeyChanged struct {
 	// Revision of the change; 0 means that the key to delete was not there.
 	Revision event.Position
-	// Previous is the revision before; 0 means that the key was not there.
+	// Previous is the key's revision before the change; 0 means that the key did not exist.
 	Previous event.Position
 }
 
@@ -65,17 +65,17 @@ func deleteMessage(bucket, key string, o DeleteOptions) *edriv1.DeleteKey {
 // KeyCondition is a condition of a commit or a transaction on a key.
 type KeyCondition struct{ message *edriv1.CompareKey }
 
-// KeyAt holds if the key is at the revision. With revision 0, it holds if the key does not exist.
+// KeyAt returns the condition that the key has the given revision. Revision 0 requires that the key does not exist.
 func KeyAt(bucket, key string, revision event.Position) KeyCondition {
 	return KeyCondition{&edriv1.CompareKey{Bucket: bucket, Key: key, Condition: &edriv1.CompareKey_Revision{Revision: uint64(revision)}}}
 }
 
-// KeyExists holds if the key exists. With exists false, it holds if the key does not exist.
+// KeyExists returns the condition that the key exists. If the argument exists is false, the key must not exist.
 func KeyExists(bucket, key string, exists bool) KeyCondition {
 	return KeyCondition{&edriv1.CompareKey{Bucket: bucket, Key: key, Condition: &edriv1.CompareKey_Exists{Exists: exists}}}
 }
 
-// KeyHas holds if the key has the value.
+// KeyHas returns the condition that the key has the given value.
 func KeyHas(bucket, key string, value []byte) KeyCondition {
 	return KeyCondition{&edriv1.CompareKey{Bucket: bucket, Key: key, Condition: &edriv1.CompareKey_Value{Value: value}}}
 }
@@ -84,7 +84,8 @@ func KeyHas(bucket, key string, value []byte) KeyCondition {
 // the condition does not hold.
 func CompareKeyOp(c KeyCondition) Op { return keyOp(ops.CompareKey, c.message) }
 
-// KeyTxn is a transaction: it does Then if all conditions of If hold, else Otherwise.
+// KeyTxn is a transaction on keys. If all conditions in the field If are true, the cluster executes the operations in
+// the field Then. If not, it executes the operations in the field Otherwise.
 type KeyTxn struct {
 	If              []KeyCondition
 	Then, Otherwise []KeyStep
@@ -110,7 +111,7 @@ func GetKey(bucket, key string) KeyStep {
 
 // KeyTxnResult is the result of a transaction.
 type KeyTxnResult struct {
-	// Succeeded is true if the conditions held and Then was executed.
+	// Succeeded is true if all conditions were true, so that the operations in KeyTxn.Then were executed.
 	Succeeded bool
 	// Steps has one entry for each step that was done, in order.
 	Steps []KeyStepResult
@@ -140,7 +141,7 @@ func keyTxnMessage(t KeyTxn) *edriv1.KeyTransaction {
 	return m
 }
 
-// newKeyTxn is the inverse of keyTxnMessage.
+// newKeyTxn converts a transaction from protobuf. It is the inverse of keyTxnMessage.
 func newKeyTxn(m *edriv1.KeyTransaction) *KeyTxn {
 	t := &KeyTxn{}
 	for _, c := range m.GetCompare() {

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// maxKeyBatches is how many batches may be in flight. With 2, a request can travel while a response returns.
+	// maxKeyBatches is how many batches of key reads may be in flight. With 2, a request can travel while a response
+	// returns.
 	maxKeyBatches = 2
 	// maxKeyBatch is the maximum number of keys in a batch.
 	maxKeyBatch = 256
@@ -22,8 +23,8 @@ const (
 // keyReads batches concurrent linearizable reads of keys over one stream. A node needs only one quorum round for a
 // batch, however many keys it has. A single read is sent without delay.
 //
-// A read moves from waiting to a batch in sent. It moves back if the stream breaks, or if the response covers only the
-// first part of the batch.
+// When a read is sent, it moves from the field waiting to a batch in the field sent. It moves back if the stream
+// breaks, or if the response covers only the first part of the batch.
 type keyReads struct {
 	client *Client
 	wake   chan struct{} // wakes the sender; capacity 1
@@ -40,7 +41,7 @@ type keyReads struct {
 	tried   tries        // failures since the last response
 }
 
-// keyRead is one read. Its result is set before done is signaled.
+// keyRead is the read of one key. Its result is set before the done channel is signaled.
 type keyRead struct {
 	bucket, key string
 	abandoned   bool          // the caller no longer waits; guarded by keyReads.mu
@@ -143,7 +144,8 @@ func (r *keyReads) accept(found []wire.KeyFound) *event.Error {
 	return nil
 }
 
-// broke notes why a stream ended, and returns the error to act on.
+// broke records why a stream ended. It returns the most informative error of the recent attempts, from which the
+// caller decides whether to retry.
 func (r *keyReads) broke(f failure) *event.Error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -218,7 +220,7 @@ func (read *keyRead) fail(err error) {
 	read.done <- struct{}{}
 }
 
-// owed reports whether a batch waits for its answer.
+// owed reports whether the server has yet to answer a batch of reads.
 func (r *keyReads) owed() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

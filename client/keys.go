@@ -60,7 +60,7 @@ func (k KeyKind) String() string {
 
 // KeyReadOptions say how fresh an answer must be. The zero value is linearizable.
 type KeyReadOptions struct {
-	// Stale reads the server's applied state.
+	// If Stale is true, the server answers from its own copy of the data, which may lack the latest writes.
 	Stale bool
 	// MinPosition makes the server wait until it has applied the position. The read may then miss
 	// later writes.
@@ -115,7 +115,7 @@ func (b *Bucket) change(ctx context.Context, op Op) (event.Position, error) {
 	return result.Results[0].Key.Revision, nil
 }
 
-// Txn does t.Then if all conditions hold, else t.Otherwise, as one change. Conditions and
+// Txn executes a transaction atomically: t.Then if all conditions are true, or else t.Otherwise. Conditions and
 // operations may concern other buckets too.
 func (b *Bucket) Txn(ctx context.Context, t KeyTxn) (KeyTxnResult, error) {
 	return b.client.Txn(ctx, t)
@@ -136,7 +136,7 @@ func (c *Client) Txn(ctx context.Context, t KeyTxn) (KeyTxnResult, error) {
 	return *result.Results[0].Txn, nil
 }
 
-// Get returns a key, or not_found. If At is before the kept history, the error is compacted.
+// Get returns a key, or not_found. If o.At is older than the key's retained history, the error code is compacted.
 // Concurrent reads are sent in batches.
 func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEntry, err error) {
 	if o == (KeyReadOptions{}) {
@@ -156,12 +156,13 @@ func (b *Bucket) Get(ctx context.Context, key string, o KeyReadOptions) (e KeyEn
 	return e, err
 }
 
-// saw records the revisions of keys that a server has just returned; see epochs.
+// saw records the revisions of keys that a server has just returned. After a restore, the client lets a write expect
+// only revisions that it has seen since; see the type epochs.
 func (b *Bucket) saw(n *server, entries ...KeyEntry) {
 	b.client.epochs.sawKeys(b.client.epochs.of(n), b.name, entries...)
 }
 
-// ReadKey is Get for managers.
+// ReadKey reads a key like Bucket.Get. It implements managers.KeyReader, through which handlers read keys.
 func (c *Client) ReadKey(ctx context.Context, bucket, key string) (managers.Key, error) {
 	e, err := c.Bucket(bucket).Get(ctx, key, KeyReadOptions{})
 	return managers.Key{
@@ -171,7 +172,7 @@ func (c *Client) ReadKey(ctx context.Context, bucket, key string) (managers.Key,
 
 var _ managers.KeyReader = (*Client)(nil)
 
-// KeyPage is a part of a list.
+// KeyPage is one page of a list of keys.
 type KeyPage struct {
 	Keys []KeyEntry
 	// More is true if more keys follow this page.
@@ -181,14 +182,14 @@ type KeyPage struct {
 	Position event.Position
 }
 
-// Page returns the keys that begin with prefix and sort after the argument after, in byte order. It
-// returns at most limit keys (0 means 1,000), and fewer if the values are large.
+// Page returns the keys that begin with prefix, in byte order. The argument after is the last key to skip. It returns
+// at most limit keys (0 means 1,000), and fewer if the values are large.
 func (b *Bucket) Page(ctx context.Context, prefix, after string, limit int, o KeyReadOptions) (page KeyPage, err error) {
 	return b.page(ctx, prefix, after, false, limit, o)
 }
 
-// PageReverse is Page from the last key to the first. It returns the keys that sort before the argument
-// before, or the last keys if before is empty. Nodes that are too old for it count as unavailable.
+// PageReverse is like Page, but in descending order. It returns only keys that are less than the argument before, or
+// the last keys if that argument is empty. The client treats nodes that are too old for reverse order as unavailable.
 func (b *Bucket) PageReverse(ctx context.Context, prefix, before string, limit int, o KeyReadOptions) (KeyPage, error) {
 	return b.page(ctx, prefix, before, true, limit, o)
 }
@@ -238,8 +239,8 @@ func (b *Bucket) List(ctx context.Context, prefix string, o KeyReadOptions) iter
 	}
 }
 
-// History returns the kept changes of a key, oldest first, with its deletions. cut is true if
-// earlier changes are no longer kept.
+// History returns the kept changes of a key, oldest first, with its deletions. The result cut is true if earlier
+// changes are no longer kept.
 func (b *Bucket) History(ctx context.Context, key string, o KeyReadOptions) (list []KeyEntry, cut bool, err error) {
 	request := &edriv1.KeyHistoryRequest{Bucket: b.name, Key: key, Consistency: o.consistency(), MinPosition: uint64(o.MinPosition)}
 	for more := true; more; {

@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/api/edriv1"
 )
 
-// String returns the condition for people, such as `orders/7 exists`.
+// String returns the condition as readable text, such as `orders/7 exists`.
 func (c KeyCondition) String() string {
 	m := c.message
 	key := m.GetBucket() + "/" + m.GetKey()
@@ -25,7 +25,7 @@ func (c KeyCondition) String() string {
 	return key
 }
 
-// String returns the step for people, such as `put orders/7`.
+// String returns the step as readable text, such as `put orders/7`.
 func (s KeyStep) String() string {
 	key := func(bucket, key string, revision *uint64) string {
 		if revision != nil {

@@ -31,8 +31,8 @@ type WatchOptions struct {
 //	}
 //	... w.Err() ...
 //
-// The error is compacted if the history no longer reaches back to the beginning of the
-// watch: list the keys, and watch from after the list's position.
+// The error code is compacted if the history no longer reaches back to the beginning of the watch: list the keys, and
+// watch from after the list's position.
 func (b *Bucket) Watch(ctx context.Context, o WatchOptions) *KeyWatch {
 	w := &KeyWatch{
 		client: b.client, pause: b.client.newBackoff(maxReadWait),
@@ -45,7 +45,7 @@ func (b *Bucket) Watch(ctx context.Context, o WatchOptions) *KeyWatch {
 // KeyWatch is an open watch. Only Close may be called from other goroutines.
 type KeyWatch struct {
 	client  *Client
-	request edriv1.WatchKeysRequest // resumes the watch; Cursor and MinPosition advance
+	request edriv1.WatchKeysRequest // the request that resumes the watch; each response updates Cursor and MinPosition
 	pause   backoff
 	tried   tries // failures since the last response
 	ctx     context.Context
@@ -133,7 +133,8 @@ func (w *KeyWatch) disconnect() {
 	w.stream = nil
 }
 
-// again waits before another server is tried, unless the error is final.
+// again handles a failed attempt. If a retry may help, it waits for the backoff, so that the watch can try another
+// server. Otherwise it ends the watch by setting w.err.
 func (w *KeyWatch) again(e *event.Error, answered bool) {
 	w.tried.failed(w.ctx, failure{w.server, e, answered})
 	if w.ctx.Err() == nil && retryable(e.Code) {

@@ -10,9 +10,9 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// These constants limit a lane's unanswered calls. The cluster keeps at most 256 results and 64 KiB of results for
-// each session, and a result takes about 20 bytes per operation. If the cluster drops a result before the client
-// has read it, the commit fails with outcome_unknown.
+// These constants limit the unanswered commits in one lane, which is a queue of commits with its own session. The
+// cluster keeps at most 256 results and 64 KiB of results for each session, and a result takes about 20 bytes per
+// operation. If the cluster drops a result before the client has read it, the commit fails with outcome_unknown.
 const (
 	maxCalls     = 256
 	maxCallOps   = 2500
@@ -20,7 +20,9 @@ const (
 	maxFrame     = 1 << 20 // a larger commit is sent in its own frame
 )
 
-// lane is one session and its queue of commits. run sends the commits, and settle.go removes the finished commits.
+// lane is a queue of commits that many callers share. It has one session, in which the commits are numbered, so that
+// the cluster recognizes a resent commit. The method run sends the commits, and the code in settle.go removes the
+// finished commits.
 //
 // The queue is ordered by sequence number:
 //
@@ -32,11 +34,13 @@ type lane struct {
 	ctx      context.Context // the lane's own lifetime
 	stop     func()          // cancels ctx
 	producer string          // the producer's name, or "" for an anonymous session
-	// onRoom is called, without mu, when calls have left the queue.
+	// onRoom is called when commits have left the queue, so that waiting callers can add theirs. mu is not held
+	// during the call.
 	onRoom func()
-	// wake signals to run that there is something to send, or that the lane is closed.
+	// wake tells the sending goroutine (lane.run) that there is something to send, or that the lane is closed.
 	wake chan struct{}
-	// opened is closed when a producer's session is open. gone is closed when the lane accepts no more calls.
+	// The channel opened is closed once a producer's session is open. The channel gone is closed once the lane
+	// accepts no more commits.
 	opened, gone chan struct{}
 	patience
 
@@ -49,12 +53,13 @@ type lane struct {
 	sent    int
 	assigned,
 	ops, bytes int
-	startAt uint64  // a producer's last sequence when it was opened
+	startAt uint64  // the last sequence number that the producer had used before it was opened
 	dead    error   // why the lane accepts no more calls, or nil while it accepts them
 	server  *server // the server of the most recent stream
-	// located is the epoch that server reported. A server refuses sessions from other epochs.
+	// located is the epoch that the current server has reported. A server refuses sessions from other epochs.
 	located event.Epoch
-	// draining is true if nothing more may be written to this stream. run then waits for the remaining results.
+	// draining is true if nothing more may be written to the current stream. The method run then waits for the
+	// remaining results.
 	draining bool
 	// refused is true if the server has refused a commit, so that the lane will abandon this stream.
 	refused bool
@@ -76,7 +81,7 @@ func newLane(c *Client, producer string) *lane {
 	}
 }
 
-// offer puts the call into the queue if there is room.
+// offer adds a commit to the queue, and reports whether it did so. It refuses if the queue is full or closed.
 func (l *lane) offer(c *call) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -98,16 +103,16 @@ func (l *lane) failure() error {
 	return l.dead
 }
 
-// idle reports whether run has nothing to do.
+// idle reports whether there is no commit to send and no producer session to open.
 func (l *lane) idle() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(l.queue) == 0 && (l.producer == "" || l.session != 0 || l.dead != nil)
 }
 
-// rewind prepares to resend all unfinished calls on a new stream. It removes the operations from abandoned commits,
-// which are still sent to use up their sequence numbers. A producer's commits keep their operations, because each
-// of its sequence numbers identifies specific operations.
+// rewind prepares to resend all unfinished commits on a new stream. A commit whose caller no longer waits is resent
+// without its operations, only to use up its sequence number. A producer's commits keep their operations, because
+// each of its sequence numbers identifies specific operations.
 func (l *lane) rewind(n *server) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -144,8 +149,8 @@ func (l *lane) take(dst []byte) []byte {
 	return dst
 }
 
-// refuseStaleLocked fails each call that has no sequence number yet and may expect a revision from another epoch. A
-// producer checks its own commits, because its sequence numbers must have no gaps.
+// refuseStaleLocked fails each unsent commit whose expected revision may date from before a restore. A producer
+// checks its own commits, because its sequence numbers must have no gaps.
 func (l *lane) refuseStaleLocked() {
 	if l.producer != "" || !l.client.epochs.moved() {
 		return
@@ -189,7 +194,8 @@ func (l *lane) assignLocked(c *call) {
 	l.assigned++
 }
 
-// drain stops writing to the stream. drained then reports whether all results have come.
+// drain stops sending commits on the current stream. The method drained then reports whether all results have
+// arrived.
 func (l *lane) drain() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -202,9 +208,9 @@ func (l *lane) drained() bool {
 	return l.sent == 0
 }
 
-// hearsOut reports whether to keep reading a stream after the server has refused a commit, because later
-// commits are still unanswered. The server does not execute them before the refused commit. But only the
-// stream that first carried a commit gives a certain answer. On the next stream, a refusal would be an
+// hearsOut reports whether to keep reading a stream after the server has refused a commit. That is useful while later
+// commits are unanswered, although the server does not execute them before the refused commit. Only an answer on this
+// stream proves that they had no effect. If they were refused on the next stream instead, their callers would get
 // outcome_unknown.
 func (l *lane) hearsOut() bool {
 	l.mu.Lock()

@@ -11,7 +11,7 @@ import (
 // leaveTimeout bounds the closing of a session when the client is closed.
 const leaveTimeout = 300 * time.Millisecond
 
-// run sends the lane's commits until the lane is stopped, and opens a new stream after each failure.
+// run sends the queued commits to the cluster until l is stopped, and opens a new stream after each failure.
 func (l *lane) run() {
 	pause := l.client.newBackoff(maxWriteWait)
 	for {
@@ -45,7 +45,8 @@ func (l *lane) run() {
 	}
 }
 
-// broke notes why a stream ended, and returns the error to act on.
+// broke records why a stream ended. It returns the most informative error of the recent attempts, from which the
+// caller decides whether to retry.
 func (l *lane) broke(progress bool, f failure) *event.Error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -57,8 +58,8 @@ func (l *lane) broke(progress bool, f failure) *event.Error {
 	return l.tried.explain(f.err)
 }
 
-// leave makes one attempt to close the lane's session, so that it does not stay open until it expires. It does nothing
-// for a producer, or if commits are still pending.
+// leave makes one attempt to close the commit session, so that the cluster does not keep the session until it
+// expires. It does nothing for a producer, or if commits are still pending.
 func (l *lane) leave() {
 	l.mu.Lock()
 	n, head := l.server, wire.CommitHead{Epoch: l.epoch, Session: l.session, Sequence: l.next, AckedThrough: l.acked}
@@ -74,14 +75,15 @@ func (l *lane) leave() {
 	l.client.cfg.Logger.Debug("session closed", "session", head.Session, "error", err)
 }
 
-// needsNewSession reports whether the error only ends the session, so that the lane can continue with a new session.
+// needsNewSession reports whether the error only ends the commit session, so that the client can continue with a new
+// session.
 func needsNewSession(code event.Code) bool {
 	return code == event.CodeSessionExpired || code == event.CodeEpochChanged ||
 		code == event.CodeOutcomeUnknown
 }
 
-// serve finds the leader, opens the session if there is none, and moves commits and results over one stream until it
-// breaks. f says why it broke.
+// serve finds the leader, opens the session if there is none, and sends commits and receives results until the stream
+// breaks. The result f says why the stream broke.
 func (l *lane) serve(ctx context.Context) (progress bool, f failure) {
 	n, epoch, err := l.client.locate(ctx)
 	if err != nil {
@@ -98,7 +100,8 @@ func (l *lane) serve(ctx context.Context) (progress bool, f failure) {
 	return progress, f
 }
 
-// open makes sure that the lane has a session.
+// open opens a session at server n, unless l already has one. The cluster uses the session to recognize resent
+// commits.
 func (l *lane) open(ctx context.Context, n *server, epoch []byte) error {
 	l.mu.Lock()
 	session := l.session

@@ -19,9 +19,9 @@ const (
 	schedulesCancelLater unary[edriv1.CancelLater, edriv1.CancelLaterResponse] = edriv1connect.SchedulesCancelLaterProcedure
 )
 
-// AppendLater makes the cluster append an event to a stream at the given time, or at once if that
-// time has passed. The stream's revision is not checked. duplicate is true if the event was already
-// waiting. An event without an ID gets a new one, so a second call adds a second event.
+// AppendLater makes the cluster append an event to a stream at the given time, or at once if that time has passed.
+// The stream's revision is not checked. The result duplicate is true if the event was already waiting. An event
+// without an ID gets a new one, so a second call adds a second event.
 func (c *Client) AppendLater(ctx context.Context, stream string, e event.Event, at time.Time) (duplicate bool, err error) {
 	if spans.On() {
 		end := startSending(ctx, "send", spans.Producer, &e)

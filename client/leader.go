@@ -15,10 +15,10 @@ import (
 const (
 	// locateTimeout limits a request for a node's status.
 	locateTimeout = 1 * time.Second
-	// watchInterval is how often a busy lane checks whether the leader has changed. A former leader still
-	// forwards commits, but that is slower.
+	// watchInterval is how often a client that is sending commits checks whether the leader has changed. A former
+	// leader still forwards commits, but that is slower.
 	watchInterval = 2 * time.Second
-	// maxWatch is the longest pause between these checks, if the client cannot reach the leader.
+	// maxWatch is the longest pause between two checks for a new leader, if the client cannot reach the leader.
 	maxWatch = 1 * time.Minute
 )
 
@@ -57,7 +57,8 @@ func (c *Client) Epoch(ctx context.Context) (epoch event.Epoch, err error) {
 	return epoch, err
 }
 
-// checkEpoch refuses a cluster whose epoch is not want. A zero want accepts every epoch.
+// checkEpoch returns epoch_changed if the cluster's epoch (got) differs from the expected epoch (want). A zero
+// expected epoch accepts every cluster.
 func checkEpoch(want event.Epoch, got []byte) *event.Error {
 	if want.IsZero() || bytes.Equal(want[:], got) {
 		return nil
@@ -76,7 +77,8 @@ func (c *Client) consult(ctx context.Context, n *server) (*edriv1.StatusResponse
 	return status, c.servers.heed(n, status)
 }
 
-// vet checks a server before a call, if its URL may now belong to another cluster.
+// vet verifies before a call that server n still belongs to the client's cluster. Only a discovered node without a
+// recent check needs this, because another cluster may have taken over its URL.
 func (c *Client) vet(ctx context.Context, n *server) *event.Error {
 	if !c.servers.doubts(n) {
 		return nil
@@ -85,8 +87,8 @@ func (c *Client) vet(ctx context.Context, n *server) *event.Error {
 	return err
 }
 
-// learnMembers starts the background work that discovers the members and chooses a server. Reads call it,
-// so that a client that only reads also survives the replacement of its configured servers.
+// learnMembers starts the background work that discovers the cluster's nodes and chooses a server. Reads call it, so
+// that a client that only reads also survives the replacement of its configured servers.
 func (c *Client) learnMembers() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -98,8 +100,8 @@ func (c *Client) learnMembers() {
 	c.running.Go(c.keepChoosing)
 }
 
-// keepLearning asks the current server for the members, at once and then periodically, until the client is
-// closed.
+// keepLearning asks the current server for the list of the cluster's nodes, at once and then periodically, until the
+// client is closed.
 func (c *Client) keepLearning() {
 	for {
 		wait := c.watchEvery
@@ -117,12 +119,14 @@ func (n *server) askStatus(ctx context.Context) (*edriv1.StatusResponse, *event.
 	return askStatusVia(ctx, n, n.monitor.over(n.http))
 }
 
-// askStatusVia also tells the node's monitor who has answered, and how soon.
+// askStatusVia requests a node's status through the given HTTP client. It passes the node's id and the round-trip
+// time to the monitor, which detects when the node becomes unreachable.
 func askStatusVia(ctx context.Context, n *server, via connect.HTTPClient) (*edriv1.StatusResponse, *event.Error) {
 	ctx, cancel := context.WithTimeout(ctx, locateTimeout)
 	defer cancel()
 	began, response := time.Now(), new(edriv1.StatusResponse)
-	own := connect.NewClient[anyFrame, anyFrame](via, n.base+string(clusterStatus), procedureOptions) // clientOf would keep the first via
+	// Do not use clientOf: its cache would keep the HTTP client of the first call.
+	own := connect.NewClient[anyFrame, anyFrame](via, n.base+string(clusterStatus), procedureOptions)
 	if err := exchange(ctx, own, &edriv1.StatusRequest{}, response); err != nil {
 		return nil, fromRPC(err)
 	}
@@ -130,8 +134,9 @@ func askStatusVia(ctx context.Context, n *server, via connect.HTTPClient) (*edri
 	return response, nil
 }
 
-// lost records that a call failed at a server, and the leader if the error names one. answered means that
-// the server itself sent the error, so it is alive and may recover in a moment.
+// lost records that a call failed at server n, so that the next call goes elsewhere. It also records the leader if
+// the error names one. The argument answered is true if the server itself sent the error, so the server is alive and
+// may recover in a moment.
 func (c *Client) lost(n *server, err *event.Error, answered bool) {
 	switch err.Code {
 	case event.CodeUnavailable:
@@ -157,12 +162,12 @@ func (l *lane) watch(ctx context.Context, n *server) string {
 		}
 		now := l.sequence()
 		if now == seen {
-			continue // nobody writes
+			continue // no commit was sent since the last check
 		}
 		seen = now
 		status, err := n.askStatus(ctx)
 		if err != nil || l.client.servers.heed(n, status) != nil {
-			continue // the stream will notice
+			continue // the commit stream detects a failed node by itself
 		}
 		leader := l.client.servers.named(status.LeaderUrl)
 		if leader == nil || leader.url == n.url {

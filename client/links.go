@@ -30,24 +30,25 @@ type LinkConfig struct {
 	// Token, CA, Cert and Key name files in each node's secrets directory: the token, the authorities to trust
 	// (default: the system's), and a client's certificate with its key.
 	Token, CA, Cert, Key string
-	// Send and Receive are the patterns of the events that are copied to the other side, and from it.
+	// Send has the type patterns of the events that are copied to the other cluster. Receive has the patterns of the
+	// events that are copied from it.
 	Send, Receive []string
-	// Ask and Answer are the patterns of the requests that the other side answers, and that this side
-	// answers for it.
+	// Ask has the type patterns of the requests that this cluster forwards to the other cluster. Answer has the
+	// patterns of the requests that this cluster answers for the other cluster.
 	Ask, Answer []string
-	// Share has patterns for Send, Receive, Ask and Answer together. They apply to the types that subscriptions ask
-	// for.
+	// Share has type patterns that count for all of the fields Send, Receive, Ask and Answer. They apply only to the
+	// event types that subscriptions ask for.
 	Share []string
-	// StreamPrefix narrows the copies to the streams that begin with it.
+	// StreamPrefix makes the link copy only events whose stream name begins with this prefix.
 	StreamPrefix string
-	// Prefix is put before the stream of each copy.
+	// Prefix is prepended to the stream name of each copied event.
 	Prefix string
 	// As is the link's name at the other side. Default: the name of the token or certificate.
 	As string
 	// Rate bounds the compressed bytes a second in each direction; 0 means no limit.
 	Rate int64
-	// MaxHoldAge and MaxHoldBytes bound the events that a side keeps from retention because the other side
-	// lacks them. Defaults: 7 days and 10 GiB.
+	// Retention does not delete events that the link has yet to copy. MaxHoldAge and MaxHoldBytes limit the age and
+	// total size of the events that a cluster keeps for that reason. Defaults: 7 days and 10 GiB.
 	MaxHoldAge   time.Duration
 	MaxHoldBytes int64
 }
@@ -71,10 +72,11 @@ const (
 	LinkPaused     LinkState = "paused"
 )
 
-// Link is a link as one side sees it.
+// Link has the settings and status of a link, as one of its two clusters sees them.
 type Link struct {
 	Name string
-	// Config has the directions swapped, and neither addresses nor secrets, if the other side dials.
+	// Config has the link's settings. If the other cluster opens the connection, these are its settings with the
+	// directions swapped, and without addresses and secrets.
 	Config LinkConfig
 	// Accepted is true if the other side opens the connection.
 	Accepted bool
@@ -102,14 +104,15 @@ type LinkFlow struct {
 	// Behind counts the positions from the oldest waiting event to End, including events that the link does not select.
 	// It is 0 if no event waits.
 	Behind uint64
-	// Lag is the age of the oldest event that waits.
+	// Lag is the age of the oldest event that waits to be copied.
 	Lag time.Duration
 	// Rate is in events a second.
 	Rate float64
-	// Events and Bytes are totals since the current leader of the dialling side took over. Bytes is the compressed
-	// size.
+	// Events and Bytes are totals since the current leader of the connecting cluster took over. Bytes is the
+	// compressed size.
 	Events, Bytes uint64
-	// Refused is the event that stops this direction, or nil if there is none.
+	// Refused is the event that the destination refuses, which blocks this direction. It is nil if there is no such
+	// event.
 	Refused *LinkRefusal
 }
 
@@ -119,19 +122,20 @@ type LinkRefusal struct {
 	Source, ID, Type, Reason string
 }
 
-// CreateLink makes a link whose copies begin at from, and waits a few seconds for its first contact. It
-// succeeds while the other side is away: see the link's State. It fails with exists if the name is taken,
-// or if the two clusters have a link.
+// CreateLink creates a link, and waits a few seconds for its first contact with the other cluster. The argument from
+// says where in the journal copying begins. CreateLink succeeds even if the other cluster is unreachable: see the
+// link's State. It fails with the error code exists if the name is taken, or if the two clusters already have a link.
 func (c *Client) CreateLink(ctx context.Context, name string, config LinkConfig, from managers.Start) (Link, error) {
 	return callLinks(ctx, c.once, linksCreate, &edriv1.CreateLinkRequest{Name: name, Config: config.message(), From: startMessage(from)})
 }
 
-// EnsureLink makes a link, or replaces its config. A link that is there keeps its cursors and its pause.
+// EnsureLink creates a link, or replaces its config. An existing link keeps its progress, and stays paused if it was
+// paused.
 func (c *Client) EnsureLink(ctx context.Context, name string, config LinkConfig, from managers.Start) (Link, error) {
 	return callLinks(ctx, c.repeat, linksCreate, &edriv1.CreateLinkRequest{Name: name, Config: config.message(), From: startMessage(from), Ensure: true})
 }
 
-// UpdateLink replaces a link's config. New patterns hold for the events beyond the cursors.
+// UpdateLink replaces a link's config. New patterns apply only to events that the link has not passed yet.
 func (c *Client) UpdateLink(ctx context.Context, name string, config LinkConfig) (Link, error) {
 	return callLinks(ctx, c.repeat, linksUpdate, &edriv1.UpdateLinkRequest{Name: name, Config: config.message(), Fields: linkFields})
 }
@@ -170,7 +174,8 @@ func (c *Client) SkipLinkEvent(ctx context.Context, name string, position event.
 	return callLinks(ctx, c.once, linksSkip, &edriv1.SkipLinkEventRequest{Name: name, Position: uint64(position)})
 }
 
-// DeleteLink removes a link. If this side dials and reaches the other side, it removes the link there too.
+// DeleteLink removes a link. If this cluster opens the link's connection and can reach the other cluster, the link is
+// removed there too.
 func (c *Client) DeleteLink(ctx context.Context, name string) error {
 	return c.deleteOnce(ctx, func(ctx context.Context, n *server) error {
 		_, err := linksDelete.call(ctx, n, &edriv1.LinkRequest{Name: name})
@@ -181,7 +186,8 @@ func (c *Client) DeleteLink(ctx context.Context, name string) error {
 	})
 }
 
-// callLinks calls a procedure that returns a link. try is ask, repeat or once.
+// callLinks calls a procedure that returns a link. The argument try is the retry policy: Client.ask, Client.repeat or
+// Client.once.
 func callLinks[Req any](ctx context.Context, try retryPolicy,
 	procedure unary[Req, edriv1.Link], request *Req) (l Link, err error) {
 	m, err := invoke(ctx, try, procedure, request)

@@ -16,7 +16,8 @@ import (
 	"github.com/edri-io/edri/managers"
 )
 
-// member is a Consume's part in its subscription.
+// member is the state of one Consume call, which receives the events of a subscription. The member reports each
+// handler's result to the cluster in a settlement, such as an acknowledgement. A delivery has these states:
 //
 //	            a goroutine                     the result
 //	delivered ─────────────▶ running ─▶ settled ──────────▶ gone
@@ -24,70 +25,74 @@ import (
 //	    └─ ending: given back   │          └─┘
 //	                            └─ lost, or delivered again: gone
 //
-// Running and waiting deliveries and open credits are together at most Concurrency; with
-// settlements that have no result, twice that. So a settlement's frame carries the credit
-// for the next delivery, which need not wait for the commit.
+// A credit allows the leader to send one more delivery. Running deliveries, waiting deliveries and unused credits add
+// up to at most Concurrency. If unconfirmed settlements are counted too, the limit is twice as high. So the member
+// can send a new credit together with a settlement, without waiting for that settlement's commit.
 type member struct {
-	gate *foreign.Gate // nil unless a host runs the member for a worker in another language
+	// Lets a host process hold back new handler calls. It is nil unless the handlers are written in another language.
+	gate *foreign.Gate
 
 	client       *Client
 	subscription string
 	consumer     managers.Consumer
-	asked        context.Context // of Consume: when it ends, nothing more begins
-	life         context.Context // until its deliveries are settled
-	base         context.Context // of all handles
+	asked        context.Context // the context of Consume; after it ends, no new handler starts
+	life         context.Context // outlives that context, until the handlers' results are reported
+	base         context.Context // the parent of all handlers' contexts
 	stopHandles  context.CancelCauseFunc
 	handles      sync.WaitGroup
-	// epoch is the cluster's epoch for the member's deliveries, or zero before the first stream. moved means
-	// that the cluster now has another epoch. Both fields belong to run.
+	// epoch is the cluster's epoch for the member's deliveries, or zero before the first stream. The field moved is
+	// true if the cluster now has another epoch. Only the goroutine of member.run uses these fields.
 	epoch event.Epoch
 	moved bool
-	// wake has a token when the stream's sender should look.
+	// wake tells the goroutine that sends on the stream to check for new work.
 	wake chan struct{}
 	patience
 
 	mu sync.Mutex
-	// held are the deliveries that are this member's, by position.
+	// held has the deliveries that the leader has currently assigned to this member, by event position.
 	held map[event.Position]*delivery
-	// waiting has the deliveries that are held and not begun, oldest first. It is empty unless
-	// a handle goes on although its delivery is gone.
+	// waiting has the deliveries that wait for a free handler goroutine, oldest first. Deliveries wait only if a
+	// handler still runs for an event that the leader has taken away from this member.
 	waiting []*delivery
-	busy    int      // workers that have a delivery
-	idle    []worker // the other workers; renew ends them
-	// unanswered has the settlements without a result, by id. The settlements in out are sent now, and the
-	// settlements in again after a pause.
+	busy    int      // the number of goroutines that are running a handler
+	idle    []worker // handler goroutines without a delivery; member.renew stops them
+	// unanswered has the deliveries whose handler result (settlement) the cluster has not confirmed, by settlement
+	// id. The slice out lists the settlements to send now. The slice again lists the settlements to resend after a
+	// pause.
 	unanswered map[uint64]*delivery
 	out, again []*delivery
-	setbacks   timing.Backoff // grows while settlements are written again, since the last result
+	setbacks   timing.Backoff // the pause before a resend; grows until a settlement gets its result
 	lastID     uint64
-	credits    int // out on this stream
+	credits    int // how many more deliveries the leader may send on this stream
 	extend     []*delivery
 	giveBack   []*delivery
 	ending     bool
-	late       bool // Grace is over: a handle that fails had not enough time
+	late       bool // the shutdown grace period is over, so a handler's failure does not count as an attempt
 }
 
-// delivery is an event that the member holds or has held. The member's mu guards the fields, unless a
-// field says otherwise.
+// delivery is an event that the leader has sent to this member for handling. The member's mu guards the fields,
+// unless a field says otherwise.
 type delivery struct {
-	managers.Delivery             // not under mu; Lease alone changes, and not once it is handed out
-	ctx, limited      lazyContext // not under mu; limited is the handle's, with its deadline
-	token             []byte
-	space             [32]byte   // of token
-	span              spans.Span // of its handle; nil: none
+	// Not guarded by mu. Only Lease changes, and never after the handler has received the delivery.
+	managers.Delivery
+	// Not guarded by mu. The context limited is passed to the handler, and has the handler's deadline.
+	ctx, limited lazyContext
+	token        []byte
+	space        [32]byte   // backing array of token, which saves an allocation
+	span         spans.Span // the handler's tracing span, or nil
 
 	lease   time.Duration
-	renewed time.Time // when the lease began last
-	overdue time.Time // when its handle's time is over; zero: not known yet
-	gone    bool      // it is another's, or a later attempt has come
-	id      uint64    // of the settlement; 0: not settled
+	renewed time.Time // when the lease on the event was granted or last extended
+	overdue time.Time // when the handler times out; zero if not known yet
+	gone    bool      // the event was taken away from this member, or delivered again
+	id      uint64    // id of the settlement, which reports the handler's result; 0 until there is one
 	verb    managers.Verb
 	reason  string
 	delay   time.Duration
-	effects []byte // encoded
-	sends   int    // how often the settlement was written
-	taken   bool   // a tunnel has taken it over, which settled it
-	refused bool   // its first settlement was; now it is to come again
+	effects []byte // the handler's effects, as encoded operations
+	sends   int    // how often the handler's result was sent to the cluster
+	taken   bool   // a handler has attached to the event's tunnel, which completed the delivery
+	refused bool   // the handler's result was refused, so the member asks for redelivery instead
 }
 
 func newMember(c *Client, asked, life context.Context, subscription string, k managers.Consumer) *member {
@@ -116,8 +121,8 @@ func (m *member) end() {
 	wakeup.Send(m.wake)
 }
 
-// endingLocked reports whether the member is stopping. It also checks asked, so that no credit is sent in
-// the moment before end is called.
+// endingLocked reports whether the member is stopping. It also checks the context of Consume (m.asked), so that the
+// member requests no more deliveries in the moment before member.end is called.
 func (m *member) endingLocked() bool { return m.ending || m.asked.Err() != nil }
 
 func (m *member) giveBackLocked(d *delivery) {
@@ -125,7 +130,7 @@ func (m *member) giveBackLocked(d *delivery) {
 	m.giveBack = append(m.giveBack, d)
 }
 
-// goneLocked drops a delivery that the member has lost.
+// goneLocked forgets a delivery that is no longer assigned to this member, and cancels its handler's context.
 func (m *member) goneLocked(d *delivery, cause error) {
 	if m.held[d.Position] == d {
 		delete(m.held, d.Position)
@@ -137,15 +142,16 @@ func (m *member) goneLocked(d *delivery, cause error) {
 	d.ctx.cancel(cause)
 }
 
-// left reports whether the member has ended and owes nothing.
+// left reports whether the member's shutdown is complete: it holds no deliveries, has none to return, and the cluster
+// has answered all handler results.
 func (m *member) left() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.ending && len(m.held) == 0 && len(m.unanswered) == 0 && len(m.giveBack) == 0
 }
 
-// join appends the first frame of a stream: the member's credits and held deliveries. All
-// settlements without a result are to be written again.
+// join appends the first frame of a new stream to dst. The frame says how many more deliveries the member accepts,
+// and which deliveries it still holds. join also queues all unconfirmed handler results for resending.
 func (m *member) join(dst []byte) []byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -168,8 +174,8 @@ func (m *member) join(dst []byte) []byte {
 	return dst
 }
 
-// take appends to dst the pending settlements, extensions, returned deliveries and
-// credits, if any.
+// take appends the member's unsent messages to dst: handler results, lease extensions, returned deliveries, and
+// credits, which request more deliveries.
 func (m *member) take(dst []byte) []byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -215,7 +221,8 @@ func (m *member) takeCreditsLocked(dst []byte) []byte {
 	return wire.AppendMemberCredits(dst, uint32(free))
 }
 
-// writeAgain queues the failed settlements for sending, after their pause.
+// writeAgain queues for resending the handler results that the cluster could not commit. It is called when their
+// backoff is over.
 func (m *member) writeAgain() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -229,11 +236,11 @@ func (m *member) writeAgain() {
 	m.setbacks.Next()
 }
 
-// minLook is the least time between two checks of the leases.
+// minLook is the shortest time between two checks for deliveries whose leases need an extension.
 const minLook = 10 * time.Millisecond
 
-// renew extends the leases that have used up half of their time, and ends the idle workers. It returns the
-// time until the next check, or 0 if no lease needs one.
+// renew extends the leases that have used up half of their time, so that the leader does not redeliver those events.
+// It also stops the idle handler goroutines. It returns the time until the next check, or 0 if no lease needs one.
 func (m *member) renew(now time.Time) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()

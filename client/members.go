@@ -14,7 +14,7 @@ const (
 	clusterResume        unary[edriv1.ResumeRequest, edriv1.ResumeResponse]        = edriv1connect.ClusterResumeProcedure
 )
 
-// MemberChange is a change of the cluster's members that is under way.
+// MemberChange describes the addition, removal or replacement of a node while it is in progress.
 type MemberChange struct {
 	// Text describes the change for people; Kind is join, remove or replace.
 	Text, Kind string

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// againPause is the wait before the member resends a settlement that the cluster could not commit. It
+	// againPause is the wait before the member resends a handler's result that the cluster could not commit. It
 	// doubles with each failure, up to longestPause.
 	againPause   = 20 * time.Millisecond
 	longestPause = time.Second
@@ -20,20 +20,20 @@ const (
 	farewell = 1 * time.Second
 	// A stream that stayed open for longEnough does not count as a failure, even if it delivered nothing.
 	longEnough = 1 * time.Second
-	// spareFrame bounds the memory that an idle member keeps for its next frame.
+	// spareFrame limits the size of the buffer that an idle member keeps to reuse for its next frame.
 	spareFrame = 256 << 10
 )
 
-// memberStream is one Deliver stream of a member.
+// memberStream is one stream of the Deliver RPC, on which a member receives events and reports handler results.
 type memberStream struct {
 	member *member
 	abort  context.CancelCauseFunc
 
-	// Only the sender uses these fields. It runs in Consume's goroutine.
+	// Only the goroutine that sends on the stream uses these fields. That is the goroutine that called Consume.
 	joined        bool
-	again, leases *alarm // timers for resending settlements and for renewing leases
+	again, leases *alarm // timers for resending handler results and for renewing leases
 
-	// Only accept uses these fields until the stream has ended.
+	// Only the method accept uses these fields until the stream has ended.
 	parts    wire.Deliveries
 	progress bool
 	onJoin   func() // called when the first frame arrives; may be nil
@@ -90,7 +90,8 @@ func (s *memberStream) take(dst []byte) ([]byte, bool) {
 	return duplex.IfAny(m.take(dst))
 }
 
-// idle reports whether the member has left. The node then ends the stream.
+// idle is called when there is nothing to send. It reports whether the member has finished its shutdown, in which
+// case the node ends the stream.
 func (s *memberStream) idle() (done bool) {
 	if s.member.left() {
 		time.AfterFunc(farewell, func() { s.abort(nil) })
@@ -116,7 +117,8 @@ func (s *memberStream) accept(frame []byte) error {
 	return nil
 }
 
-// pause returns the wait before failed settlements are resent, or 0 if there are none.
+// pause returns how long to wait before resending the handler results that the cluster could not commit. It returns 0
+// if there are no such results.
 func (m *member) pause() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -19,9 +19,11 @@ import (
 )
 
 const (
-	// firstLook is the delay before a monitor's first request. Short programs have exited by then.
+	// firstLook is the delay before the client starts to monitor a node for failure. Short-lived programs have exited
+	// by then.
 	firstLook = 100 * time.Millisecond
-	// lossWait is how long a witness keeps an AwaitLoss request open. Proxies often end a request after a minute.
+	// lossWait is how long a node keeps an AwaitLoss request open, which waits for the failure of another node.
+	// Proxies often end a request after a minute.
 	lossWait = 50 * time.Second
 	// leastPatience is how long a node may take to answer a liveness check, in addition to two round trips.
 	leastPatience = 50 * time.Millisecond
@@ -49,8 +51,9 @@ type monitor struct {
 	roundTrip time.Duration // how long the last status request took
 }
 
-// newMonitor returns nil if the client's server name ends in ".invalid" (RFC 6761). The HTTP transport of such a
-// client chooses the nodes itself, so the monitor could not address a witness.
+// newMonitor returns a failure detector for node n. It returns nil if the client's server name ends in ".invalid"
+// (RFC 6761). The HTTP transport of such a client chooses the nodes itself, so the monitor could not ask a specific
+// other node about n.
 func newMonitor(c *Client, n *server) *monitor {
 	if c == nil || c.checking || strings.HasSuffix(c.cfg.Servers[0], ".invalid") {
 		return nil
@@ -58,7 +61,7 @@ func newMonitor(c *Client, n *server) *monitor {
 	return &monitor{client: c, server: n, open: map[*watched]struct{}{}}
 }
 
-// over returns a client whose requests the monitor watches.
+// over wraps an HTTP client, so that the monitor can cancel its requests when the node becomes unreachable.
 func (l *monitor) over(next connect.HTTPClient) connect.HTTPClient {
 	if l == nil {
 		return next
@@ -86,7 +89,7 @@ func (c watchedClient) Do(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-// watched is an open request, and the body of its response.
+// watched is an open HTTP request that the monitor can cancel. It also wraps the body of the response.
 type watched struct {
 	monitor *monitor
 	ctx     context.Context
@@ -135,7 +138,8 @@ func (l *monitor) add(w *watched) {
 	}
 }
 
-// needed reports whether a request is open. If none is, run must return.
+// needed reports whether any request to the node is open. If not, it marks the monitor as stopped, and monitor.run
+// must return.
 func (l *monitor) needed() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -149,7 +153,8 @@ func (l *monitor) needed() bool {
 	return false
 }
 
-// run polls the witnesses in turn. It backs off after failures, because older nodes do not support AwaitLoss.
+// run asks the other nodes in turn whether the cluster has lost contact with the monitored node. It backs off after
+// failures, because older nodes do not support AwaitLoss.
 func (l *monitor) run() {
 	pauses := timing.Backoff{First: firstLook, Max: maxWatch}
 	turn := 0
@@ -173,7 +178,8 @@ func (l *monitor) run() {
 	}
 }
 
-// awaitLoss returns the answer of a witness, or nil if there is none.
+// awaitLoss asks another node, the witness, to answer when the cluster loses contact with the monitored node. It
+// returns nil if there is no witness or the request fails.
 func (l *monitor) awaitLoss(witness *server) *edriv1.AwaitLossResponse {
 	if witness == nil {
 		return nil
@@ -189,8 +195,8 @@ func (l *monitor) awaitLoss(witness *server) *edriv1.AwaitLossResponse {
 	return loss
 }
 
-// identify returns the node's server id, or "" if it cannot find the id. It tries several sources, because without
-// an id the monitor must suspect this node whenever any member is lost.
+// identify returns the node's server id, or "" if it cannot find the id. It tries several sources, because without an
+// id the monitor must suspect this node whenever the cluster loses contact with any node.
 func (l *monitor) identify(witness *server) string {
 	l.hears(l.patience()) // refresh the id, because the URL may now belong to another node
 	if id := l.nodeID(); id != "" {
@@ -241,7 +247,8 @@ func (l *monitor) hears(patience time.Duration) bool {
 	heard, done := l.heard.Load(), make(chan struct{})
 	l.client.launch(func() {
 		defer close(done)
-		_, _ = askStatusVia(l.client.ctx, l.server, probeClient{l}) // an error response also counts
+		// An error response also proves that the node is alive.
+		_, _ = askStatusVia(l.client.ctx, l.server, probeClient{l})
 	})
 	select {
 	case <-done:
@@ -250,7 +257,8 @@ func (l *monitor) hears(patience time.Duration) bool {
 	return l.heard.Load() != heard
 }
 
-// probeClient sends the monitor's own requests to its node. They are not watched, so failAll spares them.
+// probeClient sends the monitor's liveness checks to its node. They do not count as open requests, so failAll does
+// not cancel them.
 type probeClient struct{ monitor *monitor }
 
 // Do implements connect.HTTPClient.

@@ -11,8 +11,8 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// once is the retry policy for a call that must not take effect twice. It retries like ask, but only if the last
-// attempt certainly had no effect. Otherwise the error is outcome_unknown.
+// once is the retry policy for a call that must not take effect twice. It retries like Client.ask, but only if the
+// last attempt certainly had no effect. Otherwise the error is outcome_unknown.
 func (c *Client) once(ctx context.Context, call func(context.Context, *server) error) error {
 	var unknown error
 	err := c.ask(ctx, func(ctx context.Context, n *server) error {
@@ -29,8 +29,9 @@ func (c *Client) once(ctx context.Context, call func(context.Context, *server) e
 	return err
 }
 
-// deleteOnce deletes an object by name with the retry policy once, because a retry could delete a new object with the
-// same name. If the response is lost, it calls find, and reports success if the object no longer exists.
+// deleteOnce deletes an object by name. It never repeats an attempt that may have taken effect, because that could
+// delete a new object with the same name. If the response is lost, it looks the object up with the find callback, and
+// reports success if the object no longer exists.
 func (c *Client) deleteOnce(ctx context.Context, call func(context.Context, *server) error, find func(context.Context) error) error {
 	err := c.once(ctx, call)
 	if event.CodeOf(err) == event.CodeOutcomeUnknown && event.CodeOf(find(ctx)) == event.CodeNotFound {
@@ -39,13 +40,13 @@ func (c *Client) deleteOnce(ctx context.Context, call func(context.Context, *ser
 	return err
 }
 
-// repeat is the retry policy for an idempotent write. It retries like ask, even if an attempt's outcome is unknown. If
-// it gives up after such an attempt, the error is outcome_unknown.
+// repeat is the retry policy for an idempotent write. It retries like Client.ask, even if an attempt's outcome is
+// unknown. If it gives up after such an attempt, the error is outcome_unknown.
 func (c *Client) repeat(ctx context.Context, call func(context.Context, *server) error) error {
 	return c.repeatAt(ctx, c.servers.any, brief, call)
 }
 
-// repeatAt is like repeat, but calls next to choose the server for each attempt.
+// repeatAt retries an idempotent write like Client.repeat. The next callback chooses the server for each attempt.
 func (c *Client) repeatAt(ctx context.Context, next func() *server, length callLength, call func(context.Context, *server) error) error {
 	unknown := false
 	err := c.retry(ctx, next, length, func(ctx context.Context, n *server) error {

@@ -12,7 +12,7 @@ import (
 
 // Op is one operation of a commit.
 type Op struct {
-	encoded []byte // encoded as the field ops of edri.v1.Commit
+	encoded []byte // encoded as the protobuf field edri.v1.Commit.ops
 	err     error
 }
 
@@ -28,9 +28,9 @@ func AppendOp(stream string, expected event.Expected, e event.Event) Op {
 	return Op{encoded: encoded, err: err}
 }
 
-// CheckStreamOp returns the operation that fails its commit unless a stream is as expected, and appends
-// nothing. expected is as in AppendOp, but must not be event.ExpectAny. The check sees the earlier
-// operations of its commit, and needs the right to read the stream.
+// CheckStreamOp returns the operation that fails its commit unless a stream is as expected, and appends nothing. The
+// argument expected works as in AppendOp, but must not be event.ExpectAny. The check sees the earlier operations of
+// its commit, and needs the right to read the stream.
 //
 // The stream is checked even if the commit's events are duplicates. Begin the commit with OnceOp if your
 // program may send it again.
@@ -55,8 +55,8 @@ type Appended struct {
 	Duplicate bool
 }
 
-// OpResult is the result of one operation. An append sets Appended; operations on keys and runs set
-// the other fields. Err is set only by Producer.Commit with each set to true.
+// OpResult is the result of one operation. An append sets Appended; operations on keys and runs set the other fields.
+// Err is set only by Producer.Commit if its argument each is true.
 type OpResult struct {
 	Appended
 	// Key is the result of a put or delete of a key. Txn is the result of a transaction.
@@ -69,7 +69,7 @@ type OpResult struct {
 	Err     *event.Error
 
 	warning    string        // the cluster's warning about the start of a run
-	timeLeft   time.Duration // time until the deadline of a claimed request
+	timeLeft   time.Duration // time until the deadline of a request that a linked cluster has claimed
 	call       string        // id of the call that a claimed request belongs to
 	bulkRepair uint64        // number of the started bulk repair
 }

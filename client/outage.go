@@ -8,7 +8,7 @@ import (
 
 const outageAdvice = "If most nodes are down or cannot reach each other, see docs/incidents/no-leader.md"
 
-// lastFailures has each node's last failure in one call, by URL.
+// lastFailures maps each node's URL to its last failure during the retries of one call.
 type lastFailures map[string]failure
 
 // outage lists what each node answered, if the cluster may lack a majority: a node has no leader, or most nodes are

@@ -7,23 +7,23 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// maxLanes limits the number of anonymous lanes. Each lane holds up to 256 unanswered commits. If all lanes are
-// full, further callers wait.
+// maxLanes limits the number of lanes, not counting those of producers. A lane is a queue of up to 256 unanswered
+// commits, with its own stream. If all lanes are full, further callers wait.
 const maxLanes = 16
 
-// pool hands calls to lanes.
+// pool distributes the client's commits over lanes. A lane is a queue of commits with its own stream and session.
 type pool struct {
 	client *Client
 
 	mu    sync.Mutex
 	lanes []*lane
-	// waiting has the calls that no lane had room for, in order. The number of callers bounds it, because each
-	// caller waits for its call.
+	// waiting has the commits that found all send queues (lanes) full, in order. The number of callers limits its
+	// length, because each caller blocks until its commit is done.
 	waiting []*call
 	closed  bool
 }
 
-// do executes a commit.
+// do queues a commit for sending, and waits for its result or for the end of ctx.
 func (p *pool) do(ctx context.Context, c *call) (Result, error) {
 	if err := ctx.Err(); err != nil {
 		return Result{}, ended(ctx, nil)
@@ -39,8 +39,8 @@ func (p *pool) do(ctx context.Context, c *call) (Result, error) {
 	return c.result, c.err
 }
 
-// submit adds the call to the first lane that has room, so that calls are batched into few frames. If no lane has
-// room, the call waits. submit returns false if the client is closed.
+// submit adds a commit to the first send queue (lane) that has room, so that commits are batched into few frames. If
+// no lane has room, the commit waits. submit returns false if the client is closed.
 func (p *pool) submit(c *call) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -71,7 +71,7 @@ func (p *pool) placeLocked(c *call) bool {
 	return l.offer(c)
 }
 
-// refill moves waiting calls to the lanes, after a lane has made room.
+// refill moves waiting commits into the send queues (lanes). A lane calls it when the lane has room again.
 func (p *pool) refill() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -86,7 +86,8 @@ func (p *pool) refill() {
 	}
 }
 
-// abandon settles the call for a caller whose context has ended.
+// abandon ends the wait for a commit because the caller's context has ended. The caller gets an error unless the
+// result has arrived.
 func (p *pool) abandon(ctx context.Context, c *call) {
 	p.mu.Lock()
 	l := c.lane
@@ -105,7 +106,7 @@ func (p *pool) abandon(ctx context.Context, c *call) {
 	}
 }
 
-// close fails the calls that are waiting for a lane. Each lane fails its own calls.
+// close fails the commits that still wait for room in a send queue (lane). Each lane fails its own commits.
 func (p *pool) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

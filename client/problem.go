@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// problemType is the media type of RFC 9457.
+// problemType is the media type of an error response in the "problem details" format of RFC 9457.
 const problemType = "application/problem+json"
 
 // Problem is a response that says why a request was not done, as RFC 9457 describes it.
@@ -20,7 +20,7 @@ type Problem struct {
 	Status   int    `json:"status,omitempty"` // HTTP status; 0 means not given
 	Detail   string `json:"detail,omitempty"`
 	Instance string `json:"instance,omitempty"`
-	// Response is the event, with the rest of its data.
+	// Response is the complete response event, including data that the other fields do not cover.
 	Response event.Recorded `json:"-"`
 }
 
@@ -39,8 +39,8 @@ func (p *Problem) Error() string {
 	return b.String()
 }
 
-// AsProblem returns a *Problem if the response is one, and nil otherwise. It ignores JSON members
-// of the wrong type, as RFC 9457 requires.
+// AsProblem returns a *Problem if the response is an error in the "problem details" format, and nil otherwise. It
+// ignores JSON members of the wrong type, as RFC 9457 requires.
 func AsProblem(r *event.Recorded) error {
 	mediaType, _, err := mime.ParseMediaType(r.DataContentType)
 	if err != nil || mediaType != problemType {

@@ -42,7 +42,7 @@ func (p download[Req, Res]) open(ctx context.Context, n *server, request *Req) (
 	return p.openRequest(ctx, n, connect.NewRequest(request))
 }
 
-// openRequest is open for a request with headers.
+// openRequest starts a stream of responses like the method open, but takes a request that may have headers.
 func (p download[Req, Res]) openRequest(ctx context.Context, n *server, request *connect.Request[Req]) (*connect.ServerStreamForClient[Res], error) {
 	return clientOf[Req, Res](n, n.over(n.http), string(p)).CallServerStream(ctx, request)
 }
@@ -77,7 +77,8 @@ func invoke[Req, Res any](ctx context.Context, try retryPolicy, procedure unary[
 	return response, err
 }
 
-// exchange makes a unary call. Its errors have the codes that connect gives to a codec's errors.
+// exchange makes a unary call. It encodes and decodes the messages itself. If that fails, it returns the same error
+// codes as the Connect library would.
 func exchange(ctx context.Context, c *connect.Client[anyFrame, anyFrame], request, response any) error {
 	var codec wire.Binary
 	encoded, err := codec.Marshal(request)

@@ -9,26 +9,27 @@ import (
 	"github.com/edri-io/edri/internal/format/spans"
 )
 
-// Producer writes under a name, and the cluster remembers its progress until DeleteProducer. It is
-// meant for imports, with line numbers as sequences. After an interruption, open it again and
-// continue after Last. No line is lost or stored twice, however large the file is.
+// Producer is a named writer that numbers its commits, and the cluster remembers its progress until DeleteProducer.
+// It is meant for imports, with line numbers as sequence numbers. After an interruption, open it again and continue
+// after the number that Last returns. No line is lost or stored twice, however large the file is.
 //
-// Use a name in one producer at a time. If two producers send the same sequences with the same
-// content, both get the same results. If they differ, one producer fails with invalid.
+// Use a name in one producer at a time. If two producers send the same sequences with the same content, both get the
+// same results. If they differ, one producer fails with the error code invalid.
 type Producer struct {
 	name  string
 	lane  *lane
 	last  uint64 // last executed sequence at the time the producer was opened
 	epoch event.Epoch
 	room  chan struct{}
-	// If checking is true, the producer accepts every commit and sends nothing; see noCluster.
+	// checking is true if the program only replays workflow histories. The producer then accepts every commit and
+	// sends nothing; see noCluster.
 	checking bool
 
 	mu   sync.Mutex
 	next uint64 // the first sequence of the next commit
 }
 
-// Producer opens the named producer, or makes it.
+// Producer opens the producer with the given name, and creates it if it does not exist.
 func (c *Client) Producer(ctx context.Context, name string) (*Producer, error) {
 	if err := event.CheckName("producer", name); err != nil {
 		return nil, err
@@ -65,12 +66,12 @@ func (c *Client) Producer(ctx context.Context, name string) (*Producer, error) {
 // Name is the producer's name.
 func (p *Producer) Name() string { return p.name }
 
-// Last returns the last sequence that had been executed when the producer was opened, or 0.
+// Last returns the last sequence number that the cluster had executed when the producer was opened, or 0.
 func (p *Producer) Last() uint64 { return p.last }
 
-// Commit sends the operations under the sequences first to last. Sequences have no gaps: the first
-// commit begins at Last()+1, and each later one right after the previous commit. An empty commit
-// uses up its sequences too. If each is true, every operation succeeds or fails on its own.
+// Commit sends the operations as one commit, which uses the sequence numbers in the range [first, last]. These
+// numbers have no gaps: the first commit begins at Last()+1, and each later one right after the previous commit. An
+// empty commit uses up its numbers too. If the argument each is true, every operation succeeds or fails on its own.
 // Otherwise all take effect or none.
 //
 // Commit does not wait for the result, but it blocks while too many commits are unanswered. Commits
@@ -79,13 +80,13 @@ func (p *Producer) Commit(ctx context.Context, first, last uint64, each bool, op
 	return p.commit(ctx, 0, first, last, each, ops)
 }
 
-// CommitSearched is like Commit, for events that must be unique in the whole history, not only in
-// the deduplication window. The caller must have searched the history up to the position searched,
-// without finding them.
+// CommitSearched is like Commit, for events that must be unique in the whole history, not only in the deduplication
+// window. The caller must have searched the history for these events without finding them. The argument searched is
+// the last position of that search.
 //
-// If there is a gap between that position and the window, the commit fails with compacted and the
-// producer ends. Open it again, search further and resend the commit. CommitSearched needs a
-// cluster that reports Retention.Window.
+// If there is a gap between that position and the window, the commit fails with the error code compacted and the
+// producer ends. Open it again, search further and resend the commit. CommitSearched needs a cluster that reports
+// Retention.Window.
 func (p *Producer) CommitSearched(ctx context.Context, searched event.Position, first, last uint64, each bool, ops []Op) (*Pending, error) {
 	return p.commit(ctx, searched+1, first, last, each, ops)
 }

@@ -18,7 +18,7 @@ const (
 // ProducerInfo describes a named producer.
 type ProducerInfo struct {
 	Name string
-	// Last is the last sequence that was executed, or 0 if there is none.
+	// Last is the producer's last sequence number that the cluster has executed, or 0 if there is none.
 	Last uint64
 	// Used is the time of the producer's last commit, or of its creation if it has none.
 	Used time.Time

@@ -23,8 +23,8 @@ const (
 type Query struct {
 	Stream       string // events of this stream
 	StreamPrefix string // events of all streams with this prefix, such as "account/"
-	// StreamPrefixes selects the events of all streams that begin with one of the prefixes. It uses no index, so it is
-	// meant for tails.
+	// StreamPrefixes selects the events of all streams that begin with one of the prefixes. It uses no index, so it
+	// is meant for Client.Tail, which follows new events.
 	StreamPrefixes Prefixes
 	Type           string // events of exactly this type
 	Types          Types  // events of any of these types, and of Type if that is given too
@@ -41,11 +41,11 @@ type Query struct {
 	From, To event.Position
 	// Since and Until are commit times, both included.
 	Since, Until time.Time
-	// Reverse reads from the newest to the oldest; not for a tail.
+	// Reverse reads from the newest event to the oldest. Client.Tail does not support it.
 	Reverse bool
 	// Limit is the maximum number of events to read; 0 means all.
 	Limit uint64
-	// Cursor continues another reader of the same filter and direction, see Reader.Cursor.
+	// Cursor resumes an earlier read that had the same filter and direction. Take the value from Reader.Cursor.
 	Cursor string
 	// Epoch is the cluster epoch to which the positions belong. A cluster with another epoch
 	// refuses the read with epoch_changed. Zero accepts any epoch. See Client.Epoch.
@@ -67,7 +67,8 @@ type Query struct {
 	// <, <=, > and >= compare a number and a numeric string as numbers, and two strings that are times as times.
 	// An event without a time is compared by its stamp. See also Reader.OnWhereWarnings.
 	Where string
-	// StrictWhere gives Where its meaning from before feature level 6, without these conversions and the stamp.
+	// StrictWhere evaluates the Where condition as clusters did before feature level 6. Comparisons then do not
+	// convert strings to numbers or times, and do not use the stamp of an event that has no time.
 	StrictWhere bool
 }
 
@@ -77,7 +78,7 @@ type Types struct{ joined string }
 // separator joins names in Types and Prefixes. No name contains it, because it is not valid UTF-8.
 const separator = "\xff"
 
-// TypesOf returns the types as a Query takes them.
+// TypesOf returns the given event types as a value for Query.Types.
 func TypesOf(types ...string) Types { return Types{strings.Join(types, separator)} }
 
 func (t Types) list() []string { return split(t.joined) }
@@ -92,8 +93,8 @@ func split(joined string) []string {
 // Prefixes is a list of name prefixes. Like Types, it can be compared with ==.
 type Prefixes struct{ joined string }
 
-// PrefixesOf returns the prefixes as a Query takes them. If one of them is empty, they select
-// everything.
+// PrefixesOf returns the given prefixes as a value for Query.StreamPrefixes. If any prefix is empty, the result
+// selects all streams.
 func PrefixesOf(prefixes ...string) Prefixes {
 	if slices.Contains(prefixes, "") {
 		return Prefixes{}

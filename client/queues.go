@@ -15,39 +15,41 @@ const (
 	queuesList unary[edriv1.ListQueuesRequest, edriv1.ListQueuesResponse] = edriv1connect.QueuesListProcedure
 )
 
-// SetQueue creates a queue, or changes its limits. A value of 0 leaves a limit unchanged, and workflows.NoLimit removes
-// it. Permits that are held beyond a lowered limit stay valid.
+// SetQueue creates a queue, or changes its limits. A value of 0 leaves a limit unchanged, and workflows.NoLimit
+// removes it. Runs and steps that the queue has already admitted continue, even if they exceed a lowered limit.
 func (c *Client) SetQueue(ctx context.Context, name string, limits workflows.Limits) error {
 	_, err := c.commitOne(ctx, keyOp(ops.SetQueue, &edriv1.SetQueue{Name: name, Limits: runwire.LimitsMessage(limits)}))
 	return err
 }
 
-// SetQueueKey is SetQueue for the settings of one key.
+// SetQueueKey is like SetQueue, but sets the limits for one key within the queue, such as one tenant.
 func (c *Client) SetQueueKey(ctx context.Context, name, key string, limits workflows.KeyLimits) error {
 	_, err := c.commitOne(ctx, keyOp(ops.SetQueue, &edriv1.SetQueue{Name: name, Key: key, KeyLimits: runwire.KeyLimitsMessage(limits)}))
 	return err
 }
 
-// PauseQueue stops a queue from granting permits. Work that has a permit goes on, and new work waits.
+// PauseQueue stops a queue from admitting runs and steps. Work that is already admitted continues, and new work
+// waits.
 func (c *Client) PauseQueue(ctx context.Context, name string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.PauseQueue, &edriv1.PauseQueue{Name: name, Paused: true}))
 	return err
 }
 
-// ResumeQueue lets a paused queue grant permits again.
+// ResumeQueue lets a paused queue admit runs and steps again.
 func (c *Client) ResumeQueue(ctx context.Context, name string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.PauseQueue, &edriv1.PauseQueue{Name: name}))
 	return err
 }
 
-// DeleteQueue deletes a queue. The error is check_failed while work waits there or has a permit. Code that names
-// the queue creates it again, with the code's limits.
+// DeleteQueue deletes a queue. The error is check_failed while runs or steps wait in the queue, or are admitted and
+// unfinished. Code that names the queue creates it again, with the code's limits.
 func (c *Client) DeleteQueue(ctx context.Context, name string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.DeleteQueue, &edriv1.DeleteQueue{Name: name}))
 	return err
 }
 
-// Queue returns a queue with one of its keys. If key is empty, it has up to 20 keys with the most waiting work.
+// Queue returns the status of a queue, with details for the given key. If key is empty, the status lists up to 20
+// keys with the most waiting work.
 func (c *Client) Queue(ctx context.Context, name, key string) (q workflows.QueueStatus, err error) {
 	m, err := invoke(ctx, c.ask, queuesGet, &edriv1.GetQueueRequest{Name: name, Key: key})
 	if err != nil {

@@ -34,10 +34,10 @@ func (c *Client) Tail(ctx context.Context, q Query) iter.Seq2[event.Recorded, er
 	return c.OpenTail(ctx, q).all
 }
 
-// OpenRead is Read with a Reader.
+// OpenRead is like Read, but returns a Reader instead of an iterator.
 func (c *Client) OpenRead(ctx context.Context, q Query) *Reader { return newReader(ctx, c, q, false) }
 
-// OpenTail is Tail with a Reader.
+// OpenTail is like Tail, but returns a Reader instead of an iterator.
 func (c *Client) OpenTail(ctx context.Context, q Query) *Reader { return newReader(ctx, c, q, true) }
 
 // Reader reads events one after another. If a server is unavailable, the Reader continues from the
@@ -53,7 +53,7 @@ type Reader struct {
 	query  Query // the rest of the read; Cursor, Limit and MinPosition change with each batch
 	pause  backoff
 	tried  tries    // failures since the last batch
-	older  []string // URLs of the servers that have refused Where since the last batch
+	older  []string // URLs of the servers found too old for Query.Where since the last batch
 
 	ctx    context.Context
 	cancel func()
@@ -62,13 +62,14 @@ type Reader struct {
 	epoch  event.Epoch // epoch of the first batch; the cursor is valid in no other epoch
 	stream *connect.ServerStreamForClient[responseFrame]
 
-	// batch[at:] has the events that were received but not yet returned. before is the cursor at the start of the
-	// batch, and query.Cursor is the cursor at its end.
+	// batch[at:] has the events that were received but not yet returned. The field before is the cursor at the start
+	// of the batch, and query.Cursor is the cursor at its end.
 	batch  [][]byte
 	at     int
 	before string
 
-	// progress is the callback of OnProgress. It receives looked, the last position that the server has scanned.
+	// progress is the callback of OnProgress. Its argument is the field looked, which is the last position that the
+	// server has scanned.
 	progress func(event.Position)
 	looked   event.Position
 
@@ -124,9 +125,9 @@ func (r *Reader) fill() bool {
 func (r *Reader) OnProgress(f func(event.Position)) { r.progress = f }
 
 // OnWarning makes Next call f if deleted events affect the read. That is the case if retention or a purge has deleted
-// the beginning of the query's Stream. It is also the case if they may have deleted events after Since, From or Cursor,
-// even during the read. Without f, Config.Logger gets the warning. To get an error for a Stream instead, set From. Call
-// OnWarning before Next.
+// the beginning of the query's Stream. It is also the case if events may have been deleted after the query's Since,
+// From or Cursor, even during the read. Without f, Config.Logger gets the warning. To get an error for a Stream
+// instead, set From. Call OnWarning before Next.
 func (r *Reader) OnWarning(f func(warning string)) { r.warn = f }
 
 // OnWhereWarnings makes Next call f if a path in the query's Where was missing from every event, or if values could not
@@ -286,7 +287,8 @@ func (r *Reader) accept(b []byte) bool {
 	return true
 }
 
-// again waits before another server is tried. It returns false if the error is final.
+// again handles a failed attempt, and reports whether the read should try another server. If so, it first waits for
+// the backoff. Otherwise it sets r.err.
 func (r *Reader) again(e *event.Error, answered bool) bool {
 	if r.query.Where != "" && e.Code == event.CodeInvalid && strings.HasSuffix(e.Message, "bytes of unknown fields") {
 		e = r.refusedByOlder()
@@ -306,13 +308,15 @@ func (r *Reader) again(e *event.Error, answered bool) bool {
 	return false
 }
 
-// refusedByOlder notes that the server does not know Where. The error is unavailable while another server may know it.
+// refusedByOlder records that the current server is too old for Query.Where. It returns the retryable error code
+// unavailable while another server may support Where, and the code invalid after that.
 func (r *Reader) refusedByOlder() *event.Error {
 	if !slices.Contains(r.older, r.server.url) {
 		r.older = append(r.older, r.server.url)
 	}
 	code := event.CodeUnavailable
-	if _, err := r.client.consult(r.ctx, r.server); err == nil && r.client.servers.allAmong(r.older) { // consult learns the members
+	if _, err := r.client.consult(r.ctx, r.server); err == nil && r.client.servers.allAmong(r.older) {
+		// All nodes are too old. The call of consult has just refreshed the list of nodes.
 		code = event.CodeInvalid
 	}
 	return event.Errorf(code, "where: the node at %s runs a release that cannot select by data; upgrade it", r.server.url)

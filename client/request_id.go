@@ -55,12 +55,14 @@ func (c *Client) RequestOutcomeID(ctx context.Context, id RequestID) (Outcome, e
 	return c.attach(ctx, id.Position, id.Epoch[:], -1)
 }
 
-// attach asks for the outcome of a request. epoch and wait are as in edri.v1.AttachRequest.
+// attach asks for the outcome of a request. The arguments epoch and wait have the same meaning as the fields of
+// edri.v1.AttachRequest.
 func (c *Client) attach(ctx context.Context, request event.Position, epoch []byte, wait time.Duration) (outcome Outcome, err error) {
 	err = c.await(ctx, c.servers.any, func(ctx context.Context, n *server) error {
 		m := &edriv1.AttachRequest{Position: uint64(request), Wait: int64(wait), Epoch: epoch}
 		response, err := requestsAttach.call(ctx, n, m)
-		if err != nil && epoch != nil && strings.Contains(err.Error(), "unknown fields") { // a node of an earlier release
+		if err != nil && epoch != nil && strings.Contains(err.Error(), "unknown fields") {
+			// The node runs an earlier release that does not know the Epoch field, so retry without it.
 			m.Epoch = nil
 			response, err = requestsAttach.call(ctx, n, m)
 		}
@@ -78,7 +80,7 @@ func (c *Client) attach(ctx context.Context, request event.Position, epoch []byt
 // sentKept is the minimum number of recent requests whose epochs the client remembers.
 const sentKept = 4096
 
-// sentRequests has the epochs of the requests that Send has made.
+// sentRequests remembers the epoch of each recent request of Client.Send, so that Attach can detect a restore.
 type sentRequests struct {
 	mu           sync.Mutex
 	newer, older map[event.Position]event.Epoch
@@ -94,7 +96,7 @@ func (s *sentRequests) add(id RequestID) {
 	s.newer[id.Position] = id.Epoch
 }
 
-// epochOf returns nil if the position is not known.
+// epochOf returns the epoch in which the client sent the request at position p, or nil if that is not known.
 func (s *sentRequests) epochOf(p event.Position) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()

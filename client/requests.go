@@ -86,14 +86,14 @@ func (c *Client) Call(ctx context.Context, stream string, e event.Event, o CallO
 	return outcome.response()
 }
 
-// CallOutcome is like Call, but returns the whole Outcome. If nobody answered, its State is
-// RequestExpired. A response that is a problem is returned as a response, not as an error.
+// CallOutcome is like Call, but returns the whole Outcome. If nobody answered, its State is RequestExpired. An error
+// response (see Problem) is returned as a response, not as a Go error.
 func (c *Client) CallOutcome(ctx context.Context, stream string, e event.Event, o CallOptions) (Outcome, error) {
 	return c.call(ctx, stream, e, o, 1)
 }
 
-// Gather sends a request and returns the first n responses, or those that came within the window.
-// Responses may be problems; see AsProblem.
+// Gather sends a request and returns the first n responses. The argument window limits the wait, so there may be
+// fewer. A response may report an error; see AsProblem.
 func (c *Client) Gather(ctx context.Context, stream string, e event.Event, n int, window time.Duration) ([]event.Recorded, error) {
 	if n < 1 || n > maxGather {
 		return nil, event.Errorf(event.CodeInvalid, "%d responses: must be 1 to %d", n, maxGather)
@@ -102,9 +102,8 @@ func (c *Client) Gather(ctx context.Context, stream string, e event.Event, n int
 	return outcome.Responses, err
 }
 
-// Send sends a request and at once returns its id, by which anyone may Attach to it. The
-// request waits for a subscription that receives it until its timeout is over. To store the id or to pass
-// it on, use SendID.
+// Send sends a request and at once returns its id, by which anyone may Attach to it. If no subscription matches yet,
+// the request waits for one until the request times out. To store the id or to pass it on, use SendID.
 func (c *Client) Send(ctx context.Context, stream string, e event.Event, o CallOptions) (id event.Position, err error) {
 	sent, err := c.sendID(ctx, stream, e, o, c.sent.add)
 	return sent.Position, err
@@ -115,7 +114,7 @@ func (c *Client) SendID(ctx context.Context, stream string, e event.Event, o Cal
 	return c.sendID(ctx, stream, e, o, func(RequestID) {})
 }
 
-// sendID sends a request, and calls remember if the node has told its epoch.
+// sendID sends a request. It passes the request's id to the remember callback if the node has reported its epoch.
 func (c *Client) sendID(ctx context.Context, stream string, e event.Event, o CallOptions, remember func(RequestID)) (id RequestID, err error) {
 	if spans.On() {
 		end := startSending(ctx, "send", spans.Producer, &e)
@@ -189,7 +188,8 @@ func (c *Client) call(ctx context.Context, stream string, e event.Event, o CallO
 	return outcome, err
 }
 
-// sendRequest encodes a request. It fixes the event's id, so that the cluster treats all retries as one request.
+// sendRequest encodes a request. It gives the event its id now, so that the cluster treats all retries as one
+// request.
 func sendRequest(stream string, e event.Event, o CallOptions, n int, call bool) (*sendFrame, time.Duration, error) {
 	if o.Timeout < 0 {
 		return nil, 0, event.Errorf(event.CodeInvalid, "timeout %v is negative", o.Timeout)

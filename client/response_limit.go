@@ -10,7 +10,7 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// maxResponse bounds one message from a server.
+// maxResponse is the size in bytes of the largest message that the client accepts from a server.
 const maxResponse = 64 << 20
 
 var answerLimit = strconv.Itoa(maxResponse)

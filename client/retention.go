@@ -24,7 +24,7 @@ type Retention struct {
 	Age time.Duration
 	// Bytes limits the size of the records in the journal's files. Only whole files are deleted.
 	Bytes uint64
-	// Events is how many of the last events stay.
+	// Events is the number of most recent events that the cluster keeps.
 	Events uint64
 	// First and Last are the positions of the oldest kept event and of the newest event. If no
 	// event is kept, First is the next position.
@@ -49,7 +49,7 @@ func (change RetentionChange) request() *edriv1.SetRetentionRequest {
 	return request
 }
 
-// Retention returns how much of the history stays.
+// Retention returns the cluster's retention limits, and the range of positions that it still keeps.
 func (c *Client) Retention(ctx context.Context, consistency Consistency) (r Retention, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire()}
 	response, err := invoke(ctx, c.ask, clusterGetRetention, request)
@@ -59,8 +59,8 @@ func (c *Client) Retention(ctx context.Context, consistency Consistency) (r Rete
 	return newRetention(response), nil
 }
 
-// SetRetention changes how much of the history stays, on all nodes. Events beyond the new limits
-// are removed permanently within seconds. Reading them fails with compacted.
+// SetRetention changes the retention limits on all nodes. Events beyond the new limits are removed permanently within
+// seconds. Reading them fails with the error code compacted.
 func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Retention, err error) {
 	request := change.request()
 	response, err := invoke(ctx, c.repeat, clusterSetRetention, request)
@@ -70,10 +70,10 @@ func (c *Client) SetRetention(ctx context.Context, change RetentionChange) (r Re
 	return newRetention(response), nil
 }
 
-// PurgeStream removes the events of a stream before a revision. From then on, no read on any node
-// returns them. The numbering of the stream's revisions continues. The error is check_failed if the
-// events include the history of a run that still exists; see DeleteRun. Other readers that still need the
-// events lose them, and are told. PreviewPurge names them.
+// PurgeStream removes the events of a stream before a revision. From then on, no read on any node returns them. The
+// numbering of the stream's revisions continues. The error is check_failed if the events include the history of a run
+// that still exists; see DeleteRun. Other readers that still need the events lose them, and the cluster tells those
+// readers. PreviewPurge lists the affected readers.
 func (c *Client) PurgeStream(ctx context.Context, stream string, before event.Revision) error {
 	request := &edriv1.PurgeStreamRequest{Stream: stream, Before: uint64(before)}
 	_, err := invoke(ctx, c.repeat, clusterPurgeStream, request)
@@ -111,7 +111,7 @@ func (c *Client) PurgeStreams(ctx context.Context, prefix string) (purged int, e
 	}
 }
 
-// warnOfHidden warns if streams with a prefix have events, and the caller cannot list them.
+// warnOfHidden logs a warning if a purge by prefix has left events in streams that the caller may not list.
 func (c *Client) warnOfHidden(ctx context.Context, prefix string) {
 	left, err := c.PreviewPurges(ctx, prefix)
 	// The code internal means that the node is too old for previews.

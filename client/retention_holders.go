@@ -9,8 +9,8 @@ import (
 
 // RetentionHolder is a reader that prevents the deletion of events that are past retention.
 type RetentionHolder struct {
-	// StreamPrefix and TypePrefix identify the blocked rule. Both are empty if the retention of the whole history is
-	// blocked.
+	// StreamPrefix and TypePrefix identify the retention rule that this reader blocks. Both are empty if the
+	// retention of the whole history is blocked.
 	StreamPrefix, TypePrefix string
 	// Position is the position of the first event that is kept.
 	Position event.Position
@@ -22,8 +22,9 @@ type RetentionHolder struct {
 	Name string
 }
 
-// RetentionHolders returns the readers that block retention: the first holder for the whole history, and for each rule.
-// When a holder releases its events, another holder may take its place.
+// RetentionHolders returns the readers that keep retention from deleting old events. It lists the first such reader
+// for the whole history, and the first for each retention rule. When that reader no longer needs its events, another
+// reader may take its place.
 func (c *Client) RetentionHolders(ctx context.Context, consistency Consistency) (holders []RetentionHolder, err error) {
 	request := &edriv1.GetRetentionRequest{Consistency: consistency.wire(), Holders: true}
 	response, err := invoke(ctx, c.ask, clusterGetRetention, request)

@@ -14,7 +14,8 @@ import (
 // revised names something that has revisions: a key, or a stream if bucket is empty.
 type revised struct {
 	bucket, name string
-	// refused marks a separate entry, which records the highest revision that the client has refused; see sawEmptyRead.
+	// refused is true in the map key of a second entry for the same stream or key. That entry holds the highest
+	// expected revision that the client has rejected after a restore; see sawEmptyRead.
 	refused bool
 }
 
@@ -61,7 +62,9 @@ func (e *epochs) checkRevisions(epoch event.Epoch, encoded []byte) (err error) {
 	return err
 }
 
-// checkEffects is checkRevisions for a handler. The cluster itself refuses a delivery of an earlier epoch.
+// checkEffects fails if a handler's effects expect a revision that may date from before a restore; see
+// checkRevisions. It checks against the current epoch, because the cluster itself refuses a delivery of an earlier
+// epoch.
 func (e *epochs) checkEffects(encoded []byte) error {
 	if !e.moved() {
 		return nil
@@ -88,16 +91,17 @@ func (e *epochs) sawEffects(epoch event.Epoch, encoded []byte) {
 	}
 }
 
-// sawEmptyRead records a read of a stream that found no events, such as a read after an aggregate's snapshot. Such a
-// read only permits a revision that the client has already refused once. The snapshot may be from the old epoch, so the
-// program must get one error that tells it about the restore.
+// sawEmptyRead records a read of a stream that found no events, such as a read after an aggregate's snapshot. After a
+// restore, such a read lets writes expect a revision only if the client has already rejected that revision once. The
+// snapshot may be from the old epoch, so the program must get one error that tells it about the restore.
 func (e *epochs) sawEmptyRead(epoch event.Epoch, stream string) {
 	if e.moved() {
 		e.saw(epoch, revisedStream(stream), e.highest(epoch, revised{name: stream, refused: true}))
 	}
 }
 
-// sawResult records the revisions in the result of a commit.
+// sawResult records the revisions in the result of a commit, so that later writes may expect them. This is needed
+// only after a restore.
 func (e *epochs) sawResult(epoch event.Epoch, encoded []byte, results []OpResult) {
 	if !e.moved() {
 		return
@@ -174,7 +178,7 @@ func stepExpectation(step *edriv1.KeyOp) expectation {
 	return expectation{of: revisedKey(step.GetGet().GetBucket(), step.GetGet().GetKey())}
 }
 
-// conditionalKeyOp is a put, a delete or a comparison.
+// conditionalKeyOp is an operation that can require a key to have a given revision: a put, a delete or a comparison.
 type conditionalKeyOp interface {
 	GetBucket() string
 	GetKey() string

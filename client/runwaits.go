@@ -40,7 +40,7 @@ type waitStream struct {
 	mu    sync.Mutex
 	tags  uint64
 	out   []byte                 // the WaitRunsRequest to send next
-	waits map[uint64]chan waited // result channels by tag, each with capacity 1
+	waits map[uint64]chan waited // result channels by the id (tag) of each wait, each with capacity 1
 	err   *event.Error           // why the stream ended; nil while it is open
 }
 
@@ -67,7 +67,8 @@ func (w *RunWaiter) Wait(ctx context.Context, run RunID) (RunOutcome, error) {
 			m, err = s.wait(ctx, run)
 		}
 		if w.ctx.Err() != nil {
-			cancel() // AfterFunc may not have run yet, and await must not blame the node.
+			// Cancel now, since AfterFunc may not have run yet. Otherwise Client.await would record a node failure.
+			cancel()
 		}
 		return err
 	})
@@ -123,7 +124,7 @@ func (s *waitStream) wait(ctx context.Context, run RunID) (*edriv1.RunOutcome, e
 	request, err := wire.Binary{}.Marshal(&edriv1.WaitRunRequest{Id: run.ID, Number: run.Number, Tag: tag})
 	if err != nil {
 		s.mu.Unlock()
-		// The same error as from WaitRun.
+		// Return the same error as WaitRun does for a request that cannot be encoded.
 		return nil, connect.NewError(connect.CodeInternal, fmt.Errorf("marshal message: %w", err))
 	}
 	s.waits[tag] = done

@@ -14,11 +14,11 @@ type Overlap int
 // The overlap policies. OverlapDefault is OverlapSkip for requests. Appended events never overlap.
 const (
 	OverlapDefault     Overlap = iota
-	OverlapSkip                // the fire is left out
-	OverlapBufferOne           // at most one fire waits for the open action to end
-	OverlapBufferAll           // up to 1,000 fires wait
-	OverlapCancelOther         // the open action is canceled; a run has time to clean up first
-	OverlapAllow               // the new action runs concurrently with the open action
+	OverlapSkip                // the schedule skips the new action
+	OverlapBufferOne           // at most one new action waits for the running action to end
+	OverlapBufferAll           // up to 1,000 new actions wait
+	OverlapCancelOther         // the running action is canceled; a run has time to clean up first
+	OverlapAllow               // the new action runs concurrently with the running action
 )
 
 var overlaps = []string{"default", "skip", "buffer-one", "buffer-all", "cancel-other", "allow"}
@@ -32,7 +32,7 @@ func ParseOverlap(s string) (Overlap, error) {
 	return Overlap(i), err
 }
 
-// CatchUp is the policy for fires that are late by more than 10 s.
+// CatchUp is the policy for scheduled times that the cluster has missed by more than 10 s.
 type CatchUp int
 
 // The catch-up policies. CatchUpDefault is CatchUpLast.
@@ -40,7 +40,7 @@ const (
 	CatchUpDefault CatchUp = iota
 	CatchUpNone
 	CatchUpLast
-	CatchUpAll // the newest missed times fire, up to CatchUpCap
+	CatchUpAll // the schedule fires for the newest missed times, up to CatchUpCap
 )
 
 var catchUps = []string{"default", "none", "last", "all"}
@@ -73,47 +73,48 @@ func indexOf(what string, names []string, s string) (int, error) {
 // ScheduleSpec has a schedule's times and its action. Exactly one of Cron, Every and At is
 // given.
 type ScheduleSpec struct {
-	// Cron is a cron expression with five fields, or with six if the first is the second. It may also be a descriptor
-	// such as @daily.
+	// Cron is a cron expression with five fields, or with six if the first field gives the seconds. It may also be a
+	// descriptor such as @daily.
 	Cron string
-	// Every is at least 1 s; it counts from Start, or from the creation of the schedule.
+	// Every is a fixed interval between executions, at least 1 s. It counts from Start, or from the creation of the
+	// schedule.
 	Every time.Duration
 	At    time.Time
-	// Zone is the IANA zone of Cron and of the exclusions; default UTC.
+	// Zone is the IANA time zone for Cron, ExcludeDates and ExcludeCron; default UTC.
 	Zone string
-	// ExcludeDates are days ("2026-12-24"), or ranges of them with the last included
-	// ("2026-12-24/2026-12-31").
+	// ExcludeDates lists days on which the schedule does not fire. An item is one day ("2026-12-24"), or an inclusive
+	// range ("2026-12-24/2026-12-31").
 	ExcludeDates []string
 	// ExcludeCron are expressions at whose times the schedule does not fire.
 	ExcludeCron []string
-	// Jitter is the longest delay of a fire, up to 24 h.
+	// Jitter is the longest random delay that is added to each scheduled time, up to 24 h.
 	Jitter time.Duration
 	// Start and End are the earliest and the latest time to fire, both included; zero means no limit.
 	Start, End time.Time
-	// Limit is the highest number of fires; 0 means no limit.
+	// Limit is how many times the schedule may fire in total; 0 means no limit.
 	Limit   uint64
 	Overlap Overlap // applies if the previous request or run has not ended
 	CatchUp CatchUp // which missed times still fire
-	// CatchUpCap is for CatchUpAll: default 100, at most 1,000.
+	// CatchUpCap limits how many missed times still fire with the policy CatchUpAll: default 100, at most 1,000.
 	CatchUpCap int
-	// CatchUpWindow is how late a missed fire may still be made. 0 means no limit.
+	// CatchUpWindow is how long after a missed time the schedule may still fire for that time. 0 means no limit.
 	CatchUpWindow time.Duration
 	Description   string         // shown to operators
 	Action        ScheduleAction // what the schedule does when it fires
 }
 
-// ScheduleAction is the action of a fire: it appends an event, sends a request, changes
-// keys or starts a run of a workflow.
+// ScheduleAction says what a schedule does when it fires: it appends an event, sends a request, changes keys or
+// starts a run of a workflow.
 type ScheduleAction struct {
-	// Start, if not nil, starts a run; leave the other fields empty. The default ID of the run
-	// consists of the schedule's name and the fire's id.
+	// Start, if not nil, starts a run; leave the other fields empty. The default ID of the run consists of the
+	// schedule's name and the id of this execution of the schedule.
 	Start *workflows.Start
 	// Keys, if not nil, is a transaction that changes keys; leave the other fields empty.
 	Keys *KeyTxn
 	// Stream is the stream of the event, with the same default as in Client.Append.
 	Stream string
-	// Event must have neither ID nor Time: it gets the fire's id and time. Default source:
-	// /edri/schedules.
+	// Event is the event to append or send. Leave its ID and Time empty, because the schedule sets them each time it
+	// fires. Default source: /edri/schedules.
 	Event event.Event
 	// Request sends the event as a request, which accepts a response for Timeout.
 	Request bool
@@ -124,7 +125,8 @@ type ScheduleAction struct {
 type Schedule struct {
 	Name string
 	Spec ScheduleSpec
-	// Incarnation is unique to the schedule; Revision counts changes of the spec, and pauses.
+	// Incarnation distinguishes the schedule from earlier schedules with the same name. Revision counts the changes
+	// of the spec, and the pauses.
 	Incarnation, Revision uint64
 	Created               time.Time
 	Paused                bool
@@ -135,42 +137,43 @@ type Schedule struct {
 	// Next is the next scheduled time, and Due is Next plus the jitter. They are zero if there is
 	// no next time, or it is not computed yet.
 	Next, Due time.Time
-	// Left is how many fires are left, if there is a limit.
+	// Left is how many more times the schedule may fire, if Spec.Limit is set.
 	Left uint64
 	// Counts of the scheduled times by outcome. Fired includes Late.
 	Fired, Skipped, Missed, Late, Failed uint64
-	// Running counts the open requests or runs. Buffered counts the fires that wait for them to
+	// Running counts the schedule's unfinished requests or runs. Buffered counts the executions that wait for them to
 	// end.
 	Running, Buffered int
-	// Backfills are the backfills in progress.
+	// Backfills lists the backfills in progress. A backfill fires the schedule for a range of past times.
 	Backfills []Backfill
 	// PausedBy is the principal that paused the schedule. It is empty if the caller was anonymous.
 	PausedBy string
 }
 
-// Backfill describes a backfill in progress. It has processed the times up to Through.
+// Backfill is the progress of firing a schedule for a range of past times. The field Through is the time that the
+// backfill has reached.
 type Backfill struct {
 	Batch       uint64
 	Through, To time.Time
 }
 
-// ReasonConditions is the Reason of a fire whose transaction ran Otherwise because a condition was
-// false. It counts as fired.
+// ReasonConditions is the value of Fired.Reason if a schedule's key transaction had a false condition, and so
+// executed KeyTxn.Otherwise. The schedule still counts as having fired.
 const ReasonConditions = "conditions do not hold"
 
-// Fired is the result of a fire.
+// Fired is the result of one execution of a schedule's action.
 type Fired struct {
-	// ID is the id of the fire's event.
+	// ID is the id of the event that this execution of the schedule created.
 	ID string
 	// Position is the position of the event, or of the last change of a key. It is 0 if there is neither.
 	Position event.Position
-	// Reason, unless empty or ReasonConditions, says why it did not fire: "overlap", "buffer
-	// is full", "buffered", or why it failed.
+	// Reason says why the action was not executed: "overlap", "buffer is full", "buffered", or an error message. If
+	// the action was executed, Reason is empty or ReasonConditions.
 	Reason string
 }
 
-// Failed reports whether the action of the fire failed; Reason then says why. A fire that the
-// overlap policy skipped or buffered has not failed.
+// Failed reports whether the schedule's action failed; Reason then says why. An action that the overlap policy
+// skipped or buffered has not failed.
 func (f Fired) Failed() bool {
 	switch f.Reason {
 	case "", ReasonConditions, "overlap", "buffer is full", "buffered":

@@ -25,7 +25,7 @@ const (
 	schedulesPreview      unary[edriv1.PreviewScheduleRequest, edriv1.PreviewScheduleResponse] = edriv1connect.SchedulesPreviewProcedure
 )
 
-// CreateSchedule makes a schedule, or fails with exists. If the client had to retry after a lost
+// CreateSchedule makes a schedule, or fails with the error code exists. If the client had to retry after a lost
 // answer, an existing schedule with the same spec counts as success.
 func (c *Client) CreateSchedule(ctx context.Context, name string, spec ScheduleSpec) (Schedule, error) {
 	m, err := specMessage(spec)
@@ -42,8 +42,9 @@ func (c *Client) CreateSchedule(ctx context.Context, name string, spec ScheduleS
 	return s, err
 }
 
-// UpdateSchedule replaces the spec, from now on. If revision is not 0 and the schedule has
-// another, it fails with revision_conflict. Incarnation, counters and pause stay.
+// UpdateSchedule replaces a schedule's spec, from now on. It fails with revision_conflict if the argument revision is
+// neither 0 nor the schedule's current revision. The schedule keeps its Incarnation and its counters, and stays
+// paused if it was paused.
 func (c *Client) UpdateSchedule(ctx context.Context, name string, revision uint64, spec ScheduleSpec) (Schedule, error) {
 	m, err := specMessage(spec)
 	if err != nil {
@@ -81,8 +82,8 @@ func (c *Client) pauseSchedule(ctx context.Context, request *edriv1.PauseSchedul
 	return s, err
 }
 
-// changeSchedule calls an idempotent procedure that returns the schedule. unsure is true if a failed attempt may have
-// taken effect.
+// changeSchedule calls an idempotent procedure that returns the schedule. The result unsure is true if a failed
+// attempt may have taken effect.
 func changeSchedule[Req any](ctx context.Context, c *Client,
 	procedure unary[Req, edriv1.Schedule], request *Req,
 ) (s Schedule, unsure bool, err error) {
@@ -123,10 +124,10 @@ func (c *Client) Trigger(ctx context.Context, name string) (f Fired, err error) 
 	return Fired{ID: response.Id, Position: event.Position(response.Position), Reason: response.Reason}, nil
 }
 
-// Backfill begins to fire a schedule for its times in a past range, from and to included. It
-// returns the batch number, which is part of the ids of these fires. No time is skipped: each
-// request or run waits for the end of the one before, while the schedule's own fires go on. After
-// an outcome_unknown it may have begun; a repeat fires them again.
+// Backfill begins to fire a schedule for its past times in the inclusive range [from, to]. It returns the backfill's
+// batch number, which is part of the id of each execution. No time is skipped: each request or run waits for the
+// previous one to end, while the schedule also keeps firing at its regular times. After outcome_unknown the backfill
+// may have begun, and a second call would fire for the same times again.
 func (c *Client) Backfill(ctx context.Context, name string, from, to time.Time) (batch uint64, err error) {
 	return c.BackfillWith(ctx, name, from, to, BackfillOptions{})
 }
@@ -181,7 +182,7 @@ func (c *Client) Schedules(ctx context.Context, prefix string, consistency Consi
 	return c.SchedulesAfter(ctx, prefix, "", consistency)
 }
 
-// SchedulesAfter is like Schedules, but returns only names that are greater than after.
+// SchedulesAfter is like Schedules, but resumes the list: the argument after is the last name to skip.
 func (c *Client) SchedulesAfter(ctx context.Context, prefix, after string, consistency Consistency) iter.Seq2[Schedule, error] {
 	return func(yield func(Schedule, error) bool) {
 		request := &edriv1.ListSchedulesRequest{Prefix: prefix, After: after, Consistency: consistency.wire()}

@@ -75,7 +75,7 @@ func templateMessage(e event.Event) (*edriv1.CloudEvent, error) {
 	return m, nil
 }
 
-// templateOf is the inverse of templateMessage.
+// templateOf converts a schedule's event from protobuf. It is the inverse of templateMessage.
 func templateOf(m *edriv1.CloudEvent) (event.Event, error) {
 	sourced := m.GetSource() != ""
 	m = proto.CloneOf(m)

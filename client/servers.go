@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/event"
 )
 
-// Frames of the procedures that the client calls.
+// Each of these types holds an RPC message in its encoded form.
 type (
 	commitFrame       = wire.Frame[edriv1.Commit]
 	commitResultFrame = wire.Frame[edriv1.CommitResult]
@@ -30,23 +30,23 @@ type (
 	foundFrame        = wire.Frame[edriv1.GetManyKeysResponse]
 )
 
-// server is one node, as the client calls it.
+// server holds the client's state for calling one node.
 type server struct {
 	url string
-	// heeded is when the node last said that it belongs to the client's cluster; under servers.mu.
+	// heeded is when the node last said that it belongs to the client's cluster. It is guarded by servers.mu.
 	heeded time.Time
-	epochs *epochs     // nil: its answers do not move the client
-	epoch  event.Epoch // of its last answer; under epochs.mu
+	epochs *epochs     // tracks the cluster's epoch; nil if the client ignores this node's epoch
+	epoch  event.Epoch // the epoch in the node's last response; guarded by epochs.mu
 
 	http connect.HTTPClient
-	base string // URL before the procedures' names; for a socket it differs from url
+	base string // the URL prefix of all RPCs; differs from url for a Unix socket
 	// clients has a *connect.Client for each procedure that was called, by name.
 	clients  sync.Map
-	monitor  *monitor // nil: its requests are not watched
-	distance distance // belongs to the chooser
+	monitor  *monitor // detects a failure of the node; may be nil
+	distance distance // measured round-trip times; only the goroutine of keepChoosing uses them
 
 	beginCalls sync.Once
-	calls      *calls // see callsOf
+	calls      *calls // the open requests at this node; created by callsOf
 }
 
 func newServer(callers callers, address string) *server {
@@ -58,37 +58,38 @@ func newServer(callers callers, address string) *server {
 // failed leader until they notice the failure.
 const shunTime = 1 * time.Second
 
-// heedTime is how long the client trusts that a discovered member still belongs to its cluster.
+// heedTime is how long the client trusts that a discovered node still belongs to its cluster.
 const heedTime = 5 * time.Second
 
-// servers tracks the configured nodes, the members that they have reported, and the leader.
+// servers tracks the configured nodes, the other nodes that they have reported, and the leader.
 //
-// The configured nodes identify the cluster, even after a restore has changed its epoch. A discovered
-// member counts only while it has the epoch that a configured node reported last. The member may have
-// moved, and a node of another cluster may now use its old URL.
+// The configured nodes identify the cluster, even after a restore has changed its epoch. A discovered node is used
+// only while it has the epoch that a configured node reported last. The discovered node may have moved, and a node of
+// another cluster may now use its old URL.
 type servers struct {
 	cfg     Config
 	callers callers
 	// level is the feature level that a server reported last. levelAsked is when tracesRuns last asked for it.
 	level      atomic.Uint32
 	levelAsked atomic.Pointer[time.Time]
-	client     *Client // runs the monitors; nil in tests
-	// chosen is the server that the chooser prefers, until that server fails; nil: none.
+	client     *Client // runs the goroutines that detect node failures; nil in tests
+	// chosen is the server that the client prefers because of its measured latency. It is nil if no server was
+	// chosen, or if that server has failed since.
 	chosen atomic.Pointer[server]
-	used   atomic.Bool // a call was made since the chooser's last review
+	used   atomic.Bool // a call was made since the client last looked for a faster server
 
 	mu    sync.Mutex
-	epoch []byte // of the cluster; nil: no server has said it
+	epoch []byte // the cluster's epoch; nil until a server has reported it
 	known map[string]*server
-	// urls lists the configured nodes, and then the discovered members. Without the members, a client would
+	// urls lists the configured nodes, and then the discovered nodes. Without the discovered nodes, a client would
 	// lose a cluster whose nodes are replaced one after the other.
 	urls   []string
 	next   int    // index in urls to ask next
-	leader string // the last that was said to lead; "" when not known
+	leader string // URL of the last reported leader, or "" if unknown
 	failed map[string]time.Time
 }
 
-// newServers takes a normalised Config.
+// newServers returns the initial list of servers. cfg must be a result of Config.normalised.
 func newServers(cfg Config, callers callers) *servers {
 	return &servers{
 		cfg:     cfg,
@@ -99,7 +100,7 @@ func newServers(cfg Config, callers callers) *servers {
 	}
 }
 
-// atLocked returns the server of a URL.
+// atLocked returns the client's state for the node at a URL, and creates that state on first use.
 func (s *servers) atLocked(url string) *server {
 	n, ok := s.known[url]
 	if !ok {
@@ -113,8 +114,8 @@ func (s *servers) atLocked(url string) *server {
 	return n
 }
 
-// heed adopts the epoch, members and feature level from a server's status. After an error, the next call
-// goes to another server.
+// heed adopts the epoch, list of nodes and feature level from a server's status. After an error, the next call goes
+// to another server.
 func (s *servers) heed(n *server, status *edriv1.StatusResponse) *event.Error {
 	if err := s.speaksForCluster(n, status); err != nil {
 		s.failedAt(n)
@@ -142,14 +143,15 @@ func (s *servers) speaksForCluster(n *server, status *edriv1.StatusResponse) *ev
 	return nil
 }
 
-// doubts reports whether a server may belong to another cluster by now.
+// doubts reports whether a server may belong to another cluster by now. That is true for a discovered node that has
+// not confirmed its cluster within heedTime.
 func (s *servers) doubts(n *server) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return !slices.Contains(s.cfg.Servers, n.url) && time.Since(n.heeded) > heedTime
 }
 
-// learn records the members' URLs.
+// learn replaces the list of discovered nodes with the nodes that a server has reported.
 func (s *servers) learn(members []*edriv1.Member) {
 	urls := slices.Clip(s.cfg.Servers)
 	for _, m := range members {
@@ -164,14 +166,15 @@ func (s *servers) learn(members []*edriv1.Member) {
 	s.next = max(0, slices.Index(urls, asked))
 }
 
-// allRefuse reports whether no server takes connections until a person changes something.
+// allRefuse reports whether connections to every server fail for a reason that a person must fix, such as an
+// untrusted certificate.
 func (s *servers) allRefuse() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return !slices.ContainsFunc(s.urls, func(url string) bool { return !s.callers.refused(url) })
 }
 
-// allAmong reports whether the list has the URL of each server.
+// allAmong reports whether the argument urls contains the URL of every known server.
 func (s *servers) allAmong(urls []string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -180,7 +183,7 @@ func (s *servers) allAmong(urls []string) bool {
 
 func (s *servers) nextLocked() string { return s.urls[s.next%len(s.urls)] }
 
-// currentLocked returns the chosen server, or else the next server in order.
+// currentLocked returns the server that was chosen for its low latency, or else the next server in the list.
 func (s *servers) currentLocked() *server {
 	if n := s.chosen.Load(); n != nil {
 		return n
@@ -198,7 +201,7 @@ func (s *servers) any() *server {
 	return s.currentLocked()
 }
 
-// alternatives returns the server that any would return, and the other configured servers.
+// alternatives returns the server that the client currently uses for reads, and the other configured servers.
 func (s *servers) alternatives() (current *server, others []*server) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -211,7 +214,8 @@ func (s *servers) alternatives() (current *server, others []*server) {
 	return current, others
 }
 
-// forgetLeaderUnless forgets the known leader if a node has named a different one.
+// forgetLeaderUnless forgets the known leader unless it matches url, which a node has just reported as the leader's
+// URL.
 func (s *servers) forgetLeaderUnless(url string) {
 	base, err := s.cfg.memberURL(url)
 	s.mu.Lock()
@@ -221,14 +225,15 @@ func (s *servers) forgetLeaderUnless(url string) {
 	}
 }
 
-// inOrder returns the first configured server until it fails. It is for calls whose answer describes the node.
+// inOrder returns the first configured server, or a later server after a failure. It ignores latency, because it is
+// for calls whose answer depends on the node, such as Status.
 func (s *servers) inOrder() *server {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.atLocked(s.nextLocked())
 }
 
-// towardsLeader returns the last known leader, or else the same server as any.
+// towardsLeader returns the last known leader, or else the server that the client currently uses for reads.
 func (s *servers) towardsLeader() *server {
 	s.markUsed()
 	s.mu.Lock()
@@ -275,7 +280,8 @@ func (s *servers) failedAt(n *server) {
 	}
 }
 
-// witness returns another server than n, a different one at each turn; nil if there is none.
+// witness returns a server that the client can ask whether n has failed, or nil if n is the only server. Increasing
+// the argument turn rotates through the other servers.
 func (s *servers) witness(n *server, turn int) *server {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -286,7 +292,7 @@ func (s *servers) witness(n *server, turn int) *server {
 	return s.atLocked(others[turn%len(others)])
 }
 
-// leave records that the cluster has lost n, and who leads.
+// leave records that the cluster has lost contact with node n, and records the current leader's URL.
 func (s *servers) leave(n *server, leaderURL string) {
 	s.failedAt(n)
 	s.named(leaderURL)

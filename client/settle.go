@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/internal/base/wakeup"
 )
 
-// resolve passes results to their calls. If err is not nil, the lane must open a new stream. progress is true if at
-// least one result was final.
+// resolve passes the server's results to the commits that wait for them. If err is not nil, the caller must open a
+// new stream. The result progress is true if at least one commit got its final result.
 func (l *lane) resolve(results [][]byte, r *wire.CommitResult) (progress bool, err *event.Error) {
 	l.mu.Lock()
 	before := len(l.queue)
@@ -73,7 +73,8 @@ func (l *lane) resolveLocked(i int, r *wire.CommitResult) (final bool, again *ev
 	case retryable(e.Code) || r.Open && e.Code == event.CodeOutcomeUnknown:
 		return false, e
 	case r.Open && l.producer != "":
-		// Fail the whole producer. The sequence identifies this commit's operations, so no other commit may use it.
+		// Fail the whole producer. The sequence number identifies this commit's operations, so no other commit may
+		// use that number.
 		c.finish(Result{}, e)
 		l.failLocked(e)
 		return false, e
@@ -87,8 +88,9 @@ func (l *lane) resolveLocked(i int, r *wire.CommitResult) (final bool, again *ev
 		c.abandoned, l.refused = true, true
 		return false, event.Errorf(event.CodeUnavailable, "sequence %d is open: %v", c.last, e)
 	case l.producer != "" && (e.Code == event.CodeInvalid || e.Code == event.CodeCompacted):
-		// Either another program uses the producer's name with different sequences, or the caller must search more of
-		// the history and resend the commit. In both cases, later commits can never be in sequence.
+		// Either another program uses the producer's name with different sequence numbers, or the caller must search
+		// more of the history for duplicates and resend the commit. In both cases, the sequence numbers of later
+		// commits can never be valid.
 		c.finish(Result{}, e)
 		l.failLocked(e)
 		return false, e
@@ -98,11 +100,12 @@ func (l *lane) resolveLocked(i int, r *wire.CommitResult) (final bool, again *ev
 	}
 }
 
-// expireLocked abandons the session, after the call at index i found that it no longer exists.
+// expireLocked abandons the session, after the cluster has answered the commit l.queue[i] that the session no longer
+// exists.
 //
-// An unanswered call before i may have been executed before the session expired. A call from i on was not executed on
-// this stream, because a stream's commits are executed in order. But it may have been executed if it was also sent on
-// an earlier stream.
+// An unanswered commit earlier in the queue may have been executed before the session expired. A commit at index i or
+// later was not executed on this stream, because a stream's commits are executed in order. But it may have been
+// executed if it was also sent on an earlier stream.
 func (l *lane) expireLocked(i int, e *event.Error) {
 	for j, c := range l.queue[:l.assigned] {
 		switch {
@@ -164,7 +167,8 @@ func (l *lane) dropLocked() bool {
 	return n > 0
 }
 
-// abandon settles the call for a caller whose context has ended.
+// abandon ends the wait for a commit because the caller's context has ended. The error is outcome_unknown if the
+// commit may have taken effect, or still may.
 func (l *lane) abandon(ctx context.Context, c *call) {
 	l.mu.Lock()
 	room := false
@@ -177,7 +181,8 @@ func (l *lane) abandon(ctx context.Context, c *call) {
 			why += ": " + outage
 		}
 		c.settle(Result{}, outcomeUnknown(why, context.Cause(ctx)))
-	case c.sends > 0: // an empty commit will consume the call's sequence
+	case c.sends > 0:
+		// No attempt took effect. The client will send an empty commit to use up the sequence number.
 		c.abandoned = true
 		c.settle(Result{}, ended(ctx, l.tried.last))
 	default:
@@ -201,8 +206,8 @@ func (l *lane) removeLocked(c *call) bool {
 	return true
 }
 
-// fail ends all calls of the lane with the permanent error e. Calls that may have been executed get outcome_unknown. A
-// producer's lane is closed, and any other lane continues with a new session.
+// fail ends all queued commits with the permanent error e. Commits that may have been executed get outcome_unknown
+// instead. A producer's queue is then closed, and any other queue continues with a new session.
 func (l *lane) fail(e *event.Error) {
 	l.mu.Lock()
 	l.failLocked(e)
@@ -224,7 +229,8 @@ func (l *lane) failLocked(e *event.Error) {
 	}
 }
 
-// close shuts the lane down and fails its calls. Calls that may have been executed get outcome_unknown.
+// close stops accepting commits, and fails the queued commits. Commits that may have been executed get
+// outcome_unknown.
 func (l *lane) close(cause error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -12,11 +12,12 @@ import (
 	runwire "github.com/edri-io/edri/workflows/wire"
 )
 
-// maxReason is the length in bytes to which the cluster truncates a settlement's reason.
+// maxReason is the length in bytes to which the cluster truncates the reason in a handler's result, such as an error
+// message.
 const maxReason = 8 << 10
 
-// settle queues a handler's settlement, and releases its worker. If err is not nil, it queues a nak instead, so that
-// the event is redelivered.
+// settle queues a handler's result for sending, and frees the goroutine w for the next delivery. If err is not nil,
+// it queues a negative acknowledgement instead, so that the event is redelivered.
 func (m *member) settle(w worker, d *delivery, s managers.Settlement, effects []byte, err error) {
 	m.mu.Lock()
 	switch {
@@ -48,7 +49,7 @@ func (m *member) settle(w worker, d *delivery, s managers.Settlement, effects []
 	wakeup.Send(m.wake)
 }
 
-// queueLocked queues a settlement for the stream's sender.
+// queueLocked queues a handler's result and effects, to be sent to the cluster.
 func (m *member) queueLocked(d *delivery, s managers.Settlement, effects []byte) {
 	m.lastID++
 	d.id, d.verb, d.reason, d.delay, d.effects, d.sends = m.lastID, s.Verb, cutReason(s.Reason), s.Delay, effects, 0
@@ -56,7 +57,7 @@ func (m *member) queueLocked(d *delivery, s managers.Settlement, effects []byte)
 	m.out = append(m.out, d)
 }
 
-// cutReason shortens a program's text to maxReason and makes it valid UTF-8.
+// cutReason shortens the reason in a handler's result to maxReason bytes, and makes it valid UTF-8.
 func cutReason(s string) string {
 	if len(s) > maxReason {
 		s = s[:maxReason]
@@ -67,13 +68,14 @@ func cutReason(s string) string {
 	return strings.ToValidUTF8(s, "\uFFFD")
 }
 
-// refusal is a settlement that the cluster refused.
+// refusal is a delivery whose handler result the cluster has refused, with the cluster's error.
 type refusal struct {
 	delivery managers.Delivery
 	err      error
 }
 
-// accept processes a frame from the server. progress is true if the frame had a delivery or a final result.
+// accept processes a frame from the server. The result progress is true if the frame had a delivery, or the final
+// answer to a handler's result.
 func (m *member) accept(frame *wire.Deliveries) (progress bool, bad *event.Error) {
 	now := time.Now()
 	deliveries, bad := m.decode(frame.Deliveries, now)
@@ -91,7 +93,7 @@ func (m *member) accept(frame *wire.Deliveries) (progress bool, bad *event.Error
 		bad = worse
 	}
 	if len(frame.Results) > 0 || len(frame.Lost) > 0 || len(deliveries) > 0 {
-		wakeup.Send(m.wake) // the sender may need to send credits, renew leases or end the stream
+		wakeup.Send(m.wake) // the sender may need to request deliveries, renew leases or end the stream
 	}
 	for _, r := range refused {
 		m.consumer.Refused(r.delivery, r.err)
@@ -99,7 +101,7 @@ func (m *member) accept(frame *wire.Deliveries) (progress bool, bad *event.Error
 	return progress || len(deliveries) > 0, bad
 }
 
-// decode decodes deliveries. now is the time at which they arrived.
+// decode decodes the deliveries in a frame. The argument now is their arrival time, from which their leases count.
 func (m *member) decode(encoded [][]byte, now time.Time) ([]*delivery, *event.Error) {
 	if len(encoded) == 0 {
 		return nil, nil
@@ -128,8 +130,8 @@ func (m *member) decode(encoded [][]byte, now time.Time) ([]*delivery, *event.Er
 	return deliveries, nil
 }
 
-// loseLocked cancels the deliveries whose leases the member has lost. A settlement that is already queued still waits
-// for its result.
+// loseLocked cancels the deliveries that the leader has taken away from this member. If a handler's result is already
+// queued, the member still waits for the cluster's answer to it.
 func (m *member) loseLocked(lost [][]byte) *event.Error {
 	for _, b := range lost {
 		var h wire.Held
@@ -145,7 +147,7 @@ func (m *member) loseLocked(lost [][]byte) *event.Error {
 	return nil
 }
 
-// resolveLocked processes the results of settlements.
+// resolveLocked processes the cluster's answers to the handler results (settlements) that the member has sent.
 func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bool, bad *event.Error) {
 	for _, b := range results {
 		var s wire.Settled
@@ -154,7 +156,7 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 		}
 		d := m.unanswered[s.ID]
 		if d == nil {
-			continue // a second result for a settlement that was resent
+			continue // a duplicate answer, because the handler's result was sent twice
 		}
 		if s.Error == nil {
 			m.client.epochs.sawEffects(m.epoch, d.effects)
@@ -165,13 +167,14 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 		e := settlementError(decodeError(s.Error))
 		switch {
 		case retryable(e.Code) || e.Code == event.CodeOutcomeUnknown || e.Code == event.CodeNoSpace:
-			// Resend the settlement later. This includes a full disk, which is not a failure of the handler.
+			// Resend the handler's result later. This includes a full disk, which is not a failure of the handler.
 			m.again = append(m.again, d)
 			continue
 		case e.Code == event.CodeAlreadyAcked && d.sends > 1:
-			// Assume that an earlier send of this settlement succeeded.
+			// The handler's result was sent more than once, so assume that an earlier attempt succeeded.
 		case d.refused:
-			// The program was already told of a refusal. Leave the lease to the cluster.
+			// The request for redelivery was refused too. The Refused callback already got the first refusal, so
+			// leave it to the cluster to end the delivery's lease.
 		default:
 			refused = append(refused, refusal{d.Delivery, e})
 		}
@@ -189,8 +192,9 @@ func (m *member) resolveLocked(results [][]byte) (refused []refusal, progress bo
 	return refused, progress, bad
 }
 
-// settlementError extracts the settlement's own error from a commit's error. A commit with effects fails with
-// check_failed, and the settlement is its first operation. If only effects failed, settlementError returns e unchanged.
+// settlementError returns the reason why the cluster refused a handler's result (settlement). A commit with effects
+// fails with check_failed, which lists an error for each failed operation. The settlement is the first operation. If
+// only effects failed, settlementError returns e unchanged.
 func settlementError(e *event.Error) *event.Error {
 	if len(e.Violations) > 0 && e.Violations[0].Op == 0 {
 		return e.Violations[0].Err
@@ -198,7 +202,7 @@ func settlementError(e *event.Error) *event.Error {
 	return e
 }
 
-// doneLocked forgets a delivery that has its result.
+// doneLocked forgets a delivery after the cluster has given its final answer to the handler's result.
 func (m *member) doneLocked(d *delivery) {
 	delete(m.unanswered, d.id)
 	if m.held[d.Position] == d {
@@ -206,7 +210,7 @@ func (m *member) doneLocked(d *delivery) {
 	}
 }
 
-// owed reports whether a settlement waits for its result.
+// owed reports whether the cluster has yet to answer a handler's result.
 func (m *member) owed() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -8,10 +8,11 @@ import (
 )
 
 const (
-	// firstPatience is the interval between checks of a stream. Silence is detected after one or two intervals.
+	// firstPatience is how often the client checks whether a stream has received data. So it detects a silent stream
+	// after one or two intervals.
 	firstPatience = 3 * time.Second
-	// maxPatience is the maximum number of silent intervals. Together they exceed the 10 s within which a node answers
-	// a commit.
+	// maxPatience is the maximum number of check intervals (firstPatience) for which a stream may be silent. Together
+	// the intervals exceed the 10 s within which a node answers a commit.
 	maxPatience = 4
 )
 
@@ -19,22 +20,23 @@ const (
 //
 // Sending everything again elsewhere helps if the node is cut off from its cluster or frozen. It does harm if the
 // cluster is only slow: each try puts the same commits into the log once more. So the client first asks the node for
-// its status, and stays while the node knows a leader.
+// its status, and keeps the stream while the node knows a leader.
 type silenceWatch struct {
 	server *server
 	look   time.Duration // interval between checks, see firstPatience
-	// owes reports whether anybody waits for a frame.
+	// owes reports whether the client is waiting for a frame from the node. Silence matters only then.
 	owes func() bool
-	// patience is set for streams on which a working node always answers within maxPatience intervals, at least with
-	// outcome_unknown. After that time, the stream is abandoned whatever the node's status is.
+	// patience is the timeout for a silent stream. It is set for streams on which a working node always answers
+	// within maxPatience intervals, at least with outcome_unknown. After that time, the stream is abandoned whatever
+	// the node's status is.
 	//
 	// patience is nil if a frame may take any time, as when waiting for the end of a run. The client then asks for the
 	// node's status every maxPatience intervals. It abandons the stream if two checks in a row fail.
 	patience *patience
 }
 
-// watch returns why the stream must be given up, or nil when ctx ends. The receiver sets heard for
-// each frame.
+// watch blocks until the stream has been silent for too long, and then returns an error. It returns nil when ctx
+// ends. The receiving goroutine sets the flag heard whenever a frame arrives.
 func (w silenceWatch) watch(ctx context.Context, heard *atomic.Bool) error {
 	tick := time.NewTicker(w.look)
 	defer tick.Stop()
@@ -75,10 +77,10 @@ func (n *server) knowsLeader(ctx context.Context) bool {
 	return err == nil && status.LeaderId != ""
 }
 
-// patience is how long a stream may be silent before its node is asked for its status. A node may be too
-// busy to answer even that. So the patience doubles with each stream that is given up.
+// patience is how long a stream may be silent before the client asks the node for its status. A node may be too busy
+// to answer even the status request. So this timeout doubles each time the client abandons a stream.
 type patience struct {
-	first     *time.Duration // Client.silenceAfter
+	first     *time.Duration // the initial timeout; points to Client.silenceAfter
 	doublings atomic.Int32
 }
 

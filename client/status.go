@@ -36,14 +36,14 @@ type Status struct {
 	Ready  bool
 	Reason string
 
-	// Change is the change of members in progress, or nil.
+	// Change is the addition, removal or replacement of a node that is in progress, or nil.
 	Change *MemberChange
 	// Replacements maps the name of each expected new node to the member that it will replace.
 	Replacements map[string]string
 
-	// Alarms need a person's attention.
+	// Alarms describes the cluster's problems that need an operator.
 	Alarms []string
-	// FeatureLevel is the cluster's feature level. It decides which commands may be in the log.
+	// FeatureLevel is the cluster's feature level. It decides which commands may be in the Raft log.
 	FeatureLevel uint32
 	// Diverged is true if some member's state differs from this node's state.
 	Diverged bool
@@ -71,11 +71,11 @@ type Member struct {
 	APIURL      string
 	Voter       bool
 	Leader      bool
-	// Pulse is the member's health, as the asked server knows it.
+	// Pulse is this node's health, as known to the server that answered the status request.
 	Pulse Pulse
-	// MatchIndex is the index up to which the member's log matches the leader's. It is 0 unless the
-	// asked server is the leader and knows it. Silent is the time since the member last answered
-	// the leader; negative if it never did.
+	// MatchIndex is the index up to which the member's Raft log matches the leader's. It is 0 unless the asked server
+	// is the leader and knows that index. Silent is the time since the member last answered the leader; negative if
+	// it never did.
 	MatchIndex uint64
 	Silent     time.Duration
 }
@@ -92,13 +92,13 @@ type Pulse struct {
 	ClockSkew  time.Duration
 	// Stalled is true if a write to the member's Raft log hangs.
 	Stalled bool
-	// The disk of the member's data directory, in bytes; all 0 if unknown. The leader and a
-	// majority of the voters must have their reserve free, or appends fail with no_space.
+	// These fields describe the disk of the node's data directory, in bytes; all are 0 if unknown. The leader and a
+	// majority of the voting nodes must each have DiskReserve bytes free, or appends fail with no_space.
 	DiskFree, DiskTotal, DiskReserve uint64
 	// FeatureLevel is the highest level that the member's binary supports.
 	FeatureLevel uint32
-	// StateHash is the hash of the member's state at StateIndex, the latest entry at which nodes compare their states;
-	// both are 0 before the first comparison.
+	// Nodes compare hashes of their states to detect divergence. StateIndex is the Raft log index of the latest
+	// comparison, and StateHash is this node's hash at that index. Both are 0 before the first comparison.
 	StateIndex, StateHash uint64
 	// Erased is the position of the last erasure that the member has finished since it started; see
 	// Erase.

@@ -13,20 +13,22 @@ import (
 
 const inspectStory unary[edriv1.StoryRequest, edriv1.StoryResponse] = edriv1connect.InspectStoryProcedure
 
-// Story has the causes of an event, the event, and all that followed from it.
+// Story is the causal history of an event: the events that caused it, the event itself, and the events that it
+// caused.
 type Story struct {
 	// Events are in the order of positions, so each event comes after its cause. There are at most 1,000: the events
 	// that are the fewest causal steps away from the chosen event.
 	Events []StoryEvent
-	// Missing counts the story's other events. If More is true, the node stopped its search, and even
-	// more may be missing.
+	// Missing counts the related events that are not listed in Events. If More is true, the node stopped its search,
+	// and even more may be missing.
 	Missing int
 	More    bool
 	// DeletedCause is the position of the first event's cause, if retention has deleted it.
 	DeletedCause event.Position
 }
 
-// StoryEvent is the summary of an event in a story. Client.Get returns the full event.
+// StoryEvent is the summary of an event in a Story, which is a tree of causes and consequences. Client.Get returns
+// the full event.
 type StoryEvent struct {
 	Position event.Position
 	Parent   event.Position // position of the event's cause; 0 for the first event
@@ -41,16 +43,16 @@ type StoryEvent struct {
 	// Subscription and Schedule say what made the event, as far as that is known.
 	Subscription, Schedule string
 
-	// An event of a run's history has the run as ID/NUMBER, and its workflow. Name is the step, signal,
-	// update, request or child that the event is about.
+	// These fields are set for an event in a run's history. Run has the form ID/NUMBER. Name is the step, signal,
+	// update, request or child workflow that the event is about.
 	Run, Workflow, Name string
-	// A run's first event has the run's present status, unless the run is forgotten. ScheduledFor is the
-	// time for which a schedule started it.
+	// These fields are set for a run's first event. RunStatus is the run's current status, unless the cluster has
+	// deleted the run. ScheduledFor is the scheduled time, if a schedule started the run.
 	RunStatus    workflows.Status
 	RunPaused    bool
 	ScheduledFor time.Time
-	// RunError is the error with which the run ended, or the fault of its code that has paused it. Failing
-	// are up to 20 steps that are being retried or block it.
+	// RunError is the error with which the run ended, or the fault in the workflow's code that has paused the run.
+	// Failing lists up to 20 steps that are being retried or that block the run.
 	RunError string
 	Failing  []FailingStep
 
@@ -65,15 +67,16 @@ type OpenDelivery struct {
 	Subscription string
 	Dead         bool // the event is a dead letter; otherwise it is still to be handled
 	Paused       bool // the subscription is paused
-	// Behind counts the positions from the subscription's cursor to the event; 0 means that the cursor has passed it.
+	// Behind is how many positions the subscription must still advance to reach the event; 0 means that it has
+	// reached the event.
 	Behind uint64
 	// Attempts counts the failed attempts. Last is the latest of them, with the beginning of its reason.
 	Attempts int
 	Last     Attempt
 }
 
-// Story returns the story of the event at a position. It ends at events that the client may not read.
-// The error is compacted if retention has deleted the event.
+// Story returns the causes and consequences of the event at a position. The search stops at events that the client
+// may not read. The error code is compacted if retention has deleted the event.
 func (c *Client) Story(ctx context.Context, p event.Position, consistency Consistency) (Story, error) {
 	m, err := invoke(ctx, c.ask, inspectStory, &edriv1.StoryRequest{Position: uint64(p), Consistency: consistency.wire()})
 	story := Story{Missing: int(m.GetMissing()), More: m.GetMore(), DeletedCause: event.Position(m.GetDeletedCause())}

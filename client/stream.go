@@ -10,22 +10,24 @@ import (
 	"github.com/edri-io/edri/internal/format/duplex"
 )
 
-// stream is one CommitStream of a lane.
+// stream is one open CommitStream RPC, which sends the commits of one queue (lane) and receives their results.
 type stream struct {
 	lane  *lane
 	abort context.CancelCauseFunc
-	// moved receives the new leader's URL when another node becomes leader. The sender stores the URL in leader.
+	// The channel moved receives the new leader's URL when another node becomes leader. The sending goroutine stores
+	// that URL in the field leader.
 	moved  chan string
 	leader string
 
-	// Only accept uses these fields until the stream has ended.
+	// Only the method accept uses these fields until the stream has ended.
 	results  [][]byte
 	scratch  wire.CommitResult
 	progress bool         // at least one commit got its final result
 	refusal  *event.Error // the first error that requires a retry on another stream
 }
 
-// stream sends commits to n and receives their results until the stream ends. It always returns the reason.
+// stream sends commits to n and receives their results until the stream ends. It always returns the reason why the
+// stream ended.
 func (l *lane) stream(ctx context.Context, n *server) (progress bool, _ failure) {
 	ctx, abort := context.WithCancelCause(ctx)
 	s := &stream{lane: l, abort: abort, moved: make(chan string, 1)}

@@ -28,12 +28,14 @@ const (
 // SubscriptionInfo is a subscription and its progress.
 type SubscriptionInfo struct {
 	event.Subscription
-	// Generation changes at each seek. No two subscriptions share one.
+	// Generation is a number that changes at each SeekSubscription, which makes earlier deliveries invalid. No two
+	// subscriptions have the same number.
 	Generation uint64
 	Paused     bool
 	Note       string // why it is paused
 	Actor      string // principal who set the config; empty means anonymous
-	// Cursor is the position up to which every matching event is done, pending or a dead letter.
+	// Cursor is the position that the subscription has reached. Each matching event up to there is handled, is
+	// tracked as unfinished (pending), or is a dead letter.
 	Cursor event.Position
 	// Behind counts the positions between the cursor and the journal's end, whether
 	// they match or not.
@@ -47,21 +49,22 @@ type SubscriptionInfo struct {
 	// deliveries. Matched is the position up to which the leader has searched for matching events.
 	Members, InFlight int
 	Matched           event.Position
-	// Blocked is true if no new events are delivered because MaxPending events are pending.
-	// BlockingKey is the ordering key of the oldest pending event. It is set if Blocked is true, and by
-	// SubscriptionBacklog if that event has failed.
+	// Blocked is true if no new events are delivered because MaxPending events are pending. BlockingKey is the
+	// ordering key of the oldest pending event. It is set if Blocked is true. SubscriptionBacklog also sets it if
+	// that event has failed.
 	Blocked     bool
 	BlockingKey string
 
-	// Warnings say why the filter may select nothing, and suggest a better one. They also name the paths of
-	// Where that no event had, and the values that it could not compare.
+	// Warnings say why the filter may select nothing, and suggest a better one. They also name the JSON paths in the
+	// Where condition that no event had, and the values that could not be compared.
 	Warnings []string
 
-	// TargetError says why the leader cannot hand events to the Target at present. It is empty if there is no problem.
+	// TargetError says why the leader cannot hand events to the subscription's Target, such as a push URL, at
+	// present. It is empty if there is no problem.
 	TargetError string
 
-	// LastFailure is the latest failed attempt at a pending event or at the last dead letter, with the beginning of its
-	// reason. LastFailed is the position of that event; 0 means that there is none.
+	// LastFailure is the latest failed delivery of an unfinished event or of the last dead letter. Its Reason may be
+	// truncated. LastFailed is the position of that event; 0 means that there is none.
 	LastFailure Attempt
 	LastFailed  event.Position
 
@@ -71,9 +74,8 @@ type SubscriptionInfo struct {
 	PausedBy string
 }
 
-// CreateSubscription makes a subscription that begins at start, or fails with exists. If the client
-// had to retry after a lost answer, an existing subscription with the same config counts as
-// success.
+// CreateSubscription makes a subscription that begins at the given start point, or fails with the error code exists.
+// If the client had to retry after a lost answer, an existing subscription with the same config counts as success.
 func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, start managers.Start) (SubscriptionInfo, error) {
 	if _, err := s.Normalised(); err != nil {
 		return SubscriptionInfo{}, err
@@ -88,9 +90,9 @@ func (c *Client) CreateSubscription(ctx context.Context, s event.Subscription, s
 	return info, err
 }
 
-// EnsureSubscription makes a subscription that begins at start, or gives the existing one this
-// config and keeps its progress. It fails with exists if the existing one has a newer Version.
-// Settings that this client does not know stay as they are.
+// EnsureSubscription makes a subscription that begins at the given start point, or gives the existing one this config
+// and keeps its progress. It fails with the error code exists if the existing one has a newer Version. Settings that
+// this client does not know stay as they are.
 func (c *Client) EnsureSubscription(ctx context.Context, s event.Subscription, start managers.Start) (SubscriptionInfo, error) {
 	info, _, err := c.ensureSubscription(ctx, s, start)
 	return info, err
@@ -121,8 +123,9 @@ func (c *Client) replacingConfig(ctx context.Context, s event.Subscription) (con
 	return config, was, err
 }
 
-// Subscribe is EnsureSubscription for managers. It logs the warnings. It also logs each setting that
-// it changes without a new Version, since an operator may have chosen the earlier value.
+// Subscribe creates or updates the subscription of a manager, like EnsureSubscription. It logs the cluster's warnings
+// about the subscription. It also logs each setting that it changes without a new Version, since an operator may have
+// chosen the earlier value.
 func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start managers.Start) error {
 	made, was, err := c.ensureSubscription(ctx, s, start)
 	for _, warning := range made.Warnings {
@@ -146,8 +149,8 @@ func (c *Client) Subscribe(ctx context.Context, s event.Subscription, start mana
 	return nil
 }
 
-// UpdateSubscription replaces the config. A new filter applies to events after the cursor. The
-// error is check_failed in two cases:
+// UpdateSubscription replaces the config. A new filter applies to the events that the subscription has not reached
+// yet. The error is check_failed in two cases:
 //
 //   - The ordering key changes while events are pending.
 //   - Version is lower than before, and force is false. A lower Version lets members with the
@@ -177,9 +180,9 @@ func (c *Client) pauseSubscription(ctx context.Context, request *edriv1.PauseSub
 	return info, err
 }
 
-// SeekSubscription begins a new generation at start: pending events are dropped, and open
-// deliveries become stale. After an outcome_unknown it may have taken effect; a repeat
-// drops the deliveries handed out since.
+// SeekSubscription moves a subscription to the given start point. The subscription drops its unfinished events, and
+// deliveries in progress become invalid. After outcome_unknown the seek may have taken effect. A second call then
+// also drops the deliveries that began in between.
 func (c *Client) SeekSubscription(ctx context.Context, name string, start managers.Start) (info SubscriptionInfo, err error) {
 	request := &edriv1.SeekSubscription{Name: name, Start: startMessage(start)}
 	m, err := invoke(ctx, c.once, subscriptionsSeek, request)
@@ -218,8 +221,8 @@ func (c *Client) warnOfMembers(ctx context.Context, name string) {
 	}
 }
 
-// changeSubscription calls an idempotent procedure that returns the subscription. unsure is true if a failed attempt
-// may have taken effect.
+// changeSubscription calls an idempotent procedure that returns the subscription. The result unsure is true if a
+// failed attempt may have taken effect.
 func changeSubscription[Req any](ctx context.Context, c *Client,
 	procedure unary[Req, edriv1.Subscription], request *Req,
 ) (info SubscriptionInfo, unsure bool, err error) {
@@ -236,7 +239,8 @@ func changeSubscription[Req any](ctx context.Context, c *Client,
 	return info, unsure, tookEffect(err)
 }
 
-// explainUnknownSetting replaces the error with which a node of an earlier release refuses a setting.
+// explainUnknownSetting replaces the error with which a node of an earlier release refuses a setting. The new error
+// names the setting, and tells the user to upgrade.
 func explainUnknownSetting(err error) error {
 	switch {
 	case event.CodeOf(err) != event.CodeInvalid:
@@ -275,7 +279,7 @@ func (c *Client) Subscriptions(ctx context.Context, prefix string, consistency C
 	return c.SubscriptionsAfter(ctx, prefix, "", consistency)
 }
 
-// SubscriptionsAfter is like Subscriptions, but returns only names that are greater than after.
+// SubscriptionsAfter is like Subscriptions, but resumes the list: the argument after is the last name to skip.
 func (c *Client) SubscriptionsAfter(ctx context.Context, prefix, after string, consistency Consistency) iter.Seq2[SubscriptionInfo, error] {
 	return func(yield func(SubscriptionInfo, error) bool) {
 		request := &edriv1.ListSubscriptionsRequest{Prefix: prefix, After: after, Consistency: consistency.wire()}

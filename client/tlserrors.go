@@ -65,7 +65,8 @@ const reverseProxyAdvice = "a reverse proxy must pass HTTP/2 on, as nginx does w
 // errNotServed means that the server closed a TLS connection right after the handshake.
 var errNotServed = errors.New("the connection was closed")
 
-// wantsCertificate explains why a server refuses a client. The reason is not always known.
+// wantsCertificate is part of the error message if a server rejects the client's certificate. It lists all possible
+// causes, because the actual cause is not always known.
 const wantsCertificate = "wants a certificate that it trusts. This client has none in --tls, EDRI_TLS or client.TLSFolder, " +
 	"or one that is expired, revoked or of another authority: "
 

@@ -40,7 +40,8 @@ func (c *Client) injectTrace(ctx context.Context, encoded []byte, trace, inherit
 	return spans.Carry(encoded, trace, inherited, func() bool { return c.tracesRuns(ctx) })
 }
 
-// commitInSpan executes a commit in a span, which is named after its first event or start.
+// commitInSpan executes a commit inside a tracing span. The span is named after the first event that the commit
+// appends, or the first run that it starts.
 func (c *Client) commitInSpan(ctx context.Context, encoded []byte, n int) (Result, error) {
 	current := spans.Current(ctx)
 	var first spans.Item
@@ -72,7 +73,8 @@ func (c *Client) commitInSpan(ctx context.Context, encoded []byte, n int) (Resul
 	return result, err
 }
 
-// startSending begins the span of an event that is sent outside a commit, and gives the event its trace.
+// startSending begins the tracing span for an event that is sent outside a commit, such as a request. It adds the
+// trace context to the event.
 func startSending(ctx context.Context, operation string, kind spans.Kind, e *event.Event) (end func(error)) {
 	o := spans.Options{Name: operation + " " + e.Type, Kind: kind, Attributes: spans.Messaging(operation, "send", e.Type, e.ID)}
 	if spans.Current(ctx).IsZero() {
@@ -83,7 +85,8 @@ func startSending(ctx context.Context, operation string, kind spans.Kind, e *eve
 	return func(err error) { span.End(spans.Failure(err)) }
 }
 
-// failure returns the error of a call, or else the error of a request that had no response.
+// failure returns the error to record in a request's tracing span. That is err, or else an error that says why the
+// request had no response. It is nil if the request was answered.
 func (o *Outcome) failure(err error) error {
 	if err == nil && len(o.Responses) == 0 {
 		_, err = o.response()
@@ -91,7 +94,8 @@ func (o *Outcome) failure(err error) error {
 	return err
 }
 
-// handleInSpan calls the handler in a span, which becomes the trace of the delivery's effects.
+// handleInSpan calls the handler inside a tracing span. It saves the span, so that the handler's effects continue the
+// same trace.
 func (m *member) handleInSpan(ctx context.Context, d *delivery) managers.Settlement {
 	ctx, span := spans.Start(ctx, spans.Options{
 		Name: "process " + m.subscription, Kind: spans.Consumer, Parent: spans.OfEvent(&d.Event), Root: true,

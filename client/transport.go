@@ -23,8 +23,8 @@ const (
 	pingTimeout      = 2 * time.Second
 )
 
-// newHTTPClient returns an HTTP client that gets the certificates for each HTTPS connection from source. If source
-// is nil, it uses the system's certificate authorities.
+// newHTTPClient returns an HTTP client that gets the certificates for each HTTPS connection from the source callback.
+// If source is nil, it uses the system's certificate authorities.
 func newHTTPClient(source func() (*tls.Config, error)) *http.Client {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP2(true)
@@ -40,27 +40,29 @@ func newHTTPClient(source func() (*tls.Config, error)) *http.Client {
 		Protocols:           protocols,
 		HTTP2: &http.HTTP2Config{
 			SendPingTimeout: pingAfter,
-			PingTimeout:     silence.PingTimeout, // see limitSilence
-			// Limit each stream, and leave the connection's buffer at its default of 1 GiB. Otherwise an unread tail
-			// would block the results of commits.
+			PingTimeout:     silence.PingTimeout, // limitSilence detects a dead connection
+			// Limit the receive buffer of each stream, and leave the connection's buffer at its default of 1 GiB.
+			// Otherwise a Tail whose events nobody reads would fill the connection's buffer and block the results of
+			// commits.
 			MaxReceiveBufferPerStream: 1 << 20,
 		},
 	}
 	if source != nil {
-		transport.Proxy = nil // behind a proxy, net/http would use one fixed TLS configuration instead of source
+		// Behind a proxy, net/http would use one fixed TLS configuration instead of the source callback.
+		transport.Proxy = nil
 	}
 	return &http.Client{Transport: &ownTransport{Transport: transport, refusals: refusals}}
 }
 
-// bulkFrameBytes is the largest HTTP/2 frame of a bulk connection. With the default of 16 KiB, each frame's
-// system calls take a quarter of a large transfer's processor time.
+// bulkFrameBytes is the largest HTTP/2 frame on the separate connection for files and tunnels. With the default of 16
+// KiB, each frame's system calls take a quarter of a large transfer's processor time.
 const bulkFrameBytes = 512 << 10
 
 type bulkKey struct{}
 
-// inBulk returns a context whose calls have a connection of their own, with large frames. Other calls then
-// do not wait behind their data. On a slow network one frame may take so long that the connection counts as
-// lost, see wasSilent.
+// inBulk returns a context whose calls have a connection of their own, with large frames. Other calls then do not
+// wait behind large transfers. On a slow network one frame may take so long that the connection counts as lost, see
+// wasSilent.
 func inBulk(ctx context.Context) context.Context { return context.WithValue(ctx, bulkKey{}, true) }
 
 // wasSilent reports whether a connection was closed after a timeout while waiting for the next frame or byte.
@@ -68,8 +70,8 @@ func wasSilent(err error) bool {
 	return strings.Contains(err.Error(), endedBySilence) || strings.Contains(err.Error(), silence.ErrSilent.Error())
 }
 
-// limitSilence makes a new connection close when no byte arrives. A late answer to a ping does not close it:
-// on a slow line that answer waits behind the data.
+// limitSilence makes a new connection close if no byte arrives for pingAfter+pingTimeout. A late answer to a ping
+// does not close the connection, because on a slow network that answer is queued behind other data.
 func limitSilence(conn net.Conn) {
 	if secured, ok := conn.(*tls.Conn); ok && secured.ConnectionState().NegotiatedProtocol != "h2" {
 		return // HTTP/1 has no pings
@@ -77,14 +79,15 @@ func limitSilence(conn net.Conn) {
 	silence.Allow(conn, pingAfter+pingTimeout)
 }
 
-// ownTransport adds the reason to the error if a server closes a connection at once.
+// ownTransport is the client's default HTTP transport. If a server closes a new connection at once, the transport
+// adds the reason to the error.
 type ownTransport struct {
 	*http.Transport
 	refusals *refusals
-	bulk     atomic.Pointer[http.Transport] // nil until a call needs it
+	bulk     atomic.Pointer[http.Transport] // the transport for large transfers; nil until a call needs it
 }
 
-// of returns the transport for a request.
+// of returns the transport for a request. Large transfers, whose context comes from inBulk, get a separate transport.
 func (t *ownTransport) of(r *http.Request) *http.Transport {
 	if r.Context().Value(bulkKey{}) == nil {
 		return t.Transport
@@ -121,7 +124,7 @@ func (t *ownTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	before := strings.HasSuffix(err.Error(), endedBeforeCall)
 	if conn != nil && (before || strings.HasSuffix(err.Error(), endedDuringCall)) {
-		// A connection that has ended repeats its error to each reader.
+		// Read from the closed connection to learn why it ended. It returns the same error to every reader.
 		if _, why := conn.Read(make([]byte, 1)); neverSent(why) {
 			return nil, why
 		}
@@ -183,7 +186,8 @@ func (c callers) of(server string) (*http.Client, string) {
 	if h := c.sockets[server]; h != nil {
 		return h, "http://localhost"
 	}
-	return c.network, "http://localhost" // c.network replaces the socket clients too; see noCluster
+	// A program that only replays histories uses the fake transport noCluster for sockets too.
+	return c.network, "http://localhost"
 }
 
 // refused reports whether a server refuses connections until a person changes something.

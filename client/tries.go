@@ -13,12 +13,12 @@ import (
 // from a server is kept until a server returns another error, or until that server becomes unreachable.
 type tries struct {
 	best  *event.Error
-	by    *server // the server that returned best; nil if best is a connection error
+	by    *server // the server that returned the error in the field best; nil for a connection error
 	nodes lastFailures
-	last  *event.Error // same as best, but lists the errors of all nodes during an outage
+	last  *event.Error // like the field best, but lists the errors of all nodes during an outage
 }
 
-// failure describes a failed attempt. answered is true if err came from the server itself.
+// failure describes a failed attempt. The field answered is true if err came from the server itself.
 type failure struct {
 	server   *server
 	err      *event.Error
@@ -55,8 +55,8 @@ func (t *tries) withOutage(e *event.Error) *event.Error {
 	return &told
 }
 
-// explain returns e, the error of the last try, or a server's better reason why the cluster is
-// unavailable. Both are retried alike.
+// explain returns the error to report for a failed call. That is e, the last attempt's error, unless a server has
+// given a better reason why the cluster is unavailable. The choice does not affect whether the call is retried.
 func (t *tries) explain(e *event.Error) *event.Error {
 	if t.by != nil && e.Code == event.CodeUnavailable &&
 		(t.last.Code == event.CodeUnavailable || t.last.Code == event.CodeNotLeader) {
@@ -65,11 +65,12 @@ func (t *tries) explain(e *event.Error) *event.Error {
 	return t.withOutage(e)
 }
 
-// gaveUp is the error of a call that ended before it was served.
+// gaveUp is the error of a call that the client stopped waiting for or retrying, for example because its context
+// ended.
 type gaveUp struct {
 	error
-	last *event.Error // nil means no try had failed by then
-	said bool         // last came from a server
+	last *event.Error // why the attempts failed; nil if no attempt had failed yet
+	said bool         // that error came from a server, not from the connection
 }
 
 func (g *gaveUp) Unwrap() error { return g.error }
@@ -84,8 +85,8 @@ func LastTry(err error) *event.Error {
 	return nil
 }
 
-// ended is the error of a call that ends with its context and had no effect;
-// last is why its tries failed, if any did.
+// ended returns the error for a call that had no effect, and whose context has ended. The argument last says why
+// earlier attempts failed, and may be nil.
 func ended(ctx context.Context, last *event.Error) *gaveUp {
 	code := event.CodeUnavailable
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -120,8 +121,9 @@ func explainSlowRun(ctx context.Context, err error, message string) error {
 	return &gaveUp{error: withCause(event.Errorf(event.CodeOf(err), "%s", message), context.Cause(ctx))}
 }
 
-// unavailable returns the last error from a server instead of err, if the call was retried until its context ended
-// and that error was unavailable. Use it if unavailable is a meaningful result, as for a query without a worker.
+// unavailable handles a call that was retried until its context ended. If a server last answered with the code
+// unavailable, it returns that answer instead of err. Use it if that code is a meaningful result, as for a query to a
+// run that has no worker.
 func unavailable(ctx context.Context, err error) error {
 	g := (*gaveUp)(nil)
 	if !errors.As(err, &g) || !g.said || g.last.Code != event.CodeUnavailable {

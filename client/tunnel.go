@@ -27,28 +27,29 @@ func (t *Tunnel[In, Out]) ID() event.Position { return t.a.id }
 // Key returns the secret with which AttachTunnel finds the tunnel.
 func (t *Tunnel[In, Out]) Key() string { return t.a.key }
 
-// Kept reports whether the messages are events in the history.
+// Kept reports whether the tunnel's messages are stored as events in the journal.
 func (t *Tunnel[In, Out]) Kept() bool { return t.a.end.Kept() }
 
 // Existed reports whether another caller was attached before.
 func (t *Tunnel[In, Out]) Existed() bool { return t.a.existed }
 
-// Receive yields the handler's messages, until the handler closes its direction or finishes. After a message
-// that cannot be decoded (invalid) the loop may go on. Any other error is the last.
+// Receive yields the handler's messages, until the handler closes its direction or finishes. A message that cannot be
+// decoded yields the error code invalid, and the loop may continue. Any other error ends the sequence.
 func (t *Tunnel[In, Out]) Receive() iter.Seq2[Out, error] { return frames.Receive[Out](t.a.end) }
 
 // Next returns the handler's next message, or io.EOF after the last.
 func (t *Tunnel[In, Out]) Next() (Out, error) { return frames.Next[Out](t.a.end) }
 
-// Confirm lets the handler forget its messages up to a number; see TunnelOptions.Confirm.
+// Confirm tells the handler that it need not keep its messages up to the given number for resending; see
+// TunnelOptions.Confirm.
 func (t *Tunnel[In, Out]) Confirm(number uint64) { t.a.end.Confirm(number) }
 
-// Send sends a message of up to 1 MiB. It waits only while earlier messages fill the window. It returns
+// Send sends a message of up to 1 MiB. It waits only while earlier messages fill the flow-control window. It returns
 // io.ErrClosedPipe after CloseSend, and if the tunnel has ended successfully.
 func (t *Tunnel[In, Out]) Send(message In) error { return frames.Send(t.a.end, 0, message) }
 
-// SendNumbered is Send for a message that may have been sent before, also by an earlier caller. The first
-// message has the number 1. A repeat is dropped, and a gap is invalid.
+// SendNumbered is Send for a message that may have been sent before, also by an earlier caller. The first message has
+// the number 1. A message with a repeated number is dropped. Skipping a number fails with the error code invalid.
 func (t *Tunnel[In, Out]) SendNumbered(number uint64, message In) error {
 	if number == 0 {
 		return event.Errorf(event.CodeInvalid, "message 0: the numbers of messages begin at 1")
@@ -56,12 +57,12 @@ func (t *Tunnel[In, Out]) SendNumbered(number uint64, message In) error {
 	return frames.Send(t.a.end, number, message)
 }
 
-// CloseSend ends the caller's direction. The handler may go on sending.
+// CloseSend tells the handler that the caller will send no more messages. The handler may go on sending.
 func (t *Tunnel[In, Out]) CloseSend() error { return t.a.end.CloseSend() }
 
-// Flush waits until all sent messages are committed, or received by a live tunnel's handler, or until the tunnel has
-// ended successfully. It returns the number of the last message, which an earlier caller may have sent. CloseSend
-// counts as a message.
+// Flush waits until all sent messages are committed, or until the tunnel has ended successfully. If the tunnel does
+// not store its messages, Flush waits until the handler has received them. It returns the number of the last message,
+// which an earlier caller may have sent. CloseSend counts as a message.
 func (t *Tunnel[In, Out]) Flush() (uint64, error) { return t.a.end.Flush() }
 
 // Reader returns the data of the handler's messages as a stream of bytes.
@@ -70,7 +71,7 @@ func (t *Tunnel[In, Out]) Reader() io.Reader { return t.a.end.Reader() }
 // Writer returns a writer that sends bytes, in messages of up to 64 KiB. Its Close is CloseSend.
 func (t *Tunnel[In, Out]) Writer() io.WriteCloser { return t.a.end.Writer() }
 
-// SendFile describes the bytes that follow.
+// SendFile sends the description of a file to the handler. Send the file's bytes afterwards.
 func (t *Tunnel[In, Out]) SendFile(f schema.File) error { return t.a.end.SendFile(f) }
 
 // File waits for the handler's first message. If the handler began with SendFile, File returns that
@@ -85,6 +86,6 @@ func (t *Tunnel[In, Out]) Wait() error { return t.a.end.Wait() }
 // instead. After Detach or the tunnel's end it only frees the caller's memory.
 func (t *Tunnel[In, Out]) Close() error { return t.a.end.Close() }
 
-// Detach leaves the tunnel open for AttachTunnel. A kept tunnel's handler goes on, and a live tunnel
-// waits for 60 s. Messages that are not flushed may be lost.
+// Detach leaves the tunnel open for AttachTunnel. If the tunnel stores its messages (see Kept), the handler
+// continues. Otherwise the tunnel waits 60 s for a new caller. Messages that are not flushed may be lost.
 func (t *Tunnel[In, Out]) Detach() { t.a.end.Detach() }

@@ -23,7 +23,7 @@ const (
 	tunnelsAttach  unary[edriv1.AttachTunnel, edriv1.Tunnel] = edriv1connect.TunnelsAttachProcedure
 )
 
-// lineLinger is how long the stream of tunnels stays open after the last tunnel.
+// lineLinger is how long the stream that all tunnels share stays open after the last tunnel has ended.
 const lineLinger = 10 * time.Second
 
 // tunnelLine carries all tunnels of a client over one stream. Its goroutine runs while there are tunnels.
@@ -39,7 +39,8 @@ func newTicket() []byte {
 	return ticket
 }
 
-// joinTunnel returns the local end of a tunnel, after the attach was committed. The end stops when ctx ends.
+// joinTunnel returns the local endpoint of a tunnel. Call it after the cluster has committed that this caller or
+// handler is attached. The endpoint stops when ctx ends.
 func (c *Client) joinTunnel(ctx context.Context, t *edriv1.Tunnel, cfg frames.Config) *frames.End {
 	written := t.In
 	if cfg.Handler {
@@ -128,7 +129,8 @@ func (c *Client) stopTunnels(err error) bool {
 	return !l.running
 }
 
-// serveTunnels runs one stream, and returns why it has ended. Any node will do.
+// serveTunnels carries all tunnels over one stream until the stream ends, and returns the reason. The stream's node
+// need not be the leader.
 func (c *Client) serveTunnels(ctx context.Context) (progress bool, f failure) {
 	began, line, n := time.Now(), c.tunnels.line, c.servers.any()
 	if err := c.vet(c.ctx, n); err != nil {
@@ -164,11 +166,12 @@ func (c *Client) serveTunnels(ctx context.Context) (progress bool, f failure) {
 	return heard || time.Since(began) > longEnough, f
 }
 
-// attacher returns the function by which a manager takes over the tunnel that a delivery opens.
+// attacher returns the function that attaches a handler to a tunnel. d is the delivery of the event that opened the
+// tunnel.
 func (m *member) attacher(d *delivery) func(ctx, life context.Context) (*frames.End, error) {
 	return func(ctx, life context.Context) (*frames.End, error) {
-		// Applying the attach ends the delivery's lease, which cancels ctx. So keep only the deadline of ctx for this
-		// call.
+		// When the cluster attaches the handler, it ends the delivery, which cancels ctx. That must not abort the
+		// attach request itself, so keep only the deadline of ctx.
 		deadline, _ := ctx.Deadline()
 		ctx, cancel := context.WithDeadline(m.base, deadline)
 		defer cancel()

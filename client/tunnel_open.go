@@ -37,18 +37,20 @@ type TunnelOptions struct {
 	Kept bool
 	// Timeout is how long the tunnel waits for its first handler; default 30 s.
 	Timeout time.Duration
-	// After leaves out the handler's messages up to this number. A live tunnel has only the messages
-	// that no earlier caller has taken: with 0 it begins at the first of them.
+	// After skips the handler's messages up to this number. A tunnel that does not store its messages has only the
+	// messages that no earlier caller has taken. With 0, such a tunnel begins at the first of those messages.
 	After uint64
-	// Confirm makes a live tunnel's handler keep each message until Tunnel.Confirm, not only until it is
-	// received. A caller that passes messages on can then be replaced without a loss.
+	// Confirm applies to a tunnel that does not store its messages. The handler then keeps each message until the
+	// caller calls Tunnel.Confirm, not only until the message is received. So a caller that passes messages on can be
+	// replaced without losing any.
 	Confirm bool
-	// Input, if set, is sent as bytes and ends the caller's direction; do not call Send then. If a live
-	// tunnel's handler fails before its first message, the next attempt gets the input from the start.
+	// Input, if set, is sent to the handler as the caller's entire input; do not call Send then. If the tunnel does
+	// not store its messages and the handler fails before its first message, the next attempt gets the input from the
+	// start.
 	Input io.ReaderAt
 }
 
-// OpenTunnel opens a tunnel. first is the data of the opening event. OpenTunnel returns when that event
+// OpenTunnel opens a tunnel. The argument first is the data of the opening event. OpenTunnel returns when that event
 // is committed, before a handler attaches. The error is no_responder if no subscription would receive it.
 //
 // The end of ctx detaches the caller, like Tunnel.Detach. Call Tunnel.Close when you are done.
@@ -70,8 +72,9 @@ func OpenTunnelEvent(ctx context.Context, c *Client, e event.Event, o TunnelOpti
 	return typedTunnel[schema.Message, schema.Message](c.openTunnel(ctx, &e, "", o))
 }
 
-// AttachTunnel takes the place of a tunnel's caller, who gets stale_token. That is possible until an hour after the
-// tunnel's end. The error is not_found if no tunnel of the type has the key. An empty type matches any tunnel.
+// AttachTunnel connects to an existing tunnel as its new caller. The previous caller gets the error stale_token.
+// Attaching is possible until an hour after the tunnel's end. The error is not_found if no tunnel of the type has the
+// key. An empty type matches any tunnel.
 func AttachTunnel[In, Out any](ctx context.Context, c *Client, typ schema.Tunnel[In, Out], key string, options ...TunnelOptions) (*Tunnel[In, Out], error) {
 	o := firstOptions(options)
 	o.Key = key
@@ -95,7 +98,7 @@ func typedTunnel[In, Out any](a attachment, err error) (*Tunnel[In, Out], error)
 	return &Tunnel[In, Out]{a}, nil
 }
 
-// attachment is a Tunnel without its Go types.
+// attachment holds the state of a Tunnel that does not depend on the tunnel's type parameters.
 type attachment struct {
 	end     *frames.End
 	id      event.Position
@@ -144,17 +147,17 @@ func openingEvent(e event.Event) (*edriv1.CloudEvent, error) {
 	return message, nil
 }
 
-// tunnelProblem returns a handler's problem as a *Problem.
+// tunnelProblem converts the JSON error (RFC 9457) with which a handler ended a tunnel to a *Problem.
 func tunnelProblem(problem string) error {
 	return AsProblem(&event.Recorded{Event: event.Event{DataContentType: problemType, Data: []byte(problem)}})
 }
 
 // WriteTunnel sends one message to a tunnel's handler, without replacing the caller that is attached. m.Number is its
-// place in the input: a repeat changes nothing, and a gap is invalid. If end is true, it closes the caller's direction
-// at this number instead of sending data. Do not mix WriteTunnel and Tunnel.Send in one tunnel.
+// place in the input: a repeat changes nothing, and a gap is invalid. If the argument end is true, it closes the
+// caller's direction at this number instead of sending data. Do not mix WriteTunnel and Tunnel.Send in one tunnel.
 //
-// It returns when the message is committed, or when a live tunnel's handler has taken it. The error is
-// already_answered if the tunnel has ended.
+// It returns when the message is committed. If the tunnel does not store its messages, it returns when the handler
+// has taken the message. The error is already_answered if the tunnel has ended.
 func (c *Client) WriteTunnel(ctx context.Context, key string, m schema.Message, end bool) error {
 	f, err := frames.Encode(m)
 	if end {

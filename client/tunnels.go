@@ -18,7 +18,7 @@ const (
 
 // TunnelInfo describes a tunnel for operators.
 type TunnelInfo struct {
-	// ID is the position of the opening event, which has the Type and the Stream.
+	// ID is the position of the event that opened the tunnel. Type and Stream are that event's type and stream.
 	ID           event.Position
 	Type, Stream string
 	Kept         bool
@@ -30,27 +30,28 @@ type TunnelInfo struct {
 	Attempt                      int
 	// Ended is zero while the tunnel is open.
 	Opened, Ended time.Time
-	// In and Out count the data that the caller and the handler of a kept tunnel have written. Read is the last input
-	// that the handler has handled.
+	// If the tunnel stores its messages, In counts the data from the caller, and Out the data from the handler. Read
+	// is the number of the last input message that the handler has handled.
 	In, Out TunnelDirection
 	Read    uint64
 	// Err is the *Problem or *event.Error with which the tunnel has ended, or nil.
 	Err error
 }
 
-// TunnelDirection counts the data that one end of a kept tunnel has written. The half-close counts as a frame.
+// TunnelDirection counts the data that one end of a tunnel has written, if the tunnel stores its messages. Closing
+// the direction counts as one frame.
 type TunnelDirection struct {
 	Frames, Bytes uint64
 	Closed        bool
 }
 
-// Tunnels yields the open tunnels whose opening events the client may read, the oldest first. With ended, it also
-// yields the tunnels that have ended in the last hour. The sequence ends after the first error.
+// Tunnels yields the open tunnels whose opening events the client may read, the oldest first. If the argument ended
+// is true, it also yields the tunnels that have ended in the last hour. The sequence ends after the first error.
 func (c *Client) Tunnels(ctx context.Context, ended bool) iter.Seq2[TunnelInfo, error] {
 	return c.TunnelsAfter(ctx, 0, ended)
 }
 
-// TunnelsAfter is like Tunnels, but returns only IDs above after.
+// TunnelsAfter is like Tunnels, but resumes the list: the argument after is the last ID to skip.
 func (c *Client) TunnelsAfter(ctx context.Context, after event.Position, ended bool) iter.Seq2[TunnelInfo, error] {
 	return func(yield func(TunnelInfo, error) bool) {
 		for request := (&edriv1.ListTunnelsRequest{After: uint64(after), Ended: ended}); ; {
@@ -81,8 +82,8 @@ func (c *Client) TunnelInfo(ctx context.Context, id event.Position) (info Tunnel
 	return newTunnelInfo(t), nil
 }
 
-// CloseTunnel ends a tunnel. Both ends get the error broken with the reason. A tunnel that has ended
-// stays as it is.
+// CloseTunnel ends a tunnel. Both ends get an error with the code broken and the given reason. A tunnel that has
+// ended stays as it is.
 func (c *Client) CloseTunnel(ctx context.Context, id event.Position, reason string) error {
 	_, err := invoke(ctx, c.repeat, tunnelsClose, &edriv1.CloseTunnel{Tunnel: uint64(id), Reason: reason})
 	return err

@@ -28,9 +28,8 @@ type RequestOptions struct {
 	Once *Once
 }
 
-// Append appends a notification, as Client.Append does. The compiler checks that data has the Go
-// type of n. The event's source is Config.Source. For an event with an ID or a subject, use n.Event
-// and Client.Append.
+// Append appends an event of the type n, as Client.Append does. The compiler checks that data has the Go type of n.
+// The event's source is Config.Source. For an event with an ID or a subject, use n.Event and Client.Append.
 func Append[T any](ctx context.Context, c *Client, stream string, expected event.Expected, n schema.Notification[T], data T) (Appended, error) {
 	e, err := n.Event(data)
 	if err != nil {
@@ -40,9 +39,9 @@ func Append[T any](ctx context.Context, c *Client, stream string, expected event
 	return c.Append(ctx, stream, expected, e)
 }
 
-// Call sends a request and returns the decoded answer. The compiler checks that data has the Go
-// type of r. The errors are those of Client.Call, including *Problem. If the answer cannot be
-// decoded as an A, the error is internal, although the request was handled.
+// Call sends a request and returns the decoded answer. The compiler checks that data has the Go type of r. The errors
+// are those of Client.Call, including *Problem. If the answer cannot be decoded as an A, the error code is internal,
+// although the request was handled.
 func Call[Q, A any](ctx context.Context, c *Client, r schema.Request[Q, A], data Q, options ...RequestOptions) (A, error) {
 	stream, e, o, err := typedRequest(c, r, data, options)
 	if err != nil {

@@ -33,12 +33,12 @@ type TypeSet struct {
 	Closed []string
 }
 
-// TypeDifference says how a file changes a type.
+// TypeDifference says how applying a file of type definitions changes one event type.
 type TypeDifference struct {
 	// Name is the name of a type, or PREFIX* for a type prefix.
 	Name string
-	// Is says how it changes: "new", "changed" or "gone" for a type, "closed" or "open" for a
-	// prefix.
+	// The field Is gives the kind of change: "new", "changed" or "gone" for a type, and "closed" or "open" for a
+	// prefix. Under a closed prefix, the cluster accepts only registered types.
 	Is string
 	// Breaks lists the breaking changes: reasons why events that are valid now may be refused.
 	Breaks []string

@@ -23,14 +23,15 @@ func (c *Client) askBeforeReplacing(ctx context.Context, get func(context.Contex
 	return err
 }
 
-// keepUnknown copies the protobuf fields that this client does not know from the old settings (was) to the new settings
-// (next). It recurses into nested messages that both have. was may be a nil pointer.
+// keepUnknown copies the protobuf fields that this client does not know from the old settings (was) to the new
+// settings (next). It recurses into nested messages that both have. The old settings may be a nil pointer.
 func keepUnknown(next, was proto.Message) {
 	to, from := next.ProtoReflect(), was.ProtoReflect()
 	choices := from.Descriptor().Oneofs()
 	for i := range choices.Len() {
 		if c := choices.Get(i); !c.IsSynthetic() && from.WhichOneof(c) == nil {
-			// The unknown field belongs to a oneof, such as a new kind of action, and next replaces that choice.
+			// The unknown field belongs to a oneof, such as a new kind of action, and the new settings replace that
+			// choice.
 			return
 		}
 	}

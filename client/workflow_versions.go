@@ -18,12 +18,12 @@ const (
 // and the version for new runs.
 type WorkflowVersions struct {
 	Workflow string
-	// NewRuns is the version for new runs whose start names no version. If Set is true,
-	// SetWorkflowVersion chose it. Otherwise it is the newest version that workers serve.
+	// NewRuns is the version for new runs whose start names no version. If the field Set is true, SetWorkflowVersion
+	// chose it. Otherwise it is the newest version that workers serve.
 	NewRuns  uint32
 	Set      bool
 	Versions []VersionUse // the newest first
-	// More is true if Running is incomplete: it counts only among the latest 100,000 runs of all
+	// More is true if the counts in VersionUse.Running are incomplete. They cover only the latest 100,000 runs of all
 	// workflows.
 	More bool
 }
@@ -34,8 +34,8 @@ type VersionUse struct {
 	Workers int
 	Running uint64 // runs under way
 	Waiting uint64 // how many of the running runs wait for a worker
-	// Unbegun counts the runs that have no worker and have recorded nothing. MoveRuns can move
-	// them.
+	// Unbegun counts the runs that have no worker and have recorded nothing. MoveRuns can move such runs to another
+	// version.
 	Unbegun uint64
 }
 
@@ -48,7 +48,8 @@ func (c *Client) WorkflowVersions(ctx context.Context, workflow string) ([]Workf
 // runs are open. It may leave out versions that only runs use.
 func (c *Client) WorkflowWorkers(ctx context.Context, workflow string) ([]WorkflowVersions, error) {
 	list, err := c.listVersions(ctx, &edriv1.ListVersionsRequest{Workflow: workflow, WorkersOnly: true})
-	if event.CodeOf(err) == event.CodeInvalid { // a node of an earlier release always counts the runs
+	if event.CodeOf(err) == event.CodeInvalid {
+		// A node of an earlier release does not know WorkersOnly, so let it count the runs too.
 		return c.WorkflowVersions(ctx, workflow)
 	}
 	return list, err
@@ -78,10 +79,9 @@ func (c *Client) SetWorkflowVersion(ctx context.Context, workflow string, versio
 	return response.GetVersion(), err
 }
 
-// MoveRuns moves runs from one version of a workflow to another. If to is 0, it uses the version
-// for new runs. It moves only runs that have no worker and whose code has recorded nothing, and
-// returns how many. A step that their last worker had begun may have taken effect outside of the
-// cluster.
+// MoveRuns moves runs from one version of a workflow to another. If the argument to is 0, it uses the version for new
+// runs. It moves only runs that have no worker and whose code has recorded nothing, and returns how many. A step that
+// their last worker had begun may have taken effect outside of the cluster.
 func (c *Client) MoveRuns(ctx context.Context, workflow string, from, to uint32) (moved uint64, err error) {
 	request := &edriv1.MoveRunsRequest{Workflow: workflow, From: from, To: to}
 	response, err := invoke(ctx, c.repeat, workflowsMoveRuns, request)

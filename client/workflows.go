@@ -38,12 +38,11 @@ type (
 	workedFrame = wire.Frame[edriv1.WorkResponse]
 )
 
-// RunID names a run: an ID and, unless 0, its number. Without a number it is the last run
-// of the ID.
+// RunID identifies a run by its ID and its number. The number 0 means the latest run with that ID.
 type RunID = workflows.RunID
 
-// StartRunOp returns the operation that starts a run. Operations on runs can be part of any commit,
-// together with appends. The start needs an ID here.
+// StartRunOp returns the operation that starts a run. Operations on runs can be part of any commit, together with
+// appends. Unlike with StartRun, s.ID must be set.
 func StartRunOp(s workflows.Start) Op {
 	m, err := runwire.StartMessage(s)
 	if err != nil {
@@ -57,9 +56,9 @@ func SignalRunOp(run RunID, s workflows.Signal) Op {
 	return keyOp(ops.SignalRun, &edriv1.SignalRun{Id: run.ID, Number: run.Number, Signal: runwire.SignalMessage(&s)})
 }
 
-// StartRun starts a run and returns its ID and number. It takes effect once, even if the client
-// must resend it. A start without an ID gets a new one. byThis is true if this call started the
-// run, and false if the run existed already.
+// StartRun starts a run and returns its ID and number. It takes effect once, even if the client must resend it. A
+// start without an ID gets a new one. The result byThis is true if this call started the run, and false if the run
+// existed already.
 func (c *Client) StartRun(ctx context.Context, s workflows.Start) (run RunID, byThis bool, err error) {
 	if s.ID == "" {
 		s.ID = ids.DefaultRunID(s.Cause, uuid.Must(uuid.NewV7()).String())
@@ -82,8 +81,8 @@ func (c *Client) SignalRun(ctx context.Context, run RunID, s workflows.Signal) e
 	return err
 }
 
-// CancelRun asks a run's code to clean up and end; a run that waits for its delay ends at once. It
-// is safe to repeat.
+// CancelRun asks a run's code to clean up and end; a run that waits for its delayed start ends at once. It is safe to
+// repeat.
 func (c *Client) CancelRun(ctx context.Context, run RunID, reason string) error {
 	_, err := c.commitOne(ctx, keyOp(ops.CancelRun, &edriv1.CancelRun{Id: run.ID, Number: run.Number, Reason: reason}))
 	return err
@@ -118,7 +117,8 @@ func (c *Client) RetryRun(ctx context.Context, run RunID, note string) error {
 	return c.RetryRunRepeating(ctx, run, nil, note)
 }
 
-// RetryRunRepeating is RetryRun that may repeat some at-most-once steps. Name them as in RunRetry.Repeat.
+// RetryRunRepeating is like RetryRun, but may repeat the at-most-once steps that the argument repeat lists. Name the
+// steps as in RunRetry.Repeat.
 func (c *Client) RetryRunRepeating(ctx context.Context, run RunID, repeat []string, note string) error {
 	if err := c.checkDecided(ctx, run, repeat); err != nil {
 		return err

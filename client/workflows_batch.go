@@ -11,7 +11,7 @@ const (
 	maxBatchConcurrency     = 256
 )
 
-// BatchOptions say how a batch is done.
+// BatchOptions are the options of Client.Batch, which applies a function to many runs.
 type BatchOptions struct {
 	// Concurrency is how many runs are changed at a time, up to 256. The default is 16.
 	Concurrency int
@@ -34,13 +34,13 @@ type BatchResult struct {
 	Err error
 }
 
-// Batch calls do for each run that matches a filter, from several goroutines. The RunID includes
-// the number, so it never refers to a later run with the same ID. do may change a run so that it no
-// longer matches the filter.
+// Batch calls the do callback for each run that matches a filter, from several goroutines. The RunID includes the
+// number, so it never refers to a later run with the same ID. The callback may change a run so that it no longer
+// matches the filter.
 //
-// After an interruption, start again from the beginning or from a cursor; do must then be safe to
-// repeat for a run. The sequence ends after the first error in listing the runs. If ctx ends, the
-// results of the remaining runs have its error. After a restore, the error is epoch_changed.
+// After an interruption, start again from the beginning or from a cursor. The callback must then be safe to repeat
+// for a run. The sequence ends after the first error in listing the runs. If ctx ends, the results of the remaining
+// runs have its error. After a restore, the error is epoch_changed.
 func (c *Client) Batch(ctx context.Context, filter string, o BatchOptions, do func(context.Context, RunID) error) iter.Seq2[BatchPage, error] {
 	workers := o.Concurrency
 	if workers <= 0 {
@@ -66,7 +66,7 @@ func (c *Client) Batch(ctx context.Context, filter string, o BatchOptions, do fu
 	}
 }
 
-// doAll calls do for each run, with at most workers concurrent calls.
+// doAll calls the do callback for each run. The argument workers limits the number of concurrent calls.
 func doAll(ctx context.Context, runs []Run, workers int, do func(context.Context, RunID) error) []BatchResult {
 	results := make([]BatchResult, len(runs))
 	next := make(chan int)

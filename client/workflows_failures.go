@@ -17,24 +17,26 @@ import (
 const repairsListFailures unary[edriv1.ListFailuresRequest, edriv1.ListFailuresResponse] = edriv1connect.RepairsListFailuresProcedure
 
 // Failures are the unresolved failures of runs. The failure of an ended run is resolved by a retry, a reset or
-// DismissRun. Unless the run has left unfinished work, it is also resolved by a start with ReuseIfFailed, or when
-// a parent that has not abandoned it gets the error.
+// DismissRun. If the run has left no unfinished work, two more things resolve its failure. One is a new start with
+// ReuseIfFailed. The other is that its parent run gets the error, unless the parent has abandoned the run.
 type Failures struct {
 	Groups []FailureGroup           // the 100 largest groups, largest first
 	Counts []workflows.FailureCount // totals over all groups, including unlisted groups
 	// OtherErrors maps a group's ID to up to three more error messages, if the errors of its runs differ.
 	OtherErrors map[string][]string
-	// Complete is false while a new leader still counts. The counts are too low then.
+	// Complete is false while a new leader is still counting the failed runs. The counts are too low then.
 	Complete bool
-	// Repairs are the last 20 bulk repairs of each workflow, the newest first.
+	// Repairs lists the last 20 bulk repairs of each workflow, the newest first. A bulk repair retries or dismisses
+	// many failed runs.
 	Repairs []workflows.BulkProgress
 	// RepairsInBulk is true if the cluster's feature level allows StartBulkRepair and DismissRun.
 	RepairsInBulk bool
-	// Forgotten counts the unresolved runs that retention has deleted, until DismissForgottenFailures.
+	// Forgotten counts the failed runs that retention deleted before anybody resolved them. DismissForgottenFailures
+	// lowers the counts.
 	Forgotten []workflows.ForgottenFailures
 }
 
-// FailureGroup has the runs of a workflow with the same state and the same cause.
+// FailureGroup summarizes the runs of one workflow that have the same failure state and the same cause of failure.
 type FailureGroup struct {
 	ID       string // the filter `failure_group = "ID"` lists its runs
 	Workflow string
@@ -42,7 +44,7 @@ type FailureGroup struct {
 	Runs     uint64
 	// Unfinished describes the work that the Example run has left undone, if any.
 	Unfinished string
-	// Example is the newest run. Its ID is empty if that run has just changed.
+	// Example is the newest run of the group. Its ID is empty if that run has just changed.
 	Example     RunID
 	Error, Step string    // error and failed step of the Example run
 	Time        time.Time // when the example failed; zero means that its step is being retried
@@ -98,9 +100,9 @@ func (c *Client) DismissRun(ctx context.Context, run RunID, note string) error {
 	return err
 }
 
-// StartBulkRepair makes the cluster repair runs in the background, with the client's rights. It returns the repair's
-// number, under which Failures reports its progress. If the same repair is already running, it returns the number of
-// that repair.
+// StartBulkRepair makes the cluster retry or dismiss failed runs in the background, with the client's rights. It
+// returns the repair's number, under which Failures reports its progress. If the same repair is already running, it
+// returns the number of that repair.
 func (c *Client) StartBulkRepair(ctx context.Context, b workflows.BulkRepair, note string) (uint64, error) {
 	r, err := c.commitOne(ctx, keyOp(ops.StartBulkRepair, &edriv1.StartBulkRepair{Workflow: b.Workflow, Group: b.Group, Dismiss: b.Dismiss, Note: note, Accept: b.Accept.Names()}))
 	return r.bulkRepair, err

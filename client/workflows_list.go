@@ -102,10 +102,11 @@ type Reset struct {
 	Step     string
 	Seq      uint64
 	Reason   string
-	// DropSignals drops the signals after that point. By default the new run receives them again.
+	// DropSignals drops the signals that arrived after the reset point. By default the new run receives them again.
 	DropSignals bool
-	// Accept and Strict are as in RunRetry. A reset always accepts RiskRepeat. After a compensation it needs RiskUndone,
-	// unless it keeps no finished work.
+	// Accept has the risks that the caller accepts, and Strict refuses a reset with any other risk; see RunRetry. A
+	// reset always accepts RiskRepeat. If the run has executed a compensation, Accept needs RiskUndone, unless the
+	// reset keeps no finished work.
 	Accept workflows.Risks
 	Strict bool
 }
@@ -192,15 +193,16 @@ func (c *Client) resetPoint(ctx context.Context, r Run, to Reset) (event.Revisio
 	return 0, event.Errorf(event.CodeNotFound, "the history of run %s/%d has no %s", r.ID, r.Number, what)
 }
 
-// resetPointKinds lists the kinds of history events about steps, requests, timers, awaited events and children.
+// resetPointKinds lists the kinds of history events that can mark the point to which a run is reset. They are about
+// steps, requests, timers, awaited events, child workflows and queues.
 var resetPointKinds = map[string]bool{
 	workflows.KindStepStarted: true, workflows.KindStepCompleted: true, workflows.KindStepFailed: true, workflows.KindStepResolved: true,
 	workflows.KindRequestSent: true, workflows.KindTimerSet: true, workflows.KindEventAwaited: true, workflows.KindChildStarted: true,
 	workflows.KindPermitAsked: true,
 }
 
-// stepOf returns the sequence number of the item that an event is about, and the name of a
-// step or request.
+// stepOf returns the sequence number of the step, timer or other operation that a history event is about. For a step
+// or a request, it also returns the name.
 func stepOf(e *event.Recorded) (step struct {
 	Seq  uint64
 	Name string

@@ -25,11 +25,11 @@ func (c *Client) AppendOutput(ctx context.Context, stream string, e event.Event)
 	return err
 }
 
-// Output follows the items that a run's steps pass to workflows.Output. It begins after the part whose Position equals
-// the argument after, or at the beginning if after is empty. It ends when the run and the runs that continue it have
-// ended, without an error even if the run has failed.
+// Output follows the items that a run's steps pass to workflows.Output. To resume, pass the Position of the last
+// received part as the argument after. An empty string reads from the beginning. The sequence ends when the run and
+// the runs that continue it have ended, without an error even if the run has failed.
 //
-// The error is compacted if the position or a part of a step's output no longer exists. The sequence ends after
+// The error code is compacted if the position or a part of a step's output no longer exists. The sequence ends after
 // the first error.
 func (c *Client) Output(ctx context.Context, run RunID, after string) iter.Seq2[workflows.OutputPart, error] {
 	return c.output(ctx, run, after, true)
@@ -59,7 +59,7 @@ type outputRead struct {
 	id     string
 	yield  func(workflows.OutputPart, error) bool
 	reader *runoutput.Reader
-	rest   Query // selects the events that the reader has not taken
+	rest   Query // selects the output events that have not been read yet
 }
 
 func (o *outputRead) open(ctx context.Context, number uint64, after string) error {
@@ -111,7 +111,7 @@ func (o *outputRead) read(ctx context.Context, waits bool) error {
 	}
 }
 
-// tail takes new events until the run ends.
+// tail passes new output events to the caller as they arrive, until the run ends.
 func (o *outputRead) tail(ctx context.Context) error {
 	var waiter sync.WaitGroup
 	defer waiter.Wait()

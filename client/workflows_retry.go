@@ -22,13 +22,13 @@ type RunRetry struct {
 	// Step limits the retry to the failures of steps, requests or child workflows with this name.
 	Step string
 	Note string
-	// Repeat and Results decide about work that may have taken effect, such as a step that runs at most once
-	// and was cut off. Name it by a step's name, a child's ID, or RUN#SEQ. Work in Repeat runs again.
-	// Work in Results does not, and has that JSON as its result.
+	// Repeat and Results say what to do with work that may have taken effect, such as an interrupted at-most-once
+	// step. Identify the work by a step's name, a child's ID, or RUN#SEQ. Work that is listed in Repeat runs again.
+	// Work that is a key of Results does not run again, and gets the map's JSON value as its result.
 	Repeat  []string
 	Results map[string]string
-	// Accept has the risks that the caller takes. The client logs a warning for any other risk. With Strict,
-	// such a risk refuses the retry.
+	// Accept has the risks of the retry that the caller accepts, such as repeated work. The client logs a warning for
+	// any other risk. If Strict is true, any other risk makes the retry fail instead.
 	Accept workflows.Risks
 	Strict bool
 }
@@ -41,35 +41,38 @@ func (r *RunRetry) message(run RunID) *edriv1.RetryRun {
 
 // RepairPreview says what a retry or a reset would do.
 type RepairPreview struct {
-	// Repeats describes the work that is done again, for people.
+	// Repeats describes, as readable text, the work that would be done again.
 	Repeats []string `json:"repeats"`
-	// Undecided is the work that RunRetry must name. Without that the retry is refused.
+	// Undecided lists the work that may have taken effect already. The cluster refuses the retry unless
+	// RunRetry.Repeat or RunRetry.Results names each item.
 	Undecided []UndecidedWork `json:"undecided,omitempty"`
 	// Warnings lists the problems that a retry cannot fix.
 	Warnings []string `json:"warnings,omitempty"`
-	// Risks lists all risks of the repair, whether accepted or not.
+	// Risks lists all risks of the retry or reset, whether the caller has accepted them or not.
 	Risks []workflows.Risk `json:"risks,omitempty"`
-	// ChecksRisks is false if the node is too old to know risks.
+	// ChecksRisks is false if the node is too old to check a retry or reset for risks.
 	ChecksRisks bool `json:"-"`
 }
 
-// Unaccepted returns the risks that are not in accept, and their kinds. It omits risks that Undecided also lists.
+// Unaccepted returns the risks that are not in the argument accept, and their kinds. It omits risks that Undecided
+// also lists.
 func (p RepairPreview) Unaccepted(accept workflows.Risks) ([]workflows.Risk, workflows.Risks) {
 	return accept.Left(slices.DeleteFunc(slices.Clone(p.Risks), func(risk workflows.Risk) bool {
 		return slices.ContainsFunc(p.Undecided, func(u UndecidedWork) bool { return u.Why == risk.Why })
 	}))
 }
 
-// UndecidedWork is a step or a child that may have taken effect.
+// UndecidedWork is a step or a child workflow that may have taken effect. Before a retry, the caller must decide
+// whether to repeat it.
 type UndecidedWork struct {
-	Name string `json:"name"` // RUN#SEQ
+	Name string `json:"name"` // the run and the work's sequence number, as RUN#SEQ
 	Why  string `json:"why"`
 	// RepeatOnly is true if the work cannot be given a result in RunRetry.Results. Name is then the name of a cleanup
 	// step, or the ID of a child.
 	RepeatOnly bool `json:"repeat_only,omitempty"`
 }
 
-// RetryFailedRun is RetryFailedRunWith with only a step, which may be empty, and a note.
+// RetryFailedRun calls RetryFailedRunWith with only the options Step and Note. The argument step may be empty.
 func (c *Client) RetryFailedRun(ctx context.Context, run RunID, step, note string) (RunID, error) {
 	return c.RetryFailedRunWith(ctx, run, RunRetry{Step: step, Note: note})
 }
@@ -82,7 +85,7 @@ func (c *Client) RetryFailedRun(ctx context.Context, run RunID, step, note strin
 //   - Its code reacted to the failure with more work, such as compensation. If those were only
 //     steps that clean up, name them in Repeat. With RiskRepeat in Accept, any other such run starts over.
 //   - It is a child whose parent has gone on, and Repeat does not have its ID.
-//   - Work may have taken effect, and with does not name it.
+//   - Work may have taken effect, and neither Repeat nor Results names it.
 //   - Strict is set, and the retry has a risk that Accept lacks.
 func (c *Client) RetryFailedRunWith(ctx context.Context, run RunID, with RunRetry) (RunID, error) {
 	if run.Number == 0 {
@@ -112,7 +115,8 @@ func (c *Client) RetryFailedRunWith(ctx context.Context, run RunID, with RunRetr
 	return next, err
 }
 
-// checkPreview returns the error of a repair's preview. Only a strict repair needs a node that knows risks.
+// checkPreview decides from a preview and its error whether a retry or reset may proceed. A node that is too old to
+// preview or to check risks causes an error only if strict is true.
 func checkPreview(p RepairPreview, err error, strict bool) error {
 	switch {
 	case err != nil && !errors.Is(err, errors.ErrUnsupported):
@@ -145,7 +149,7 @@ func (c *Client) PreviewRetry(ctx context.Context, run RunID, with RunRetry) (Re
 	return c.previewRepair(ctx, &edriv1.PreviewRepairRequest{Repair: &edriv1.PreviewRepairRequest_Retry{Retry: with.message(run)}})
 }
 
-// PreviewReset is PreviewRetry for ResetRun.
+// PreviewReset tells what ResetRun would repeat, and changes nothing; see PreviewRetry.
 func (c *Client) PreviewReset(ctx context.Context, run RunID, to Reset) (RepairPreview, error) {
 	request, err := c.resetMessage(ctx, run, to)
 	if err != nil {
@@ -182,8 +186,8 @@ func (c *Client) previewRepair(ctx context.Context, request *edriv1.PreviewRepai
 	return preview, err
 }
 
-// checkDecided fails if resuming a paused run would repeat a step that may have taken effect and is not named in
-// repeat. Other reasons for refusal are left to the operation itself.
+// checkDecided fails if resuming a paused run would repeat a step that may have taken effect and is not named in the
+// argument repeat. Other reasons for refusal are left to the operation itself.
 func (c *Client) checkDecided(ctx context.Context, run RunID, repeat []string) error {
 	p, err := c.PreviewRetry(ctx, run, RunRetry{Repeat: repeat})
 	if errors.Is(err, errors.ErrUnsupported) {

@@ -33,24 +33,26 @@ type Run struct {
 	Correlation     string
 	Result          []byte // JSON
 	Err             *workflows.Error
-	Parent          string // ID/number
+	Parent          string // the parent run, as ID/number
 	// ScheduledFor is the scheduled time, if a schedule started this run or one that it continues.
 	// Otherwise it is zero.
 	ScheduledFor time.Time
-	First, Next  uint64 // numbers of the first and the next run in its chain
-	Unread       uint64 // inbox entries that the run has not consumed
+	First, Next  uint64 // numbers of the first and the next run among the runs that continue each other
+	Unread       uint64 // messages to the run, such as signals, that it has not consumed yet
 	Open         []OpenItem
 	// Original is the run that began the work, before any continue-as-new, retry or reset.
 	// It is 0 if there was no retry or reset.
 	Original uint64
-	// Undone has the revisions since Original that a reset or retry has discarded, or that belong to another use of the id.
+	// Undone lists the revision ranges of the history stream, since the run Original, that do not count for this run.
+	// A reset or retry has discarded them, or they belong to an unrelated run with the same ID.
 	Undone []workflows.Range
 	Busy   bool   // steps are running, or the run's code is due to execute
 	Worker string // the worker that holds the run
 	// HashedIDs is true if the effect ids of the run's steps are hashes. Otherwise they are made from counters.
 	HashedIDs bool
-	// Queued is true if the run waits for a permit of its workflow's queue. Permits has the permits that the run and
-	// its steps hold or wait for. It is not set in lists of runs.
+	// Queued is true if the run waits for a permit, which is a queue's permission to execute, from its workflow's
+	// queue. Permits has the permits that the run and its steps hold or wait for. Permits is not set in lists of
+	// runs.
 	Queued  bool
 	Permits []workflows.Permit
 	// Signals are the names of the signals that the run's code waits for, as far as they are known.
@@ -67,7 +69,8 @@ type Run struct {
 	Failing *FailingStep
 	// PausedBy and CanceledBy are the principals that paused or canceled the run. They are empty for anonymous callers.
 	PausedBy, CanceledBy string
-	// Fault is the beginning of the panic, exception or divergence that has paused the run.
+	// Fault is the beginning of the error message if a panic, an exception or a mismatch during replay has paused the
+	// run.
 	Fault string
 }
 

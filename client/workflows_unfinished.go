@@ -10,8 +10,9 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// DismissForgottenFailures lowers a workflow's count in Failures.Forgotten by runs. Pass the count that you have
-// seen, so that later failures stay counted. If the count is lower, the error is check_failed.
+// DismissForgottenFailures dismisses failed runs that retention has deleted: it subtracts the argument runs from the
+// workflow's count in Failures.Forgotten. Pass the count that you have seen, so that later failures stay counted. If
+// the cluster's count is lower than that, the error is check_failed.
 func (c *Client) DismissForgottenFailures(ctx context.Context, workflow string, runs uint64) error {
 	_, err := c.commitOne(ctx, keyOp(ops.DismissForgottenFailures, &edriv1.DismissForgottenFailures{Workflow: workflow, Runs: runs}))
 	return err

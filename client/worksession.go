@@ -24,7 +24,8 @@ type workSession struct {
 	life   context.Context
 	abort  context.CancelCauseFunc
 	wake   chan struct{}
-	// received has the leader's messages, and refusals of replies that could not be sent.
+	// received carries the leader's messages to Receive. It also carries the errors for replies that the client could
+	// not encode.
 	received chan []workflows.Message
 	ended    chan error // holds the error that ended the stream; capacity 1
 
@@ -69,14 +70,14 @@ func (c *Client) Work(ctx context.Context, w workflows.Worker) (workflows.Sessio
 	go func() {
 		s.ended <- end(duplex.Run(life, abort, conn, duplex.User{
 			Take: s.take, Wake: s.wake, Idle: s.drained, Accept: s.accept,
-			// A worker always waits for runs.
+			// A worker always waits for new runs, so always watch its stream for silence.
 			Watch: silenceWatch{server: n, look: c.silenceAfter, owes: func() bool { return true }}.watch,
 		}))
 	}()
 	return s, nil
 }
 
-// drained reports whether the worker leaves gracefully and has sent all its replies.
+// drained reports whether the worker is shutting down gracefully and has sent all its replies.
 func (s *workSession) drained() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -122,7 +123,7 @@ func (s *workSession) accept(frame []byte) error {
 	return s.put(messages)
 }
 
-// put gives messages to Receive.
+// put passes messages to the method Receive. It blocks until Receive takes them or the session ends.
 func (s *workSession) put(messages []workflows.Message) error {
 	select {
 	case s.received <- messages:
@@ -148,7 +149,8 @@ func (s *workSession) Send(r workflows.Reply) {
 	wakeup.Send(s.wake)
 }
 
-// refuse answers a reply that cannot be encoded, as the cluster would have.
+// refuse handles a worker's reply that cannot be encoded. If the reply commits a run's progress (r.Advance), the
+// worker gets an error as if the cluster had refused the commit. For any other reply, refuse only logs the error.
 func (s *workSession) refuse(r workflows.Reply, err error) {
 	if r.Advance == nil {
 		s.client.cfg.Logger.Error("a worker's reply cannot be sent", "error", err)
