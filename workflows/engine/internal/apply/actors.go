@@ -10,10 +10,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// An inbox entry becomes an event later, in a commit of the run's worker. So the entry stores its original sender.
+// An input for a run, such as a signal, first waits as an entry in the run's inbox. The entry becomes a history event
+// later, in a commit of the run's worker. So the entry must store who sent it.
 
-// actorOf returns the actor for the event that an inbox entry becomes. If somebody sent the entry but is unknown, the
-// actor stays empty, so that the worker does not appear as the sender.
+// actorOf returns the principal to name as the author (actor) of the event that an inbox entry becomes. If the entry
+// has a sender who is unknown, the result is empty, so that the worker does not appear as the sender.
 func actorOf(tx *core.Tx, e *rows.Entry) string {
 	sent := e.Actor != "" || e.Mail
 	switch string(e.Kind) {
@@ -26,7 +27,8 @@ func actorOf(tx *core.Tx, e *rows.Entry) string {
 	return tx.Principal()
 }
 
-// keepActor sets the field of a run's details that says who has paused or canceled the run.
+// keepActor stores who has paused or canceled a run. The field callback selects the field of the run's details in which
+// the name is stored.
 func keepActor(tx *core.Tx, r *rows.Run, field func(*rows.Details) *string, actor string) error {
 	if tx.Feature() < feature.NamedActs {
 		return nil

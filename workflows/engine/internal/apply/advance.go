@@ -17,15 +17,16 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// advance executes advance_run. It fails if another advance came first, the run has ended or was
-// moved, a limit is broken, or an end misses entries that the code must see first (strict.go).
+// advance executes the operation advance_run, by which a worker commits the progress of a run. It fails if another such
+// commit came first, the run has ended or was moved to another workflow version, or a limit is exceeded. It also fails
+// if the run would end before its code has seen certain inbox entries (strict.go).
 func (x *execution) advance(o runop.Advance) ([]byte, error) {
 	result, err := x.advanceRun(o)
 	return result, markAdvanceError(o.ID, err)
 }
 
-// markAdvanceError marks an error as the refusal of an advance, by naming the run's history stream in it. The worker
-// can then tell this error from an error of the effects in the same commit.
+// markAdvanceError adds the name of the run's history stream to an error of the operation advance_run. The worker can
+// then tell this error from an error of the effects in the same commit.
 func markAdvanceError(id []byte, err error) error {
 	if refused, ok := errors.AsType[*event.Error](err); ok && refused.Stream == "" {
 		refused.Stream = workflows.HistoryStream(string(id))
@@ -40,7 +41,7 @@ func (x *execution) advanceRun(o runop.Advance) ([]byte, error) {
 	}
 	switch {
 	case r.Advance == o.Advance && r.Nonce == o.Nonce:
-		return advanced(r), nil // This advance was already applied.
+		return advanced(r), nil // This is a repeat of a commit that was already applied.
 	case r.Status != rows.StatusRunning:
 		return nil, event.Errorf(event.CodeRunEnded, "run %s has ended: %s", r.Name(), r.Status)
 	case r.Advance+1 != o.Advance:
@@ -152,7 +153,7 @@ func (x *execution) consume(r *rows.Run, o *runop.Record) error {
 	return x.recordAs(actorOf(x.tx, &e), r, string(e.Kind), e.Time, e.Data, callsAttribute(o))
 }
 
-// do executes the command of a record.
+// do executes the command, such as "set a timer", that a worker has sent with a new history event.
 func (x *execution) do(r *rows.Run, o *runop.Record) error {
 	switch o.Do {
 	case runop.DoNothing:
@@ -189,7 +190,8 @@ func (x *execution) do(r *rows.Run, o *runop.Record) error {
 	return fmt.Errorf("a record does %d", o.Do)
 }
 
-// command decodes and executes the command of a record. runop.AdvanceChecker has already validated the command.
+// command decodes and executes the command that a worker has sent with a new history event. runop.AdvanceChecker has
+// already validated the command.
 func command[T any](x *execution, r *rows.Run, o *runop.Record, decode func([]byte) (T, error), execute func(*execution, *rows.Run, T) error) error {
 	c, err := decode(o.Command)
 	if err != nil {

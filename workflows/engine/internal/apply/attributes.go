@@ -13,7 +13,7 @@ import (
 
 func exactNumbers(tx *core.Tx) bool { return tx.Feature() >= feature.ExactNumbers }
 
-// changeAttributes executes set_attributes.
+// changeAttributes executes the command set_attributes, which changes the search attributes of a run.
 func changeAttributes(tx *core.Tx, r *rows.Run, text []byte) error {
 	d, _, err := definitions.Read(tx, r.Type)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// cancel executes cancel_run.
+// cancel executes the operation cancel_run.
 func (x *execution) cancel(o runop.WithNote) ([]byte, error) {
 	r, err := x.running(o.Target)
 	if err != nil {
@@ -35,7 +35,8 @@ func (x *execution) cancelAs(actor string, r *rows.Run, reason []byte) error {
 	return keepActor(x.tx, r, canceledBy, actor)
 }
 
-// cancelForParent cancels a child. If somebody has canceled its parent, it names that person and not the worker.
+// cancelForParent cancels a child run on behalf of its parent. If a person has canceled the parent, that person is
+// recorded as the sender of the child's cancel, instead of the worker.
 func (x *execution) cancelForParent(parent uint64, child *rows.Run, reason []byte) error {
 	d, err := rows.ReadDetails(x.tx, parent)
 	if err != nil {

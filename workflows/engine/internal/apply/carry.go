@@ -10,21 +10,22 @@ import (
 )
 
 // A run that continues as new passes its unreceived signals to the next run. These signals are in the history, which
-// apply cannot read, so the worker must send them. The first signals come with the end command (EndRun.Signals), and go
-// into the next run's first event. The worker sends the rest ahead, in earlier advances, directly into the next run's
-// inbox. So the final commit does not have to move them, however many there are.
+// the state machine cannot read, so the worker must send them. The first signals come with the end command
+// (EndRun.Signals), and go into the next run's first event. The worker sends the rest ahead, in earlier commits,
+// directly into the next run's inbox. So the final commit does not have to move them, however many there are.
 //
 // Signals that were sent ahead become void if the run ends in another way, or if another worker starts sending them
 // again. Void signals belong to no run, and a timer deletes them.
 
-// maxVoided and maxVoidedBytes limit the void signals that are removed in one transaction.
+// maxVoided and maxVoidedBytes limit how many void signals one transaction deletes. A signal is void if it was stored
+// for a future run that will never start.
 const (
 	maxVoided      = 1000
 	maxVoidedBytes = 4 << 20
 )
 
-// carry appends signals to the inbox of the run that will continue r. from is the number of signals that were already
-// sent ahead. If it is 0, any earlier signals become void.
+// carry stores signals in advance in the inbox of the future run that will continue r. The argument from is the number
+// of signals that the worker has already sent. If that number is 0, any earlier signals are discarded.
 func (x *execution) carry(r *rows.Run, signals []runop.Signal, from uint64) error {
 	c, err := rows.CarryOf(x.tx, r)
 	switch {
@@ -56,8 +57,8 @@ func carryTo(tx *core.Tx, next *rows.Run, s *runop.Signal) {
 	rows.Enter(tx, next, rows.Entry{Actor: s.Actor, Mail: true, Carried: true, Kind: []byte(workflows.KindSignal), Data: data})
 }
 
-// endCarry returns the signals that an ending run has sent ahead to the next run. signals is their number according to
-// the end command. If it is 0, the signals become void.
+// endCarry describes the signals that an ending run has already stored for the next run. The argument signals is their
+// number according to the worker's end command. If that number is 0, the stored signals are discarded.
 func (x *execution) endCarry(r *rows.Run, signals uint64) (rows.Carry, error) {
 	c, err := rows.CarryOf(x.tx, r)
 	if err != nil {
@@ -76,14 +77,14 @@ func (x *execution) endCarry(r *rows.Run, signals uint64) (rows.Carry, error) {
 	return c, nil
 }
 
-// void sets a timer that deletes the signals that were sent ahead, if there are any.
+// void sets a timer that deletes the signals that were stored for a future run, if there are any.
 func (x *execution) void(c rows.Carry) {
 	if c.Heir != 0 {
 		x.timers.Set(rows.Now(x.tx), runtimers.Void, c.Heir, 0)
 	}
 }
 
-// removeVoid deletes one batch of the signals that were sent ahead to a run that never started.
+// removeVoid deletes one batch of the signals that were stored in advance for a run that never started.
 func (x *execution) removeVoid(number uint64) error {
 	keys, more, err := voided(x.tx, number)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A cancel or a pause applies to a whole chain of runs. It must pass to the next run, because the cluster may
-// acknowledge it just while the run continues as new.
+// When a run continues as new, its cancel or pause must pass to the next run. Otherwise the cluster could acknowledge a
+// cancel or pause just at that moment, and then lose it.
 
 const canceledBefore = "the run before it was asked to end"
 
@@ -37,7 +37,7 @@ func (x *execution) carryCancel(r, next *rows.Run) error {
 	return x.cancelAs(d.CanceledBy, next, []byte(canceledBefore))
 }
 
-// carryPause pauses the run that continues a run that a person has paused.
+// carryPause passes a person's pause from run r to the new run that continues r.
 func (x *execution) carryPause(r, next *rows.Run) error {
 	if x.tx.Feature() < feature.CancelChains {
 		return nil

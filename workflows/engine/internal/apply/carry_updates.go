@@ -11,16 +11,17 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// The runs of a chain execute an update once, whichever of them it is sent to.
+// An update is executed only once in a chain of runs, whichever run receives it. A chain is a run together with the
+// runs that replace it, for example by continue-as-new.
 //
-// An update may reach the code after it has continued as new, in the same call. The worker cannot
-// leave that entry in the inbox, since it consumes entries without gaps. So it rejects the update
-// as unhandled, and the machine defers it: the entry counts as read, but its row stays. The run's
-// end treats it like an entry that was never read.
+// An update may reach the workflow's code just after the code has decided to continue as new. The worker cannot leave
+// the update in the inbox, because it consumes inbox entries without gaps. So the worker rejects the update as
+// unhandled, and the state machine defers it: the entry counts as read, but its row stays. When the run ends, the entry
+// is treated as if it had never been read.
 //
-// A caller that has lost its answer sends the update again, perhaps to a later run. So a run that
-// continues leaves a row 'U' for each update that it has answered, until it is forgotten.
-// The repair of an ended run begins a new chain, whose runs find these rows through their row 'I'.
+// A caller that has lost its answer sends the update again, perhaps to a later run. So a run that continues as new
+// leaves a row 'U' for each update that it has answered. These rows stay until the run is deleted. The retry or reset
+// of an ended run begins a new chain, whose runs find these rows through their row 'I'.
 
 // defers reports whether a worker has rejected an update because the code accepts no more updates. The text of that
 // error is part of the workers' protocol.
@@ -32,7 +33,8 @@ func defers(tx *core.Tx, reject []byte) bool {
 	return typ.Kind == '"' && typ.Text() == workflows.ErrorUnhandled && message.Kind == '"' && message.Text() == history.Unanswered
 }
 
-// deferredUpdates returns the keys of a run's deferred updates, in their order.
+// deferredUpdates returns the row keys of the updates that came after the run's code had stopped accepting updates.
+// These updates wait for the next run. The keys are in the order of arrival.
 func deferredUpdates(tx *core.Tx, r *rows.Run) ([][]byte, error) {
 	if r.Mail == 0 || !r.Is(rows.FlagUpdated) {
 		return nil, nil
@@ -40,12 +42,14 @@ func deferredUpdates(tx *core.Tx, r *rows.Run) ([][]byte, error) {
 	return rows.KeysIn(tx, rows.PairKey(rows.KindEntry, r.Number, 0), rows.PairKey(rows.KindEntry, r.Number, r.Read+1), int(r.Mail))
 }
 
-// AnsweredKey returns the key of the row 'U', which names the run of a chain that has answered an update.
+// AnsweredKey returns the key of the row that says which run of a chain has answered an update (row 'U'). A chain is a
+// run together with the runs that replace it, for example by continue-as-new.
 func AnsweredKey(chain uint64, id []byte) []byte {
 	return append(rows.NumberKey(rows.KindAnswered, chain), id...)
 }
 
-// answeredBefore returns the number of the earlier run in r's chain that has answered an update, or 0 if no run has.
+// answeredBefore returns the number of the earlier run in r's chain that has answered an update, or 0 if no run has. A
+// chain is a run together with the runs that replace it, for example by continue-as-new.
 func answeredBefore(tx *core.Tx, r *rows.Run, id []byte) (uint64, error) {
 	chain, err := updateChain(tx, r)
 	if chain == r.Number || err != nil {
@@ -54,7 +58,8 @@ func answeredBefore(tx *core.Tx, r *rows.Run, id []byte) (uint64, error) {
 	return rows.ReadNumber(tx, AnsweredKey(chain, id))
 }
 
-// updateChain returns the run number under which the answered updates of r's chain are stored (rows 'U').
+// updateChain returns the run number in the keys of the rows 'U' that r uses. These rows list the updates that r's
+// predecessors have answered.
 func updateChain(tx *core.Tx, r *rows.Run) (uint64, error) {
 	if !r.Marked(rows.MarkOldChain) {
 		return r.First, nil
@@ -62,7 +67,8 @@ func updateChain(tx *core.Tx, r *rows.Run) (uint64, error) {
 	return rows.ReadNumber(tx, rows.NumberKey(rows.KindOldChain, r.Number))
 }
 
-// passUpdateChain gives the run that continues or repairs r access to the answered updates of r's chain.
+// passUpdateChain lets the run that continues, retries or resets r find the updates that r's predecessors have
+// answered. A repeated update is then not executed again.
 func passUpdateChain(tx *core.Tx, r, next *rows.Run) error {
 	chain, err := updateChain(tx, r)
 	if chain != r.Number && chain != next.First && err == nil {
@@ -72,7 +78,8 @@ func passUpdateChain(tx *core.Tx, r, next *rows.Run) error {
 	return err
 }
 
-// leaveAnswered lets the later runs of r's chain find updates that r has answered.
+// leaveAnswered stores the ids of the updates that r has answered, so that r's successors recognize repeats of these
+// updates.
 func leaveAnswered(tx *core.Tx, r *rows.Run, ids [][]byte) error {
 	chain, err := updateChain(tx, r)
 	if tx.Feature() < feature.UpdatesAcrossRuns || err != nil {
@@ -84,7 +91,7 @@ func leaveAnswered(tx *core.Tx, r *rows.Run, ids [][]byte) error {
 	return nil
 }
 
-// forgetAnswered deletes the row 'U' of an update if that row points to r.
+// forgetAnswered deletes the row that says which run has answered an update (row 'U'), if that row names r.
 func forgetAnswered(tx *core.Tx, r *rows.Run, id []byte) error {
 	if r.Status != rows.StatusContinued {
 		return nil

@@ -8,15 +8,17 @@ import (
 )
 
 // A chain is a run together with its successors. A run gets a successor if it continues as new, or is reset while it is
-// running. In all runs of a chain, First is the number of the first run, and an Ender knows the chain by this number. A
-// row maps the number to the last run, because retention may have deleted all earlier runs.
+// running. In all runs of a chain, First is the number of the first run, and other state machines (see Ender) know the
+// chain by this number. A row maps the number to the last run, because retention may have deleted all earlier runs.
 
-// extendChain records that r is now the last run of its chain.
+// extendChain records that r is now the last run of its chain. A chain is a run together with the runs that replace it,
+// for example by continue-as-new.
 func extendChain(tx *core.Tx, r *rows.Run) {
 	tx.Put(rows.NumberKey(rows.KindChain, r.First), binary.BigEndian.AppendUint64(nil, r.Number))
 }
 
-// endChain is called when the last run of a chain has ended.
+// endChain cleans up after run r has ended without a successor. It also adds r's first run to x.ended, so that other
+// state machines are told of the end.
 func (x *execution) endChain(r *rows.Run) {
 	if r.First != r.Number {
 		x.tx.Delete(rows.NumberKey(rows.KindChain, r.First))
@@ -24,7 +26,8 @@ func (x *execution) endChain(r *rows.Run) {
 	x.ended = append(x.ended, r.First)
 }
 
-// Chain returns the last run of a chain, nil if it is not known.
+// Chain takes the number of a chain's first run, and returns the chain's last run, or nil if that run is not stored. A
+// chain is a run together with the runs that replace it, for example by continue-as-new.
 func (x *execution) Chain(first uint64) (*rows.Run, error) {
 	last, err := rows.ReadNumber(x.tx, rows.NumberKey(rows.KindChain, first))
 	if err != nil {
@@ -34,7 +37,7 @@ func (x *execution) Chain(first uint64) (*rows.Run, error) {
 		last = first
 	}
 	r, err := x.Run(last)
-	// Older releases did not write the chain's row, so follow the links to any later runs.
+	// Older releases did not store which run is the last, so follow the Next fields to any later runs.
 	for err == nil && r != nil && r.Next != 0 {
 		r, err = x.Run(r.Next)
 	}

@@ -54,14 +54,14 @@ func (x *execution) startChild(r *rows.Run, c runop.StartChild, replaces *rows.R
 	return nil
 }
 
-// madeBeforeReset reports whether an earlier run started child, and parent has replaced that run through one or more
-// resets. If the code starts such a child again, the new child replaces it.
+// madeBeforeReset reports whether the child was started by an earlier run, which the given parent has replaced through
+// one or more resets. If the parent's code starts such a child again, the new child replaces the old child.
 func (x *execution) madeBeforeReset(child, parent *rows.Run) (bool, error) {
 	if child.Parent == 0 || child.Parent == parent.Number {
 		return false, nil
 	}
-	// A run and its resets share their first event. The earlier run may be forgotten by now, so the child stores the
-	// position of that event.
+	// A run and the runs that reset it share their first event, whose position is Pin. The earlier run may be deleted
+	// by now, so the child stores that position in Root.
 	d, err := rows.ReadDetails(x.tx, child.Number)
 	if err != nil || d.Root != 0 {
 		return d.Root == parent.Pin, err
@@ -98,7 +98,8 @@ func (x *execution) cancelChild(r *rows.Run, c runop.CancelChild) error {
 	return x.cancelForParent(r.Number, child, rows.Clone(c.Reason))
 }
 
-// tellParent delivers the outcome of r to its parent. If next continues r, next becomes the parent's child instead.
+// tellParent delivers the outcome of r to r's parent. If r continues as new, the new run (the argument next) becomes
+// the parent's child instead.
 func (x *execution) tellParent(r *rows.Run, o rows.Outcome, next *rows.Run) error {
 	if r.Parent == 0 {
 		return nil
@@ -133,7 +134,7 @@ func (x *execution) tellParent(r *rows.Run, o rows.Outcome, next *rows.Run) erro
 	return nil
 }
 
-// closeChildren applies the close policy of each child of a run that has ended.
+// closeChildren terminates, cancels or abandons each child of an ended run, as the child's close policy says.
 func (x *execution) closeChildren(number uint64) error {
 	lo, hi := rows.PairsOf(rows.KindChild, number)
 	keys, err := rows.KeysIn(x.tx, lo, hi, limits.MaxClosed)

@@ -11,11 +11,13 @@ import (
 )
 
 // After a reset or a retry, the code may start a child whose id still belongs to a child of the earlier run. If the old
-// child is cleaning up, the parent waits for it to end before the new child starts. This row stores the pending start:
+// child is cleaning up, the parent waits for it to end before the new child starts. A row holds the pending start. Its
+// key and stored layout are:
 //
 //	'a' BE8 number, BE8 seq     byte afresh | edri.v1.StartChildRun
 
-// askChild executes start_child. afresh says that a retry replaces a child that may have undone its work.
+// askChild executes the command start_child. The argument afresh is true if a retry replaces a child that may have
+// undone its work. The new child then gets new effect ids.
 func (x *execution) askChild(r *rows.Run, command []byte, afresh bool) error {
 	c, err := runop.DecodeStartChild(command)
 	if err != nil {
@@ -57,8 +59,8 @@ func (x *execution) askChild(r *rows.Run, command []byte, afresh bool) error {
 	return x.cancelRun(earlier, []byte(history.ParentReset))
 }
 
-// earlierChild returns the child of an earlier run that has the id of a start. It returns nil if there is
-// none, or if that child is about to be terminated.
+// earlierChild looks for a child from before r's reset or retry that has the run id that c wants to start. It returns
+// nil if there is no such child, or if that child is about to be terminated.
 func (x *execution) earlierChild(r *rows.Run, c *runop.StartChild) (*rows.Run, error) {
 	last, err := rows.LatestRun(x.tx, c.Start.ID)
 	if last == 0 || err != nil {
@@ -81,7 +83,8 @@ func (x *execution) earlierChild(r *rows.Run, c *runop.StartChild) (*rows.Run, e
 	return child, err
 }
 
-// startNextChild executes the start that has waited for the end of a child, and reports whether there was one.
+// startNextChild starts a new child that had to wait until an old child with the same id had ended. It reports whether
+// it has executed such a start.
 func (x *execution) startNextChild(parent, ended *rows.Run) (bool, error) {
 	if !parent.Marked(rows.MarkRetried) {
 		return false, nil
@@ -109,14 +112,15 @@ func (x *execution) startNextChild(parent, ended *rows.Run) (bool, error) {
 	return true, x.startChild(parent, c, ended)
 }
 
-// freshCause gives a start a unique cause, so that the run gets new effect ids.
+// freshCause sets the Cause of a start to a unique value. Effect ids are derived from the cause, so the run gets new
+// effect ids.
 func freshCause(tx *core.Tx, o *runop.Start) error {
 	key, err := tx.FreshKey()
 	o.Cause = []byte(key.String())
 	return err
 }
 
-// adopt makes a child of an earlier run the child of the run that has replaced it.
+// adopt gives a child a new parent, after a retry or reset has replaced the old parent.
 func adopt(tx *core.Tx, parent *rows.Run, seq uint64, child *rows.Run, onClose uint64) error {
 	if err := disown(tx, child); err != nil {
 		return err
@@ -132,7 +136,7 @@ func adopt(tx *core.Tx, parent *rows.Run, seq uint64, child *rows.Run, onClose u
 	return nil
 }
 
-// disown detaches a child from its ended parent, so that a pending close policy no longer applies to the child.
+// disown detaches a child from its ended parent, so that the parent's end no longer cancels or terminates the child.
 func disown(tx *core.Tx, child *rows.Run) error {
 	key := rows.PairKey(rows.KindChild, child.Parent, child.Seq)
 	row, err := tx.Get(key)

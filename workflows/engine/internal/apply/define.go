@@ -12,7 +12,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// define executes define_workflow.
+// define executes the operation define_workflow.
 func (x *execution) define(d runop.Definition) ([]byte, error) {
 	have, found, err := definitions.Read(x.tx, d.Name)
 	if err != nil {
@@ -50,7 +50,7 @@ func (x *execution) define(d runop.Definition) ([]byte, error) {
 	return defined(d.Version, kept), err
 }
 
-// endedCount returns how many ended runs of a workflow are known.
+// endedCount returns how many ended runs of a workflow are still stored.
 func endedCount(tx *core.Tx, typ []byte) (uint64, error) {
 	row, err := tx.Get(rows.NameKey(rows.KindEndedCount, typ))
 	if row == nil || err != nil {

@@ -14,7 +14,8 @@ import (
 // A run that waits for its start delay has done nothing yet, so it needs no cleanup. A cancel ends it without calling
 // its code.
 
-// isIdle reports whether a run still waits for its delay or its permit, so that a cancel can end it at once.
+// isIdle reports whether a run has not begun, because it waits for its start delay or in a queue. A cancel can end such
+// a run at once.
 func isIdle(tx *core.Tx, r *rows.Run) bool {
 	if r.Queued() {
 		return r.Unbegun() // A queued run that has begun comes from a reset, and its code has work to clean up.
@@ -49,7 +50,7 @@ func delayOf(tx *core.Tx, r *rows.Run) (due int64, err error) {
 	return due, err
 }
 
-// beginAt makes a run available to workers at the time due, or at once if due is 0.
+// beginAt makes a run available to workers at the given time, or at once if that time is 0.
 func (x *execution) beginAt(r *rows.Run, due int64) error {
 	if due == 0 {
 		return x.begin(r)

@@ -22,7 +22,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// endOp ends a run as its code wants.
+// endOp executes the command by which a workflow's code ends its run.
 func (x *execution) endOp(r *rows.Run, o *runop.Record) error {
 	c, err := runop.DecodeEnd(o.Command)
 	if err != nil {
@@ -30,7 +30,7 @@ func (x *execution) endOp(r *rows.Run, o *runop.Record) error {
 	}
 	came := r.Last
 	if x.tx.Feature() >= feature.EndDespiteOwnEntries {
-		came = r.Came // Ignore entries that this advance caused, such as a child's end.
+		came = r.Came // Ignore inbox entries that this commit itself has caused, such as a child's end.
 	}
 	if came > r.Read && !c.Insist {
 		return event.Errorf(event.CodeCheckFailed, "run %s has %d entries that it has not consumed", r.Name(), r.Last-r.Read)
@@ -137,7 +137,7 @@ func (x *execution) continueAs(r *rows.Run, c runop.EndRun, ahead rows.Carry, mo
 	if o.Timeout == 0 {
 		o.Timeout = d.Timeout
 	}
-	// Put as many signals into the first event as fit.
+	// Put as many unread signals as fit into the first history event of the new run.
 	room, n := limits.MaxPayload-len(o.Input)-len(o.Attributes)-len(o.Memo), 0
 	for ; n < len(c.Signals); n++ {
 		room -= len(runop.SignalData(&c.Signals[n])) + 1
@@ -238,8 +238,8 @@ func (x *execution) clear(r *rows.Run, continues bool) (moved []rows.Entry, err 
 	return moved, err
 }
 
-// clearInbox empties a run's inbox, and returns the entries that move to the next run. It records the other signals and
-// updates as unhandled, and also the results that a retry needs.
+// clearInbox empties a run's inbox, and returns the entries that move to the next run. The other signals and updates go
+// into the history as "unhandled" events. So do the results that a later retry of the run would need.
 func (x *execution) clearInbox(r *rows.Run, continues bool) (moved []rows.Entry, err error) {
 	deferred, err := deferredUpdates(x.tx, r)
 	if err != nil {
@@ -276,7 +276,7 @@ func (x *execution) clearInbox(r *rows.Run, continues bool) (moved []rows.Entry,
 }
 
 // clearUpdates answers a run's open updates with an error, except for the updates that move to the next run. If the run
-// continues as new, its chain remembers which updates the run has answered.
+// continues as new, the ids of the answered updates are stored, so that later runs recognize repeats.
 func clearUpdates(tx *core.Tx, r *rows.Run, moved []rows.Entry, continues bool) error {
 	keep := map[string]bool{}
 	for i := range moved {
@@ -313,7 +313,7 @@ func clearUpdates(tx *core.Tx, r *rows.Run, moved []rows.Entry, continues bool) 
 	return leaveAnswered(tx, r, answered)
 }
 
-// updateID returns the id of an entry that is an update.
+// updateID returns the id of the update in an inbox entry. It returns false if the entry is not an update.
 func updateID(e *rows.Entry) ([]byte, bool) {
 	if string(e.Kind) != workflows.KindUpdate {
 		return nil, false
@@ -325,7 +325,7 @@ func updateID(e *rows.Entry) ([]byte, bool) {
 	return []byte(id.Text()), true
 }
 
-// terminate executes terminate_run.
+// terminate executes the operation terminate_run.
 func (x *execution) terminate(o runop.WithNote) ([]byte, error) {
 	r, err := x.running(o.Target)
 	if err != nil {
@@ -334,7 +334,7 @@ func (x *execution) terminate(o runop.WithNote) ([]byte, error) {
 	return changed(r), x.end(r, stopped(rows.StatusTerminated, string(o.Note)))
 }
 
-// timeOut ends a run whose time is over.
+// timeOut ends a run whose timeout has expired.
 func (x *execution) timeOut(r *rows.Run) error {
 	if r == nil || r.Status != rows.StatusRunning {
 		return fmt.Errorf("%w: timeout of a run that has ended", rows.ErrCorrupt)

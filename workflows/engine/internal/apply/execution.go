@@ -16,7 +16,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// within calls f with the current execution. If there is none, it creates an execution and finishes it after f.
+// within calls f with the current execution, which caches the runs that one operation changes. If no execution is in
+// progress, within creates one, and writes its changes after f has returned.
 func (m *Machine) within(tx *core.Tx, f func(*execution) error) error {
 	if m.current != nil {
 		return f(m.current)
@@ -31,7 +32,7 @@ func (m *Machine) within(tx *core.Tx, f func(*execution) error) error {
 		return err
 	}
 	x.put()
-	m.current = nil // An Ender may start another execution.
+	m.current = nil // RunEnded, below, may call within again.
 	for _, chain := range x.ended {
 		for _, e := range m.enders {
 			if err := e.RunEnded(tx.In(e.Name()), chain); err != nil {
@@ -43,16 +44,17 @@ func (m *Machine) within(tx *core.Tx, f func(*execution) error) error {
 	return nil
 }
 
-// execution holds the state of one operation, timer or reaction to an event while apply executes it. It loads each run
-// once, and writes the changed runs at its end. Code that needs only the transaction and a given run is a plain
-// function.
+// execution holds the state of one operation, timer or reaction to an event while the state machine executes it. It
+// loads each run once, and writes the changed runs at its end. Code that needs only the transaction and a given run is
+// a plain function.
 type execution struct {
 	m    *Machine
 	tx   *core.Tx
 	runs []*rows.Run // the loaded runs, in the order of loading
-	// ended lists the chains that have ended in this execution, each by the number of its first run.
+	// ended lists the chains that have ended in this execution, each by the number of its first run. A chain is a run
+	// together with the runs that replace it, for example by continue-as-new.
 	ended []uint64
-	trace runop.Trace // the trace context of the current advance
+	trace runop.Trace // the trace context that the worker has sent with this operation
 
 	timers  runtimers.Timers
 	permits queues.Permits

@@ -8,7 +8,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// dismiss executes dismiss_run. The run's history is closed, so the run's note records who dismissed it.
+// dismiss executes dismiss_run, by which a person marks a run's failure as dealt with. The history of an ended run
+// takes no more events, so the person's name is stored in the run's Details.Note.
 func (x *execution) dismiss(o runop.WithNote) ([]byte, error) {
 	r, err := x.find(o.Target)
 	if err != nil {
@@ -39,8 +40,9 @@ func (x *execution) dismiss(o runop.WithNote) ([]byte, error) {
 	return changed(r), setNote(x.tx, r, []byte(note))
 }
 
-// supersede keeps the failure of the run last unresolved when a new run takes its id. If resolves is true, the new run
-// repeats the work, so the failure is marked as resolved instead.
+// supersede is called when a new run takes the id of an earlier run, whose number is the argument last. A failure of
+// the earlier run stays in the list of unresolved failures. But if the argument resolves is true, the new run repeats
+// the work, so the failure is marked as resolved.
 func (x *execution) supersede(last uint64, resolves bool) error {
 	if x.tx.Feature() < feature.KeepFailures {
 		return nil
@@ -60,7 +62,8 @@ func (x *execution) supersede(last uint64, resolves bool) error {
 	return nil
 }
 
-// forgetByRetention forgets a run, and counts it if it is unresolved.
+// forgetByRetention deletes an ended run. If nobody has dealt with the run's failure, it adds one to the workflow's
+// count of deleted failures, so that the failure does not vanish unnoticed.
 func (x *execution) forgetByRetention(r *rows.Run) error {
 	if x.tx.Feature() < feature.KeepFailures {
 		return x.forget(r)

@@ -18,7 +18,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// Retention of runs that have ended.
+// This file deletes ended runs when their retention is over. The code calls this "forgetting" a run.
 
 // keepEnded starts the retention period of an ended run, and enforces the workflow's limit on ended runs.
 func (x *execution) keepEnded(r *rows.Run) error {
@@ -58,7 +58,7 @@ func (x *execution) keepEnded(r *rows.Run) error {
 	return nil
 }
 
-// deleteOp executes delete_run.
+// deleteOp executes the operation delete_run.
 func (x *execution) deleteOp(o runop.WithNote) ([]byte, error) {
 	r, err := x.find(o.Target)
 	if err != nil {
@@ -70,7 +70,7 @@ func (x *execution) deleteOp(o runop.WithNote) ([]byte, error) {
 	return changed(r), x.forget(r)
 }
 
-// expire forgets a run whose retention period is over.
+// expire deletes a run whose retention period is over.
 func (x *execution) expire(r *rows.Run) error {
 	if r == nil {
 		return fmt.Errorf("%w: a run is to be forgotten that there is not", rows.ErrCorrupt)
@@ -79,7 +79,8 @@ func (x *execution) expire(r *rows.Run) error {
 	return x.forgetByRetention(r)
 }
 
-// forget deletes the rows of an ended run. The history stays in the journal, but this run no longer pins it.
+// forget deletes the rows of an ended run. The history stays in the journal, but this run no longer protects it from
+// retention.
 func (x *execution) forget(r *rows.Run) error {
 	if err := x.timers.CancelOwn(r); err != nil {
 		return err

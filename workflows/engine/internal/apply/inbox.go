@@ -16,8 +16,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/unread"
 )
 
-// sendSignal puts a signal into a run's inbox, unless the run has too many unreceived signals. start is the encoded
-// start to keep with the signal (see unread.KeepStart), or nil.
+// sendSignal puts a signal into a run's inbox, unless the run has too many unreceived signals. The argument start is
+// nil, or the encoded start operation that brought the signal. That operation is stored, so that it can be executed
+// again if the run never reads the signal (see unread.KeepStart).
 func sendSignal(tx *core.Tx, r *rows.Run, s *runop.Signal, start []byte) error {
 	data := runop.SignalData(s)
 	signals, bytes := r.Mail+r.Unreceived, r.MailBytes+r.UnreceivedBytes
@@ -50,7 +51,7 @@ func deliverMail(tx *core.Tx, actor string, r *rows.Run, kind string, data []byt
 	return nil
 }
 
-// signal executes signal_run.
+// signal executes the operation signal_run.
 func (x *execution) signal(o runop.SignalRun) ([]byte, error) {
 	r, err := x.running(o.Target)
 	if err != nil {
@@ -59,7 +60,7 @@ func (x *execution) signal(o runop.SignalRun) ([]byte, error) {
 	return changed(r), sendSignal(x.tx, r, o.Signal, nil)
 }
 
-// update executes update_run. If the run or its chain already knows the update's id, nothing changes.
+// update executes update_run. If the run or a predecessor has already received an update with this id, nothing changes.
 func (x *execution) update(o runop.Update) ([]byte, error) {
 	r, err := x.find(o.Target)
 	if err != nil {
@@ -98,7 +99,7 @@ func openUpdate(tx *core.Tx, r *rows.Run, id []byte) {
 	tx.Put(rows.UpdateKey(r.Number, id), (&rows.Update{}).Append(nil))
 }
 
-// answerUpdate answers an update that is open.
+// answerUpdate stores the answer to an update, unless the update is unknown or already has an answer.
 func answerUpdate(tx *core.Tx, r *rows.Run, id []byte, o rows.Outcome) error {
 	key := rows.UpdateKey(r.Number, id)
 	row, err := tx.Get(key)
@@ -116,8 +117,8 @@ func answerUpdate(tx *core.Tx, r *rows.Run, id []byte, o rows.Outcome) error {
 	return nil
 }
 
-// lose executes lose_runs, which tells runs that their workers are gone. It skips runs that have advanced since the
-// leader noticed the loss.
+// lose executes lose_runs, which tells runs that their workers are gone. It skips runs that have committed progress
+// since the leader noticed that the worker was gone.
 func (x *execution) lose(list []runop.Lost) ([]byte, error) {
 	for _, l := range list {
 		r, err := x.Run(l.Number)
@@ -134,8 +135,8 @@ func (x *execution) lose(list []runop.Lost) ([]byte, error) {
 	return nil, nil
 }
 
-// deliverLoss tells a run that its worker is gone, unless an earlier loss is still in the inbox. A worker starts no
-// step before it has consumed the last loss, so in that case no further attempt was lost.
+// deliverLoss puts a "worker lost" entry into a run's inbox, unless such an entry is still waiting there. A worker
+// starts no step before it has consumed that entry, so in that case no further step attempt was interrupted.
 func deliverLoss(tx *core.Tx, r *rows.Run) error {
 	for n := r.Last; n > r.Read && tx.Feature() >= feature.SuspectSteps; n-- {
 		e, err := rows.ReadEntry(tx, rows.PairKey(rows.KindEntry, r.Number, n))

@@ -16,10 +16,12 @@ import (
 type Machine struct {
 	timers   *timers.Table
 	requests calls.Requests
-	// current is the execution in progress, or nil between operations. Core also calls appended for the engine's own
-	// events, and that call must see changes to runs that are not written yet.
+	// current holds the state of the operation in progress, and is nil between operations. Package core calls
+	// Machine.appended in the middle of an operation that appends an event. That method must see the changes to runs
+	// that are not written yet.
 	current *execution
-	// woken names the queues that wait for Fired. It is empty between operations.
+	// woken names the queues whose timers have fired, and that the method Fired has yet to process. It is empty between
+	// operations.
 	woken   []string
 	limits  *event.Limits
 	enders  []Ender
@@ -28,14 +30,15 @@ type Machine struct {
 	Meter Meter
 }
 
-// New returns a machine that has registered itself with t. Checks read limits when they run.
+// New returns a state machine that is registered with the timer table t. The machine reads the argument limits each
+// time it validates an operation.
 func New(t *timers.Table, r calls.Requests, limits *event.Limits) *Machine {
 	m := &Machine{timers: t, requests: r, limits: limits}
 	t.Register(m)
 	return m
 }
 
-// checker returns the checks of advances, with this node's settings.
+// checker returns the validator for the operation advance_run, with this node's settings.
 func (m *Machine) checker() runop.AdvanceChecker {
 	return runop.AdvanceChecker{Limits: m.limits, Delayer: &m.delayer}
 }
@@ -43,8 +46,8 @@ func (m *Machine) checker() runop.AdvanceChecker {
 // Name implements timers.Owner.
 func (m *Machine) Name() string { return rows.Table }
 
-// Fired grants permits after all timers of a log entry have fired. If each timer granted permits itself, the order of
-// the timers would decide which key is served, instead of priority and turn.
+// Fired lets waiting work in queues proceed, after all timers of a Raft log entry have fired. If each timer did that
+// itself, the order of the timers would decide which work goes first, instead of priority and round-robin order.
 func (m *Machine) Fired(tx *core.Tx) error {
 	names := m.woken
 	m.woken = nil

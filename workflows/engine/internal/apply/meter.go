@@ -9,22 +9,26 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// Meter has the figures that apply reports for metrics.
+// Meter holds the measurements that the state machine takes for metrics.
 type Meter struct {
-	// Advances counts executed advances, and Failures counts failed step attempts. The state does not depend on them.
+	// Advances counts the commits of run progress (advance_run), and Failures counts failed step attempts. The
+	// replicated state does not depend on these counters.
 	Advances, Failures atomic.Uint64
-	// StepTimer is set only while the node leads, so that one node times each step.
+	// StepTimer receives the duration of each step attempt. It is set only on the leader, so that only one node reports
+	// each attempt.
 	StepTimer atomic.Pointer[func(failed bool, took time.Duration)]
 }
 
-// TimeStep reports the duration of the attempt that a record ends. The record holds both
-// times, so apply reads no clock. The state does not depend on it.
+// TimeStep passes the duration of a step attempt to StepTimer. o is the history event that reports the attempt's
+// result. That event holds the attempt's start time and end time, so TimeStep reads no clock. The replicated state does
+// not depend on the measurement.
 func (m *Meter) TimeStep(o *runop.Record) {
 	timer := m.StepTimer.Load()
 	if timer == nil {
 		return
 	}
-	// Workers write this member before the result, which may be large and need not be parsed.
+	// Workers write the JSON field "started" before the step's result. So the result, which may be large, need not be
+	// parsed.
 	_, text, _ := bytes.Cut(o.Data, []byte(`"started":"`))
 	text, _, found := bytes.Cut(text, []byte(`"`))
 	var started time.Time

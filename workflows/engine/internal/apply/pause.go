@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// pause executes pause_run.
+// pause executes the operation pause_run.
 func (x *execution) pause(o runop.Pause) ([]byte, error) {
 	r, err := x.running(o.Target)
 	if err != nil || r.Is(rows.FlagPaused) == o.Paused {
@@ -31,7 +31,8 @@ func (x *execution) pause(o runop.Pause) ([]byte, error) {
 		return nil, err
 	}
 	if blocked && !o.Paused {
-		// Without this entry, a step that has paused the run would wait for ever.
+		// This inbox entry tells the worker to retry. Without it, a failed step that has paused the run would wait for
+		// ever.
 		rows.DeliverFrom(x.tx, x.tx.Actor(), r, workflows.KindRetryRequested, history.NoteData(o.Note, nil))
 	}
 	return changed(r), nil

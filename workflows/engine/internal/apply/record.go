@@ -17,7 +17,8 @@ func (x *execution) recordWith(r *rows.Run, kind string, at int64, data, attribu
 	return x.recordAs(x.tx.Principal(), r, kind, at, data, attributes)
 }
 
-// recordAs is like recordWith, but names the actor who asked for the event, perhaps in an earlier commit.
+// recordAs is like recordWith, but names the given principal as the event's author. That principal may have asked for
+// the event in an earlier commit.
 func (x *execution) recordAs(actor string, r *rows.Run, kind string, at int64, data, attributes []byte) error {
 	r.Dirty = true
 	r.Events++

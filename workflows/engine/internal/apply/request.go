@@ -27,7 +27,8 @@ func (m *Machine) RequestEnded(tx *core.Tx, request event.Position, end router.R
 	return m.within(tx, func(x *execution) error { return x.responded(number, seq, request, end) })
 }
 
-// responded delivers the response to a request, or its expiry. The caller has already deleted the request's rows.
+// responded gives a run the response to its request, or tells the run that the request has expired. The caller has
+// already deleted the request's rows.
 func (x *execution) responded(number, seq uint64, request event.Position, end router.RequestEnd) error {
 	r, err := x.Run(number)
 	if err != nil {
@@ -56,8 +57,8 @@ func (x *execution) responded(number, seq uint64, request event.Position, end ro
 	return nil
 }
 
-// withoutData replaces the data of a response that is too large for a history. The new data is a problem document that
-// makes the request fail permanently.
+// withoutData replaces the data of a response that is too large for a history. The new data is an error
+// (application/problem+json) that makes the request fail permanently.
 func withoutData(end router.RequestEnd, size int) ([]byte, error) {
 	e, err := event.DecodeEvent(end.Event)
 	if err != nil {

@@ -21,9 +21,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// reset executes reset_run: another run of the id takes over the beginning of a run's
-// history, and goes on from there. The code asks again for the operations that it waited for at
-// that point.
+// reset executes reset_run. A new run with the same id takes over the old run's history up to a revision, and continues
+// from there. The workflow's code then asks again for the operations that it was waiting for at that revision.
 func (x *execution) reset(o runop.Reset) ([]byte, error) {
 	next, err := x.replace(o, 0)
 	if err != nil {
@@ -134,7 +133,7 @@ func (x *execution) replace(o runop.Reset, notBefore int64) (*rows.Run, error) {
 	return next, x.beginAt(next, max(due, notBefore))
 }
 
-// appendInboxSignals appends the signals that a run has not consumed.
+// appendInboxSignals appends the signals that still wait in a run's inbox to the given slice.
 func appendInboxSignals(tx *core.Tx, r *rows.Run, signals []runop.Signal) ([]runop.Signal, error) {
 	_, hi := rows.PairsOf(rows.KindEntry, r.Number)
 	it := tx.Scan(rows.PairKey(rows.KindEntry, r.Number, r.Read+1), hi, false)
@@ -157,7 +156,7 @@ func appendInboxSignals(tx *core.Tx, r *rows.Run, signals []runop.Signal) ([]run
 	return signals, it.Err()
 }
 
-// beginReset makes the rows of a run that takes over from another.
+// beginReset writes the rows of the new run that replaces r in a reset or retry.
 func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
 	x.runs = append(x.runs, next)
 	x.tx.Put(rows.NameKey(rows.KindID, r.ID), rows.Pair(next.Number, 0)[:8])
@@ -199,8 +198,8 @@ func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
 	}
 	if x.tx.Feature() >= feature.RunLineage {
 		d.Lineage = lineageAfterRepair(d.Lineage, r, next, o)
-		// The details are written twice, because the state hash of released feature levels depends on the order of
-		// writes.
+		// The details are written a second time on purpose. Nodes compare a hash of their writes, so the order of
+		// writes must stay as it is in released feature levels.
 		x.tx.Put(rows.NumberKey(rows.KindDetails, next.Number), d.Append(nil))
 	}
 	if err := x.recordMoved(next); err != nil {
@@ -222,7 +221,7 @@ func (x *execution) beginReset(r, next *rows.Run, o *runop.Reset) error {
 	return x.continueWork(next, o.Retry)
 }
 
-// replaceChild makes next the child of r's parent, in place of r.
+// replaceChild gives r's parent the new run (the argument next) as its child, in place of r.
 func replaceChild(tx *core.Tx, r, next *rows.Run) error {
 	if r.Parent == 0 {
 		return nil
@@ -237,8 +236,8 @@ func replaceChild(tx *core.Tx, r, next *rows.Run) error {
 		return err
 	}
 	if r.Status != rows.StatusRunning {
-		// r ended after its parent, which has not closed its children yet. Somebody wants this child to run again, so
-		// exempt it from the close policy.
+		// r ended after its parent, and the parent's children have not been canceled or terminated yet. Somebody wants
+		// this child to run again, so detach it from the parent.
 		tx.Delete(key)
 		return nil
 	}
@@ -262,12 +261,13 @@ func cut(history []workflows.Range, to event.Revision) (kept []workflows.Range, 
 	return nil, 0, false
 }
 
-// lineageAfterRepair returns the lineage of next, which retries or resets r. The reset event must be the last event in
-// next's history.
+// lineageAfterRepair returns the Lineage for the new run that retries or resets r. A Lineage lists the discarded parts
+// of the history. The reset event must be the last event in the new run's history.
 func lineageAfterRepair(l rows.Lineage, r, next *rows.Run, o *runop.Reset) rows.Lineage {
 	l.Original = cmp.Or(l.Original, r.First)
 	kept := event.Revision(o.Revision)
-	// A retry cuts the history too. It discards the steps of a cleanup, but delivers other later results again.
+	// A retry also drops the end of the history. It discards cleanup steps there, but gives the other step results to
+	// the new run, so these results still count.
 	isResult := func(e rows.Entry) bool { return string(e.Kind) == workflows.KindStepResolved }
 	if o.Retry != nil && slices.ContainsFunc(o.Retry.Entries, isResult) {
 		kept = r.History[len(r.History)-1].To

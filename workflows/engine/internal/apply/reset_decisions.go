@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// mayFollow reports whether r may be repaired, given the number of the latest run with its id. An older run may be
-// repaired only if the plan allows that and the latest run has ended.
+// mayFollow reports whether r may be retried or reset. The argument last is the number of the latest run with r's id.
+// If r is an older run, d.Older must be set and the latest run must have ended.
 func (x *execution) mayFollow(r *rows.Run, last uint64, d *runop.Decisions) (bool, error) {
 	if last == r.Number || d == nil || !d.Older || r.Next != 0 {
 		return last == r.Number, nil
@@ -22,7 +22,8 @@ func (x *execution) mayFollow(r *rows.Run, last uint64, d *runop.Decisions) (boo
 	return later != nil && later.Status != rows.StatusRunning, err
 }
 
-// passUpdates lets the run that repairs r answer a repeated update as r and its chain did.
+// passUpdates copies r's updates to the run that retries or resets r. A repeated update then gets the answer that r or
+// a predecessor gave.
 func passUpdates(tx *core.Tx, r, next *rows.Run, d *runop.Decisions) error {
 	if d == nil {
 		return nil

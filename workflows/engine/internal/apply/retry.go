@@ -18,10 +18,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// After a retry, the code asks again for its open operations, as it does after a reset. For each operation, a row 'g'
-// tells apply how to continue it instead of starting it again. So workers need no special handling for this.
+// After the retry of a run, its code asks again for the timers, children and other operations that were unfinished, as
+// it does after a reset. For each operation, a row (rows.KindKept) tells the state machine how to continue it instead
+// of starting it again. So workers need no special handling for retries.
 
-// continueWork gives a new run the open work of the run that it retries.
+// continueWork gives a new run the unfinished timers, waits, children and other operations of the run that it retries.
 func (x *execution) continueWork(next *rows.Run, p *runop.RetryPlan) error {
 	next.Marks |= rows.MarkRetried
 	if p.Flags&runop.PlanNewRules != 0 {
@@ -51,7 +52,7 @@ func (x *execution) continueWork(next *rows.Run, p *runop.RetryPlan) error {
 	return nil
 }
 
-// continueChild lets a child of the earlier run go on.
+// continueChild lets a child continue when its failed parent is retried. If the child has ended, it is retried too.
 func (x *execution) continueChild(parent *rows.Run, k *runop.KeptWork) error {
 	child, err := x.Run(k.Child)
 	if k.Retry == nil && err == nil {
@@ -72,7 +73,8 @@ func (x *execution) continueChild(parent *rows.Run, k *runop.KeptWork) error {
 	if k.Retry != nil {
 		due := int64(0)
 		if k.Mode == runop.KeptUnbegun {
-			// beginChild sets the real time when the code asks for the child again.
+			// Delay the child as long as possible. beginChild sets the real start time when the parent's code asks for
+			// the child again.
 			due = rows.Later(rows.Now(x.tx), limits.MaxDuration)
 		}
 		if child, err = x.replace(*k.Retry, due); err != nil {
@@ -88,14 +90,15 @@ func (x *execution) continueChild(parent *rows.Run, k *runop.KeptWork) error {
 	return adopt(x.tx, parent, k.Seq, child, k.OnClose)
 }
 
-// askAgain executes a record by which the code asks for work that a retry has kept. It reports false
-// for any other record.
+// askAgain handles a worker's command for work, such as a timer or a child, that had begun before the run was retried.
+// That work continues instead of starting again. askAgain returns false for any other command.
 func (x *execution) askAgain(r *rows.Run, o *runop.Record) (bool, error) {
 	switch o.Do {
 	case runop.DoSetTimer, runop.DoAwaitEvent, runop.DoStartChild, runop.DoSendRequest, runop.DoSend:
 	default:
 		if string(o.Kind) == workflows.KindStepCompleted || string(o.Kind) == workflows.KindStepFailed {
-			// The next wait may belong to the retried step's branch, which has missed no events.
+			// The next wait for an event may follow from the retried step. That part of the code has missed no events,
+			// so the wait must not look for events from before the retry.
 			x.waits.ForgetLateEvent()
 		}
 		return false, nil
@@ -151,7 +154,7 @@ func (x *execution) beginChild(r *rows.Run, seq uint64, due int64) error {
 	return x.beginAt(child, max(due, 1))
 }
 
-// clearKept deletes the rows that a retry has made for a run that ends.
+// clearKept is called when a run ends. It deletes the rows that describe work from before the run's retry or reset.
 func clearKept(tx *core.Tx, r *rows.Run) error {
 	if !r.Marked(rows.MarkRetried) {
 		return nil
@@ -169,7 +172,8 @@ func clearKept(tx *core.Tx, r *rows.Run) error {
 	return nil
 }
 
-// retryNeeds reports whether an unconsumed entry is the only trace of an outcome, which a retry must not lose.
+// retryNeeds reports whether an unconsumed inbox entry holds the only copy of an operation's result. A later retry of
+// the run needs that result.
 func retryNeeds(tx *core.Tx, e *rows.Entry) bool {
 	switch string(e.Kind) {
 	case workflows.KindSendFailed, workflows.KindSendCompleted, workflows.KindStepResolved:
@@ -204,7 +208,7 @@ func (x *execution) restoreAttributes(r *rows.Run, kept *rows.Details, text []by
 	return x.permits.Release(c) // The queue key has changed. The run asks for a new permit when it begins.
 }
 
-// resumer is an Ender that wants to know when a scheduled run that had ended goes on, as a new chain.
+// resumer is a state machine that wants to know when an ended run of a schedule is retried or reset.
 type resumer interface {
 	RunResumed(tx *core.Tx, id string, number uint64) error
 }

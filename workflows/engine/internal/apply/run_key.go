@@ -17,10 +17,10 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// Workers derive the ids of a run's calls from the run's key (see package ids). They read the key from the first event
-// of the history, or from the event of the last reset.
+// Each run has a key, which is a hash. Workers derive the run's effect ids from this key (see package ids). They read
+// the key from the first event of the history, or from the event of the last reset.
 
-// giveKey gives a new run its key.
+// giveKey sets r.Key for a new run. The key is the hash from which a run's effect ids are derived.
 func giveKey(tx *core.Tx, r *rows.Run, o *runop.Start, from origin) error {
 	if tx.Feature() < feature.RunKeys {
 		return nil
@@ -35,21 +35,23 @@ func giveKey(tx *core.Tx, r *rows.Run, o *runop.Start, from origin) error {
 	}
 	r.Key = ids.RunKey(cluster, cause, o.Type, o.Input)
 	if len(r.Correlation) == 0 && from.before == nil && bytes.HasPrefix(r.ID, []byte(ids.DefaultRunPrefix)) {
-		// The correlation affects the ids of the deliveries of the run's events, so use the key instead of the
-		// generated run id.
+		// The correlation id affects the effect ids that handlers get for the run's events. So use r.Key as the
+		// correlation id, instead of the generated run id.
 		r.Correlation = []byte(r.Key.String())
 	}
 	return failures.CheckCompensated(tx, r)
 }
 
-// giveFreshKey gives a run a unique key. The key is derived from the run's number, which is never reused.
+// giveFreshKey sets r.Key to a unique hash, so that the run gets new effect ids. The hash is derived from the run's
+// number, which is never reused.
 func giveFreshKey(tx *core.Tx, r *rows.Run) error {
 	cluster, err := tx.Cluster()
 	r.Key = ids.Fresh(cluster, tx.Epoch(), r.Number)
 	return err
 }
 
-// causeOf returns the cause of a start, from which the run's key is derived. It is empty if the start has no cause.
+// causeOf returns the cause of a start: a string that says why the run starts, and from which its effect ids are
+// derived. The result is empty if the start has no cause.
 func causeOf(o *runop.Start, from origin) []byte {
 	if from.before != nil {
 		return []byte(ids.ContinuedCause(from.before.PassedKey()))
@@ -68,15 +70,16 @@ func seedOf(r *rows.Run) uint64 {
 	return binary.BigEndian.Uint64(r.Key[:])
 }
 
-// passKey gives a key to the run that takes over from r, and says so in the data of the reset's event.
-// A retry keeps the key, and a reset makes a fresh one.
+// passKey sets the Key of the run that replaces r. The key is the hash from which a run's effect ids are derived. A
+// retry keeps the key, and a reset makes a new key. passKey also adds this choice to the data of the reset event.
 func passKey(tx *core.Tx, r, next *rows.Run, retry bool, data *jsonwrite.Object) error {
 	switch {
 	case tx.Feature() < feature.RunKeys:
 	case retry:
 		next.Key = r.PassedKey()
 		if r.Key.IsZero() {
-			next.SetRules(replayrules.AllInputs) // The first steps may already have started with counted ids.
+			// The first steps may already have started with effect ids that are made from sequence numbers.
+			next.SetRules(replayrules.AllInputs)
 		}
 		data.JSON("retry", []byte("true"))
 	default:
@@ -88,7 +91,8 @@ func passKey(tx *core.Tx, r, next *rows.Run, retry bool, data *jsonwrite.Object)
 	return nil
 }
 
-// takeRules stores the replay rules that a run's first advance names.
+// takeRules stores the version of the replay rules that a worker names in its first commit for a run. The replay rules
+// say how a worker matches the workflow's code with its history.
 func takeRules(r *rows.Run, rules uint32) error {
 	if rules == replayrules.HashedIDs && !r.Undecided() && !r.Marked(rows.MarkHashed) {
 		return event.Errorf(event.CodeRevisionConflict, "run %s has counted ids: an older worker may have begun it", r.Name())
@@ -99,7 +103,8 @@ func takeRules(r *rows.Run, rules uint32) error {
 	return nil
 }
 
-// callsAttribute encodes the call hashes of a record as an event attribute. It returns nil if the record has none.
+// callsAttribute encodes o.Calls as an event attribute, or returns nil if o.Calls is empty. o.Calls holds the hashes
+// that identify steps and other calls of the workflow's code.
 func callsAttribute(o *runop.Record) []byte {
 	if len(o.Calls) == 0 {
 		return nil

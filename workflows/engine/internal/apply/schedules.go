@@ -13,15 +13,15 @@ import (
 type Ender interface {
 	// Name returns the name of the state machine.
 	Name() string
-	// RunEnded is called in apply when the last run of a chain has ended. tx uses the Ender's own table, and number
-	// identifies the chain's first run. An error stops the node.
+	// RunEnded is called in the commit in which a run ends without a successor. tx uses the Ender's own table. The
+	// number identifies the run that was first started, before any continue-as-new or reset. An error stops the node.
 	RunEnded(tx *core.Tx, number uint64) error
 }
 
-// Tell registers an Ender. Call it before the node is opened.
+// Tell registers a state machine that is notified when runs end. Call Tell before the node is opened.
 func (m *Machine) Tell(e Ender) { m.enders = append(m.enders, e) }
 
-// CheckStart checks an edri.v1.StartRun that may be without an id.
+// CheckStart validates the encoded edri.v1.StartRun of a schedule. The run id may be empty.
 func (m *Machine) CheckStart(body []byte) error {
 	return runop.DecodeAndCheck(body, runop.DecodeStart, func(o runop.Start) error {
 		if len(o.ID) == 0 {

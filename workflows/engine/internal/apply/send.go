@@ -13,8 +13,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// The code of a run may start another run, signal one, or have an event appended later. That happens in the
-// commit of its advance, and an entry tells the code how it went.
+// A run's code may start another run, signal a run, or have an event appended later. Such a "send" is executed in the
+// commit that stores the run's progress. An inbox entry then tells the code whether the send has succeeded.
 
 // Delay registers the state machine that appends delayed events. Call it before the node is opened.
 func (m *Machine) Delay(by core.Machine) { m.delayer = by.StateMachine() }
@@ -37,8 +37,8 @@ func (x *execution) send(r *rows.Run, c runop.Sending) error {
 	return nil
 }
 
-// sendOp executes a send, and returns the number of the run that it has started or signaled. If it returns an
-// *event.Error, nothing was changed.
+// sendOp starts a run, signals a run or schedules a delayed event, on behalf of r. It returns the number of the run
+// that it has started or signaled. If it returns an *event.Error, nothing was changed.
 func (x *execution) sendOp(r *rows.Run, c *runop.Sending) (uint64, error) {
 	switch c.Op {
 	case ops.StartRun:

@@ -29,24 +29,24 @@ type origin struct {
 	parent *rows.Run // the run that starts the new run as its child
 	seq    uint64    // the sequence number of the start in parent or sender
 	before *rows.Run // the run that continues as the new run
-	sender *rows.Run // the run that spawns the new run
-	// replaces is an ended child from before the parent's repair. The new run takes over its id.
+	sender *rows.Run // the run that starts the new run as an independent run
+	// replaces is an ended child from before the parent's retry or reset. The new run takes over its id.
 	replaces *rows.Run
 	// scheduled is the time for which a schedule starts the run, or 0 if no schedule does.
 	scheduled int64
-	// These fields come from the run that continues as new: its unread signals, the signals that it has already sent
-	// ahead, and its attributes.
+	// These fields come from the run that continues as new: its unread signals, the signals that it has already stored
+	// in the new run's inbox, and its attributes.
 	signals    []runop.Signal
 	ahead      rows.Carry
 	attributes map[string]attr.Value
 	// anyVersion is true if the start names no workflow version.
 	anyVersion bool
-	// granted holds the caller's rights, which are checked against the latest run with the same id.
+	// granted holds the caller's permissions, which are checked against the latest run with the same id.
 	granted core.Granted
 	// queued is true if the workflow has a queue. refused is the error if that queue accepts no more work.
 	queued  bool
 	refused error
-	// accepted says that the start was acknowledged earlier, so that a full queue must take it.
+	// accepted is true if the cluster has already acknowledged this start. Even a full queue must then accept the run.
 	accepted bool
 }
 
@@ -56,7 +56,7 @@ func prefetchStart(p core.Prefetch, o runop.Start) {
 	p.Stream([]byte(workflows.HistoryStream(string(o.ID))))
 }
 
-// startOp executes start_run.
+// startOp executes the operation start_run.
 func (x *execution) startOp(o runop.Start) ([]byte, error) {
 	if err := x.startAfterFailure(&o); err != nil {
 		return nil, err
@@ -125,8 +125,9 @@ func (x *execution) start(o runop.Start, from origin) (r *rows.Run, byThis bool,
 	return r, true, err
 }
 
-// resolveIDConflict applies a start's policies to other, the latest run with the same id. It returns true if the start
-// uses that run, or an error if the start is refused. Otherwise a new run may start.
+// resolveIDConflict decides what a start does if its id is taken. The argument other is the latest run with that id.
+// The function returns true if the start uses that run, or an error if the start is refused. Otherwise a new run may
+// start.
 func (x *execution) resolveIDConflict(o *runop.Start, from origin, other *rows.Run) (use bool, err error) {
 	if from.parent != nil {
 		switch made, err := x.madeBeforeReset(other, from.parent); {
@@ -249,7 +250,7 @@ func (x *execution) newRun(o *runop.Start, values map[string]attr.Value, from or
 	return r, x.begin(r)
 }
 
-// begin makes a run available to workers. If the run needs a permit, it first waits in its queue.
+// begin makes a run available to workers. If the workflow has a queue, the run first waits there.
 func (x *execution) begin(r *rows.Run) error {
 	if r == nil {
 		return rows.ErrCorrupt
@@ -285,7 +286,7 @@ func mix(a, b uint64) uint64 {
 }
 
 // traceOf returns the encoded trace attributes for the first event of a new run, or nil if there is no valid trace. If
-// another run starts the new run, the default is the trace of that run's advance.
+// another run starts the new run, the default is the trace context that the other run's worker has sent.
 func (x *execution) traceOf(o *runop.Start, from origin) []byte {
 	t := o.Trace
 	if !t.Given() && cmp.Or(from.parent, from.before, from.sender) != nil {

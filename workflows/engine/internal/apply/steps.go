@@ -14,8 +14,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// complete executes complete_step. It resumes a run that failed steps have paused. The run pauses again if other failed
-// steps remain.
+// complete executes complete_step, by which a person sets the result of a step. It resumes a run that failed steps have
+// paused. The run pauses again if other failed steps remain.
 func (x *execution) complete(o runop.Complete) ([]byte, error) {
 	r, err := x.running(o.Target)
 	if err != nil {
@@ -52,7 +52,8 @@ func (x *execution) complete(o runop.Complete) ([]byte, error) {
 	return changed(r), err
 }
 
-// noteStep reports a step's progress from a record to the node, and updates the rows of failing steps.
+// noteStep examines a new history event for the result of a step attempt. It tells this node about the step's retries,
+// and updates the rows that list failing steps.
 func (x *execution) noteStep(r *rows.Run, o *runop.Record) error {
 	n := note.Step{Number: r.Number}
 	blocks := false

@@ -9,12 +9,13 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A worker may send the end of a run just after the cluster has acknowledged another signal. From replay rules 2 on,
-// such an advance is strict: the cluster refuses it, and the worker calls the code again. Meanwhile the leader holds
-// back new signals for the run, so that a steady flow of signals cannot prevent the run from ending.
+// A worker may send the end of a run just after the cluster has acknowledged another signal. From version 2 of the
+// replay rules on, the worker marks such a commit as strict. The cluster then refuses the commit, and the worker calls
+// the workflow's code again with the signal. Meanwhile the leader holds back new signals for the run, so that a steady
+// flow of signals cannot prevent the run from ending.
 
-// refuseUnseen refuses a strict advance if the inbox has an entry that the code must see first. It also refuses any
-// advance with the result of a step that a person has completed in the meantime.
+// refuseUnseen refuses a worker's commit that has o.Strict set, if the inbox has an entry that the code must see first.
+// It also refuses any commit with the result of a step that a person has completed in the meantime.
 func refuseUnseen(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	next := o.FirstUnconsumed(r)
 	if next > r.Last || !o.Strict && !r.Marked(rows.MarkRepaired) {
@@ -30,7 +31,7 @@ func refuseUnseen(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 		}
 		switch kind := string(e.Kind); {
 		case kind == workflows.KindStepResolved && !o.Strict && hasResultOf(o, e.Data):
-			// This error code makes the worker send the advance again. Older workers keep doing so until the leader
+			// This error code makes the worker send its commit again. Older workers keep doing so until the leader
 			// takes the run from them.
 			return event.Errorf(event.CodeOverloaded, "run %s has another result of step %s, which its code has not seen", r.Name(), jsonread.Member(e.Data, "name").Text())
 		case !o.Strict:
@@ -41,7 +42,8 @@ func refuseUnseen(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	return it.Err()
 }
 
-// hasResultOf reports whether an advance has a worker's result of the step that an entry resolves.
+// hasResultOf reports whether the worker's commit o has a result for a step that a person has completed by hand. The
+// argument resolved is the data of the inbox entry with the person's result.
 func hasResultOf(o *runop.Advance, resolved []byte) bool {
 	seq, name := jsonread.NumberOf(resolved, "seq"), jsonread.Member(resolved, "name").Text()
 	for i := range o.Records {

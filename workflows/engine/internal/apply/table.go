@@ -96,7 +96,8 @@ func (m *Machine) table() []core.Row {
 	}
 }
 
-// execute returns the function that executes an operation within an execution.
+// execute turns the callback into a handler for the table of operations. The handler runs inside Machine.within, which
+// writes the changed runs afterwards.
 func execute[T any](m *Machine, do func(*execution, T) ([]byte, error)) func(*core.Tx, T) ([]byte, error) {
 	return func(tx *core.Tx, o T) (result []byte, err error) {
 		err = m.within(tx, func(x *execution) error {
@@ -134,8 +135,8 @@ func (m *Machine) checkAdvanceOp(o runop.Advance) error {
 	return markAdvanceError(o.ID, m.checker().Check(o))
 }
 
-// byID wraps an operation whose rights come from rights.OnRun, and checks the rights again if it names no run number. A
-// run of another workflow may have taken the id since the first check.
+// byID wraps an operation on a run (see rights.OnRun). If the operation names the run only by its id, the wrapper
+// checks the caller's permissions again. A run of another workflow may have taken the id since the first check.
 func byID[T interface{ Named() rows.Target }](verb core.Verb, do func(*execution, T) ([]byte, error)) func(*execution, T) ([]byte, error) {
 	return func(x *execution, o T) ([]byte, error) {
 		if t, granted := o.Named(), x.tx.Granted(); t.Number == 0 && len(granted) > 0 {

@@ -89,7 +89,7 @@ func timerFired(tx *core.Tx, r *rows.Run, number, seq uint64) error {
 		return fmt.Errorf("%w: timer of run %d, which has ended", rows.ErrCorrupt, number)
 	}
 	r.Open--
-	// The actor is recorded because a person may end a retry delay early.
+	// Record who made this commit, because a person may end a retry delay early.
 	rows.DeliverFrom(tx, tx.Actor(), r, workflows.KindTimerFired, history.SeqData(seq))
 	return nil
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/unread"
 )
 
-// nameUnread records the signals in the history of an ending run that its code has not read.
-// clearInbox records the signals in the inbox.
+// nameUnread is called when a run ends. It appends events that count the signals that are in the history, but that the
+// code never read. Signals that are still in the inbox are reported by clearInbox.
 func (x *execution) nameUnread(r *rows.Run) error {
 	if r.Unreceived == 0 || r.Advance == 0 || x.tx.Feature() < feature.UnreadSignals {
 		return nil
@@ -32,7 +32,7 @@ func (x *execution) nameUnread(r *rows.Run) error {
 	return x.recordSignals(r, workflows.UnhandledUnread, nil, unnamed)
 }
 
-// recordSignals records a workflows.SignalCount, unless the count is 0.
+// recordSignals appends an "unhandled" event with a workflows.SignalCount to the history, unless the count is 0.
 func (x *execution) recordSignals(r *rows.Run, kind string, name []byte, count uint64) error {
 	if count == 0 {
 		return nil
@@ -43,12 +43,13 @@ func (x *execution) recordSignals(r *rows.Run, kind string, name []byte, count u
 	return x.record(r, workflows.KindUnhandled, rows.Now(x.tx), data.Done())
 }
 
-// passUnread passes the unread signals of an ended run to a later run. next is the run that continues r, or nil.
+// passUnread passes the unread signals of an ended run to a later run. The argument next is the run that continues r,
+// or nil.
 func (x *execution) passUnread(r, next *rows.Run) error {
 	switch r.Status {
 	case rows.StatusContinued:
 		return unread.Move(x.tx, r, next)
-	case rows.StatusFailed: // a retry reads the signals
+	case rows.StatusFailed: // A retry of the run will read the signals.
 		return nil
 	case rows.StatusTerminated: // somebody wants the work to stop
 		return nil
@@ -56,8 +57,9 @@ func (x *execution) passUnread(r, next *rows.Run) error {
 	return x.startNext(r)
 }
 
-// startAfterFailure executes the kept starts of a failed run before a new start takes its id. Only the latest run of an
-// id is normally retried, so no run would read their signals otherwise.
+// startAfterFailure is called before a new run takes the id of a failed run. It repeats the stored start operations
+// whose signals the failed run never read. Only the latest run of an id is normally retried, so otherwise no run would
+// read these signals.
 func (x *execution) startAfterFailure(o *runop.Start) error {
 	if o.Kept == nil {
 		return nil
@@ -73,7 +75,8 @@ func (x *execution) startAfterFailure(o *runop.Start) error {
 	return x.startNext(r)
 }
 
-// startNext executes the kept starts of a run that has ended.
+// startNext repeats the stored start operations whose signals the ended run r never read, so that a new run gets these
+// signals.
 func (x *execution) startNext(r *rows.Run) error {
 	starts, err := unread.KeptStarts(x.tx, r)
 	if err != nil || len(starts) == 0 {
@@ -81,7 +84,7 @@ func (x *execution) startNext(r *rows.Run) error {
 	}
 	next, _, err := x.start(starts[0].Start, origin{accepted: true})
 	if _, ok := errors.AsType[*event.Error](err); ok {
-		return nil // the history names the signals as unread
+		return nil // The start was refused. r's history still lists the signals as unread.
 	}
 	if err != nil {
 		return err

@@ -10,16 +10,16 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// New runs of a workflow begin with the newest version that workers serve. Apply cannot see
-// workers, so the leader commits which version that is (../../lead_versions.go). A person may set
-// another one. Runs whose code has recorded nothing yet can change to another version.
+// New runs of a workflow begin with the newest version that workers serve. The state machine cannot see workers, so the
+// leader commits which version that is (../../lead_versions.go). A person may choose another version. Runs whose code
+// has recorded nothing yet can change to another version.
 
 func putNewRuns(tx *core.Tx, d *runop.Definition, n rows.NewRuns) {
 	tx.Put(rows.NameKey(rows.KindNewRuns, d.Name), n.Append(nil))
 	tx.Note(note.Versions{Type: string(d.Name), Highest: d.Version, NewRuns: n})
 }
 
-// setVersion executes set_workflow_version.
+// setVersion executes the operation set_workflow_version.
 func setVersion(tx *core.Tx, o runop.Version) ([]byte, error) {
 	// Like a start, this refuses a version with which no run can begin.
 	d, err := definitions.ResolveVersion(tx, &runop.Start{Type: o.Type, Version: o.Version})
@@ -71,7 +71,8 @@ func (x *execution) moveRuns(o runop.Move) ([]byte, error) {
 	return nil, nil
 }
 
-// move changes the workflow version of a run that has not begun. If to is 0, it uses the version for new runs.
+// move changes the workflow version of a run that has not begun. If the given version is 0, the run gets the version
+// with which new runs begin.
 func (x *execution) move(r *rows.Run, to uint32) error {
 	d, found, err := definitions.Read(x.tx, r.Type)
 	if err != nil || !found || to > d.Version {

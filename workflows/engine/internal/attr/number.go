@@ -12,14 +12,15 @@ import (
 const firstLarge = 1 << 53
 
 // LargeNumber is a number whose absolute value is at least firstLarge. It keeps all digits before the decimal point.
-// The index stores it under the nearest float64, so a search also visits runs with neighbouring values.
+// The index of search attributes stores it under the nearest float64, so a search also visits runs with neighbouring
+// values.
 //
 // A float64 of that size in a row was stored below feature.ExactNumbers, and may have been rounded.
 type LargeNumber struct {
 	Nearest float64
 	Digits  string
-	// Loose is true if the number was written with an exponent or a decimal point. In a filter, it then also matches a
-	// rounded value.
+	// Loose is true if the number was written with an exponent or a decimal point. In a filter, such a number also
+	// matches a stored value that was rounded.
 	Loose bool
 }
 

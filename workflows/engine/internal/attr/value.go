@@ -15,7 +15,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 )
 
-// Type is a WorkflowAttribute.Type of the schema.
+// Type is the type of a search attribute. Its values are those of the protobuf enum WorkflowAttribute.Type.
 type Type byte
 
 const (
@@ -29,7 +29,8 @@ const (
 // nanoseconds since 1970).
 type Value any
 
-// Convert converts a JSON value to the type.
+// Convert converts the JSON value of a search attribute to type t. If the argument exact is false, large numbers are
+// rounded.
 func (t Type) Convert(name string, given jsonread.Value, exact bool) (Value, error) {
 	switch {
 	case given.Kind == 'n':
@@ -141,7 +142,7 @@ func AppendTextPrefix(dst []byte, text string) []byte {
 	return dst
 }
 
-// SplitText reads a text as AppendOrdered writes it.
+// SplitText decodes the string that AppendOrdered has written at the start of b, and returns the remaining bytes.
 func SplitText(b []byte) (text string, rest []byte, ok bool) {
 	var out []byte
 	for i := 0; i+1 < len(b); i++ {

@@ -23,10 +23,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// MaxKept is how many bulk repairs a workflow keeps. A new one replaces the oldest that has ended.
+// MaxKept is how many bulk repairs are stored for a workflow. A bulk repair retries or dismisses many failed runs. A
+// new bulk repair replaces the oldest finished or stopped one.
 const MaxKept = 20
 
-// Repair is a bulk repair. Apply keeps only its progress, and the leader does the work (../../lead_bulk.go). Its row is:
+// Repair is a bulk repair, which retries or dismisses many failed runs. The state machine stores only the progress, and
+// the leader does the work (../../lead_bulk.go). The stored layout is:
 //
 //	version | dismiss | uvarints: started, cursor, total, left, refused, first refused run |
 //	texts: workflow, group, state, started by, stopped by, note |
@@ -104,7 +106,7 @@ func readBulks(it *store.Iterator) (list []*Repair, _ error) {
 	return list, it.Err()
 }
 
-// All returns the bulk repairs of all workflows.
+// All returns the bulk repairs of all workflows. A bulk repair retries or dismisses many failed runs.
 func All(v *core.View) ([]*Repair, error) {
 	return readBulks(v.Scan(rows.Table, []byte{rows.KindBulk}, []byte{rows.KindBulk + 1}, false))
 }
@@ -161,7 +163,7 @@ func DecodeStop(body []byte) (b Repair, _ error) {
 	return b, f.Err()
 }
 
-// Check validates the start or stop of a bulk repair.
+// Check validates the start or stop of a bulk repair. A bulk repair retries or dismisses many failed runs.
 func Check(b Repair) error {
 	if b.Group != "" && (len(b.Group) != 2*len(failures.Digest{}) || strings.Trim(b.Group, "0123456789abcdef") != "") {
 		return check.Invalid("group: must be 16 hexadecimal digits, as 'edri workflow failures' prints them")
@@ -169,7 +171,8 @@ func Check(b Repair) error {
 	return cmp.Or(runop.CheckType([]byte(b.Workflow)), check.Note("note", []byte(b.Note)))
 }
 
-// LevelOfStart returns the feature level that the start of a bulk repair needs.
+// LevelOfStart returns the feature level that the start of a bulk repair needs. A bulk repair retries or dismisses many
+// failed runs.
 func LevelOfStart(b Repair) uint32 { return levelOfRisks(b.Accept) }
 
 // LevelOfAdvance returns the feature level that a progress report needs.
@@ -182,10 +185,11 @@ func levelOfRisks(risks workflows.Risks) uint32 {
 	return feature.ResolveFailures
 }
 
-// Rights returns the rights that are needed to start or stop a bulk repair.
+// Rights returns the permissions that are needed to start or stop a bulk repair. A bulk repair retries or dismisses
+// many failed runs.
 func Rights(b Repair) []core.Right { return rights.On(core.Control, []byte(b.Workflow)) }
 
-// Start executes start_bulk_repair.
+// Start executes the operation start_bulk_repair.
 func Start(tx *core.Tx, b Repair) ([]byte, error) {
 	typ := []byte(b.Workflow)
 	_, found, err := definitions.Read(tx, typ)
@@ -226,7 +230,7 @@ func bulkStarted(b *Repair) []byte {
 	return wire.AppendMessage(nil, ops.StartBulkRepair, wire.AppendUint(nil, 1, b.Number))
 }
 
-// Stop executes stop_bulk_repair.
+// Stop executes the operation stop_bulk_repair.
 func Stop(tx *core.Tx, o Repair) ([]byte, error) {
 	b, err := readBulk(tx, o.Workflow, o.Number)
 	if err == nil && b.State == workflows.BulkRunning {
@@ -237,7 +241,8 @@ func Stop(tx *core.Tx, o Repair) ([]byte, error) {
 	return nil, err
 }
 
-// Advance is the leader's progress report for the runs with numbers in (From, To].
+// Advance is the leader's report that a bulk repair has processed the runs with numbers in (From, To]. A bulk repair
+// retries or dismisses many failed runs.
 type Advance struct {
 	Workflow              string
 	Number, From, To      uint64
@@ -303,7 +308,7 @@ func ApplyAdvance(tx *core.Tx, a Advance) ([]byte, error) {
 	return nil, nil
 }
 
-// AddSkipped adds more to a count of skipped runs, and keeps the first run as the example.
+// AddSkipped adds the second count of skipped runs to the first count. The first skipped run stays the example.
 func AddSkipped(to *workflows.SkippedRuns, more workflows.SkippedRuns) {
 	to.Runs += more.Runs
 	to.Number = cmp.Or(to.Number, more.Number)
@@ -314,14 +319,15 @@ func (b *Repair) Selects(state workflows.FailureState, group string) bool {
 	return b.Covers(state) && (b.Group == "" || b.Group == group)
 }
 
-// List returns the bulk repairs, the newest first.
+// List returns the bulk repairs of the workflows that the shows callback accepts, newest first. A bulk repair retries
+// or dismisses many failed runs.
 func List(v *core.View, shows func(workflow string) bool) (list []workflows.BulkProgress, _ error) {
 	all, err := All(v)
 	for _, b := range all {
 		if !shows(b.Workflow) {
 			continue
 		}
-		// The lookup fails if no run was refused, or if that run is forgotten.
+		// The lookup fails if the cluster has refused no run's repair, or if the refused run has been deleted.
 		if r, err := rows.ViewRun(v, b.RefusedNumber); err == nil {
 			b.RefusedID = string(r.ID)
 		}

@@ -17,11 +17,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// All requests of a run with one hash are attempts of one call (router/call.go). In a run with counted ids,
-// the sequence number takes the place of the hash. The run keeps its calls
-// until it is forgotten, or until a retry passes them on.
+// A call is a request of a run together with its retries, which share one answer (router/call.go). All requests of a
+// run with the same hash belong to one call. If the worker sends no hashes, the request's sequence number takes the
+// place of the hash. A run's calls are stored until the run is deleted, or until a retry passes them to a new run.
 
-// caller is implemented by a Requests that can group several attempts into one call.
+// caller is implemented by a router that can group a request and its retries into one call, with one answer.
 type caller interface {
 	CallIn(tx *core.Tx, a router.CallAttempt) (event.Position, error)
 	AdoptIn(tx *core.Tx, request event.Position, hash ids.Hash) (adopted bool, _ error)
@@ -36,18 +36,20 @@ type Requests interface {
 	CancelIn(tx *core.Tx, request event.Position) error
 }
 
-// Table sends the requests of runs and keeps their calls, in one transaction.
+// Table sends the requests of runs, and stores which requests are retries of an earlier request. It is used for one
+// transaction.
 type Table struct {
 	tx       *core.Tx
 	requests Requests
 }
 
-// New returns a table that sends through requests.
+// New returns a Table that sends requests through the given router.
 func New(tx *core.Tx, requests Requests) Table {
 	return Table{tx: tx, requests: requests}
 }
 
-// caller returns the router's interface for calls, or nil if the feature level or the router does not support calls.
+// caller returns the router's interface for calls, or nil if the feature level or the router does not support calls. A
+// call is a request together with its retries, which share one answer.
 func (t *Table) caller() caller {
 	if t.tx.Feature() < feature.Calls {
 		return nil
@@ -56,7 +58,8 @@ func (t *Table) caller() caller {
 	return c
 }
 
-// runCall is the row of a call:
+// runCall is the row of a call. A call is a request together with its retries, which share one answer. The stored
+// layout is:
 //
 //	version | uvarints: first, sender | text digest
 type runCall struct {
@@ -83,8 +86,8 @@ func readCall(tx *core.Tx, key []byte) (runCall, error) {
 	return c, r.Done(rows.ErrCorrupt, "call of a run")
 }
 
-// continues reports whether c is another attempt of the earlier call. The same row key does not prove that, because a
-// retry may have given the sequence number to other work.
+// continues reports whether c is another attempt of the earlier request. The same row key does not prove that, because
+// a retry of the run may have given the sequence number to other work.
 func (c *runCall) continues(earlier *runCall) bool {
 	return c.sender == earlier.sender || c.digest == earlier.digest || earlier.digest.IsZero()
 }
@@ -122,13 +125,15 @@ func (t *Table) sendAttempt(r *rows.Run, o *runop.SendRequest) (event.Position, 
 	return position, nil
 }
 
-// countedCall computes the hash of a call from its sequence number, for workers that send no hash.
+// countedCall computes the hash that a request shares with its retries, from the request's sequence number. It serves
+// workers that send no hash.
 func countedCall(tx *core.Tx, r *rows.Run, seq uint64, digest ids.Hash) (ids.Hash, error) {
 	cluster, err := tx.Cluster()
 	return ids.CountedCall(r.PassedKey(), cluster, seq, digest), err
 }
 
-// earlierCall returns the call at a key if c continues it. Otherwise it releases that call and returns 0.
+// earlierCall returns the position of the first request that is stored under the key, if c is a retry of that request.
+// Otherwise it lets the router forget the stored request, and returns 0.
 func (t *Table) earlierCall(key []byte, c *runCall) (event.Position, error) {
 	earlier, err := readCall(t.tx, key)
 	if err != nil || earlier.first == 0 || c.continues(&earlier) {
@@ -137,7 +142,8 @@ func (t *Table) earlierCall(key []byte, c *runCall) (event.Position, error) {
 	return 0, t.caller().ReleaseIn(t.tx, earlier.first)
 }
 
-// Pass gives the calls of a run to the run that retries it.
+// Pass gives the calls of a run to the run that retries it. A call is a request together with its retries, which share
+// one answer.
 func (t *Table) Pass(r, next *rows.Run) error {
 	return t.takeCalls(r, func(name []byte, c *runCall) error {
 		t.tx.Put(append(rows.NumberKey(rows.KindCall, next.Number), name...), c.row())
@@ -145,12 +151,14 @@ func (t *Table) Pass(r, next *rows.Run) error {
 	})
 }
 
-// Release lets the router forget the calls of a run.
+// Release lets the router forget the calls of a run. A call is a request together with its retries, which share one
+// answer.
 func (t *Table) Release(r *rows.Run) error {
 	return t.takeCalls(r, func(_ []byte, c *runCall) error { return t.caller().ReleaseIn(t.tx, c.first) })
 }
 
-// takeCalls deletes the rows of a run's calls, and gives each call to f with the end of its key.
+// takeCalls deletes the rows of a run's calls. A call is a request together with its retries, which share one answer. f
+// gets each call, with the part of its row key that follows the run number.
 func (t *Table) takeCalls(r *rows.Run, f func(name []byte, c *runCall) error) error {
 	if t.caller() == nil {
 		return nil

@@ -1,5 +1,6 @@
 // Package calls sends the requests of runs through the router, and remembers which requests are attempts of the
 // same call.
 //
-// It runs in apply, and changes only the runs that it is given.
+// A call is a request together with its retries, which share one answer. This package runs inside the replicated state
+// machine, and changes only the runs that it is given.
 package calls

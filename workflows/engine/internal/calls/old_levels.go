@@ -6,7 +6,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// AdoptRequest turns an unanswered request into a call, if the request was sent below feature.Calls.
+// AdoptRequest registers an unanswered request that was sent before the cluster reached feature.Calls, so that retries
+// of the request share its answer.
 func (t *Table) AdoptRequest(r *rows.Run, seq uint64, request event.Position) error {
 	calls := t.caller()
 	if calls == nil {

@@ -25,10 +25,10 @@ func ID(id []byte) error {
 	return nil
 }
 
-// Note checks a note or reason. what names the field in the error.
+// Note checks a note or reason. The argument what names the field in the error.
 func Note(what string, note []byte) error { return event.CheckText(what, note, limits.MaxNote) }
 
-// JSON checks that b is empty, or is valid JSON within the size limit. what names the field in the error.
+// JSON checks that b is empty, or is valid JSON within the size limit. The argument what names the field in the error.
 func JSON(what string, b []byte) error {
 	if len(b) > limits.MaxPayload {
 		return event.TooLarge(what+" in bytes", int64(len(b)), limits.MaxPayload)
@@ -54,8 +54,8 @@ func Text(what string, b []byte) error {
 	return nil
 }
 
-// Members checks a JSON object that apply reads. It refuses content on which JSON parsers disagree: duplicate names,
-// half of a surrogate pair, and numbers outside the range of float64.
+// Members checks a JSON object that the state machine will read. It refuses content on which JSON parsers disagree:
+// duplicate names, half of a surrogate pair, and numbers outside the range of float64.
 func Members(what string, b []byte) error {
 	var err error
 	names := map[string]bool{}

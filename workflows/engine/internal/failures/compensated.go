@@ -10,18 +10,22 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A start with the same cause and input as an earlier run gets the same key, and so the same effect ids. If the earlier
-// run has compensated, a bank would ignore the new charge as a duplicate, although it has refunded the first charge. A
-// new key would be unsafe too, because the compensation may not have refunded it. So a person must check the run.
+// A run that starts with the same cause and input as an earlier run gets the same effect ids. If the earlier run has
+// executed its compensations, a bank would ignore the new charge as a duplicate, although it has refunded the first
+// charge. New effect ids would be unsafe too, because the compensation may not have refunded the charge. So a person
+// must check the run.
 
-// CompensatedWarning is returned to a caller whose new run has the key of a run that has compensated.
+// CompensatedWarning is returned to a caller whose new run has the same effect ids as an earlier run that has executed
+// compensations.
 const CompensatedWarning = "an earlier run with this cause and input has compensated. The new run has the same effect ids, " +
 	"so a service may drop work that was undone. Check its result, and give new work a new cause"
 
-// CompensatedKey returns the key of the row that names the last run that has compensated under r.Key.
+// CompensatedKey returns the key of a row that names an earlier run: the last run that had the same effect ids as r
+// (the same Key) and executed compensations.
 func CompensatedKey(r *rows.Run) []byte { return rows.NameKey(rows.KindCompensated, r.Key[:]) }
 
-// NoteCompensated remembers the key of a run if the data of its last event says that it has compensated.
+// NoteCompensated stores r.Key if the data of the run's last event says that compensations were executed. A later run
+// with the same Key has the same effect ids, and gets a warning.
 func NoteCompensated(tx *core.Tx, r *rows.Run, s rows.Status, data []byte) {
 	if s != rows.StatusFailed && s != rows.StatusCanceled || r.Key.IsZero() || tx.Feature() < feature.KeepFailures {
 		return
@@ -32,7 +36,8 @@ func NoteCompensated(tx *core.Tx, r *rows.Run, s rows.Status, data []byte) {
 	}
 }
 
-// CheckCompensated gives a new run unfinished work if a run with its key has compensated.
+// CheckCompensated checks whether an earlier run with the same effect ids has executed compensations. If so, it adds a
+// warning to the new run's list of unfinished work, so that a person checks the run.
 func CheckCompensated(tx *core.Tx, r *rows.Run) error {
 	earlier, err := rows.ReadNumber(tx, CompensatedKey(r))
 	if earlier != 0 {

@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// FailingStep is a step whose last attempt has failed, and that is retried or blocks its run. Lists
-// show it without reading the history. Its row is:
+// FailingStep is a step whose last attempt has failed, and that is retried or has paused its run. Lists of runs show
+// the step without reading the history. The stored layout is:
 //
 //	version | uvarint attempts | texts: name, error
 type FailingStep struct {

@@ -10,10 +10,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// Retention also forgets unresolved runs, because a known run pins the journal. One row for each workflow counts
-// them. It has no ids or texts, so an erasure need not reach it.
+// Retention also deletes failed runs that nobody has dealt with, because a stored run keeps the journal from shrinking.
+// One row for each workflow counts these "forgotten failures". The row has no run ids or error messages, so an erasure
+// can ignore it.
 
-// ParseForgotten decodes a workflow's count of forgotten failures. Its arguments are the results of a Get.
+// ParseForgotten decodes a workflow's count of forgotten failures. Forgotten failures are failed runs that retention
+// has deleted before anybody dealt with them. The arguments are the results of reading the row with Get.
 func ParseForgotten(row []byte, err error) (runs, stamp uint64, _ error) {
 	if row == nil || err != nil {
 		return 0, 0, err
@@ -22,7 +24,8 @@ func ParseForgotten(row []byte, err error) (runs, stamp uint64, _ error) {
 }
 
 // DismissForgotten executes dismiss_forgotten_failures. It refuses to dismiss more failures than are counted. In that
-// case another person has already dismissed them, and the remaining failures are new.
+// case another person has already dismissed them, and the remaining failures are new. Forgotten failures are failed
+// runs that retention has deleted before anybody dealt with them.
 func DismissForgotten(tx *core.Tx, o runop.DismissForgotten) ([]byte, error) {
 	key := rows.NameKey(rows.KindForgotten, o.Type)
 	runs, stamp, err := ParseForgotten(tx.Get(key))
@@ -38,7 +41,8 @@ func DismissForgotten(tx *core.Tx, o runop.DismissForgotten) ([]byte, error) {
 	return nil, err
 }
 
-// ListForgotten returns the counts of forgotten failures, for each workflow for which shows returns true.
+// ListForgotten returns the count of forgotten failures for each workflow that the shows callback accepts. Forgotten
+// failures are failed runs that retention has deleted before anybody dealt with them.
 func ListForgotten(v *core.View, shows func(workflow string) bool) (list []workflows.ForgottenFailures, _ error) {
 	it := v.Scan(rows.Table, []byte{rows.KindForgotten}, []byte{rows.KindForgotten + 1}, false)
 	defer it.Close()

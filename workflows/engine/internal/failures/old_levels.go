@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// oldErrorCounts is ErrorCounts for a run that failed below feature.KeepFailures.
+// oldErrorCounts is ErrorCounts for a run that failed before the cluster reached the level feature.KeepFailures.
 func oldErrorCounts(get func(key []byte) ([]byte, error), r *rows.Run) (bool, error) {
 	// Such a failure counts only while the run is the latest run with its id.
 	last, err := get(rows.NameKey(rows.KindID, r.ID))
@@ -26,8 +26,8 @@ func oldErrorCounts(get func(key []byte) ([]byte, error), r *rows.Run) (bool, er
 	return parent.Ended != 0 && parent.Ended < r.Ended, err
 }
 
-// IsDismissed reports whether a person has dismissed a run. Below feature.RepairRisks, only the run's note records
-// that.
+// IsDismissed reports whether a person has dismissed a run. Below feature.RepairRisks, only the text in the run's
+// Details.Note records that.
 func IsDismissed(v *core.View, r *rows.Run) (bool, error) {
 	if r.Marked(rows.MarkDismissed) || !r.Marked(rows.MarkResolved) {
 		return r.Marked(rows.MarkDismissed), nil

@@ -14,10 +14,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// fieldUnfinished indexes the ended runs with unfinished work, unless they have failed or timed out.
+// fieldUnfinished indexes the ended runs with unfinished work, unless they have failed or timed out. Unfinished work is
+// work that a run leaves undone when it ends, such as a compensation.
 const fieldUnfinished = ".unfinished"
 
-// UnfinishedOf returns the stored unfinished work of a run.
+// UnfinishedOf returns the stored unfinished work of a run. Unfinished work is work that a run leaves undone when it
+// ends, such as a compensation.
 func UnfinishedOf(tx *core.Tx, r *rows.Run) (rows.UnfinishedWork, error) {
 	if !r.Marked(rows.MarkUnfinished) {
 		return nil, nil
@@ -26,7 +28,7 @@ func UnfinishedOf(tx *core.Tx, r *rows.Run) (rows.UnfinishedWork, error) {
 }
 
 // PutUnfinished stores a run's unfinished work. For an ended run the list may only shrink, because this function does
-// not add the run to the index.
+// not add the run to the index. Unfinished work is work that a run leaves undone when it ends, such as a compensation.
 func PutUnfinished(tx *core.Tx, r *rows.Run, list rows.UnfinishedWork) {
 	if len(list) == 0 {
 		DropUnfinished(tx, r)
@@ -40,7 +42,8 @@ func PutUnfinished(tx *core.Tx, r *rows.Run, list rows.UnfinishedWork) {
 	tx.Put(rows.NumberKey(rows.KindUnfinished, r.Number), row)
 }
 
-// DropUnfinished deletes a run's unfinished work and its index row.
+// DropUnfinished deletes a run's unfinished work and its index row. Unfinished work is work that a run leaves undone
+// when it ends, such as a compensation.
 func DropUnfinished(tx *core.Tx, r *rows.Run) {
 	if key := UnfinishedIndex(r); key != nil {
 		tx.Delete(key)
@@ -51,7 +54,8 @@ func DropUnfinished(tx *core.Tx, r *rows.Run) {
 	}
 }
 
-// UnfinishedIndex returns the run's key in the index of fieldUnfinished, or nil if the run is not in that index.
+// UnfinishedIndex returns r's key in the index of ended runs that have left work undone, or nil if r is not in that
+// index.
 func UnfinishedIndex(r *rows.Run) []byte {
 	if !r.LeftUnfinished() || r.Status.IsFailure() {
 		return nil
@@ -59,10 +63,11 @@ func UnfinishedIndex(r *rows.Run) []byte {
 	return rows.IndexKey(fieldUnfinished, true, r.Number)
 }
 
-// TakeUnfinished stores the unfinished work that an advance reports.
+// TakeUnfinished stores the unfinished work that a worker reports with a run's progress. Unfinished work is work that a
+// run leaves undone when it ends, such as a compensation.
 func TakeUnfinished(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	if o.Block != nil && len(o.Records) == 0 {
-		return nil // The report is unreliable: it follows a refused advance or an incomplete replay.
+		return nil // The report is unreliable: it follows a refused commit or an incomplete replay.
 	}
 	before, err := UnfinishedOf(tx, r)
 	if list := append(before.Only(unfinished.CauseCompensated), o.Unfinished...); err == nil && !slices.Equal(list, before) {
@@ -71,7 +76,8 @@ func TakeUnfinished(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	return err
 }
 
-// CountUnreadFailure counts an entry that an ending run has not consumed, if it is the failure of a child.
+// CountUnreadFailure examines an inbox entry that an ending run has not consumed. If the entry reports a child's
+// failure, it is counted in the run's list of unfinished work, so that a person sees it.
 func CountUnreadFailure(tx *core.Tx, r *rows.Run, e *rows.Entry) error {
 	if string(e.Kind) != workflows.KindChildFailed || tx.Feature() < feature.KeepFailures {
 		return nil
@@ -91,9 +97,9 @@ func CountUnreadFailure(tx *core.Tx, r *rows.Run, e *rows.Entry) error {
 	return nil
 }
 
-// PassUnfinished moves r's unfinished work to the run that repairs r, because that run may be terminated before its
-// first report. After a reset, r stays listed for the compensations that it owes. The new run may charge again, and its
-// compensations would undo only the new charge.
+// PassUnfinished moves r's list of unfinished work to the run that retries or resets r. The new run may be terminated
+// before its worker reports such a list itself. After a reset, compensations that r still owes stay in r's list. For
+// example, the new run may charge a card again, and its compensations would undo only the new charge.
 func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
 	list, err := UnfinishedOf(tx, r)
 	hadEnded := next.First == next.Number
@@ -106,7 +112,8 @@ func PassUnfinished(tx *core.Tx, r, next *rows.Run, retry bool) error {
 		case u.Kind == unfinished.CompensationFailed, u.Kind == unfinished.CallDropped, u.Kind == unfinished.CompensationOwed && keepsDebts:
 			stays = append(stays, u)
 		case u.Kind != unfinished.CauseCompensated || next.Events > 1:
-			// A reset to the start gives all work new effect ids, so this warning no longer applies.
+			// Only a reset to the run's start drops the warning CauseCompensated, because all work then gets new effect
+			// ids.
 			moves = append(moves, u)
 		}
 	}

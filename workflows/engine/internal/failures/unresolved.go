@@ -20,7 +20,7 @@ import (
 // because ids of different lengths shift the place at which that function cuts an error.
 const maxGistBytes = 180
 
-// Unresolved is a run's failure that nobody has dealt with. The zero value is none.
+// Unresolved is a run's failure that nobody has dealt with. The zero value means that there is no such failure.
 type Unresolved struct {
 	ID       string
 	Number   uint64
@@ -58,8 +58,8 @@ func (u *Unresolved) Cause() Digest {
 	return DigestOf(u.ErrorType, text[:min(len(text), maxGistBytes)])
 }
 
-// LacksRight reports whether the error quotes the cluster's refusal for a missing right. SDKs and parents wrap
-// that refusal in errors of many types, so only its words identify it.
+// LacksRight reports whether the run's error says that the cluster has refused an operation for a missing permission.
+// SDKs and parent runs wrap that refusal in errors of many types, so only the message identifies it.
 func (u *Unresolved) LacksRight() bool { return strings.Contains(u.Error, " lacks the right {may: ") }
 
 // Group returns the id of the failures with the same workflow, state, cause and unfinished work.
@@ -86,7 +86,8 @@ func FailureState(v *core.View, r *rows.Run) (workflows.FailureState, error) {
 	return EndedState(func(key []byte) ([]byte, error) { return v.Get(rows.Table, key) }, r)
 }
 
-// UnresolvedOf returns a run's unresolved failure. It returns the zero value if there is none or the run is forgotten.
+// UnresolvedOf returns a run's failure if nobody has dealt with it. It returns the zero value if there is no such
+// failure, or if the run has been deleted.
 func UnresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 	r, err := rows.IfKnown(rows.ViewRun(v, number))
 	if r == nil {
@@ -129,8 +130,8 @@ func UnresolvedOf(v *core.View, number uint64) (Unresolved, error) {
 	return u, err
 }
 
-// hasBlame reports whether one of a run's last failures blames a step for the loss of its worker. Earlier
-// releases give the same error after ordinary crashes.
+// hasBlame reports whether one of a run's last step failures marks the step as the probable cause of a worker's crash.
+// The error alone does not show this, because earlier releases give the same error after ordinary crashes.
 func hasBlame(v *core.View, r *rows.Run) bool {
 	const maxRead = 100
 	records := v.Journal().Read(log.Query{
@@ -153,8 +154,8 @@ type PauseEvent struct {
 	Risk   string // a risk that a person can accept; see workflows.Divergence
 }
 
-// LastPause reads why a failure has paused a run. A damaged journal has its own alarm, and must not
-// stop the leader here.
+// LastPause reads from the history why a failure has paused a run. It returns no error if the history is unreadable: a
+// damaged journal has its own alarm, and must not stop the leader here.
 func LastPause(v *core.View, r *rows.Run) PauseEvent {
 	unread := PauseEvent{reason: "its history cannot be read"}
 	records := v.Journal().Read(log.Query{
@@ -194,5 +195,5 @@ func FaultOf(v *core.View, number uint64, note []byte) (string, error) {
 	return LastPause(v, r).Fault, nil
 }
 
-// DismissedBy begins the note of a dismissed run.
+// DismissedBy is the prefix of Details.Note in a run whose failure a person has dismissed.
 const DismissedBy = "dismissed by "

@@ -7,7 +7,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// EndedState is FailureState for a run that has ended. Apply counts forgotten failures by it, so a change needs a feature level.
+// EndedState is like FailureState, for a run that has ended. The state machine uses it to count the failed runs that
+// retention deletes. All nodes must count alike, so a change to this function needs a feature level.
 func EndedState(get func(key []byte) ([]byte, error), r *rows.Run) (workflows.FailureState, error) {
 	switch counts, err := ErrorCounts(get, r); {
 	case err != nil:

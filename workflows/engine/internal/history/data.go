@@ -32,7 +32,7 @@ func NoteData(reason, details []byte) []byte {
 	return o.Text("reason", reason).JSON("details", details).Done()
 }
 
-// SeqOf returns the number of the operation that an event of a history is about.
+// SeqOf returns the sequence number of the step, timer or other operation that a history event is about.
 func SeqOf(data []byte) (seq uint64, ok bool) {
 	v := jsonread.Member(data, "seq")
 	if v.Kind != '0' {
@@ -54,7 +54,7 @@ func NumberList(list []uint64) []byte {
 	return append(b, ']')
 }
 
-// ChildEnd returns the entry that tells a run how a child ended.
+// ChildEnd returns the kind and data of the inbox entry that tells a run how a child ended.
 func ChildEnd(seq uint64, s rows.Status, o rows.Outcome) (kind string, data []byte) {
 	kind = workflows.KindChildFailed
 	if s == rows.StatusCompleted {
@@ -64,7 +64,8 @@ func ChildEnd(seq uint64, s rows.Status, o rows.Outcome) (kind string, data []by
 	return kind, end.Number("seq", seq).Text("status", []byte(s.String())).JSON("result", o.Result).JSON("error", o.Failure).Done()
 }
 
-// RefusalData is the entry that tells the code why the cluster has refused an operation.
+// RefusalData returns the data of the inbox entry that tells a workflow's code why the cluster has refused an
+// operation.
 func RefusalData(seq uint64, why *event.Error) []byte {
 	var data jsonwrite.Object
 	return data.Number("seq", seq).JSON("error", Failure(event.OwnTypePrefix+string(why.Code), why.Message)).Done()
@@ -82,7 +83,7 @@ func EventJSON(encoded []byte) ([]byte, error) {
 	return e.AppendJSON(nil), nil
 }
 
-// ParentEnded is the reason that is recorded when a close policy ends a child.
+// ParentEnded is the reason that is recorded when a child is canceled or terminated because its parent has ended.
 const ParentEnded = "the parent has ended"
 
 // ParentReset is the reason for canceling a child that its parent starts again after a reset.
@@ -97,7 +98,7 @@ const Unanswered = "the run ended before it had an answer"
 // maxErrorNoted is how many bytes of a step's error are kept for lists and alarms.
 const maxErrorNoted = 300
 
-// ErrorText returns a workflows.Error in JSON as TYPE: MESSAGE.
+// ErrorText formats a JSON-encoded workflows.Error as "TYPE: MESSAGE".
 func ErrorText(failure []byte) string {
 	typ, message := jsonread.Member(failure, "type").Text(), jsonread.Member(failure, "message").Text()
 	if message == "" {

@@ -17,7 +17,7 @@ func EachEvent(v *core.View, r *rows.Run, f func(event.Revision, *event.Event) e
 	return EachRecord(v, r, func(at *log.Record, e *event.Event) error { return f(at.Revision, e) })
 }
 
-// EachRecord is EachEvent with the place of each event in the journal.
+// EachRecord is like EachEvent, but also gives f the journal's record of each event, with its position.
 func EachRecord(v *core.View, r *rows.Run, f func(*log.Record, *event.Event) error) error {
 	records := v.Journal().Read(log.Query{Stream: workflows.HistoryStream(string(r.ID)), From: r.Pin})
 	defer records.Close()

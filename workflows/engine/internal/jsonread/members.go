@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Members calls f with each member of an object, and reports whether the text is an object and
-// nothing else.
+// Members calls f with the name and value of each field of a JSON object. It reports whether the input is exactly one
+// valid object.
 func Members(text []byte, f func(name, v Value)) bool {
 	r := Reader{Rest: text}
 	r.object(func(name Value) {
@@ -29,7 +29,7 @@ func NumberOf(object []byte, name string) uint64 {
 	return n
 }
 
-// TextIn returns a member of an object if it is a string.
+// TextIn returns the named field of a JSON object, or "" if that field is not a string.
 func TextIn(data []byte, name string) string {
 	if v := Member(data, name); v.Kind == '"' {
 		return v.Text()

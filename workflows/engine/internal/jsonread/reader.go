@@ -9,7 +9,8 @@ import (
 )
 
 // This reader avoids encoding/json, whose versions differ in duplicate names, invalid UTF-8, halves of surrogate pairs,
-// nesting depth and error messages. Apply must get the same result on all nodes, whichever Go version built them.
+// nesting depth and error messages. The state machine must get the same result on all nodes, whichever Go version built
+// them.
 //
 // The reader accepts and decodes JSON as encoding/json of Go 1.26 does, because existing logs and rows contain such
 // JSON. Package check refuses new JSON that other parsers would read differently.
@@ -25,7 +26,7 @@ type Reader struct {
 	bad     bool
 }
 
-// Value is a value that was read.
+// Value is a JSON value that a Reader has read.
 type Value struct {
 	// Kind is the value's first byte, except that all numbers have '0'. It is 0 for a missing or invalid value.
 	Kind byte
@@ -62,7 +63,7 @@ func (r *Reader) accept(c byte) bool {
 	return true
 }
 
-// Value reads a value.
+// Value reads the next JSON value.
 func (r *Reader) Value() Value {
 	kind := r.peek()
 	begin := r.Rest
@@ -89,7 +90,8 @@ func (r *Reader) Value() Value {
 	return Value{kind, begin[:len(begin)-len(r.Rest)]}
 }
 
-// object reads an object. It calls member with each name, and member must read the value.
+// object reads a JSON object. It calls the callback with each field's name, and the callback must read the field's
+// value.
 func (r *Reader) object(member func(name Value)) {
 	r.list('{', '}', func(int) {
 		if r.peek() != '"' {
@@ -105,7 +107,7 @@ func (r *Reader) object(member func(name Value)) {
 	})
 }
 
-// Array reads an array. It calls element with each index, and element must read the value.
+// Array reads a JSON array. It calls the callback with each index, and the callback must read that element.
 func (r *Reader) Array(element func(i int)) { r.list('[', ']', element) }
 
 func (r *Reader) list(begin, end byte, item func(i int)) {
@@ -211,8 +213,8 @@ func (r *Reader) number() {
 	}
 }
 
-// Text returns the decoded text of a string. Half of a surrogate pair, and each byte that is not
-// UTF-8, is U+FFFD. A missing value has the empty text: a worker's record may lack any member.
+// Text decodes a JSON string. Half of a surrogate pair, and each byte that is not UTF-8, becomes U+FFFD. A missing
+// value gives "", because JSON from a worker may lack any field.
 func (v Value) Text() string {
 	if len(v.Raw) < len(`""`) {
 		return ""
@@ -242,7 +244,7 @@ func (v Value) HasHalfPair() bool {
 	return false
 }
 
-// nextRune takes the next character of a string that was read.
+// nextRune decodes the first character of b, which is part of a JSON string that a Reader has validated.
 func nextRune(b []byte) (c rune, rest []byte) {
 	if b[0] != '\\' {
 		c, size := utf8.DecodeRune(b)

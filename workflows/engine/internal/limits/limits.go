@@ -3,18 +3,20 @@ package limits
 import "github.com/edri-io/edri/event"
 
 const (
-	// MaxIDBytes leaves room for the prefix in the name of a run's stream.
+	// MaxIDBytes limits the length of a run id. It leaves room for the prefix in the name of the run's stream.
 	MaxIDBytes = 200
 	// MaxPayload limits an input or a result. It leaves room for the other fields of the history event's data.
 	MaxPayload = event.MaxDataBytes - 4096
-	// MaxMemo and MaxAttributeBytes limit a run's memo and attributes. A run that continues as new passes both on, and
-	// still needs room for the input. All attributes that a workflow may declare fit.
+	// MaxMemo and MaxAttributeBytes limit the size of a run's memo (JSON that is shown with the run) and of its search
+	// attributes. A run that continues as new passes both on, and still needs room for the input. The limit is large
+	// enough for all attributes that a workflow may declare.
 	MaxMemo           = 32 << 10
 	MaxAttributeBytes = 32 << 10
 	MaxNote           = 8 << 10
-	// MaxWaited limits the bytes of a wait's filter and match, which are parsed for each candidate event.
+	// MaxWaited limits the size of the conditions (filter and match) with which a run waits for an event. These
+	// conditions are parsed for each candidate event.
 	MaxWaited = 64 << 10
-	// MaxAwaited is how many names of awaited signals an advance may report.
+	// MaxAwaited is how many signal names a worker may list when it reports which signals a run waits for.
 	MaxAwaited  = 20
 	MaxDuration = int64(100 * 365 * 24 * 3600 * 1e9)
 )
@@ -48,7 +50,7 @@ const (
 	MaxUnreceivedBytes = 64 << 20
 )
 
-// A run keeps its updates and their answers until it is forgotten, so that a repeated update gets the same answer. The
+// A run keeps its updates and their answers until it is deleted, so that a repeated update gets the same answer. The
 // run refuses new updates when it reaches either limit. It may still answer all updates that it has accepted.
 const (
 	MaxUpdates     = 2000
@@ -58,10 +60,11 @@ const (
 // MaxAttributes is how many attributes a workflow may declare.
 const MaxAttributes = 20
 
-// MaxAncestors is how many ancestors of a run are checked for a queue deadlock. It also limits the depth of a retry
-// plan.
+// MaxAncestors is how many ancestors of a run are checked for a queue deadlock. It also limits how many levels of
+// children the retry of a run can include.
 const MaxAncestors = 100
 
-// MaxClosed limits the children that are closed in one transaction. Their waits and unread signals count towards the
-// limit. A timer closes the remaining children in a later log entry.
+// MaxClosed limits how many children of an ended run are canceled, terminated or abandoned in one transaction. The
+// children's waits and unread signals count towards the limit. A timer handles the remaining children in a later Raft
+// log entry.
 const MaxClosed = 1000

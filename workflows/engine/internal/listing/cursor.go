@@ -22,11 +22,12 @@ func errListCursor() *event.Error {
 	return event.Errorf(event.CodeInvalid, "cursor: is none that a list with this filter gave out")
 }
 
-// Cursor encodes the place at which a page ended. The cursor is these bytes, in base64url without padding:
+// Cursor encodes the place at which a page ended. The cursor is base64url without padding. The layout of its bytes is
+// (offset, length, content):
 //
 //	0    1  version, 1
 //	1    1  0: a number follows, 1: a key of the index
-//	2    8  of the filter's SHA-256
+//	2    8  the first bytes of the filter's SHA-256
 //	10      BE8 number or key: the last that was looked at
 //	    4  crc32c of the bytes before, big endian
 func Cursor(filter string, key bool, at []byte) string {

@@ -34,9 +34,10 @@ const (
 	// fieldOfLastError is the text of that error, or of the error with which the run ended.
 	fieldOfFailing   = ".failing"
 	fieldOfLastError = ".last_error"
-	// fieldOfWaitsIn has each queue in which the run or one of its steps waits for a permit.
+	// fieldOfWaitsIn matches the name of each queue in which the run or one of its steps waits.
 	fieldOfWaitsIn = ".waits_in"
-	// fieldOfUnresolved is true for a run with an unresolved failure, and fieldOfGroup is the id of its group.
+	// fieldOfUnresolved is true for a run with a failure that nobody has dealt with. fieldOfGroup is the id that this
+	// failure shares with similar failures.
 	fieldOfUnresolved = ".unresolved"
 	fieldOfGroup      = ".failure_group"
 )
@@ -100,8 +101,8 @@ func (s *candidate) errorType() (attr.Value, error) {
 	return nil, nil
 }
 
-// lastError returns the text of the run's error, of its first failing step, or of the failure that has
-// paused it; nil for none.
+// lastError returns the error message of the run, of its first failing step, or of the failure that has paused the run.
+// It returns nil if there is no error.
 func (s *candidate) lastError() (attr.Value, error) {
 	switch r := s.run; {
 	case r.Status == rows.StatusCompleted:
@@ -226,7 +227,7 @@ func (c *condition) holdsForAQueue(s *candidate) (bool, error) {
 	return false, err
 }
 
-// compares evaluates the comparison "have o want".
+// compares applies the operator o to the run's value (have) and the filter's value (want).
 func compares(o filter.Op, have, want attr.Value) bool {
 	var order int
 	switch have := have.(type) {
@@ -278,7 +279,7 @@ func fieldTypes(name string, declared map[string][]attr.Type) []attr.Type {
 	return declared[name]
 }
 
-// parseTime reads a time of a filter.
+// parseTime parses an absolute or relative time in a filter, and returns it in nanoseconds since 1970.
 func parseTime(text string, now time.Time) (int64, bool) {
 	t, err := event.ParsePast(text, now)
 	return t.UnixNano(), err == nil && t.Year() > 1700 && t.Year() < 2200

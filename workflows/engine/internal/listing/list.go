@@ -65,7 +65,7 @@ func (l *Lister) List(filter, cursor string) (more string, err error) {
 	return Cursor(filter, plan.Span != nil, after), nil
 }
 
-// full reports whether the page has reached one of its limits.
+// full reports whether the page has reached its limit on runs, scanned rows or bytes.
 func (l *Lister) full() bool {
 	return l.taken >= l.Limit || l.looked >= l.MaxRows || l.bytes >= maxListed
 }
@@ -91,8 +91,9 @@ func (l *Lister) look(number uint64) error {
 	return err
 }
 
-// merge visits the runs of all sources in list order. It starts after the run number in after, or at the beginning if
-// after is nil. It returns the last number that it has visited, or nil if no runs remain.
+// merge visits the runs that the plan's index scans yield, in list order. The argument after holds the last run number
+// of the previous page, or is nil for the first page. merge returns the last number that it has visited, or nil if no
+// runs remain.
 func (l *Lister) merge(p *Plan, after []byte) ([]byte, error) {
 	from, below := p.from, p.below
 	if after != nil {

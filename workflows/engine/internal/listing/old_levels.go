@@ -8,7 +8,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// undecided is the error of a comparison with a rounded value. Another part of the filter may still decide.
+// undecided is the error of a comparison whose result is unknown, because the stored number was rounded. Another part
+// of the filter may still decide whether the run matches.
 type undecided struct{ why *event.Error }
 
 func (u undecided) Error() string { return u.why.Error() }

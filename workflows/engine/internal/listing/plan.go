@@ -25,7 +25,8 @@ type Plan struct {
 	from, below uint64
 }
 
-// source iterates over the run numbers under a key prefix. It may add one newer run that is stored elsewhere.
+// source iterates over the run numbers under a key prefix. In a search by run id it also yields the id's latest run,
+// which is stored under another key.
 type source struct {
 	prefix []byte
 	lone   uint64 // the number of that newer run, or 0
@@ -119,8 +120,8 @@ const (
 	rankID
 )
 
-// chooseIndex returns sources that cover all matching runs, and the rank of their index. The rank is rankNone if no
-// index fits.
+// chooseIndex returns index scans that cover all matching runs, and a rank that says how selective the index is. The
+// rank is rankNone if no index fits.
 func chooseIndex(v *core.View, c *condition) (best []*source, rank int, err error) {
 	switch {
 	case c == nil:
@@ -195,7 +196,7 @@ func indexForEqual(v *core.View, c *condition) (sources []*source, rank int, err
 	return sources, rank, nil
 }
 
-// sourceOfID returns a source for all runs with an id.
+// sourceOfID returns an iterator over all runs with the given id.
 func sourceOfID(v *core.View, id attr.Value) (*source, error) {
 	text, _ := id.(string)
 	row, err := v.Get(rows.Table, rows.NameKey(rows.KindID, []byte(text)))
@@ -209,7 +210,7 @@ func sourceOfID(v *core.View, id attr.Value) (*source, error) {
 	return s, nil
 }
 
-// conjuncts are the conditions that all must hold.
+// conjuncts splits a filter at its "and" operators, and returns the parts.
 func conjuncts(c *condition) []*condition {
 	switch {
 	case c == nil:
@@ -252,7 +253,7 @@ func spanOf(c *condition, declared map[string][]attr.Type) *rows.Span {
 	return s
 }
 
-// keys returns the bounds of a comparison's rows in the index.
+// keys returns the range of index keys whose values may satisfy the comparison c.
 func (c *condition) keys() (lo, hi []byte) {
 	all := rows.FieldPrefix(c.field)
 	here := rows.IndexPrefix(c.field, c.values[0])
@@ -296,8 +297,8 @@ func (p *Plan) bound(v *core.View, c *condition) error {
 	return nil
 }
 
-// firstStarted finds the boundary between run numbers for a time. Runs with lower numbers started before at, and all
-// other runs started at that time or later.
+// firstStarted returns the run number that corresponds to the given time. Runs with lower numbers started before that
+// time, and all other runs started at that time or later.
 func firstStarted(v *core.View, at int64) (uint64, error) {
 	last, _, err := rows.StartedFrom(v, 0, true)
 	if err != nil {

@@ -15,14 +15,14 @@ type Run struct {
 	Was, Is       rows.Standing // the status before and after the change, for the counts of runs
 	Type          string
 	Version       uint32
-	Rules         uint32 // the replay rules that a worker must know, or 0
+	Rules         uint32 // the version of the replay algorithm that a worker must know, or 0
 	Undecided     bool   // see rows.Run.Undecided
 
 	Demanded, Demands rows.Demand // the worker that the run needs, before and after the change
 	Stamped           bool        // the cluster has feature.ReadyStamps
 }
 
-// Forgotten says that a run's row is gone.
+// Forgotten says that an ended run has been deleted.
 type Forgotten struct {
 	Number uint64
 	Type   string
@@ -38,7 +38,7 @@ type Latest struct {
 // Update says that an update was answered.
 type Update struct{ Number uint64 }
 
-// OfRun returns the note for a run that has changed.
+// OfRun returns the message that tells this node about the new state of a changed run.
 func OfRun(r *rows.Run) Run {
 	return Run{
 		Rules: r.Needs(), Undecided: r.Undecided(), Was: r.Counted, Is: r.Standing(),
@@ -63,7 +63,7 @@ type Step struct {
 	Name, Error string
 }
 
-// Bulk says that a bulk repair has begun.
+// Bulk says that a bulk repair has begun. A bulk repair retries or dismisses many failed runs.
 type Bulk struct{}
 
 // Queue says that a queue has changed.

@@ -7,14 +7,16 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A rate limit spreads its permits evenly. Timers fire late, so a grant may be backdated by a small allowance, the
-// slack. To make up for that, the permits are spread over the period plus the slack. So no period has more permits than
-// the limit, and a queue with a backlog reaches at least 32/33 of its rate.
+// A queue with a rate limit gives out its permits to start work at even intervals. Timers fire late, so a permit may
+// count as given slightly earlier than it was. This allowance is the slack. To make up for it, the permits are spread
+// over the period plus the slack. So no period has more permits than the limit, and a queue with a backlog reaches at
+// least 32/33 of its rate.
 
-// maxSlack covers the delay of a timer in a busy cluster.
+// maxSlack is how late a queue's timer may fire without lowering the queue's rate. It covers the delay of a timer in a
+// busy cluster.
 const maxSlack = int64(100 * time.Millisecond)
 
-// Rate is a limit on the permits in each period. If Permits is 0, there is no limit.
+// Rate limits how many runs or steps may start in each period. If Permits is 0, there is no limit.
 type Rate struct {
 	Permits uint64
 	per     int64
@@ -22,7 +24,7 @@ type Rate struct {
 
 func (r Rate) slack() int64 { return min(r.per/32, maxSlack) }
 
-// Next returns the earliest time at which the rate allows another permit.
+// Next returns the earliest time at which the rate allows another run or step to start.
 func (r Rate) Next(p Pace) int64 {
 	if r.Permits == 0 || p.Last == 0 {
 		return 0
@@ -31,12 +33,14 @@ func (r Rate) Next(p Pace) int64 {
 	return rows.Later(int64(p.Last), (r.per+r.slack()+n-1)/n)
 }
 
-// Take counts a permit that the rate allows now.
+// Take records in p that a run or step starts now, so that Next delays the following start.
 func (r Rate) Take(p *Pace, now int64) {
 	switch {
 	case r.Permits == 0:
 		p.Last = 0
-	case p.Last == 0: // The key's row may have been deleted after an earlier grant, so do not backdate.
+	// The key's row, with the time of its last start, may have been deleted. So use the current time, and no earlier
+	// time.
+	case p.Last == 0:
 		p.Last = uint64(now)
 	default:
 		p.Last = uint64(max(r.Next(*p), now-r.slack()))
@@ -46,30 +50,33 @@ func (r Rate) Take(p *Pace, now int64) {
 // Rate returns the rate limit of the whole queue.
 func (q *Queue) Rate() Rate { return Rate{q.Limits[LimitRate], q.Per()} }
 
-// RateOf returns the rate limit of a key. The key's own limit overrides the queue's per-key limit.
+// RateOf returns the rate limit of a key. The key's own limit overrides the queue's per-key limit. A key groups the
+// work in a queue, for example by customer.
 func (q *Queue) RateOf(k *Key) Rate {
 	return Rate{cmp.Or(k.Limits[KeyRate], q.Limits[LimitRatePerKey]), q.Per()}
 }
 
-// AtOnceOf returns the concurrency limit of a key, or 0 if it has none.
+// AtOnceOf returns the concurrency limit of a key, or 0 if it has none. A key groups the work in a queue, for example
+// by customer.
 func (q *Queue) AtOnceOf(k *Key) uint64 {
 	return cmp.Or(k.Limits[KeyAtOnce], q.Limits[LimitAtOncePerKey])
 }
 
-// IsFull reports whether as many permits are held as a limit allows.
+// IsFull reports whether a concurrency limit is reached. A limit of 0 means no limit.
 func IsFull(held, limit uint64) bool { return limit != 0 && held >= limit }
 
-// HasRoom reports whether the queue may grant a permit now, to some key.
+// HasRoom reports whether the queue as a whole lets another run or step start now. It ignores the per-key limits.
 func (q *Queue) HasRoom(now int64) bool {
 	return !q.Paused && !IsFull(q.Held, q.Limits[LimitAtOnce]) && q.Rate().Next(q.Pace) <= now
 }
 
-// HasRoomFor reports whether the limits of a key allow a permit now.
+// HasRoomFor reports whether the per-key limits let another run or step with key k start now.
 func (q *Queue) HasRoomFor(k *Key, now int64) bool {
 	return !IsFull(k.Held, q.AtOnceOf(k)) && q.RateOf(k).Next(k.Pace) <= now
 }
 
-// FirstPriority returns the index in Orders of the most urgent priority in which a key waits for its turn, or -1.
+// FirstPriority returns the index in Orders of the most urgent priority that has work ready to start. It returns -1 if
+// there is none.
 func (q *Queue) FirstPriority() int {
 	for i := range q.Orders {
 		if q.Orders[i].Turns > 0 {
@@ -89,7 +96,8 @@ func (p *Pace) Fired(now int64) {
 // IsOverdue reports whether the step's total timeout has expired.
 func (c *Claim) IsOverdue() bool { return c.Limited && len(c.Timer) == 0 }
 
-// KeepsOnlyPace reports whether a key has neither work nor limits of its own.
+// KeepsOnlyPace reports whether a queue key has neither work nor limits of its own. Its row then serves only the rate
+// limit.
 func (k *Key) KeepsOnlyPace() bool {
 	return k.Held == 0 && k.Waiting() == 0 && k.Limits == [KeyLimitCount]uint64{}
 }

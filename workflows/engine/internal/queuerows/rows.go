@@ -11,7 +11,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A queue's other rows begin with its id, so that a queue that is made again inherits nothing.
+// A queue gives runs and steps permits to start. A claim is a request for a permit, and a queue key groups work, for
+// example by customer. Except for the claims and the queue's own row, all row keys contain the queue's id. So a queue
+// that is deleted and created again inherits nothing. The stored layout is (BE8: 8 bytes, big-endian):
 //
 //	key                                          row
 //	'Q' name                                     Queue
@@ -52,7 +54,8 @@ const (
 	KeyLimitCount
 )
 
-// Queue is the row of a queue. Its layout is: version | paused | the fields in numbers(), as uvarints | text: sweep.
+// Queue is the row of a queue. The stored layout is: version | paused | the fields in numbers(), as uvarints | text:
+// sweep.
 type Queue struct {
 	Name   []byte
 	ID     uint64
@@ -61,27 +64,29 @@ type Queue struct {
 	// PausedBy is stored as a prefix of the row; see wire.AppendActor.
 	PausedBy string
 
-	Held, Waiting, Suspended uint64 // the number of claims in each state
+	Held, Waiting, Suspended uint64 // how many runs and steps are admitted, wait, or are paused
 	Granted                  uint64
-	Serial                   uint64 // the last serial number given to an arrival or a turn
+	Serial                   uint64 // a counter that orders the waiting work and the keys' turns
 	Pace                     Pace
 	Orders                   [Priorities]TurnOrder
-	// Sweep is the next key row ('K') to check again after a change of the limits. It is empty if no check is pending.
+	// After a change of the per-key limits, all keys of the queue are checked again in batches. Sweep is the row key at
+	// which the next batch begins. It is empty if no check is pending.
 	Sweep []byte
 }
 
-// TurnOrder is the round-robin state of one priority. A key that has had its turn goes to the back of the next round. A
-// new key joins the current round, so it does not wait for keys that were already served. Once a new key has had its
-// turn, further new keys join the next round. So new keys cannot starve old keys.
+// TurnOrder is the round-robin state of one priority, in which the queue's keys (such as customers) take turns. A key
+// that has had its turn goes to the back of the next round. A new key joins the current round, so it does not wait for
+// keys that were already served. Once a new key has had its turn, further new keys join the next round. So new keys
+// cannot starve old keys.
 type TurnOrder struct {
 	Turns         uint64 // the number of pending turns (rows 'T')
 	Round, Serial uint64 // the last turn that was taken; no pending turn sorts before it
 	Began         uint64 // the queue's serial when the round began
 }
 
-// Pace is the state of a rate.
+// Pace is the state that a rate limit needs to spread starts evenly.
 type Pace struct {
-	Last  uint64 // when the last permit was due, or 0 if that no longer matters
+	Last  uint64 // when the last start was due, or 0 if that no longer matters
 	Timer uint64 // when the next timer checks the rate, or 0 if no timer is set
 }
 
@@ -117,29 +122,30 @@ func ParseQueue(name, row []byte) (*Queue, error) {
 // Per returns the period of the queue's rate limits, in nanoseconds.
 func (q *Queue) Per() int64 { return cmp.Or(int64(q.Limits[LimitPer]), defaultPer) }
 
-// MaxWaiting returns how many claims may wait before the queue refuses new work.
+// MaxWaiting returns how many runs and steps may wait before the queue refuses new work.
 func (q *Queue) MaxWaiting() uint64 {
 	return cmp.Or(q.Limits[LimitMaxWaiting], defaultMaxWaiting)
 }
 
-// Key is the row of a key in a queue. Its layout is: version | the fields in numbers(), as uvarints.
+// Key is the row of a key in a queue. A key groups the work in a queue, for example by customer. The stored layout is:
+// version | the fields in numbers(), as uvarints.
 type Key struct {
 	Name   []byte
 	Limits [KeyLimitCount]uint64
 	Held   uint64
 	Pace   Pace
-	Rank   uint64 // the rank in the index of busy keys (row 'B'), or 0 if the key is not there
+	Rank   uint64 // the key's place in the index of keys with much waiting work (see RankNow), or 0
 	Lines  [Priorities]Line
 }
 
-// Line describes the waiting claims of one key at one priority.
+// Line describes the runs and steps that wait in a queue with the same key and priority.
 type Line struct {
-	Waiting uint64 // the number of waiting claims (rows 'A')
-	Head    uint64 // a lower bound for the arrival numbers of these claims
-	// Round and Serial identify the key's pending turn. If Serial is 0, there is none, and Round is the earliest round
-	// for the next turn.
+	Waiting uint64 // how many runs and steps wait (rows 'A')
+	Head    uint64 // a lower bound for their arrival numbers
+	// Round and Serial identify the key's next turn in the queue's round-robin order. If Serial is 0, the key has no
+	// turn yet, and Round is the earliest round for the next turn.
 	Round, Serial uint64
-	Used          uint64 // the permits that the key has got in this turn
+	Used          uint64 // how many runs and steps the key has started in this turn
 }
 
 func (k *Key) numbers() []*uint64 {
@@ -159,7 +165,7 @@ func (k *Key) Append(dst []byte) []byte {
 	return appendNumbers(append(dst, rows.Version), k.numbers())
 }
 
-// ParseKey reads a row, which is nil for a key that is idle.
+// ParseKey decodes the row of a queue key. An idle key has no row, so the row may be nil.
 func ParseKey(name, row []byte) (*Key, error) {
 	k := &Key{Name: rows.Clone(name)}
 	if row == nil {
@@ -171,7 +177,7 @@ func ParseKey(name, row []byte) (*Key, error) {
 	return k, b.Done(rows.ErrCorrupt, "key of a queue")
 }
 
-// Waiting returns the number of the key's waiting claims at all priorities.
+// Waiting returns how many runs and steps wait with this key, at all priorities.
 func (k *Key) Waiting() (n uint64) {
 	for i := range k.Lines {
 		n += k.Lines[i].Waiting
@@ -179,10 +185,11 @@ func (k *Key) Waiting() (n uint64) {
 	return n
 }
 
-// busyFrom is the number of waiting claims at which a key enters the index of busy keys (rows 'B').
+// busyFrom is the number of waiting runs and steps at which a key enters the index of busy keys (rows 'B').
 const busyFrom = 8
 
-// RankNow returns the bit length of the number of waiting claims, or 0 if the key is not busy.
+// RankNow returns the number by which the index of busy keys sorts this key: the bit length of its count of waiting
+// runs and steps. It returns 0 if that count is below busyFrom.
 func (k *Key) RankNow() uint64 {
 	if n := k.Waiting(); n >= busyFrom {
 		return uint64(bits.Len64(n))
@@ -190,7 +197,8 @@ func (k *Key) RankNow() uint64 {
 	return 0
 }
 
-// ClaimState says whether a claim waits for a permit, holds it, or is suspended.
+// ClaimState says whether a claim waits for a permit, holds it, or is suspended. A claim is the request of a run or
+// step for a queue's permit to start.
 type ClaimState byte
 
 const (
@@ -199,8 +207,8 @@ const (
 	ClaimSuspended // its run is paused, and must not take permits that it cannot use
 )
 
-// Claim is the request of a run or a step for a permit. Its layout is: version | state | the fields in numbers(), as
-// uvarints | texts: queue, key. If Limited is true, Pauses and Timer follow.
+// Claim is the request of a run or a step for a queue's permit to start. The stored layout is: version | state | the
+// fields in numbers(), as uvarints | texts: queue, key. If Limited is true, Pauses and Timer follow.
 type Claim struct {
 	Number, Seq uint64 // the run and the step, from the row's key; Seq is 0 for a run's claim
 	State       ClaimState
@@ -214,7 +222,8 @@ type Claim struct {
 	Timer       []byte // the timer of the total timeout; empty after it has fired
 }
 
-// ClaimKey returns the row key of a step's claim, or of a chain's claim if seq is 0.
+// ClaimKey returns the row key of a step's claim. If seq is 0, it returns the key of the claim that a run shares with
+// its successors. A claim is the request of a run or step for a queue's permit to start.
 func ClaimKey(number, seq uint64) []byte {
 	if seq == 0 {
 		return rows.PairKey(rows.KindRunClaim, number, 0)
@@ -234,7 +243,7 @@ func (c *Claim) Append(dst []byte) []byte {
 	return dst
 }
 
-// ParseClaim decodes the row of a claim.
+// ParseClaim decodes the row of a claim. A claim is the request of a run or step for a queue's permit to start.
 func ParseClaim(number, seq uint64, row []byte) (*Claim, error) {
 	b := wire.ReadRow(rows.Clone(row))
 	b.Version(rows.Version)
@@ -269,18 +278,18 @@ func (q *Queue) KeyRow(key []byte) []byte {
 	return append(rows.NumberKey(rows.KindQueueKey, q.ID), key...)
 }
 
-// LineRow returns the row key of a waiting claim. i is the priority minus one. A zero byte ends the queue key, which
-// never contains that byte.
+// LineRow returns the row key of a waiting run or step. i is the priority minus one. A zero byte ends the queue key,
+// which never contains that byte.
 func (q *Queue) LineRow(key []byte, i int, arrival uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(append(rows.NumberKey(rows.KindLine, q.ID), key...), 0, byte(i)), arrival)
 }
 
-// TurnRow returns the row key of a turn. i is the priority minus one.
+// TurnRow returns the row key of a queue key's turn in the round-robin order. i is the priority minus one.
 func (q *Queue) TurnRow(i int, round, serial uint64) []byte {
 	return append(append(rows.NumberKey(rows.KindTurn, q.ID), byte(i)), rows.Pair(round, serial)...)
 }
 
-// BusyRow returns the row key of an entry in the index of busy keys.
+// BusyRow returns the row key of an entry in the index of queue keys with much waiting work.
 func (q *Queue) BusyRow(rank uint64, key []byte) []byte {
 	return append(append(rows.NumberKey(rows.KindBusy, q.ID), byte(rank)), key...)
 }

@@ -14,17 +14,18 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// A queue key often names a person. After the key's work has ended, its row and a timer stay until its rate allows the
-// next permit. Deleting them would let the key exceed its rate. So an erasure renames such keys to hashes, and new work
-// for a key takes over the rate state of its hash. The operation erase_queue_keys names only the timers, so the keys do
-// not enter Raft's log again.
+// A queue key often names a person. After the key's work has ended, its row and a timer stay until its rate limit
+// allows the next start. Deleting the row and the timer would let the key exceed its rate. So an erasure renames such
+// keys to hashes, and new work for a key takes over the rate state of its hash. The operation erase_queue_keys names
+// only the timers, so the keys do not enter Raft's log again.
 
 const (
 	maxErasedKeys = 250 // the limit for one operation
 	timerBytes    = 16
 )
 
-// hashedKey returns the name of a key after an erasure. It begins with the byte 0, which no key has.
+// hashedKey returns the hash that replaces the name of a queue key in an erasure. The hash begins with a zero byte,
+// which no real key contains.
 func hashedKey(q *queuerows.Queue, name []byte) []byte {
 	sum := sha256.Sum256(q.KeyRow(name))
 	return append([]byte{0}, sum[:16]...)
@@ -47,7 +48,8 @@ func (p *Permits) newKey(q *queuerows.Queue, name []byte) (*queuerows.Key, error
 	return k, err
 }
 
-// KeyLeftovers finds the timers of keys from before the last erasure.
+// KeyLeftovers finds the timers that were set before the last erasure and still contain the name of a queue key. It
+// returns the operations that remove these names.
 func KeyLeftovers(v *core.View) (list []core.Leftover, _ error) {
 	before, err := v.ErasedIncarnation()
 	if before == 0 || err != nil {
@@ -93,7 +95,7 @@ func DecodeEraseKeys(b []byte) (list []timers.Timer, _ error) {
 	return list, f.Err()
 }
 
-// EraseKeys executes erase_queue_keys.
+// EraseKeys executes the operation erase_queue_keys.
 func (p *Permits) EraseKeys(list []timers.Timer) ([]byte, error) {
 	for _, t := range list {
 		payload, err := p.timers.PayloadOf(t)
@@ -109,7 +111,8 @@ func (p *Permits) EraseKeys(list []timers.Timer) ([]byte, error) {
 	return nil, nil
 }
 
-// eraseKey renames the key of a canceled timer. A key that is in use keeps its name, and gets a new timer.
+// eraseKey replaces the name of a queue key by a hash, after the caller has canceled the key's timer t. A key that is
+// in use keeps its name, and gets a new timer.
 func (p *Permits) eraseKey(t timers.Timer, payload []byte) error {
 	queue, name, err := parseQueueTimer(payload)
 	if err != nil {
@@ -134,7 +137,8 @@ func (p *Permits) eraseKey(t timers.Timer, payload []byte) error {
 	return nil
 }
 
-// Unreached implements core.StateMachine.Unreached. A key with limits of its own is a setting of its queue.
+// Unreached implements core.StateMachine.Unreached. It counts the queue keys that have limits of their own. An erasure
+// leaves these keys, because they are settings of their queue.
 func Unreached(v *core.View, purge *core.Deletion) (list []core.Unreached, _ error) {
 	if purge != nil {
 		return nil, nil

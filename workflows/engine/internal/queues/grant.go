@@ -11,28 +11,32 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// A claim goes through the states below. Operations only change claims and limits. At the end of each operation,
-// GrantPermits grants the free permits, so a new leader has nothing to recount.
+// A claim is the request of a run or step for a queue's permit to start. It goes through the states below. Operations
+// only change claims and limits. At the end of each operation, GrantPermits grants the free permits, so a new leader
+// has nothing to recount.
 //
 //	ask ──▶ waits ──── its turn ───▶ holds ──▶ release
 //	         │  ▲ ◀── too late for its worker ──┘
 //	its turn,▼  │ resume
 //	paused  suspended
 
-// MaxTurns is how many turns, or keys of a sweep, one operation processes. A timer continues with the rest.
+// MaxTurns limits the queue work of one operation: how many waiting runs and steps it serves, and how many keys it
+// checks after a change of limits. A timer continues with the rest.
 const MaxTurns = 256
 
 // Runs gives the queues access to the runs of the current operation.
 type Runs interface {
 	// Run returns a run, or nil if there is none with the number.
 	Run(number uint64) (*rows.Run, error)
-	// Chain returns the last run of a chain, or nil if it is not known.
+	// Chain returns the last run of a chain, or nil if it is not known. A chain is a run together with the runs that
+	// replace it, for example by continue-as-new.
 	Chain(first uint64) (*rows.Run, error)
-	// Proceed makes a run available to workers after it has got its permit.
+	// Proceed makes a run available to workers after its queue has let it start.
 	Proceed(r *rows.Run) error
 }
 
-// Permits changes queues and claims during one operation, which must end with GrantPermits.
+// Permits decides during one operation which runs and steps in queues may start. The operation must call GrantPermits
+// at its end.
 type Permits struct {
 	tx     *core.Tx
 	timers *runtimers.Timers
@@ -41,8 +45,8 @@ type Permits struct {
 	due    *[]string
 }
 
-// New returns the Permits for one operation. The list due outlives the operation: fired timers add the names of their
-// queues to it, and these queues grant nothing until the caller has emptied the list.
+// New returns the Permits for one operation. The argument due is a list that outlives the operation. A timer that fires
+// adds the name of its queue to the list. These queues start no work until the caller has emptied the list.
 func New(tx *core.Tx, timers *runtimers.Timers, runs Runs, due *[]string) Permits {
 	return Permits{tx: tx, timers: timers, runs: runs, due: due}
 }
@@ -76,7 +80,8 @@ func (p *Permits) key(q *queuerows.Queue, name []byte) (*queuerows.Key, error) {
 	return queuerows.ParseKey(name, row)
 }
 
-// claim returns a claim, nil if there is none.
+// claim reads a claim, or returns nil if there is none. A claim is the request of a run or step for a queue's permit to
+// start.
 func (p *Permits) claim(number, seq uint64) (*queuerows.Claim, error) {
 	row, err := p.tx.Get(queuerows.ClaimKey(number, seq))
 	if row == nil || err != nil {
@@ -89,7 +94,8 @@ func (p *Permits) putClaim(c *queuerows.Claim) {
 	p.tx.Put(queuerows.ClaimKey(c.Number, c.Seq), c.Append(nil))
 }
 
-// ask adds a new claim to a queue. It grants the permit at once if the limits allow that and no other claim is ahead.
+// ask adds a run or step to a queue. The work may start at once if the queue's limits allow that and no other work is
+// ahead of it.
 func (p *Permits) ask(q *queuerows.Queue, r *rows.Run, c *queuerows.Claim) error {
 	k, err := p.key(q, c.Key)
 	if err != nil {
@@ -98,7 +104,8 @@ func (p *Permits) ask(q *queuerows.Queue, r *rows.Run, c *queuerows.Claim) error
 	q.Serial++
 	c.Arrival, c.Since = q.Serial, uint64(rows.Now(p.tx))
 	if now := rows.Now(p.tx); q.FirstPriority() < 0 && k.Waiting() == 0 && !r.Is(rows.FlagPaused) && q.HasRoom(now) && q.HasRoomFor(k, now) {
-		k.Lines[c.Priority-1].Round = q.Orders[c.Priority-1].Round + 1 // This grant counts as the key's turn.
+		// This start uses up the key's turn in the round-robin order.
+		k.Lines[c.Priority-1].Round = q.Orders[c.Priority-1].Round + 1
 		err = p.grant(q, k, c, r)
 	} else {
 		p.lineUp(q, k, c)
@@ -107,7 +114,8 @@ func (p *Permits) ask(q *queuerows.Queue, r *rows.Run, c *queuerows.Claim) error
 	return err
 }
 
-// changeState removes a claim from the counts of its current state. The callback must give it a new state or delete it.
+// changeState subtracts a claim from the queue's counts for its current state. A claim is the request of a run or step
+// for a queue's permit to start. The callback must give the claim a new state or delete it.
 func (p *Permits) changeState(c *queuerows.Claim, then func(*queuerows.Queue, *queuerows.Key, *queuerows.Claim)) error {
 	q, err := p.queue(c.Queue)
 	if err != nil {
@@ -134,7 +142,7 @@ func (p *Permits) changeState(c *queuerows.Claim, then func(*queuerows.Queue, *q
 	return nil
 }
 
-// Release ends a claim, in whatever state.
+// Release removes a run or step from its queue, whether it is waiting, running or suspended.
 func (p *Permits) Release(c *queuerows.Claim) error {
 	if len(c.Timer) > 0 {
 		if err := p.timers.Cancel(c.Timer); err != nil {
@@ -146,7 +154,7 @@ func (p *Permits) Release(c *queuerows.Claim) error {
 	})
 }
 
-// waitAgain gives a claim its old place in its line.
+// waitAgain puts a run or step back among the waiting work of its queue, at its old place.
 func (p *Permits) waitAgain(c *queuerows.Claim) error { return p.changeState(c, p.lineUp) }
 
 func (p *Permits) lineUp(q *queuerows.Queue, k *queuerows.Key, c *queuerows.Claim) {
@@ -169,7 +177,7 @@ func (p *Permits) leaveLine(q *queuerows.Queue, k *queuerows.Key, c *queuerows.C
 	p.tx.Delete(rows.PairKey(rows.KindOldest, q.ID, c.Arrival))
 }
 
-// grant gives a claim of a run its permit.
+// grant lets a queued run or step start, and counts it against the limits of the queue and of the key.
 func (p *Permits) grant(q *queuerows.Queue, k *queuerows.Key, c *queuerows.Claim, r *rows.Run) (err error) {
 	q.Held++
 	q.Granted++
@@ -186,8 +194,8 @@ func (p *Permits) grant(q *queuerows.Queue, k *queuerows.Key, c *queuerows.Claim
 	return err
 }
 
-// putKey writes a key's row, and updates the key's turns, rank and timer to match. It deletes a row that is no longer
-// needed.
+// putKey writes the row of a queue key. It also updates the key's round-robin turns, its entry in the index of busy
+// keys, and its timer. It deletes a row that is no longer needed.
 func (p *Permits) putKey(q *queuerows.Queue, k *queuerows.Key) {
 	now := rows.Now(p.tx)
 	room := q.HasRoomFor(k, now)
@@ -222,7 +230,8 @@ func (p *Permits) putKey(q *queuerows.Queue, k *queuerows.Key) {
 	p.tx.Put(q.KeyRow(k.Name), k.Append(nil))
 }
 
-// endTurn deletes a key's turn. If the key has got a permit in this turn, its next turn is in the next round.
+// endTurn removes a queue key from the round-robin order of one priority. If the key has started work in this turn, its
+// next turn is in the next round.
 func (p *Permits) endTurn(q *queuerows.Queue, k *queuerows.Key, i int) {
 	l := &k.Lines[i]
 	p.tx.Delete(q.TurnRow(i, l.Round, l.Serial))
@@ -230,10 +239,11 @@ func (p *Permits) endTurn(q *queuerows.Queue, k *queuerows.Key, i int) {
 	l.Round, l.Serial, l.Used = l.Round+min(l.Used, 1), 0, 0
 }
 
-// GrantPermits grants the permits that the loaded queues have free, and writes their rows.
+// GrantPermits lets waiting runs and steps start, as far as the limits of the loaded queues allow. It then writes the
+// rows of these queues.
 func (p *Permits) GrantPermits() error {
 	left := MaxTurns
-	for _, q := range p.queues { // a grant touches no other queue
+	for _, q := range p.queues { // Starting work loads no other queue, so this list cannot grow.
 		if p.awaitsFired(q) {
 			p.tx.Put(rows.NameKey(rows.KindQueue, q.Name), q.Append(nil))
 			continue
@@ -258,7 +268,7 @@ func (p *Permits) GrantPermits() error {
 	return nil
 }
 
-// takeTurn grants a permit to the first key of a priority.
+// takeTurn lets one run or step start, for the key that is next in the round-robin order. i is the priority minus one.
 func (p *Permits) takeTurn(q *queuerows.Queue, i int) error {
 	order := &q.Orders[i]
 	// This scan and the scan in firstInLine start after the deleted rows, because skipping deleted rows is slow.
@@ -277,7 +287,7 @@ func (p *Permits) takeTurn(q *queuerows.Queue, i int) error {
 	}
 	order.Round, order.Serial = l.Round, l.Serial
 	if !q.HasRoomFor(k, rows.Now(p.tx)) {
-		return nil // The key's limit was lowered, and the sweep has not reached the key yet.
+		return nil // The key's limit was lowered, and the method sweep has not reached the key yet.
 	}
 	c, r, err := p.firstInLine(q, k, i)
 	if err != nil {
@@ -298,7 +308,8 @@ func (p *Permits) takeTurn(q *queuerows.Queue, i int) error {
 	return p.grant(q, k, c, r)
 }
 
-// firstInLine returns the oldest claim of a key and priority, with its run.
+// firstInLine returns the entry that has waited longest in the queue with the given key and priority, and the run to
+// which it belongs.
 func (p *Permits) firstInLine(q *queuerows.Queue, k *queuerows.Key, i int) (c *queuerows.Claim, r *rows.Run, err error) {
 	row, err := p.firstRow(q.LineRow(k.Name, i, k.Lines[i].Head), q.LineRow(k.Name, i, math.MaxUint64))
 	if err != nil {

@@ -14,11 +14,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A run of a workflow with a queue waits as a delayed run does, until its chain has a permit. The chain keeps
-// the permit until its last run ends. The key is the value that an attribute has when the run asks.
+// If a workflow has a queue, each run waits like a delayed run until the queue gives it a permit to start. The permit
+// passes to the run's successors, such as after a continue-as-new, and is released when the last successor ends. The
+// run's queue key is the value that a search attribute has when the run enters the queue.
 
-// Refusal returns an *event.Error if a queue cannot accept a step or child of r: the queue is full, or r or an ancestor
-// has a claim there and could deadlock. r may be nil. Refusal changes nothing.
+// Refusal returns an *event.Error if a queue cannot accept a step or child of r. That is so if the queue is full, or if
+// r or an ancestor is in the same queue and could deadlock. r may be nil. Refusal changes nothing.
 func (p *Permits) Refusal(name []byte, r *rows.Run) error {
 	for range limits.MaxAncestors {
 		if r == nil || r.Status != rows.StatusRunning {
@@ -42,7 +43,8 @@ func (p *Permits) Refusal(name []byte, r *rows.Run) error {
 	return err
 }
 
-// ChainClaim returns the claim of a run's chain, nil if it has none.
+// ChainClaim returns the claim that a run shares with its predecessors and successors, or nil if there is none. A claim
+// is the request of a run or step for a queue's permit to start.
 func (p *Permits) ChainClaim(r *rows.Run) (*queuerows.Claim, error) {
 	if !r.Marked(rows.MarkQueued) {
 		return nil, nil
@@ -50,10 +52,11 @@ func (p *Permits) ChainClaim(r *rows.Run) (*queuerows.Claim, error) {
 	return p.claim(r.First, 0)
 }
 
-// BeginQueued lets a run proceed if its chain has a permit or needs none, and has it wait otherwise.
+// BeginQueued makes a run wait in its workflow's queue. The run proceeds at once if it has inherited a predecessor's
+// permit to start, or if it needs no permit.
 func (p *Permits) BeginQueued(r *rows.Run) error {
 	r.Set(rows.FlagDelayed, true)
-	if r.First != r.Number { // a new chain has no claim
+	if r.First != r.Number { // Only a run with a predecessor can already be in the queue.
 		switch c, err := p.ChainClaim(r); {
 		case err != nil:
 			return err
@@ -88,7 +91,8 @@ func (p *Permits) BeginQueued(r *rows.Run) error {
 	return p.ask(q, r, &queuerows.Claim{Number: r.First, Queue: q.Name, Key: key, Priority: cmp.Or(kept.Priority, queuerows.DefaultPriority)})
 }
 
-// KeyOf returns an attribute's value as a key. Control characters, which rows and commands cannot have, become spaces.
+// KeyOf converts the value of a search attribute to a queue key. Control characters become spaces, because stored keys
+// and commands cannot contain them.
 func KeyOf(v attr.Value) (key []byte) {
 	switch v := v.(type) {
 	case string:
@@ -109,7 +113,7 @@ func KeyOf(v attr.Value) (key []byte) {
 	return key
 }
 
-// ReleaseChain ends the claim of a chain whose last run has ended.
+// ReleaseChain frees r's place in its queue, after r has ended without a successor.
 func (p *Permits) ReleaseChain(r *rows.Run) error {
 	c, err := p.ChainClaim(r)
 	if c == nil || err != nil {
@@ -118,7 +122,8 @@ func (p *Permits) ReleaseChain(r *rows.Run) error {
 	return p.Release(c)
 }
 
-// ResumeClaims lets the claims of a run that was paused wait again.
+// ResumeClaims is called when a paused run is resumed. It puts the run and its steps back among the waiting work of
+// their queues.
 func (p *Permits) ResumeClaims(r *rows.Run) error {
 	claims, err := p.stepClaims(r)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 // maxQueues keeps the list of all queues, and their metrics, small.
 const maxQueues = 1000
 
-// Declared returns a queue, and creates it with the limits of o if there is none. An *event.Error says that
-// there are too many.
+// Declared returns the queue that o names. If the queue does not exist, Declared creates it with the limits of o. It
+// returns an *event.Error if there are too many queues.
 func (p *Permits) Declared(o *runop.Queue) (*queuerows.Queue, error) {
 	if q, err := p.queue(o.Name); q != nil || err != nil {
 		return q, err
@@ -51,7 +51,7 @@ func noQueue(name []byte) error {
 	return event.Errorf(event.CodeNotFound, "there is no queue %s", name)
 }
 
-// SetQueue executes set_queue.
+// SetQueue executes the operation set_queue.
 func (p *Permits) SetQueue(o runop.Queue) ([]byte, error) {
 	q, err := p.Declared(&o)
 	if err != nil {
@@ -76,7 +76,7 @@ func (p *Permits) SetQueue(o runop.Queue) ([]byte, error) {
 	return nil, err
 }
 
-// PauseQueue executes pause_queue.
+// PauseQueue executes the operation pause_queue.
 func (p *Permits) PauseQueue(o runop.PauseQueue) ([]byte, error) {
 	q, err := p.existing(o.Name)
 	if err != nil || q.Paused == o.Paused {
@@ -89,7 +89,7 @@ func (p *Permits) PauseQueue(o runop.PauseQueue) ([]byte, error) {
 	return nil, nil
 }
 
-// DeleteQueue executes delete_queue.
+// DeleteQueue executes the operation delete_queue.
 func (p *Permits) DeleteQueue(o runop.PauseQueue) ([]byte, error) {
 	q, err := p.existing(o.Name)
 	if err != nil {

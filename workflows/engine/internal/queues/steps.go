@@ -15,17 +15,18 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A step asks for a permit with a record, and receives it as an inbox entry. The permit is released when the attempt
-// has a result, a record drops the permit, the worker is lost, or the run ends.
+// A step with a queue needs a permit for each attempt. The worker asks for the permit in a commit, and receives it as
+// an entry in the run's inbox. The permit is released when the attempt has a result, the worker gives the permit up,
+// the worker is lost, or the run ends.
 
-// grantTime is how long a worker may use a grant of a queue with a rate. Grants pile up while no worker is
-// there, and must not all be used at once. A worker rejects an older grant, and the step waits again.
+// grantTime is how long a step's permit to start stays valid in a queue with a rate limit. Permits pile up while no
+// worker is connected, and must not all be used at once. A worker rejects an older permit, and the step waits again.
 const grantTime = time.Second
 
-// AskPermit executes a step's request for a permit. If the queue refuses, the step fails but the advance succeeds.
+// AskPermit adds a step to a queue. If the queue refuses the step, the step fails, but the worker's commit succeeds.
 func (p *Permits) AskPermit(r *rows.Run, c runop.AskPermit, data []byte) error {
 	r.Marks |= rows.MarkNewKinds
-	if err := p.DropPermit(r, c.Seq); err != nil { // A lost attempt may have left a claim.
+	if err := p.DropPermit(r, c.Seq); err != nil { // An interrupted attempt may still be in the queue.
 		return err
 	}
 	var q *queuerows.Queue
@@ -59,8 +60,8 @@ func (p *Permits) deliverGrant(r *rows.Run, c *queuerows.Claim, expires bool) {
 	c.Entry = r.Last
 }
 
-// RejectGrant puts a step back into its queue because the grant reached the worker too late. e is that grant, and must
-// be the inbox entry that was read last.
+// RejectGrant puts a step back into its queue, because its permit to start has reached the worker too late. e is the
+// inbox entry with that permit, and must be the entry that was read last.
 func (p *Permits) RejectGrant(r *rows.Run, e *rows.Entry) error {
 	c, err := p.claim(r.Number, jsonread.NumberOf(e.Data, "seq"))
 	if c == nil || err != nil || c.State != queuerows.ClaimHolds || c.Entry != r.Read {
@@ -72,7 +73,7 @@ func (p *Permits) RejectGrant(r *rows.Run, e *rows.Entry) error {
 	return p.waitAgain(c)
 }
 
-// DropPermit ends a step's claim, if it has one.
+// DropPermit removes a step from its queue, if the step is in one.
 func (p *Permits) DropPermit(r *rows.Run, seq uint64) error {
 	if !r.Marked(rows.MarkNewKinds) || seq == 0 {
 		return nil
@@ -85,8 +86,8 @@ func (p *Permits) DropPermit(r *rows.Run, seq uint64) error {
 	return p.Release(c)
 }
 
-// LosePermits releases the permits of the steps that a lost worker had under way. The next worker uses the
-// grants that are still in the inbox.
+// LosePermits is called when a run's worker is gone. It releases the queue permits of the steps that this worker was
+// executing. The next worker uses the permits that are still in the run's inbox.
 func (p *Permits) LosePermits(r *rows.Run) error {
 	claims, err := p.stepClaims(r)
 	for _, c := range claims {

@@ -15,10 +15,12 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// A record that asks for a permit may give the rest of the step's total timeout in timeout_ms. The claim then gets a
-// timer, which refuses the permit if the step is still waiting. While an attempt runs, the worker enforces the timeout.
+// When a worker adds a step to a queue, it may give the rest of the step's total timeout in timeout_ms. The queue then
+// sets a timer, and refuses the step if it is still waiting when the timer fires. While an attempt runs, the worker
+// enforces the timeout.
 
-// limitClaim sets the timeout timer of a new claim. data is the JSON of the record that asks for the permit.
+// limitClaim sets the timer for the total timeout of a step that enters a queue. The argument data is the JSON of the
+// history event in which the worker has queued the step.
 func (p *Permits) limitClaim(c *queuerows.Claim, data []byte) {
 	if p.tx.Feature() < feature.PermitTimeouts {
 		return
@@ -29,7 +31,7 @@ func (p *Permits) limitClaim(c *queuerows.Claim, data []byte) {
 	}
 }
 
-// ClaimTimerFired handles the total timeout of a step. If the step has no permit yet, the permit is refused.
+// ClaimTimerFired handles the total timeout of a step. If the step is still waiting in its queue, the queue refuses it.
 func (p *Permits) ClaimTimerFired(r *rows.Run, number, seq uint64) error {
 	c, err := p.claim(number, seq)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runtimers"
 )
 
-// wake makes sure that a timer checks a queue or a key no later than due. An extra timer does no harm, so only an
-// erasure cancels these timers.
+// wake makes sure that a timer checks a queue or a key no later than the given time. An extra timer does no harm, so
+// only an erasure cancels these timers.
 func (p *Permits) wake(of *queuerows.Pace, due int64, kind byte, q *queuerows.Queue, key []byte) {
 	if of.Timer == 0 || uint64(due) < of.Timer {
 		of.Timer = uint64(due)
@@ -25,7 +25,7 @@ func parseQueueTimer(payload []byte) (queue, key []byte, _ error) {
 	return queue, key, b.Done(rows.ErrCorrupt, "timer of a queue")
 }
 
-// Woken handles a fired timer of a queue or a key, so that waiting claims can get their permits.
+// Woken handles a fired timer of a queue or a key, so that waiting runs and steps can start.
 func (p *Permits) Woken(kind byte, payload []byte) error {
 	name, key, err := parseQueueTimer(payload)
 	if err != nil {

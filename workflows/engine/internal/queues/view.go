@@ -123,7 +123,8 @@ func someKeys(q *queuerows.Queue, v *core.View) (names []string, _ error) {
 	return slices.Compact(names), nil
 }
 
-// PermitsOfRun returns the permits that a run and its steps have or wait for.
+// PermitsOfRun returns the permits that a run and its steps have or wait for. A permit is a queue's permission to
+// start.
 func PermitsOfRun(v *core.View, number uint64, now int64) (list []workflows.Permit, _ error) {
 	r, err := rows.ViewRun(v, number)
 	if err != nil {
@@ -143,7 +144,8 @@ func PermitsOfRun(v *core.View, number uint64, now int64) (list []workflows.Perm
 	return list, err
 }
 
-// ViewClaims returns the claims of a run and of its steps.
+// ViewClaims returns the claims of a run and of its steps. A claim is the request of a run or step for a queue's permit
+// to start.
 func ViewClaims(v *core.View, r *rows.Run) (list []*queuerows.Claim, _ error) {
 	if r.Status != rows.StatusRunning || !r.Marked(rows.MarkQueued|rows.MarkNewKinds) {
 		return nil, nil
@@ -165,7 +167,7 @@ func ViewClaims(v *core.View, r *rows.Run) (list []*queuerows.Claim, _ error) {
 	return list, nil
 }
 
-// whyWaiting explains why a claim has no permit. It returns "" if the claim holds a permit.
+// whyWaiting explains why a run or step is waiting in its queue. It returns "" if the queue has let the work start.
 func whyWaiting(c *queuerows.Claim, v *core.View, now int64) (string, error) {
 	if c.State == queuerows.ClaimHolds {
 		return "", nil

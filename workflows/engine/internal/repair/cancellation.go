@@ -18,14 +18,14 @@ import (
 
 // cancellation reads a history, and finds out whether a cancel made the code do more than stop.
 type cancellation struct {
-	before  event.Revision // the last event before the cancel; 0: there is no cancel
+	before  event.Revision // the last event before the cancel, or 0 if there is no cancel
 	time    time.Time
 	asked   uint64          // the highest sequence number before the cancel
-	exact   bool            // true if asked includes the steps that were running
+	exact   bool            // true if the field asked includes the steps that were running
 	cleanup map[uint64]bool // operations that began after the cancel and were not canceled
 }
 
-// add processes the next event. last is the revision of the previous event that a replay reads.
+// add processes the next event. The argument last is the revision of the previous event that a replay reads.
 func (c *cancellation) add(last event.Revision, e *event.Event) {
 	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
 	if kind == workflows.KindCancelRequested && c.before == 0 {
@@ -60,12 +60,14 @@ func (c *cancellation) addOperation(seq uint64) {
 
 // onlyStopped reports whether a canceled run has ended without any cleanup.
 func (c *cancellation) onlyStopped(r *rows.Run) bool {
-	// A run with counted ids may have been cut off in a step that its history does not name.
+	// Without MarkHashed, a history does not list running steps. So such a run may have been stopped in a cleanup step
+	// that its history does not show.
 	known := r.Status == rows.StatusCanceled || r.Status != rows.StatusRunning && r.Marked(rows.MarkHashed)
 	return known && c.before != 0 && len(c.cleanup) == 0
 }
 
-// takeBack removes the cancel from the open work, with the timers and waits that followed it.
+// takeBack plans the retry as if the run had not been canceled. It removes the cancel from the work that the new run
+// takes over, together with the timers and waits that followed the cancel.
 func (c *cancellation) takeBack(open *openWork) {
 	open.canceling = false
 	open.later = slices.DeleteFunc(open.later, func(e rows.Entry) bool { return string(e.Kind) == workflows.KindCancelRequested })

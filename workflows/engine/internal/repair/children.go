@@ -14,7 +14,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// continueChild plans how to continue a child that was open at the cut, or whose failure the retry forgets.
+// continueChild plans what happens to a child when its parent is retried. The child was either unfinished at the point
+// from which the parent continues, or has a failure that the retry discards.
 func (p *planner) continueChild(parent *rows.Run, open *openWork, o *operation) (runop.KeptWork, error) {
 	child, err := p.childOf(parent, o)
 	if err != nil {
@@ -132,7 +133,7 @@ func (p *planner) decideChild(parent *rows.Run, open *openWork, o *operation, wh
 	return runop.KeptWork{}
 }
 
-// childOf returns the latest run of a child, or nil if the child is forgotten or its start was refused.
+// childOf returns the latest run of a child, or nil if the child has been deleted or its start was refused.
 func (p *planner) childOf(parent *rows.Run, o *operation) (*rows.Run, error) {
 	id := []byte(o.name)
 	older := p.v.Scan(rows.Table, rows.TextKey(rows.KindOlder, id, 0), rows.TextEnd(rows.KindOlder, id), true)
@@ -162,7 +163,8 @@ func (p *planner) childOf(parent *rows.Run, o *operation) (*rows.Run, error) {
 	}
 }
 
-// checkStillWanted refuses the retry of r if an ancestor does its work again. child is r or one of its ancestors.
+// checkStillWanted refuses the retry of r if an ancestor repeats r's work. The function calls itself for each ancestor,
+// so the argument child is r or one of r's ancestors.
 func (p *planner) checkStillWanted(r, child *rows.Run) error {
 	var parent *rows.Run
 	for number := child.Parent; number != 0; number = parent.Next {
@@ -188,7 +190,8 @@ func (p *planner) checkStillWanted(r, child *rows.Run) error {
 	return p.checkStillWanted(r, parent)
 }
 
-// checkIDNotReused adds a risk if an ancestor of r has not succeeded, and its id has been started again.
+// checkIDNotReused warns in the plan that r's work may already be done. It does so if the ancestor has not succeeded,
+// and a later run has taken the ancestor's id.
 func (p *planner) checkIDNotReused(r, ancestor *rows.Run) error {
 	if ancestor.Next != 0 || ancestor.Status == rows.StatusCompleted {
 		return nil
@@ -200,7 +203,8 @@ func (p *planner) checkIDNotReused(r, ancestor *rows.Run) error {
 	return err
 }
 
-// checkNotCutOff refuses the retry of r if parent was reset to before the start of child.
+// checkNotCutOff refuses the retry of r if the given parent was reset to a point before it started the given child.
+// That child is r or one of r's ancestors.
 func (p *planner) checkNotCutOff(r, child, parent *rows.Run) error {
 	if parent.Number == child.Parent {
 		return nil

@@ -16,21 +16,23 @@ import (
 // A history does not say whether the work after a failure was a fallback, a refund or only a cleanup. So the user must
 // decide whether that work may run again.
 
-// confirm adds a risk unless Retry.Repeat names the work. The work is undecided until the user accepts the risk.
+// confirm asks the user to confirm that some work may run again, unless Retry.Repeat already names the work. It adds a
+// risk to the plan, and lists the work in Plan.Undecided until the user accepts that risk.
 func (p *planner) confirm(kind workflows.Risks, r *rows.Run, name, why string) {
 	if !slices.Contains(p.ask.Repeat, name) && p.need(kind, r, "%s", why) != nil {
 		p.mustName(name, why)
 	}
 }
 
-// mustName lists work as undecided unless Retry.Repeat names it.
+// mustName adds work to Plan.Undecided, unless the user has allowed its repeat by naming it in Retry.Repeat.
 func (p *planner) mustName(name, why string) {
 	if !slices.Contains(p.ask.Repeat, name) {
 		p.plan.Undecided = append(p.plan.Undecided, Undecided{Name: name, Why: why, RepeatOnly: true})
 	}
 }
 
-// noteFallback notes a parent that may have replaced the work of a child that did not complete.
+// noteFallback sets p.wentOn if a parent has continued although its child did not complete. The parent may then have
+// done the child's work in another way.
 func (p *planner) noteFallback(child, parent *rows.Run) error {
 	if p.wentOn != nil || child.Status == rows.StatusRunning || child.Status == rows.StatusCompleted || child.Status == rows.StatusContinued {
 		return nil
@@ -63,7 +65,8 @@ type cleanup struct {
 	asked uint64          // the cleanup steps have sequence numbers above this one
 }
 
-// leaveOut removes the steps from the open work. The code asks for them again later, under other numbers.
+// leaveOut removes the cleanup steps from the work that the retried run takes over. The workflow's code asks for these
+// steps again later, under other sequence numbers.
 func (c *cleanup) leaveOut(open *openWork) {
 	if len(c.steps) == 0 {
 		return
@@ -72,8 +75,9 @@ func (c *cleanup) leaveOut(open *openWork) {
 	open.later = slices.DeleteFunc(open.later, func(e rows.Entry) bool { return jsonread.NumberOf(e.Data, "seq") > c.asked })
 }
 
-// chooseOrCutCleanup first tries choose. If that finds no cut, it cuts the history before the cleanup steps, and the
-// user must confirm that these steps may run again.
+// chooseOrCutCleanup returns the failures that a retry discards, and the last revision that it keeps. It first tries
+// planner.choose. If that finds no revision, the retry also discards the cleanup steps that followed the failure. The
+// user must then confirm that these steps may run again.
 func (p *planner) chooseOrCutCleanup(r *rows.Run, n *ending, step string) (causes []failedWork, cut event.Revision, err error) {
 	causes, cut = p.choose(r, n, step)
 	doubtful, _ := n.causes(step)
@@ -83,7 +87,8 @@ func (p *planner) chooseOrCutCleanup(r *rows.Run, n *ending, step string) (cause
 	last := doubtful[len(doubtful)-1]
 	n.cleanup, err = p.cleanupAfter(r, &last)
 	unnamed := func(name string) bool { return !slices.Contains(p.ask.Repeat, name) }
-	// A child may start again instead, and a worker may find that the steps belong to another branch.
+	// The user may not have to confirm the steps. A child can start from the beginning instead, and a worker that has
+	// not answered yet may find that the steps belong to another branch of the code.
 	hasOtherWay := string(r.ID) != p.ask.Run || p.verdicts[r.Number].unheard
 	if err != nil || len(n.cleanup.steps) == 0 || hasOtherWay && slices.ContainsFunc(n.cleanup.steps, unnamed) {
 		return nil, 0, err

@@ -14,22 +14,22 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/jsonread"
 )
 
-// ending reads a history, and finds the failures that a retry can forget. It also finds the cut, which is the last
-// event that the retry keeps. The cut removes the code's reaction to the failure: canceling other operations, setting
-// attributes, and ending the run.
+// ending reads a history, and finds the failures that a retry can forget, so that the failed work runs again. It also
+// finds the cut, which is the last event that the retry keeps. The cut removes the code's reaction to the failure:
+// canceling other operations, setting attributes, and ending the run.
 //
 //	step.failed 2  step.completed 3  │  [timer.canceled 1]  step.completed 4  [failed]
 //	forgotten      kept             cut                     delivered again
 type ending struct {
 	failures  []failedWork            // the failures that still count, oldest first
-	quiet     int                     // failures[quiet:] have no new work after them
-	forgotten map[event.Revision]bool // the failures that retries have forgotten
+	quiet     int                     // the index in failures from which on no new work has followed
+	forgotten map[event.Revision]bool // the failures that retries have discarded
 	canceled  map[uint64]bool         // children that the code has asked to end
 	names     map[uint64]string       // names of requests, children and queued steps, by sequence number
-	cuts      []event.Revision        // possible cuts: the event before each reaction
+	cuts      []event.Revision        // where a retry may continue: the event before each reaction to a failure
 
 	last, input event.Revision // the last event that a replay reads, and the last input
-	work        event.Revision // the last event that no cut may leave out
+	work        event.Revision // the last event that a retry must keep
 	answer      event.Revision // the event that answers an update in the current call of the code
 	highest     uint64         // the highest sequence number in the history so far
 	more        string         // the last new work that followed a failure
@@ -44,16 +44,17 @@ type ending struct {
 	uncanceled bool // true if the retry undoes the cancel
 }
 
-// failedWork is the last attempt at an operation.
+// failedWork describes the last, failed attempt of a step, request or other operation.
 type failedWork struct {
 	revision        event.Revision
-	time            time.Time // the time of the failure; zero if asked is exact
+	time            time.Time // the time of the failure; zero if the field asked is exact
 	kind, name, err string
 	seq             uint64
 	asked           uint64 // how many operations the code had asked for, at least
 }
 
-// ofStep reports whether a step's attempt has failed. Older workers can forget only this kind of failure.
+// ofStep reports whether a step's attempt has failed. Older workers can ignore only this kind of failure when they
+// replay a retried run.
 func (f *failedWork) ofStep() bool {
 	return f.kind == workflows.KindStepFailed || f.kind == workflows.KindStepResolved || f.kind == workflows.KindWorkerLost
 }
@@ -152,7 +153,8 @@ func (n *ending) addOperation(revision event.Revision, kind string, e *event.Eve
 	return r
 }
 
-// follow records that new work came after each failure for which after returns true, and so after all earlier failures.
+// follow records that the code has started new work after some failures. The callback reports whether the work came
+// after a given failure. If so, the work also came after all earlier failures.
 func (n *ending) follow(what string, after func(*failedWork) bool) {
 	for i := n.quiet; i < len(n.failures); i++ {
 		if f := &n.failures[i]; after(f) {
@@ -173,7 +175,8 @@ func (n *ending) remove(gone func(failedWork) bool) {
 	n.failures = slices.DeleteFunc(n.failures, gone)
 }
 
-// cutAfter returns the event before the first reaction that follows a revision; 0: there is none.
+// cutAfter returns the last event that a retry keeps if it must keep the given revision. This is the event before the
+// code's next reaction, such as ending the run. The result is 0 if no reaction follows.
 func (n *ending) cutAfter(revision event.Revision) event.Revision {
 	if i, _ := slices.BinarySearch(n.cuts, revision); i < len(n.cuts) {
 		return n.cuts[i]
@@ -181,11 +184,12 @@ func (n *ending) cutAfter(revision event.Revision) event.Revision {
 	return 0
 }
 
-// causes returns the failures that may have ended the run. If step is not empty, it considers only that step. A failure
-// is doubtful if new work followed it, because only the code knows whether that work was a reaction.
+// causes returns the failures that may have ended the run. If a step name is given, it considers only that step. A
+// failure is doubtful if new work followed it, because only the code knows whether that work was a reaction to the
+// failure.
 func (n *ending) causes(step string) (doubtful, sure []failedWork) {
 	lost := n.err == workflows.ErrorWorkerLost || n.err == workflows.ErrorUnknown
-	// The code may have wrapped the error in one of its own.
+	// The workflow's code may have wrapped the failure's error in another error, so the error types need not match.
 	passedOn := lost || slices.ContainsFunc(n.failures, func(f failedWork) bool { return f.err == n.err })
 	for i, f := range n.failures {
 		switch {
@@ -224,7 +228,8 @@ func isFailure(kind string, r *history.Record, data []byte) bool {
 	return kind == workflows.KindRequestExpired || kind == workflows.KindChildFailed || kind == workflows.KindSendFailed
 }
 
-// notRetried says why no failure of a run can be forgotten. more is the work that followed one.
+// notRetried returns the error that explains why a run cannot be retried. The argument more describes the work that the
+// run did after its failure, if any.
 func notRetried(run, step, more string) error {
 	switch {
 	case more != "":

@@ -14,7 +14,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// oldFailures serves retries below feature.RetryContinues; ending.go serves the others.
+// oldFailures plans the retry of a run while the feature level is below feature.RetryContinues. ending.go does that at
+// higher levels.
 //
 // It reads the history of a failed run, and finds the step failures after which the code started no new work. A retry
 // can forget these failures. A replay without them reaches the same operations, so the recorded results stay valid.
@@ -23,10 +24,10 @@ import (
 //	                  forgotten      asked for before   the last call: is made again
 type oldFailures struct {
 	list  []failedStep
-	holds event.Revision // the last event before the records of the last call
+	holds event.Revision // the last event before the output of the code's last call
 	asked uint64         // the highest number of an operation so far
-	calls []request      // the records since the last input
-	more  string         // what the code did after the last failure that is not in list
+	calls []request      // what the code has asked for since its last input
+	more  string         // what the code did after the last failure that is not in the field list
 	err   string         // the type of the run's error
 }
 
@@ -39,7 +40,7 @@ type failedStep struct {
 	canceled bool
 }
 
-// request is a record that the code asked for.
+// request is a history event in which the workflow's code has asked for something, such as a timer.
 type request struct {
 	kind string
 	seq  uint64
@@ -48,7 +49,7 @@ type request struct {
 func (f *oldFailures) add(revision event.Revision, e *event.Event) error {
 	kind := strings.TrimPrefix(e.Type, workflows.HistoryPrefix)
 	var r history.Record
-	if kind != workflows.KindAttributesSet { // The member names of that event come from the user.
+	if kind != workflows.KindAttributesSet { // The JSON field names of that event come from the user.
 		r = history.ReadRecord(e.Data)
 	}
 	switch kind {
@@ -83,7 +84,7 @@ func (f *oldFailures) add(revision event.Revision, e *event.Event) error {
 	return nil
 }
 
-// seen processes the result of an operation. If the code started the operation after a failure, a retry cannot forget
+// seen processes the result of an operation. If the code started the operation after a failure, a retry cannot discard
 // that failure.
 func (f *oldFailures) seen(kind string, r *history.Record) {
 	f.asked = max(f.asked, r.Seq, r.Asked)
@@ -96,8 +97,9 @@ func (f *oldFailures) seen(kind string, r *history.Record) {
 	f.drop(func(l failedStep) bool { return r.Seq > l.asked }, request{kind, r.Seq}, r.Name)
 }
 
-// judge processes the records of one call of the code, and drops the failures that they react to. The last call may
-// cancel operations without that effect, because the retry asks for them again.
+// judge processes the history events that one call of the workflow's code has produced. If an event reacts to a
+// failure, a retry cannot discard that failure, so judge removes it from f.list. Cancels in the run's last call do not
+// count as reactions, because the retried run asks for the canceled operations again.
 func (f *oldFailures) judge(last bool) {
 	for _, c := range f.calls {
 		f.asked = max(f.asked, c.seq)
@@ -132,7 +134,8 @@ func (f *oldFailures) drop(over func(failedStep) bool, by request, name string) 
 	}
 }
 
-// again returns the failures that the retry forgets. If step is not empty, it considers only that step.
+// again returns the revisions of the failures that the retry discards, so that these steps run again. If a step name is
+// given, it considers only that step.
 func (f *oldFailures) again(run, step string) ([]event.Revision, error) {
 	lost := f.err == workflows.ErrorWorkerLost || f.err == workflows.ErrorUnknown
 	var found []event.Revision
@@ -153,7 +156,8 @@ func (f *oldFailures) again(run, step string) ([]event.Revision, error) {
 	return nil, notRetried(run, step, f.more)
 }
 
-// RetryInfo holds the data for retrying a failed run by a reset that forgets failures.
+// RetryInfo holds the data for retrying a failed run. The retry is a reset after which replays ignore the listed
+// failures.
 type RetryInfo struct {
 	ResetInfo
 	Revision event.Revision // the last revision that the retry keeps
@@ -192,7 +196,8 @@ func RetryInfoOf(v *core.View, id string, number uint64, step string) (RetryInfo
 	return info, err
 }
 
-// planRestart plans a retry in a cluster that cannot continue open work yet.
+// planRestart plans a retry while the feature level is below feature.RetryContinues. All unfinished work then starts
+// again, instead of continuing.
 func (p *planner) planRestart(r *rows.Run) error {
 	if len(p.ask.Repeat)+len(p.ask.Results) > 0 {
 		return event.Errorf(event.CodeCheckFailed, "repeat and results need feature level %d: upgrade all nodes first", feature.RetryContinues)

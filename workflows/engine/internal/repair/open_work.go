@@ -28,7 +28,7 @@ const (
 	sortSpawn   = "spawned run"
 )
 
-// openings has the sort of operation that each kind of record opens.
+// openings maps each kind of history event that begins an operation to the sort of that operation.
 var openings = map[string]string{
 	workflows.KindStepStarted: sortStep, workflows.KindPermitAsked: sortStep, workflows.KindTimerSet: sortTimer,
 	workflows.KindRequestSent: sortRequest, workflows.KindEventAwaited: sortWait, workflows.KindChildStarted: sortChild,
@@ -47,25 +47,26 @@ var outcomes = map[string]bool{
 type operation struct {
 	seq        uint64
 	sort, name string
-	// These fields describe the record that opened the operation. A retry keeps them, and a reset sets position to 0.
+	// These fields describe the history event that began the operation. A retry keeps them, and a reset sets the
+	// position to 0.
 	data     []byte
 	position event.Position
 	time     time.Time
 
-	closed   bool   // the operation ended before the cut
-	settled  bool   // the operation ended after the cut
-	failed   bool   // the operation has a failure that the retry forgets
+	closed   bool   // the operation ended in the part of the history that is kept
+	settled  bool   // the operation ended in the part that is discarded
+	failed   bool   // the operation has a failure that the retry discards
 	err      string // the error type of that failure
 	once     bool   // the step runs at most once
 	running  bool   // the attempt of an at-most-once step has begun
 	unknown  bool   // that attempt may have taken effect
-	canceled bool   // the child was canceled before the cut
-	givenUp  bool   // the child was canceled after the cut
+	canceled bool   // the child was canceled in the kept part of the history
+	givenUp  bool   // the child was canceled in the discarded part
 
 	succeeded bool
 	refused   bool           // a child that could not be started
 	cancelAt  event.Position // where the code first asked a child to end
-	run       uint64         // the number of a spawned run
+	run       uint64         // the number of the independent run that the operation started
 }
 
 func (o *operation) String() string { return o.sort + " " + o.name }
@@ -73,15 +74,17 @@ func (o *operation) String() string { return o.sort + " " + o.name }
 // takesEffect reports whether the operation may change something outside its run.
 func (o *operation) takesEffect() bool { return o.sort != sortTimer && o.sort != sortWait }
 
-// openWork reads a history, and finds the state of its operations at a cut.
+// openWork reads a history, and finds the state of its steps and other operations at the cut. The cut is the last
+// history event that a retry or reset keeps.
 type openWork struct {
 	cut       event.Revision
 	forgotten map[event.Revision]bool
 	ops       map[uint64]*operation
-	later     []rows.Entry // outcomes, updates and a cancel after the cut
+	later     []rows.Entry // the results, updates and cancel that came after the revision cut
 	canceling bool
-	continues uint64 // the number of the previous run in the chain
-	// attributes has all values at the cut. changed has these values only for the attributes that were set later.
+	continues uint64 // the number of the run that has continued as this run
+	// The map attributes has the values of all search attributes at the last event that is kept. The map changed has
+	// the same values, but only for the attributes that were set again later.
 	attributes, changed map[string][]byte
 }
 
@@ -97,12 +100,13 @@ func (w *openWork) sorted() []*operation {
 	return slices.SortedFunc(maps.Values(w.ops), func(a, b *operation) int { return cmp.Compare(a.seq, b.seq) })
 }
 
-// open returns the operations that had not ended at the cut, in order.
+// open returns the operations that had not ended at the cut, in order. The cut is the last history event that a retry
+// or reset keeps.
 func (w *openWork) open() []*operation {
 	return slices.DeleteFunc(w.sorted(), func(o *operation) bool { return o.closed })
 }
 
-// forgets reports whether the retry forgets a child's failure with this type of error.
+// forgets reports whether the retry discards a child's failure with this type of error.
 func (w *openWork) forgets(errorType string) bool {
 	for _, o := range w.ops {
 		if o.sort == sortChild && o.failed && o.err == errorType {
@@ -183,7 +187,7 @@ func (w *openWork) addOpening(at *log.Record, kind string, data []byte) {
 
 func (w *openWork) addOutcome(at *log.Record, kind string, data []byte) {
 	r := history.ReadRecord(data)
-	o := w.operation(sortStep, data) // Only a step can have an outcome without an opening record.
+	o := w.operation(sortStep, data) // Only a step can have a result without an earlier event that begins it.
 	if kind == workflows.KindStepResolved && r.Seq == 0 {
 		delete(w.ops, 0)
 		if i := slices.IndexFunc(w.open(), func(o *operation) bool { return o.sort == sortStep && o.name == r.Name }); i >= 0 {
@@ -250,7 +254,8 @@ func (w *openWork) setAttributes(data []byte, kept bool) {
 	})
 }
 
-// restored returns ResetRun.attributes: the values at the cut of all attributes that changed later.
+// restored returns ResetRun.attributes: the values at the cut of all attributes that changed later. The cut is the last
+// history event that a retry or reset keeps.
 func (w *openWork) restored() []byte {
 	if len(w.changed) == 0 {
 		return nil

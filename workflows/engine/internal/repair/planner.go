@@ -22,20 +22,22 @@ import (
 type Plan struct {
 	// Repeats describes the work that is done again, for people.
 	Repeats []string
-	// Undecided lists work for which the user must choose between a repeat and a result before the retry.
+	// Undecided lists work that may already have taken effect. Before the retry, the user must either allow a repeat of
+	// this work or supply its result.
 	Undecided []Undecided
-	// Warnings describes problems that the repair cannot prevent.
+	// Warnings describes problems that the retry or reset cannot prevent.
 	Warnings []string
-	// Risks lists all risks of the plan. Unaccepted lists the risks that the user has not accepted.
+	// Risks lists all ways in which the plan could do harm, such as by repeating work. Unaccepted lists the risks that
+	// the user has not accepted.
 	Risks, Unaccepted []workflows.Risk
 
 	Op      *runop.Reset
-	Refusal error // set if an unaccepted risk forbids the repair
+	Refusal error // set if an unaccepted risk forbids the retry or reset
 }
 
 // Undecided is a step or a child that may have taken effect.
 type Undecided struct {
-	Name string // RUN#SEQ
+	Name string // the run id and the operation's sequence number, as RUN#SEQ
 	Why  string
 	// RepeatOnly is true if the user cannot supply a result for the work. Name is then a step's name or a run's id.
 	RepeatOnly bool
@@ -50,7 +52,8 @@ type Retry struct {
 	Results    map[string]string
 	// Preview is true if the plan is only displayed. The planner then skips the search for awaited events.
 	Preview bool
-	// Accept has the risks that the person takes. With Strict, any other risk refuses the retry.
+	// Accept holds the kinds of risk that the user accepts, such as repeated work. If Strict is true, the retry is
+	// refused if it has any other risk.
 	Accept workflows.Risks
 	Strict bool
 }
@@ -81,30 +84,30 @@ func PlanRetry(ctx context.Context, view func() *core.View, query Query, ask Ret
 	}
 }
 
-// trial asks a worker to replay a run and find out which failures can be forgotten; see replayrules.TrialQuery.
+// trial asks a worker to replay a run and find out which failures a retry can discard; see replayrules.TrialQuery.
 type trial struct {
 	id     string
 	number uint64
 	input  []byte
 }
 
-// verdict is the answer to a trial.
+// verdict is a worker's answer to the question which failures of a run a retry can discard.
 type verdict struct {
-	fit     uint64 // how many of the last doubtful failures can be forgotten
+	fit     uint64 // how many of the failures in question can be discarded, counted from the last
 	unheard bool   // no worker has answered
 }
 
-// planner makes a Plan from one view.
+// planner plans a retry or reset from one consistent view of the state.
 type planner struct {
 	v        *core.View
 	ask      Retry
-	verdicts map[uint64]verdict // the answers to trials, by run number
-	trials   []trial            // trials that are still needed; after them, planning starts again
+	verdicts map[uint64]verdict // the results of workers' trial replays, by run number
+	trials   []trial            // replays that workers must still try; planning then starts again
 	counts   map[string]int     // how often each line of plan.Repeats occurs
 	resolved []string           // the names in ask.Results that the plan uses
 	depth    int
 	older    bool      // the run's id has had later runs
-	wentOn   *rows.Run // an ancestor that has gone on without the run; nil: none
+	wentOn   *rows.Run // an ancestor that has continued without the run, or nil
 	plan     Plan
 }
 
@@ -170,7 +173,7 @@ func PlanReset(v *core.View, ask Reset) (Plan, error) {
 	return p.done(), nil
 }
 
-// planReset plans a reset. It also plans a retry below feature.RetryContinues, which is a reset that forgets failures.
+// planReset plans a reset. It also plans a retry below feature.RetryContinues, which is a reset that discards failures.
 func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bool, failures []uint64) error {
 	n, err := p.ending(r, revision)
 	if err != nil {
@@ -210,7 +213,8 @@ func (p *planner) planReset(r *rows.Run, revision event.Revision, dropSignals bo
 	return p.checkRisks(r, o, open, nil)
 }
 
-// ending reads a history up to the revision through, or to its end if through is 0.
+// ending analyzes the failures in a run's history up to the given revision, or in the whole history if that revision is
+// 0.
 func (p *planner) ending(r *rows.Run, through event.Revision) (*ending, error) {
 	n := &ending{forgotten: map[event.Revision]bool{}, canceled: map[uint64]bool{}, names: map[uint64]string{}}
 	return n, history.EachEvent(p.v, r, func(at event.Revision, e *event.Event) error {
@@ -221,7 +225,8 @@ func (p *planner) ending(r *rows.Run, through event.Revision) (*ending, error) {
 	})
 }
 
-// cut returns the reset of a run to a revision, and the work that is open there.
+// cut builds the operation that resets a run to a revision. It also returns the work that was unfinished at that
+// revision.
 func (p *planner) cut(r *rows.Run, revision event.Revision, dropSignals bool, forgotten map[event.Revision]bool) (*runop.Reset, *openWork, error) {
 	info, err := ResetInfoOf(p.v, string(r.ID), r.Number, revision, dropSignals)
 	if err != nil {

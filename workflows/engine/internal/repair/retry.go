@@ -122,12 +122,12 @@ func (p *planner) checkRetry(r *rows.Run) error {
 	return p.checkStillWanted(r, r)
 }
 
-// choose returns the failures that a retry forgets, and the revision at which it cuts the history. cut is 0 if there is
-// no suitable revision.
+// choose returns the failures that a retry discards, and the last revision of the history that the retry keeps. That
+// revision is 0 if no revision is suitable.
 func (p *planner) choose(r *rows.Run, n *ending, step string) (causes []failedWork, cut event.Revision) {
 	doubtful, sure := n.causes(step)
 	if steps := slices.DeleteFunc(slices.Clone(sure), func(f failedWork) bool { return !f.ofStep() }); len(steps) > 0 && !r.Marked(rows.MarkHashed) {
-		sure = steps // Older workers can forget only step failures. Another retry must handle the rest.
+		sure = steps // Older workers can ignore only step failures. Another retry must handle the rest.
 	}
 	if len(doubtful) > 0 && !n.compensated {
 		others := append(n.canceledBy(doubtful[0].revision), sure...)
@@ -148,7 +148,7 @@ func (p *planner) choose(r *rows.Run, n *ending, step string) (causes []failedWo
 	return append(sure, n.canceledBy(sure[0].revision)...), n.cutAfter(sure[0].revision)
 }
 
-// revisions returns the sorted revisions of the failures up to cut.
+// revisions returns the sorted revisions of the failures up to the given revision.
 func revisions(failures []failedWork, cut event.Revision) (list []uint64) {
 	for _, f := range failures {
 		if f.revision <= cut {
@@ -159,7 +159,8 @@ func revisions(failures []failedWork, cut event.Revision) (list []uint64) {
 	return list
 }
 
-// continueRun plans the run that continues r from cut, and that forgets the failures in causes.
+// continueRun plans the new run that retries r. The new run keeps r's history up to the given revision, and ignores the
+// given failures.
 func (p *planner) continueRun(r *rows.Run, n *ending, causes []failedWork, cut event.Revision) (*runop.Reset, error) {
 	plan := new(runop.RetryPlan)
 	for _, f := range causes {
@@ -208,8 +209,8 @@ func (p *planner) continueRun(r *rows.Run, n *ending, causes []failedWork, cut e
 	return o, p.checkRisks(r, o, open, n.cleanup.steps)
 }
 
-// continueOperation gives an open operation its outcome, or returns how to continue it. If it does neither, the
-// operation starts again when the code asks for it.
+// continueOperation plans what a retry does with an unfinished operation. It either gives the operation its outcome, or
+// returns how to continue it. If it does neither, the operation starts again when the workflow's code asks for it.
 func (p *planner) continueOperation(r *rows.Run, open *openWork, o *operation) (runop.KeptWork, error) {
 	switch {
 	case o.settled && o.sort == sortWait:
@@ -283,7 +284,7 @@ func (p *planner) hasResult(r *rows.Run, o *operation) bool {
 	return exact || named
 }
 
-// names reports whether the person has named the work, to have it run again.
+// names reports whether the user has listed the operation in Retry.Repeat, to have it run again.
 func (p *planner) names(r *rows.Run, o *operation) bool {
 	return p.repeatsByName(fmt.Sprintf("%s#%d", r.ID, o.seq), o) || p.repeatsByName(o.name, o)
 }
@@ -292,7 +293,8 @@ func (p *planner) repeatsByName(name string, o *operation) bool {
 	return slices.Contains(p.ask.Repeat, name) || name == p.ask.Step && o.failed && p.depth == 0
 }
 
-// continueWait searches for the awaited event now, so that the new run gets events and timers in time order.
+// continueWait plans the retry for a run's unfinished wait for an event. It searches the journal for that event now, so
+// that the new run gets events and timers in time order.
 func (p *planner) continueWait(r *rows.Run, open *openWork, o *operation) (runop.KeptWork, error) {
 	a := waits.Awaited{Filter: jsonread.Member(o.data, "filter").Raw, Match: jsonread.Member(o.data, "match").Raw, Prefix: []byte(jsonread.TextIn(o.data, "stream_prefix"))}
 	typ := jsonread.TextIn(o.data, "type")
@@ -315,9 +317,11 @@ func (p *planner) continueWait(r *rows.Run, open *openWork, o *operation) (runop
 	return runop.KeptWork{Mode: runop.KeptWait, Value: after}, nil
 }
 
-// warnOfWaits warns that the run's other branches may have missed events since the failure; see ../waits/retry.go.
+// warnOfWaits warns that the other concurrent branches of the run's code may have missed events since the failure; see
+// ../waits/retry.go.
 func (p *planner) warnOfWaits(r *rows.Run, n *ending, open *openWork) {
-	unrecorded := uint64(len(open.ops)) < n.cancel.asked // The history has only the id of a running step.
+	// A step that was still running has no event of its own. The history has only its id.
+	unrecorded := uint64(len(open.ops)) < n.cancel.asked
 	other := slices.ContainsFunc(open.open(), func(o *operation) bool {
 		return !o.failed && (len(n.cleanup.steps) == 0 || o.seq <= n.cleanup.asked)
 	})

@@ -19,10 +19,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// This file checks the finished plan of each run, independently of the planner. Every event that the plan cuts off or
-// forgets must be carried over, be harmless, or be reported as a risk.
+// This file checks the finished plan of a retry or reset, independently of the planner. Every history event that the
+// plan discards must be passed to the new run, be harmless, or be reported to the user as a risk.
 
-// harmless has the kinds of events that say nothing about the world outside, or that the code makes again.
+// harmless holds the kinds of history events that a retry or reset may discard without risk. They say nothing about the
+// outside world, or the workflow's code produces them again.
 var harmless = map[string]bool{
 	workflows.KindStarted: true, workflows.KindCalled: true, workflows.KindIDsRecorded: true, workflows.KindInputChanged: true,
 	workflows.KindVersionMarked: true, workflows.KindAttributesSet: true, workflows.KindMoved: true, workflows.KindReset: true,
@@ -33,16 +34,18 @@ var harmless = map[string]bool{
 	workflows.KindStepHeartbeat: true, workflows.KindChildCanceled: true, workflows.KindUnhandled: true,
 	workflows.KindCompleted: true, workflows.KindFailed: true, workflows.KindCanceled: true, workflows.KindContinued: true, workflows.KindTimedOut: true,
 
-	// Every plan carries the signals, unless a person drops them.
+	// Every retry or reset passes the signals to the new run, unless the user drops them.
 	workflows.KindSignal: true,
-	// checkDecisions judges these by the run's rows, which also know a cancel that the code has not seen.
+	// checkDecisions checks cancels and terminations. It reads the run's rows, which also show a cancel that the code
+	// has not seen.
 	workflows.KindCancelRequested: true, workflows.KindTerminated: true,
 }
 
 // maxRisks bounds the risks of one kind in a plan.
 const maxRisks = 50
 
-// risk adds a risk to the plan. Such a risk prevents the repair only in strict mode.
+// risk adds a warning about possible harm to Plan.Risks. Such a risk prevents the retry or reset only if the user has
+// set Strict.
 func (p *planner) risk(kind workflows.Risks, r *rows.Run, format string, args ...any) workflows.Risk {
 	risk := workflows.Risk{Kind: kind, Run: string(r.ID), Why: fmt.Sprintf(format, args...)}
 	if alike, _ := (^kind).Left(p.plan.Risks); len(alike) < maxRisks && !slices.Contains(alike, risk) {
@@ -51,12 +54,12 @@ func (p *planner) risk(kind workflows.Risks, r *rows.Run, format string, args ..
 	return risk
 }
 
-// need adds a risk, and returns a refusal unless the person has accepted it.
+// need adds a risk to the plan, and returns an error unless the user has accepted this kind of risk.
 func (p *planner) need(kind workflows.Risks, r *rows.Run, format string, args ...any) error {
 	return p.ask.Accept.Check([]workflows.Risk{p.risk(kind, r, format, args...)})
 }
 
-// cutCheck judges the plan of one run.
+// cutCheck finds the risks of discarding the end of one run's history in a retry or reset.
 type cutCheck struct {
 	*planner
 	r       *rows.Run
@@ -65,14 +68,16 @@ type cutCheck struct {
 	cleanup []string        // cleanup steps that the planner has already asked the user about
 	carried map[uint64]bool // operations that a retry goes on with
 
-	retried  []string // steps and requests whose failures the plan forgets
+	retried  []string // steps and requests whose failures the plan discards
 	updates  []acceptedUpdate
 	finished string // the last work that the plan keeps as done
-	// stop is the first failure or cancel that is cut off. asked counts the operations before it.
+	// stop describes the first failure or cancel that the plan discards. The field asked counts the operations that
+	// began before that event.
 	stop     string
 	asked    uint64
-	reaction bool // new work has followed the stop
-	// The errors of the failures that the plan keeps, and whether it keeps a cancel.
+	reaction bool // new work has followed that failure or cancel
+	// keptErrors holds the error messages in the part of the history that is kept. keptCancel is true if that part has
+	// a cancel.
 	keptErrors []string
 	keptCancel bool
 	cutCancel  bool
@@ -84,7 +89,8 @@ type acceptedUpdate struct {
 	kept, answerIsKept bool
 }
 
-// checkRisks adds the risks of one run's retry or reset. It also tells apply which decisions it has seen.
+// checkRisks adds the risks of one run's retry or reset. It also stores in op.Decisions whether the run is dismissed or
+// canceled, so that the state machine can refuse an outdated plan.
 func (p *planner) checkRisks(r *rows.Run, op *runop.Reset, open *openWork, cleanup []string) error {
 	c := cutCheck{planner: p, r: r, op: op, open: open, cleanup: cleanup, carried: map[uint64]bool{}}
 	if op.Retry != nil {
@@ -150,7 +156,8 @@ func (c *cutCheck) add(at event.Revision, e *event.Event) error {
 	case !kept:
 		c.risk(workflows.RiskUnknown, c.r, "the history of run %s would lose an event of the unknown kind %s", c.r.ID, kind)
 	}
-	for call := range ids.CallsOf(e) { // The history has only the id of a running step.
+	// A step that was still running has no event of its own. The history has only its id.
+	for call := range ids.CallsOf(e) {
 		c.addCall(call.Seq)
 	}
 	return nil
@@ -163,10 +170,10 @@ func (c *cutCheck) addCall(seq uint64) {
 	c.reaction = c.reaction || seq > c.asked
 }
 
-// addWork takes an event that begins or ends a step, a request, a child, a send or a wait.
+// addWork checks a history event that begins or ends a step, a request, a child, a send or a wait.
 func (c *cutCheck) addWork(at event.Revision, kind string, data []byte, kept bool) {
 	record := history.ReadRecord(data)
-	work := "step " + record.Name // This name serves cleanup steps, which are not in c.open.
+	work := "step " + record.Name // Cleanup steps keep this description, because they are not in c.open.
 	if o := c.open.ops[record.Seq]; o != nil {
 		work = o.String()
 	}
@@ -210,18 +217,19 @@ func (c *cutCheck) checkUpdates() *runop.Decisions {
 	return seen
 }
 
-// checkUndone finds a reset that keeps finished work, and cuts off the work that may have undone it.
+// checkUndone adds a risk if a reset keeps finished work, but discards later work that may have undone it, such as a
+// compensation.
 func (c *cutCheck) checkUndone() error {
-	if c.finished == "" || c.keptCancel { // a canceled run only compensates again
+	if c.finished == "" || c.keptCancel { // If the cancel is kept, the new run only repeats its compensations.
 		return nil
 	}
 	const why = "run %s would keep its work up to the %s as done, although %s may have undone it"
 	compensated := jsonread.Member(c.end, "compensated").Kind != 0
-	// If the reset keeps the error with which the run has ended, the run will probably end so again.
+	// If the reset keeps the error with which the run has ended, the new run will probably fail in the same way.
 	message := jsonread.TextIn(jsonread.Member(c.end, "error").Raw, "message")
 	endsAgain := !c.reaction && slices.ContainsFunc(c.keptErrors, func(kept string) bool { return kept != "" && strings.Contains(message, kept) })
-	// The history records a compensation only when the code ends the run. Until then, only the unfinished work shows
-	// it.
+	// The history records a compensation only when the code ends the run. Until then, only the run's stored list of
+	// unfinished work shows the compensation.
 	owed, err := rows.ParseUnfinished(c.v.Get(rows.Table, rows.NumberKey(rows.KindUnfinished, c.r.Number)))
 	switch {
 	case compensated && !endsAgain:
@@ -248,8 +256,8 @@ func (c *cutCheck) checkRepeats() error {
 	return nil
 }
 
-// checkDecisions adds a risk if a person has dismissed, terminated or canceled a run. cancelIsFine is true if the
-// repair keeps the cancel, or if only the parent sent it.
+// checkDecisions adds a risk if a person has dismissed, terminated or canceled a run. cancelIsFine is true if the retry
+// or reset keeps the cancel, or if only the parent sent the cancel.
 func (p *planner) checkDecisions(r *rows.Run, cancelIsFine bool) error {
 	dismissed, err := failures.IsDismissed(p.v, r)
 	if err != nil {
@@ -272,7 +280,8 @@ func (p *planner) riskCancel(r *rows.Run) {
 	p.risk(workflows.RiskDecided, r, "run %s was canceled, and its work would be done nevertheless", r.ID)
 }
 
-// checkChildDecisions is checkDecisions for a child that its parent's repair revives.
+// checkChildDecisions adds a risk if the parent's retry or reset revives a child that a person has dismissed,
+// terminated or canceled.
 func (p *planner) checkChildDecisions(o *operation, child *rows.Run) error {
 	var cancel *log.Record
 	reason := ""

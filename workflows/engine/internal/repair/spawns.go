@@ -15,8 +15,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// cutSpawns returns the spawns that were executed, but are missing from the history up to through. It also reads the
-// parts of the stream that earlier resets have cut off.
+// cutSpawns lists the independent runs (spawns) that r has started, but whose starts are missing from the history up to
+// the given revision. It also reads the parts of the stream that earlier resets have discarded.
 func (p *planner) cutSpawns(r *rows.Run, through event.Revision) ([]byte, error) {
 	if p.v.Feature < feature.RetryContinues {
 		return nil, nil
@@ -49,7 +49,7 @@ func (p *planner) cutSpawns(r *rows.Run, through event.Revision) ([]byte, error)
 			delete(unanswered, seq)
 		}
 	}
-	for seq := range unanswered { // the answer is still in the inbox
+	for seq := range unanswered { // The results of these starts are still in the inbox.
 		cutOff[asked[seq]] = r.Status == rows.StatusRunning
 	}
 	maps.DeleteFunc(cutOff, func(spawn string, is bool) bool { return !is || spawn == "" })

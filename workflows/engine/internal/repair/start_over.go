@@ -12,10 +12,11 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A run that starts over repeats all its work under new ids, and so do the runs that it has started. A history
-// does not say what a compensation has undone, so all of that work is at risk.
+// A run that starts over repeats all its work under new effect ids, and so do the runs that it has started. A history
+// does not say what a compensation has undone, so all of that work may take effect twice.
 
-// startOver plans the retry of a run that has reacted to its failure, and so cannot go on from there.
+// startOver plans a retry from the beginning of the run. That is necessary if the run has reacted to its failure, and
+// so cannot continue from the failure.
 func (p *planner) startOver(r *rows.Run, refusal error) error {
 	work := &begunWork{forRetry: true}
 	if _, err := p.readBegun(r, work); err != nil {
@@ -30,7 +31,8 @@ func (p *planner) startOver(r *rows.Run, refusal error) error {
 	return p.planReset(r, r.History[0].From, false, nil)
 }
 
-// restartChild plans that a child starts afresh. The person decides if that may repeat an at-most-once step.
+// restartChild plans to start a child again from its beginning. If that could repeat an at-most-once step, the user
+// must decide.
 func (p *planner) restartChild(parent *rows.Run, open *openWork, o *operation, child *rows.Run, because string) (runop.KeptWork, error) {
 	work := begunWork{forRetry: true}
 	if err := p.readChild(parent, o, &work); err != nil {
@@ -49,7 +51,7 @@ func (p *planner) restartChild(parent *rows.Run, open *openWork, o *operation, c
 // begunWork collects the steps that a run and its descendants have started.
 type begunWork struct {
 	steps []string        // the names of the first few steps
-	once  []string        // at-most-once steps that the person has not named
+	once  []string        // at-most-once steps that the user has not allowed to run again
 	read  map[uint64]bool // the runs that were already read
 	// forRetry is false in a reset, which is meant to repeat work.
 	forRetry bool
@@ -75,7 +77,8 @@ func (w *begunWork) String() string {
 	return "steps such as " + strings.Join(w.steps, ", ") + " could run again with new idempotency keys"
 }
 
-// readBegun adds the work of a run and its descendants, and returns the number of the run that it continues.
+// readBegun collects the steps that r and its descendants have started. It returns the number of the earlier run that
+// has continued as r, or 0.
 func (p *planner) readBegun(r *rows.Run, work *begunWork) (before uint64, _ error) {
 	all, err := readOpenWork(p.v, r, r.History[len(r.History)-1].To, nil)
 	if err != nil {
@@ -90,7 +93,7 @@ func (p *planner) readBegun(r *rows.Run, work *begunWork) (before uint64, _ erro
 	return all.continues, nil
 }
 
-// readStarted adds the work of the run that an operation has started, if there is one.
+// readStarted collects the steps of the child or independent run that operation o has started, if there is such a run.
 func (p *planner) readStarted(r *rows.Run, o *operation, work *begunWork) error {
 	switch o.sort {
 	case sortChild:
@@ -101,7 +104,8 @@ func (p *planner) readStarted(r *rows.Run, o *operation, work *begunWork) error 
 	return nil
 }
 
-// readChild adds the work of a child that starts over, and the risks of overruling decisions about it.
+// readChild collects the steps that a child repeats if it starts over. It adds a risk to the plan if a person has
+// dismissed, terminated or canceled the child.
 func (p *planner) readChild(parent *rows.Run, o *operation, work *begunWork) error {
 	child, err := p.childOf(parent, o)
 	if err != nil || child == nil {
@@ -116,7 +120,8 @@ func (p *planner) readChild(parent *rows.Run, o *operation, work *begunWork) err
 	return p.readChain(parent, child.Number, work)
 }
 
-// readSpawn is readChild for a spawned run, which may have continued as new or been repaired since.
+// readSpawn is like readChild, for a run that was started as an independent run. That run may since have continued as
+// new, or been retried or reset.
 func (p *planner) readSpawn(maker *rows.Run, o *operation, work *begunWork) error {
 	last := o.run
 	r, err := rows.IfKnown(rows.ViewRun(p.v, last))
@@ -130,7 +135,8 @@ func (p *planner) readSpawn(maker *rows.Run, o *operation, work *begunWork) erro
 	return cmp.Or(err, p.readChain(maker, last, work))
 }
 
-// readChain adds the work of a run that maker has started, and of the runs that it continues.
+// readChain collects the steps of the run with the given number, and of the earlier runs that it continues. The
+// argument maker is the run that has started them.
 func (p *planner) readChain(maker *rows.Run, number uint64, work *begunWork) error {
 	for number != 0 && !work.read[number] {
 		if work.read == nil {

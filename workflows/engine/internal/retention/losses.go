@@ -8,9 +8,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/waits"
 )
 
-// Losses implements core.StateMachine.Losses. Retention and its rules stop at the first run that needs events, so only
-// that run is reported. A purge cannot delete a history (purge.go), but it can delete an earlier event that a run waits
-// for. That wait then fails (../../lead_lookback.go).
+// Losses implements core.StateMachine.Losses. It lists the runs that still need events that a deletion would remove.
+// Retention stops at the first run that needs events, so only that run is reported. A purge cannot delete a history
+// (purge.go), but it can delete an earlier event that a run waits for. That wait then fails (../../lead_lookback.go).
 func Losses(s *core.Search) ([]core.Loss, error) {
 	if s.By == core.ByPurge {
 		return lostWaits(s)
@@ -50,7 +50,7 @@ func lostWaits(s *core.Search) (list []core.Loss, _ error) {
 	return list, it.Err()
 }
 
-// appendLoss adds an entry to list if the deletion would remove events that a run needs.
+// appendLoss adds an entry to the list if the deletion would remove events that a run needs.
 func appendLoss(list []core.Loss, s *core.Search, number uint64, q log.Query, needs func(*log.Record) (bool, error)) (_ []core.Loss, err error) {
 	var l core.Loss
 	if err := s.Count(&l, q, needs); err != nil || l.Events == 0 {

@@ -12,11 +12,13 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// PinNeeds implements core.StateMachine.Needs. A running run needs all events since its start, because its code may
-// wait for any of them (../waits/lookback.go). An ended run needs only its history. In both cases a retention rule
-// stops at the pin, so a rule that is already past the pin cannot affect the history.
+// PinNeeds implements core.StateMachine.Needs. A pin is a position from which a run protects events from retention. A
+// running run needs all events since its start, because its code may wait for any of them (../waits/lookback.go). An
+// ended run needs only its history. In both cases a retention rule stops at the pin, so a rule that is already past the
+// pin cannot affect the history.
 func PinNeeds(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
-	// A backlog needs its remaining events even if a rule has deleted the first events.
+	// This pin protects events from before the run's start, which the run may still read. The run needs the remaining
+	// events even if a retention rule has deleted the first events.
 	if p.Name[0] == rows.KindBacklog {
 		return max(p.Position, q.From), nil
 	}
@@ -37,7 +39,7 @@ func PinNeeds(v *core.View, p core.Pin, q log.Query) (event.Position, error) {
 // overlap reports whether a name can begin with both prefixes.
 func overlap(a, b string) bool { return strings.HasPrefix(a, b) || strings.HasPrefix(b, a) }
 
-// PinOwner implements core.StateMachine.Owner.
+// PinOwner implements core.StateMachine.Owner. It names the run that protects events from retention with the pin p.
 func PinOwner(v *core.View, p core.Pin) (core.Owner, error) {
 	r, err := rows.ViewRun(v, rows.LastNumber(p.Name))
 	if err != nil {
@@ -46,7 +48,8 @@ func PinOwner(v *core.View, p core.Pin) (core.Owner, error) {
 	return core.Owner{Kind: "run", Name: string(r.ID), Read: core.Right{Verb: core.Read, Object: core.Workflows, Name: string(r.Type)}}, nil
 }
 
-// Leftovers implements core.StateMachine.Leftovers.
+// Leftovers implements core.StateMachine.Leftovers. It finds rows that still hold deleted data, for which an erasure
+// must wait.
 func Leftovers(v *core.View, _ event.Position) ([]core.Leftover, error) {
 	if keys, err := queues.KeyLeftovers(v); len(keys) > 0 || err != nil {
 		return keys, err
@@ -76,7 +79,8 @@ func voidSignals(v *core.View) ([]core.Leftover, error) {
 	return nil, it.Err()
 }
 
-// heirsOf returns the numbers of the future runs to which signals were sent ahead.
+// heirsOf returns the numbers of the runs that have not started yet, but whose inboxes already hold signals from a run
+// that is about to continue as new.
 func heirsOf(v *core.View) (map[uint64]bool, error) {
 	it := v.Scan(rows.Table, []byte{rows.KindCarry}, []byte{rows.KindCarry + 1}, false)
 	defer it.Close()

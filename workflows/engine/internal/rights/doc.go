@@ -1,5 +1,5 @@
 // Package rights says which rights each workflow operation needs.
 //
-// The node that receives a commit checks these rights. Apply calls MayMeet for the rights that depend on the latest
-// state.
+// A right is a permission. The node that receives a commit checks these permissions. The state machine calls MayMeet
+// for the permissions that depend on the latest state.
 package rights

@@ -14,7 +14,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// On returns the right to do something to the runs of a workflow.
+// On returns the permission to perform an action (the verb) on the runs of a workflow.
 func On(verb core.Verb, typ []byte) []core.Right {
 	return []core.Right{{Verb: verb, Object: core.Workflows, Name: string(typ)}}
 }
@@ -32,8 +32,9 @@ func OnRun(verb core.Verb, v *core.View, t rows.Target) ([]core.Right, error) {
 	return core.Found(right), nil
 }
 
-// SignalsStarted returns the rights to signal a run that an earlier operation of the same commit starts. It returns nil
-// if that operation does not start the run. If apply finds a run of another workflow, apply.byID refuses the signal.
+// SignalsStarted returns the permissions to signal a run that an earlier operation of the same commit starts. It
+// returns nil if that operation does not start the run. If apply finds a run of another workflow, apply.byID refuses
+// the signal.
 func SignalsStarted[T interface{ Named() rows.Target }](v *core.View, o T, earlier uint32, body []byte) []core.Right {
 	t := o.Named()
 	if earlier != ops.StartRun || t.Number != 0 || !v.DefersRights() {
@@ -46,8 +47,9 @@ func SignalsStarted[T interface{ Named() rows.Target }](v *core.View, o T, earli
 	return core.Found(On(core.Signal, start.Type)[0])
 }
 
-// verbTo returns the permission that a start needs on the latest run with its id. To use that run, to be refused
-// because of it, or to take its id, a caller must be allowed to start runs of its workflow.
+// verbTo returns the permission that a start needs on the latest run with its id. Terminating that run needs Control,
+// and signaling it needs Signal. Start is needed in all other cases: to use the run, to be refused because of it, or to
+// take its id.
 func verbTo(o *runop.Start, running, child bool) core.Verb {
 	switch {
 	case running && o.Conflict == runop.ConflictTerminate:
@@ -58,8 +60,9 @@ func verbTo(o *runop.Start, running, child bool) core.Verb {
 	return core.Start
 }
 
-// ToStart returns the rights that a start needs. The check of the rights to an existing run with the same id is
-// deferred to MayMeet. This node's view may be stale, and a repeated commit finds the run that it started itself.
+// ToStart returns the permissions that a start needs. Permissions on an existing run with the same id are checked later
+// by MayMeet, when the commit is applied. They cannot be checked here: this node's state may be stale, and a repeated
+// commit would find the run that it has started itself.
 func ToStart(v *core.View, o *runop.Start, child bool) ([]core.Right, error) {
 	rights := append(On(core.Start, o.Type), conflictRights(o, o.Type, "", child)...)
 	if v == nil || len(o.ID) == 0 {
@@ -72,7 +75,7 @@ func ToStart(v *core.View, o *runop.Start, child bool) ([]core.Right, error) {
 		return rights, err
 	}
 	of := "run " + string(o.ID)
-	// A child that cannot start fails by itself. That is no reason to refuse its parent's advance.
+	// If a child cannot start, only the child fails. That is no reason to refuse the commit of the parent's worker.
 	if verb := verbTo(o, other.Status == rows.StatusRunning, child); !v.DefersRights() && (!child || verb != core.Start) {
 		rights = append(rights, core.Right{Verb: verb, Object: core.Workflows, Name: string(other.Type), Of: of})
 	}
@@ -82,7 +85,8 @@ func ToStart(v *core.View, o *runop.Start, child bool) ([]core.Right, error) {
 	return rights, nil
 }
 
-// conflictRights returns the rights that apply may need if the start's id belongs to a run of the workflow typ.
+// conflictRights returns the permissions that a start needs only if its id belongs to a run of the workflow typ. They
+// are marked as Deferred, so they are checked when the commit is applied.
 func conflictRights(o *runop.Start, typ []byte, of string, child bool) []core.Right {
 	r := core.Right{Verb: core.Start, Object: core.Workflows, Name: string(typ), Of: of, Deferred: true}
 	rights := []core.Right{r}
@@ -92,8 +96,8 @@ func conflictRights(o *runop.Start, typ []byte, of string, child bool) []core.Ri
 	return rights
 }
 
-// MayMeet refuses a start whose caller lacks the right to the last run of its id. The error tells nothing
-// about a run of another workflow.
+// MayMeet refuses a start if the caller lacks the permission on the latest run with the same id (the argument other).
+// The error reveals nothing about a run of another workflow.
 func MayMeet(o *runop.Start, granted core.Granted, child bool, other *rows.Run) error {
 	verb := verbTo(o, other.Status == rows.StatusRunning, child)
 	switch {
@@ -105,20 +109,21 @@ func MayMeet(o *runop.Start, granted core.Granted, child bool, other *rows.Run) 
 	return event.Errorf(event.CodeDenied, "run %s is under way, and the start lacks the right {may: [%s], workflows: [%q]}", other.Name(), verb, o.Type)
 }
 
-// ToRun returns the right to act on one run of a workflow. id and number are as the caller gave them; number may be 0.
+// ToRun returns the permission to act on one run of a workflow. id and number are as the caller gave them; number may
+// be 0.
 func ToRun(verb core.Verb, workflow, id string, number uint64) core.Right {
 	return core.Right{Verb: verb, Object: core.Workflows, Name: workflow, Of: "run " + id, Missing: rows.NoRun(rows.Target{ID: []byte(id), Number: number})}
 }
 
-// ToControl returns the right to control the run that o names.
+// ToControl returns the permission to control the run that o names.
 func ToControl(v *core.View, o runop.WithNote) ([]core.Right, error) {
 	return OnRun(core.Control, v, o.Target)
 }
 
-// ToAdvance returns the rights of a worker: to work on the run, and to do what its code asks for.
-// It must be allowed to read all streams of which the code awaits events.
+// ToAdvance returns the permissions that a worker needs to commit a run's progress: to work on the run, and to do what
+// the run's code asks for. The worker must also be allowed to read all streams in which the code waits for events.
 func ToAdvance(delayer *core.StateMachine, v *core.View, o runop.Advance) ([]core.Right, error) {
-	// Collect the rights for the records even if the run is not found, so that they are still checked.
+	// Collect the permissions for the worker's commands even if the run is not found, so that they are still checked.
 	rights, err := OnRun(core.Work, v, o.Target)
 	signals := false
 	for i := range o.Records {
@@ -130,7 +135,8 @@ func ToAdvance(delayer *core.StateMachine, v *core.View, o runop.Advance) ([]cor
 		case runop.DoAwaitEvent:
 			if c, err := runop.DecodeAwaitEvent(r.Command); err == nil {
 				rights = append(rights, core.Selects("", string(c.Prefix), strings.HasPrefix(string(c.Type), event.OwnTypePrefix)))
-				// A retry looks for the events that the history names.
+				// The history event may name another type or stream prefix than the command. A retry of the run
+				// searches by the history event, so check that permission too.
 				if typ, prefix := jsonread.TextIn(r.Data, "type"), jsonread.TextIn(r.Data, "stream_prefix"); typ != "" && (typ != string(c.Type) || prefix != string(c.Prefix)) {
 					rights = append(rights, core.Selects("", prefix, strings.HasPrefix(typ, event.OwnTypePrefix)))
 				}
@@ -164,7 +170,7 @@ func ToAdvance(delayer *core.StateMachine, v *core.View, o runop.Advance) ([]cor
 	return rights, err
 }
 
-// ToDefine returns the rights of a definition.
+// ToDefine returns the permissions that are needed to define a workflow.
 func ToDefine(d runop.Definition) []core.Right {
 	if len(d.Queue.Name) == 0 {
 		return On(core.Define, d.Name)
@@ -172,12 +178,12 @@ func ToDefine(d runop.Definition) []core.Right {
 	return append(On(core.Define, d.Name), OnQueue(core.Use, d.Queue.Name)...)
 }
 
-// OnQueue returns the right to act on a queue.
+// OnQueue returns the permission to act on a queue.
 func OnQueue(verb core.Verb, name []byte) []core.Right {
 	return []core.Right{{Verb: verb, Object: core.Queues, Name: string(name)}}
 }
 
-// ToReset returns the right to control a run, and the rights to continue its children.
+// ToReset returns the permission to control a run, and the permissions to continue its children.
 func ToReset(v *core.View, o runop.Reset) ([]core.Right, error) {
 	rights, err := OnRun(core.Control, v, o.Target)
 	if o.Retry == nil || err != nil {
@@ -187,9 +193,9 @@ func ToReset(v *core.View, o runop.Reset) ([]core.Right, error) {
 	return append(rights, more...), err
 }
 
-// rightsToContinue returns the rights that a retry needs for its ended children. A caller who controls a run may
-// continue its children, since a reset would even repeat them. But any caller can write a plan. So a plan that gives
-// data to a child needs the right to control that child.
+// rightsToContinue returns the permissions that the retry of a run needs on the run's ended children. A caller who
+// controls a run may continue its children, since a reset would even repeat them. But any caller can write a retry
+// operation by hand. So a retry that gives data to a child needs the permission to control that child.
 func rightsToContinue(v *core.View, o *runop.Reset) (rights []core.Right, err error) {
 	for _, k := range o.Retry.Work {
 		if k.Retry == nil {
@@ -222,8 +228,9 @@ func givesData(o *runop.Reset) bool {
 	return len(o.Signals)+len(o.Children)+len(o.Attributes) > 0 || slices.ContainsFunc(o.Retry.Entries, hasData)
 }
 
-// rightsToSend returns the rights of a worker whose run sends something. Apply decides about a signal: a run that
-// is missing, or of a forbidden workflow, fails only that signal.
+// rightsToSend returns the permissions that a worker needs when its run starts a run, sends a signal or delays an
+// event. A signal's permission is checked when the commit is applied. If the target run is missing or forbidden, only
+// that signal fails.
 func rightsToSend(delayer *core.StateMachine, v *core.View, c *runop.Sending) ([]core.Right, error) {
 	switch c.Op {
 	case ops.StartRun:
@@ -246,7 +253,8 @@ func maySignal(typ []byte) core.Right {
 	return core.Right{Verb: core.Signal, Object: core.Workflows, Name: string(typ), Deferred: true}
 }
 
-// signalsToNewRuns returns the rights to signal the children and other runs that records start.
+// signalsToNewRuns returns the permissions to signal the children and other runs that the same commit of a worker
+// starts.
 func signalsToNewRuns(records []runop.Record) (rights []core.Right) {
 	for i := range records { // The commands were already validated, so decoding cannot fail.
 		switch r := &records[i]; r.Do {

@@ -7,8 +7,8 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Carry describes the signals that a run has sent ahead to its successor, whose number is Heir. Its layout is: version
-// | BE8 heir | uvarints: signals, bytes.
+// Carry describes the signals that a run has stored for its successor before it continues as new. Heir is the number
+// that the successor will have. The stored layout is: version | BE8 heir | uvarints: signals, bytes.
 type Carry struct {
 	Heir, Signals, Bytes uint64
 }
@@ -22,7 +22,7 @@ func (c *Carry) Append(dst []byte) []byte {
 // ParseCarry decodes a Carry. A nil row gives the zero value.
 func ParseCarry(row []byte) (Carry, error) {
 	if row == nil {
-		return Carry{}, nil // No signals were sent ahead.
+		return Carry{}, nil // The run has stored no signals for its successor.
 	}
 	b := wire.ReadRow(row)
 	b.Version(Version)
@@ -30,7 +30,7 @@ func ParseCarry(row []byte) (Carry, error) {
 	return c, b.Done(ErrCorrupt, "carry of a run")
 }
 
-// CarryOf reads the description of the signals that r has sent ahead.
+// CarryOf reads the description of the signals that r has stored in advance for its successor.
 func CarryOf(tx *core.Tx, r *Run) (Carry, error) {
 	row, err := tx.Get(NumberKey(KindCarry, r.Number))
 	if err != nil {

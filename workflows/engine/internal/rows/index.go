@@ -18,7 +18,8 @@ const (
 	FieldType   = ".type"
 )
 
-// IndexKey returns the key of an index row: kind | field | 0 | value, encoded by attr.AppendOrdered | BE8 run number.
+// IndexKey returns the key of an index row. The stored layout is: kind | field | 0 | value, encoded by
+// attr.AppendOrdered | BE8 run number.
 func IndexKey(field string, v attr.Value, number uint64) []byte {
 	return binary.BigEndian.AppendUint64(IndexPrefix(field, v), number)
 }

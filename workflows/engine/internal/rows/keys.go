@@ -59,15 +59,15 @@ const (
 	KindForgotten   = 'Y'
 )
 
-// NameKey returns the key: kind | name.
+// NameKey returns a row key that consists of the kind byte and the name.
 func NameKey(kind byte, name []byte) []byte { return append([]byte{kind}, name...) }
 
-// NumberKey returns the key: kind | BE8 number.
+// NumberKey returns a row key that consists of the kind byte and the number as 8 big-endian bytes.
 func NumberKey(kind byte, number uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 9), kind), number)
 }
 
-// PairKey returns the key: kind | BE8 number | BE8 second.
+// PairKey returns a row key that consists of the kind byte and both numbers, each as 8 big-endian bytes.
 func PairKey(kind byte, number, second uint64) []byte {
 	key := binary.BigEndian.AppendUint64(append(make([]byte, 0, 17), kind), number)
 	return binary.BigEndian.AppendUint64(key, second)
@@ -83,7 +83,8 @@ func UpdateKey(number uint64, id []byte) []byte {
 	return append(NumberKey(KindUpdate, number), id...)
 }
 
-// TextKey returns the key: kind | text | 0 | BE8 number.
+// TextKey returns a row key that consists of the kind byte, the text, a zero byte, and the number as 8 big-endian
+// bytes.
 func TextKey(kind byte, text []byte, number uint64) []byte {
 	key := append(append(make([]byte, 0, len(text)+10), kind), text...)
 	return binary.BigEndian.AppendUint64(append(key, 0), number)

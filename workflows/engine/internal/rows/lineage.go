@@ -8,14 +8,15 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// Lineage tells readers which output of earlier runs belongs to a run. It is zero until the first retry or reset,
-// and passes on to all successors, so it outlives the earlier runs.
+// Lineage tells readers which output of earlier runs still counts for a run after retries and resets. It is zero until
+// the first retry or reset. All successors inherit it, so it outlives the earlier runs. The stored layout is:
 //
 //	uvarint original | uvarint count | count times: uvarint from, uvarint to
 type Lineage struct {
 	// Original is the run that began the work, before any continue-as-new, retry or reset.
 	Original uint64
-	// Undone has the revisions that a reset or retry has discarded, or that belong to another use of the id.
+	// Undone has the revisions that a reset or retry has discarded, or that belong to an unrelated run with the same
+	// id.
 	Undone []workflows.Range
 }
 

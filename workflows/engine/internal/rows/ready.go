@@ -7,7 +7,7 @@ import (
 	"github.com/edri-io/edri/internal/format/feature"
 )
 
-// PutReady writes the row 'b', which says that a run needs a worker. Its layout is: version | BE8 stamp (from
+// PutReady writes the row 'b', which says that a run needs a worker. The stored layout is: version | BE8 stamp (from
 // feature.ReadyStamps on). The stamp says when the run began to need a worker, or last lost its worker. No step was
 // running at that time.
 func PutReady(tx *core.Tx, r *Run) {
@@ -18,7 +18,8 @@ func PutReady(tx *core.Tx, r *Run) {
 	tx.Put(NumberKey(KindReady, r.Number), row)
 }
 
-// Restamp renews the stamp in a run's row 'b' when the run has lost its worker.
+// Restamp is called when a run has lost its worker. It stores the current stamp as the time since which the run needs a
+// worker.
 func Restamp(tx *core.Tx, r *Run) {
 	if tx.Feature() >= feature.ReadyStamps && r.Is(FlagReady) {
 		PutReady(tx, r)
@@ -39,8 +40,8 @@ func (n *RunRange) Include(number uint64) {
 	n.From, n.Below = min(n.From, number), max(n.Below, number+1)
 }
 
-// TakeReady calls f for up to most runs in the range that need a worker, and moves From past them. The stamp is 0 if
-// the row has none.
+// TakeReady calls f for the runs in the range that need a worker, and moves From past these runs. The argument most
+// limits their number. f also gets the time since which the run needs a worker, or 0 if that time is not stored.
 func (n *RunRange) TakeReady(v *core.View, most int, f func(r *Run, stamp int64)) error {
 	it := v.Scan(Table, NumberKey(KindReady, n.From), NumberKey(KindReady, n.Below), false)
 	defer it.Close()

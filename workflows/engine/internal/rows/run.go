@@ -38,7 +38,7 @@ const (
 // ErrCorrupt is the error for a row that cannot be decoded or that breaks an invariant.
 var ErrCorrupt = fmt.Errorf("%w: row of a workflow", store.ErrCorrupt)
 
-// Status is a RunStatus of the schema.
+// Status is the status of a run. Its values are those of the protobuf enum RunStatus.
 type Status byte
 
 const (
@@ -64,7 +64,7 @@ func (s Status) String() string { return string(Statuses[s]) }
 const (
 	FlagBusy      = 1 << iota // steps are running, or the code must be called
 	FlagPaused                // the run is not given to workers
-	FlagDelayed               // the run waits for its start delay or its permit
+	FlagDelayed               // the run waits for its start delay or in a queue
 	FlagCanceling             // the run was asked to end
 	FlagReady                 // the run needs a worker (row 'b')
 	FlagTimed                 // the run has a delay, timeout or retention timer (row 't', seq 0)
@@ -72,41 +72,42 @@ const (
 	FlagBlocked               // the run's code or a failed step has paused it
 )
 
-// Marks are further flags of a run, for example about its workflow version and replay rules. They exist from feature
-// level 2 on.
+// Marks are further flags of a run, for example about its workflow version and replay rules. The replay rules say how a
+// worker matches the workflow's code with its history. Marks exist from feature level 2 on.
 const (
-	MarkUnbegun  = 1 << iota // no worker has committed an advance of the run
+	MarkUnbegun  = 1 << iota // no worker has committed any progress of the run
 	MarkFree                 // the start named no version, and the code was never called
 	MarkMoved                // the run's version differs from the version in its first event
-	MarkRules1               // the run uses replay rules 1, even before its first advance
+	MarkRules1               // the run uses replay rules 1, even before a worker's first commit
 	MarkRules2               // the run's first worker chose replay rules 2
-	MarkRepaired             // only workers that know rules 3 can replay its history
+	MarkRepaired             // a replay needs a worker that knows replayrules.Repaired
 	MarkFailing              // the run has failing steps (rows 'F')
-	MarkQueued               // its chain may have a claim of a permit
-	MarkNewKinds             // only workers that know rules 4 can replay its history
-	MarkHashed               // the run's calls have hashed ids (replay rules 5)
-	MarkRetried              // the run may have rows from a repair, which apply.clearKept deletes
+	MarkQueued               // the run may wait in a queue, or hold a place there
+	MarkNewKinds             // a replay needs a worker that knows replayrules.Permits
+	MarkHashed               // the run's effect ids are hashes (replayrules.HashedIDs)
+	MarkRetried              // the run may have rows from a retry or reset; see apply.clearKept
 	MarkForgets              // only workers that know replayrules.Forgets can replay its history
 
 	MarkCancelCarried // the previous run saw a cancel, and still continued as new
 	MarkResolved      // the failure was dismissed or passed to the parent, or a new run repeats the work
 	MarkDismissed     // a person has dismissed the run
-	MarkOldChain      // the run uses the answered updates of an earlier chain (row 'I')
+	MarkOldChain      // the run knows updates from before its retry or reset (row 'I')
 )
 
-// Marks from feature.KeepFailures on.
+// These flags in Run.Marks exist from the level feature.KeepFailures on.
 const (
 	MarkUnfinished  = 1 << (16 + iota) // the run has unfinished work (row 'D')
-	MarkOutlives                       // its failure stays unresolved when its id has a later run
-	MarkExpected                       // it has failed with an error that its workflow expects
+	MarkOutlives                       // the run's failure stays listed when a later run takes its id
+	MarkExpected                       // the run has failed with an error that its workflow expects
 	MarkCompensated                    // the run has compensated, and may have a row 'E'
 )
 
-// MarkKept holds the marks that an advance does not clear.
+// MarkKept holds the flags in Run.Marks that stay set when a worker commits the run's progress.
 const MarkKept = MarkMoved | MarkRetried | MarkForgets | MarkRules1 | MarkRules2 | MarkRepaired | MarkFailing | MarkQueued | MarkNewKinds | MarkHashed |
 	MarkUnfinished | MarkCancelCarried | MarkOldChain
 
-// Run is the main row of a run, with the fields that an advance changes. Its layout is:
+// Run is the main row of a run, with the fields that an advance changes. An advance is a worker's commit of the run's
+// progress. The stored layout is:
 //
 //	version | status | flags | uvarints: version, advance, nonce, last, read, mail, bytes,
 //	events, started, ended, parent, seq, first, next, pin, open, from version 2 on updates,
@@ -121,8 +122,8 @@ type Run struct {
 	Version uint32
 	Key     ids.Hash // the source of effect ids; zero if the run began below feature.RunKeys
 
-	Advance uint64 // the number of the last advance
-	Nonce   uint64 // the nonce of the last advance
+	Advance uint64 // the number of the last commit of progress (advance_run)
+	Nonce   uint64 // identifies that commit, so that a repeat is recognized
 
 	Last, Read uint64 // the numbers of the last inbox entries that arrived and were consumed
 	Mail       uint64 // unconsumed signals and updates, without signals from the previous run
@@ -132,26 +133,26 @@ type Run struct {
 	History        []workflows.Range
 	Started, Ended int64 // commit stamps, in nanoseconds since 1970
 	Parent, Seq    uint64
-	First, Next    uint64         // the chain's first run, and this run's successor; see ../apply/chain.go
+	First, Next    uint64         // the first run in this line of successors, and the next; see ../apply/chain.go
 	Pin            event.Position // the position of the history's first event
-	Open           uint64         // the number of open timers, requests, waits, children and step claims
+	Open           uint64         // the number of open timers, requests, waits, children and queued steps
 
 	Updates   uint64 // the number of stored updates (rows 'u')
 	Answers   uint64 // the total size of the answers to updates
 	Uncounted bool   // true for an old row that lacks Updates and Answers
 
-	// Unreceived counts the signals in the history that the code has not received, as of the last advance.
-	// UnreceivedBytes is their approximate size. Before the first advance, both describe the signals from the previous
-	// run.
+	// Unreceived counts the signals in the history that the code has not received, as of the worker's last commit.
+	// UnreceivedBytes is their approximate size. Before the first such commit, both fields describe the signals from
+	// the previous run.
 	Unreceived, UnreceivedBytes uint64
 
 	ID, Type, Correlation []byte
-	Signals               [][]byte // the signal names that the code waits for, as of the last advance
+	Signals               [][]byte // the signal names that the code waits for, as of the worker's last commit
 
 	Dirty   bool
 	Was     byte     // Flags when the row was loaded
 	Counted Standing // Standing() when the row was loaded; zero for a new run
-	Came    uint64   // the value of Last before the current advance
+	Came    uint64   // the value of Last before the worker's current commit
 
 	Demanded Demand // Demand() when the row was loaded
 }
@@ -159,10 +160,11 @@ type Run struct {
 // Is reports whether the run has any of the given flags.
 func (r *Run) Is(flag byte) bool { return r.Flags&flag != 0 }
 
-// Marked reports whether the run has any of the given marks.
+// Marked reports whether the run has any of the given flags in r.Marks.
 func (r *Run) Marked(mark uint32) bool { return r.Marks&mark != 0 }
 
-// Rules returns the run's replay rules, or 0 if the first advance has yet to choose them.
+// Rules returns the version of the run's replay rules, or 0 if the run's first worker has yet to choose it. The replay
+// rules say how a worker matches the workflow's code with its history.
 func (r *Run) Rules() uint32 {
 	switch {
 	case r.Marked(MarkHashed):
@@ -175,7 +177,8 @@ func (r *Run) Rules() uint32 {
 	return 0
 }
 
-// Needs returns the replay rules that a worker must know to execute the run, or 0 if any worker can.
+// Needs returns the version of the replay rules that a worker must know to execute the run, or 0 if any worker can. The
+// replay rules say how a worker matches the workflow's code with its history.
 func (r *Run) Needs() uint32 {
 	switch {
 	case r.Marked(MarkHashed):
@@ -211,7 +214,7 @@ func (r *Run) Correlated() []byte {
 	return r.Correlation
 }
 
-// Name returns the run's name for others: ID/number.
+// Name returns the name under which users see the run: ID/number.
 func (r *Run) Name() string { return fmt.Sprintf("%s/%d", r.ID, r.Number) }
 
 // Append appends the encoded row to dst.

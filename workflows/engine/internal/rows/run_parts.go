@@ -8,7 +8,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/attr"
 )
 
-// Details are the fields of a run that seldom change:
+// Details are the fields of a run that seldom change. The stored layout is:
 //
 //	version | uvarint timeout | texts: memo, note, parent | from version 2 on uvarint root |
 //	from version 3 on uvarint scheduled | from version 4 on uvarint priority |
@@ -93,7 +93,7 @@ func ParseDetails(row []byte) (Details, error) {
 	return d, b.Done(ErrCorrupt, "details of a run")
 }
 
-// Outcome is how a run ended: version | texts: result, error, both JSON.
+// Outcome is how a run ended. The stored layout is: version | texts: result, error, both JSON.
 type Outcome struct{ Result, Failure []byte }
 
 // Size returns the total bytes of the result and the error.
@@ -115,7 +115,8 @@ func ParseOutcome(row []byte) (Outcome, error) {
 	return o, b.Done(ErrCorrupt, "outcome of a run")
 }
 
-// Entry is a row of a run's inbox: version | flags | BE8 time | texts: kind, data.
+// Entry is a row of a run's inbox: an input, such as a signal, that the run has not consumed yet. The stored layout is:
+// version | flags | BE8 time | texts: kind, data.
 type Entry struct {
 	Mail       bool // a signal or an update
 	Carried    bool // a signal from the previous run (../apply/carry.go); Run.Mail does not count it
@@ -141,7 +142,7 @@ func ParseEntry(row []byte) (Entry, error) {
 	return e, b.Done(ErrCorrupt, "entry of a run")
 }
 
-// Update is the row of an update: version | state | texts: result, error, both JSON.
+// Update is the row of an update. The stored layout is: version | state | texts: result, error, both JSON.
 type Update struct {
 	Done bool
 	Outcome
@@ -161,7 +162,7 @@ func ParseUpdate(row []byte) (Update, error) {
 	return u, b.Done(ErrCorrupt, "update of a run")
 }
 
-// ParseTimer decodes the row of a timer: BE8 due | BE8 number in the table of timers.
+// ParseTimer decodes the row of a timer. The stored layout is: BE8 due | BE8 number in the table of timers.
 func ParseTimer(row []byte) (due int64, number uint64, err error) {
 	b := wire.ReadRow(row)
 	due, number = int64(b.BE8()), b.BE8()

@@ -23,7 +23,8 @@ func (r *Run) ReadNext() []byte {
 	return PairKey(KindEntry, r.Number, r.Read)
 }
 
-// Standing returns the status under which the run is counted.
+// Standing returns the status under which statistics count the run. Unlike Status, it tells paused runs from other
+// running runs.
 func (r *Run) Standing() Standing {
 	if r.Status == StatusRunning && r.Is(FlagPaused) {
 		return StandingPaused
@@ -51,10 +52,11 @@ func (r *Run) Demand() Demand {
 	return Demand{Ready: true, Paused: r.Is(FlagPaused), Unbegun: r.Unbegun(), Version: r.Version, Rules: r.Needs()}
 }
 
-// Queued reports whether a run waits for its permit.
+// Queued reports whether a run waits in its workflow's queue.
 func (r *Run) Queued() bool { return r.Marked(MarkQueued) && r.Is(FlagDelayed) && !r.Is(FlagTimed) }
 
-// PassedKey returns the key that a run passes on to other runs.
+// PassedKey returns the hash from which the effect ids of r's children and successors are derived. This is r.Key, or a
+// substitute for an old run that has no Key.
 func (r *Run) PassedKey() ids.Hash {
 	if r.Key.IsZero() {
 		return ids.KeylessRun(r.Number, r.Started)
@@ -62,10 +64,12 @@ func (r *Run) PassedKey() ids.Hash {
 	return r.Key
 }
 
-// Undecided reports whether the run's first worker decides between hashed and counted ids.
+// Undecided reports whether the run's first worker has yet to choose how effect ids are made: from hashes of the calls,
+// or from their sequence numbers.
 func (r *Run) Undecided() bool { return !r.Key.IsZero() && r.Rules() == 0 }
 
-// SetRules sets the rules of a run that has none yet.
+// SetRules sets the version of a run's replay rules, unless it is already set. The replay rules say how a worker
+// matches the workflow's code with its history.
 func (r *Run) SetRules(rules uint32) {
 	if r.Rules() != 0 {
 		return
@@ -81,11 +85,12 @@ func (r *Run) SetRules(rules uint32) {
 	}
 }
 
-// LeftUnfinished reports whether the run has ended with unfinished work.
+// LeftUnfinished reports whether the run has ended with unfinished work. Unfinished work is work that a run leaves
+// undone when it ends, such as a compensation.
 func (r *Run) LeftUnfinished() bool { return r.Marked(MarkUnfinished) && r.Status != StatusRunning }
 
-// Unbegun reports whether the run's code has recorded nothing yet. An old run without marks qualifies only if its
-// history has just the start event, so not after a pause.
+// Unbegun reports whether the run's code has recorded nothing yet. A run from an old release lacks MarkUnbegun. It
+// counts as unbegun only while its history has just the start event, so not after a pause.
 func (r *Run) Unbegun() bool { return r.Marked(MarkUnbegun) || r.Advance == 0 && r.Events == 1 }
 
 // IsFailure reports whether the status is failed or timed out.

@@ -5,7 +5,7 @@ import (
 	"github.com/edri-io/edri/internal/format/wire"
 )
 
-// Target names a run: an id and, unless 0, its number.
+// Target names a run by its id and its number. Number 0 means the latest run with the id.
 type Target struct {
 	ID     []byte
 	Number uint64

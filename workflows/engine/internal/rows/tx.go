@@ -48,7 +48,7 @@ func ReadDetails(tx *core.Tx, number uint64) (Details, error) {
 	return ParseDetails(append([]byte(nil), row...))
 }
 
-// ReadEntry returns a copy of an entry.
+// ReadEntry returns a copy of an entry of a run's inbox.
 func ReadEntry(tx *core.Tx, key []byte) (Entry, error) {
 	row, err := tx.Get(key)
 	if err != nil {
@@ -75,7 +75,7 @@ func Enter(tx *core.Tx, r *Run, e Entry) {
 	tx.Put(PairKey(KindEntry, r.Number, r.Last), e.Append(nil))
 }
 
-// RemoveEntry deletes an entry that was read.
+// RemoveEntry deletes an inbox entry that the run has read, and updates the run's count of waiting signals and updates.
 func RemoveEntry(tx *core.Tx, r *Run, key []byte, e *Entry) {
 	tx.Delete(key)
 	if e.Mail && !e.Carried {

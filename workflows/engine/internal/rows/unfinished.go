@@ -8,8 +8,9 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// UnfinishedWork is the row of a run with MarkUnfinished. Each advance replaces it, so that apply knows the
-// work also if the run ends without a worker:
+// UnfinishedWork lists what a run would leave undone if it ended now, such as compensations. Only a run with
+// MarkUnfinished has this row. The worker replaces the list in each commit, so that it is known even if the run ends
+// without a worker. The stored layout is:
 //
 //	version | uvarint number of items | for each: texts kind, name, uvarint count
 type UnfinishedWork []workflows.Unfinished
@@ -29,7 +30,7 @@ func (list UnfinishedWork) Summary() string {
 	return strings.Join(texts, "; ")
 }
 
-// ParseUnfinished decodes a run's unfinished work. Its arguments are the results of a Get.
+// ParseUnfinished decodes a run's unfinished work. The arguments are the results of reading the row with Get.
 func ParseUnfinished(row []byte, err error) (list UnfinishedWork, _ error) {
 	if row == nil || err != nil {
 		return nil, err

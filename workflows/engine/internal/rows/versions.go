@@ -9,7 +9,7 @@ import (
 )
 
 // NewRuns is the row that selects the workflow version for new runs. Without this row, they use the highest defined
-// version. Its layout is: version | uvarints: served, set.
+// version. The stored layout is: version | uvarints: served, set.
 type NewRuns struct {
 	// Served is the newest version that workers serve, as the leader last reported, or a version that was defined since
 	// then. It is 0 if the leader has reported none.
@@ -17,7 +17,7 @@ type NewRuns struct {
 	Set    uint32 // the version that a person has chosen, or 0
 }
 
-// Version returns the workflow version for new runs. highest is the highest defined version.
+// Version returns the workflow version for new runs. The argument highest is the highest defined version.
 func (n NewRuns) Version(highest uint32) uint32 { return cmp.Or(n.Set, n.Served, highest) }
 
 // Append appends the encoded row to dst.
@@ -36,7 +36,7 @@ func parseNewRuns(row []byte) (NewRuns, error) {
 	return n, b.Done(ErrCorrupt, "version of new runs")
 }
 
-// ReadNewRuns reads a workflow's NewRuns in apply.
+// ReadNewRuns reads a workflow's NewRuns in a transaction.
 func ReadNewRuns(tx *core.Tx, typ []byte) (NewRuns, error) {
 	row, err := tx.Get(NameKey(KindNewRuns, typ))
 	if err != nil {

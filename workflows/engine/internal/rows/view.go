@@ -58,14 +58,14 @@ func OutcomeOf(v *core.View, number uint64) (Outcome, error) {
 	return ParseOutcome(bytes.Clone(row))
 }
 
-// maxEntries and maxEntriesBytes are about how many entries a worker is sent at once. The
-// others follow as it consumes them.
+// maxEntries and maxEntriesBytes roughly limit how many inbox entries a node sends to a worker at once. The remaining
+// entries follow as the worker consumes the first batch.
 const (
 	maxEntries      = 2000
 	maxEntriesBytes = 4 << 20
 )
 
-// EntriesOf returns one batch of a run's inbox entries for its worker, starting at the entry from.
+// EntriesOf returns one batch of a run's inbox entries for its worker, starting at the given entry number.
 func EntriesOf(v *core.View, number, from uint64) ([]workflows.Entry, error) {
 	_, hi := PairsOf(KindEntry, number)
 	it := v.Scan(Table, PairKey(KindEntry, number, from), hi, false)
@@ -83,8 +83,8 @@ func EntriesOf(v *core.View, number, from uint64) ([]workflows.Entry, error) {
 	return list, it.Err()
 }
 
-// StartedFrom returns the number and start time of the first run whose number is at least number. If last is true, it
-// uses the last such run. It returns 0 if there is none.
+// StartedFrom returns the number and start time of the first run that has at least the given number. If the argument
+// last is true, it uses the last such run. It returns 0 if there is no such run.
 func StartedFrom(v *core.View, number uint64, last bool) (uint64, int64, error) {
 	it := v.Scan(Table, NumberKey(KindRun, number), []byte{KindRun + 1}, last)
 	defer it.Close()

@@ -6,29 +6,29 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// Advance is an edri.v1.AdvanceRun.
+// Advance is a decoded edri.v1.AdvanceRun, the operation by which a worker commits the progress of a run.
 type Advance struct {
 	rows.Target
 	Advance, Nonce uint64
 	Records        []Record
 	Busy           bool
 	Block          *Block
-	// Carry holds signals for the run that will continue this run. CarryFrom is how many signals earlier advances have
-	// sent.
+	// Carry holds signals for the run that will continue this run. CarryFrom is how many signals the worker has sent in
+	// earlier commits.
 	Carry     []Signal
 	CarryFrom uint64
 	// Unreceived counts the signals in the history that the code has not received, and UnreceivedBytes is their size.
 	Unreceived, UnreceivedBytes uint64
 	Signals                     [][]byte // the signal names that the code waits for
-	Rules                       uint32   // the replay rules; 0 leaves them unchanged
+	Rules                       uint32   // the version of the replay algorithm; 0 leaves it unchanged
 	Version                     uint32   // the workflow version; set only together with Rules
-	Strict                      bool     // see ../apply/strict.go
+	Strict                      bool     // refuse the commit if the code has missed an input; see ../apply/strict.go
 	Trace                       Trace
 	Unread                      []UnreadName // the counts of unreceived signals, by name
 	Unfinished                  rows.UnfinishedWork
 }
 
-// FirstUnconsumed returns the number of the first entry that the advance leaves in a run's inbox.
+// FirstUnconsumed returns the number of the first entry that remains in r's inbox after the operation o.
 func (o *Advance) FirstUnconsumed(r *rows.Run) uint64 {
 	next := r.Read + 1
 	for i := range o.Records {
@@ -39,10 +39,11 @@ func (o *Advance) FirstUnconsumed(r *rows.Run) uint64 {
 	return next
 }
 
-// Block is an edri.v1.RunBlock.
+// Block is a decoded edri.v1.RunBlock. It says why the worker pauses a run that cannot continue.
 type Block struct{ Reason, Details []byte }
 
-// Record is an edri.v1.RunRecord.
+// Record is a decoded edri.v1.RunRecord: one history event that a worker sends, with an optional command such as "set a
+// timer".
 type Record struct {
 	Entry      uint64
 	Reject     []byte
@@ -54,7 +55,8 @@ type Record struct {
 	Command    []byte // the encoded command, or the JSON for DoSetAttributes
 }
 
-// CommandKind identifies the command of a record by its field number in RunRecord.do.
+// CommandKind identifies the command that a worker sends with a history event. The value is the command's protobuf
+// field number in RunRecord.do.
 type CommandKind uint32
 
 const (

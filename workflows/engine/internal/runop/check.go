@@ -77,7 +77,8 @@ func CheckType(typ []byte) error {
 	return event.CheckName("source of the events of type "+string(typ), string(history.AppendSource(nil, typ)))
 }
 
-// CheckAttributes checks the size and JSON syntax of attributes. Apply checks them against the definition.
+// CheckAttributes checks the size and JSON syntax of attributes. The state machine later checks them against the
+// workflow's definition.
 func CheckAttributes(b []byte) error {
 	switch {
 	case len(b) == 0:

@@ -16,7 +16,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// kinds maps each kind of record that workers may send to the command that belongs to it.
+// kinds maps each kind of history event that workers may send to the command that belongs to it.
 var kinds = map[string]CommandKind{
 	workflows.KindStepStarted: DoNothing, workflows.KindStepHeartbeat: DoNothing, workflows.KindStepCompleted: DoNothing, workflows.KindStepFailed: DoSetTimer,
 	workflows.KindTimerSet: DoSetTimer, workflows.KindTimerCanceled: DoCancelTimer,
@@ -30,13 +30,14 @@ var kinds = map[string]CommandKind{
 	workflows.KindCompleted: DoEnd, workflows.KindFailed: DoEnd, workflows.KindCanceled: DoEnd, workflows.KindContinued: DoEnd,
 }
 
-// AdvanceChecker checks advances. Unlike other checks, these depend on a node's settings.
+// AdvanceChecker validates the operation advance_run, by which a worker commits a run's progress. Unlike the other
+// checks, it depends on a node's settings.
 type AdvanceChecker struct {
 	Limits  *event.Limits
 	Delayer *core.StateMachine // checks the events that a run appends later
 }
 
-// Check validates an advance with all its records and commands.
+// Check validates a worker's commit of a run's progress, with all its history events and commands.
 func (a AdvanceChecker) Check(o Advance) error {
 	switch {
 	case o.Advance == 0:
@@ -229,7 +230,8 @@ func checkNext(o Start) error {
 	return CheckStart(o)
 }
 
-// sendings maps each kind of send record to the operation that it must carry.
+// sendings maps the history events that start a run, send a signal or delay an event to the operation that each must
+// carry.
 var sendings = map[string]uint32{
 	workflows.KindRunStarted: ops.StartRun, workflows.KindSignalSent: ops.SignalRun, workflows.KindEventDelayed: ops.AppendLater,
 }
@@ -238,7 +240,7 @@ func checkAskPermit(c AskPermit) error {
 	return cmp.Or(checkSeq(c.Seq), CheckQueue(c.Queue), checkKey(c.Key), checkPriority(c.Priority))
 }
 
-// maxUnreadNames is how many names an advance may count.
+// maxUnreadNames is for how many signal names a worker may report counts of unread signals in one commit.
 const maxUnreadNames = 100
 
 func checkUnread(o *Advance) error {

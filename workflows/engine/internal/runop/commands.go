@@ -12,9 +12,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// The commands that the records of an advance carry.
+// This file decodes the commands, such as "set a timer", that a worker sends with the history events of a run.
 
-// SetTimer is an edri.v1.SetRunTimer.
+// SetTimer is the decoded protobuf message edri.v1.SetRunTimer.
 type SetTimer struct {
 	Seq   uint64
 	After int64
@@ -37,13 +37,13 @@ func DecodeSetTimer(b []byte) (SetTimer, error) {
 	return c, f.Err()
 }
 
-// SendRequest is an edri.v1.SendRunRequest.
+// SendRequest is the decoded protobuf message edri.v1.SendRunRequest.
 type SendRequest struct {
 	Seq     uint64
 	Stream  []byte
 	Event   []byte
 	Timeout int64
-	Call    ids.Hash // the hash of the call; zero if the run has counted ids
+	Call    ids.Hash // the hash that the request shares with its retries; zero if the worker sends none
 }
 
 // DecodeSendRequest decodes an edri.v1.SendRunRequest.
@@ -74,7 +74,7 @@ func DecodeSendRequest(b []byte) (SendRequest, error) {
 	return c, f.Err()
 }
 
-// AwaitEvent is an edri.v1.AwaitRunEvent.
+// AwaitEvent is the decoded protobuf message edri.v1.AwaitRunEvent.
 type AwaitEvent struct {
 	Seq                 uint64
 	Type, Filter, Match []byte
@@ -107,14 +107,14 @@ func DecodeAwaitEvent(b []byte) (AwaitEvent, error) {
 	return c, f.Err()
 }
 
-// The close policies of children, with their numbers in the schema.
+// A close policy says what happens to a child when its parent ends. The numbers are those of the protobuf schema.
 const (
 	CloseTerminate = 0
 	CloseCancel    = 1
 	CloseAbandon   = 2
 )
 
-// StartChild is an edri.v1.StartChildRun.
+// StartChild is the decoded protobuf message edri.v1.StartChildRun.
 type StartChild struct {
 	Seq     uint64
 	Start   Start
@@ -146,7 +146,7 @@ func DecodeStartChild(b []byte) (StartChild, error) {
 	return c, f.Err()
 }
 
-// CancelChild is an edri.v1.CancelChildRun.
+// CancelChild is the decoded protobuf message edri.v1.CancelChildRun.
 type CancelChild struct {
 	Seq    uint64
 	Reason []byte
@@ -169,7 +169,7 @@ func DecodeCancelChild(b []byte) (CancelChild, error) {
 	return c, f.Err()
 }
 
-// FinishUpdate is an edri.v1.FinishUpdate.
+// FinishUpdate is the decoded protobuf message edri.v1.FinishUpdate.
 type FinishUpdate struct{ ID, Result, Failure []byte }
 
 // DecodeFinishUpdate decodes an edri.v1.FinishUpdate.
@@ -191,7 +191,7 @@ func DecodeFinishUpdate(b []byte) (FinishUpdate, error) {
 	return c, f.Err()
 }
 
-// EndRun is an edri.v1.EndRun.
+// EndRun is the decoded protobuf message edri.v1.EndRun.
 type EndRun struct {
 	Status   rows.Status
 	Outcome  rows.Outcome
@@ -199,9 +199,9 @@ type EndRun struct {
 	Signals  []Signal
 	Insist   bool
 	Expected bool
-	Carried  uint64 // how many signals were sent ahead; see ../apply/carry.go
-	// These fields are not part of the message. If Kind is set, apply records a final event of that kind, with Reason.
-	// Reset is true if the run ends because a reset replaces it.
+	Carried  uint64 // how many signals the next run has already got; see ../apply/carry.go
+	// These fields are not part of the protobuf message. If Kind is set, the state machine records a final event of
+	// that kind, with Reason. Reset is true if the run ends because a reset replaces it.
 	Kind, Reason string
 	Reset        bool
 }
@@ -247,7 +247,7 @@ func DecodeEnd(b []byte) (EndRun, error) {
 	return c, f.Err()
 }
 
-// AskPermit is an edri.v1.AskPermit.
+// AskPermit is the decoded protobuf message edri.v1.AskPermit.
 type AskPermit struct {
 	Seq      uint64
 	Queue    Queue
@@ -276,7 +276,7 @@ func DecodeAskPermit(b []byte) (AskPermit, error) {
 	return c, f.Err()
 }
 
-// Sending is an edri.v1.RunSend.
+// Sending is a decoded edri.v1.RunSend, by which a run starts another run, sends a signal or delays an event.
 type Sending struct {
 	Seq  uint64
 	Op   uint32 // ops.StartRun, SignalRun or AppendLater
@@ -301,8 +301,8 @@ func DecodeSending(b []byte) (Sending, error) {
 	return c, f.Err()
 }
 
-// ParseMatch parses a JSON object of strings with the values that an awaited event must have. name and want are the
-// first member in sorted order, under which the wait is indexed.
+// ParseMatch parses a JSON object of strings with the values that an awaited event must have. It also returns the name
+// and value of the first field in sorted order. The waiting run is indexed under that field.
 func ParseMatch(text []byte) (match map[string]string, name, want string, err error) {
 	if noMatch(text) {
 		return nil, "", "", nil
@@ -327,7 +327,8 @@ func ParseMatch(text []byte) (match map[string]string, name, want string, err er
 	return nil, "", "", nil
 }
 
-// noMatch reports whether a match is empty or null, and so accepts every event.
+// noMatch reports whether the JSON with the required values of an awaited event is empty or null, and so accepts every
+// event.
 func noMatch(text []byte) bool {
 	r := jsonread.Reader{Rest: text}
 	return len(text) == 0 || r.Value().Kind == 'n' && r.Ended()

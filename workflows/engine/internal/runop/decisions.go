@@ -7,8 +7,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// Decisions records the dismissal, cancel and updates that the planner of a retry or reset has seen. Apply refuses the
-// plan if the run was dismissed or canceled since then. It is ResetRun.decisions, in protobuf:
+// Decisions records the dismissal, cancel and updates that the planner of a retry or reset has seen. The state machine
+// refuses the plan if the run was dismissed or canceled since then. Decisions is encoded in ResetRun.decisions. The
+// protobuf fields are:
 //
 //	1 always true | 2 dismissed | 3 canceling | 4 repeated reopened | 5 repeated dropped | 6 older
 type Decisions struct {
@@ -32,7 +33,8 @@ func (d *Decisions) encode() []byte {
 	return wire.AppendBool(b, 6, d.Older)
 }
 
-// Check refuses a plan that is out of date. The node then plans again.
+// Check refuses a retry or reset if the run was dismissed or canceled after the node had planned it. The node then
+// plans again.
 func (d *Decisions) Check(r *rows.Run) error {
 	if d != nil && (d.Dismissed != r.Marked(rows.MarkDismissed) || d.Canceling != r.Is(rows.FlagCanceling)) {
 		return event.Errorf(event.CodeRevisionConflict, "run %s was dismissed or canceled since its repair was planned", r.Name())

@@ -16,8 +16,8 @@ import (
 // DefaultRetention is how long ended runs are kept if their workflow sets no retention age.
 const DefaultRetention = 7 * 24 * time.Hour
 
-// Definition is an edri.v1.DefineWorkflow, and the row of a workflow: version, then the
-// message as it came.
+// Definition is a decoded edri.v1.DefineWorkflow. It is also the row of a workflow. The stored layout is: version | the
+// protobuf message as it was received.
 type Definition struct {
 	Name           []byte
 	Version        uint32
@@ -28,12 +28,12 @@ type Definition struct {
 	Queue          Queue // the name is empty if the workflow has no queue
 	KeyAttribute   []byte
 
-	QueueField []byte // the encoded field queue, or nil if the message lacks it
+	QueueField []byte // the encoded protobuf field "queue", or nil if the message lacks it
 	Wire       []byte
 }
 
-// ParseAttributes reads the attributes that a caller gave, a JSON object, and checks them
-// against the workflow's declaration. A nil value removes an attribute. Without exact, numbers are rounded.
+// ParseAttributes reads the attributes that a caller gave, a JSON object, and checks them against the workflow's
+// declaration. A nil value removes an attribute. If the argument exact is false, large numbers are rounded.
 func (d *Definition) ParseAttributes(text []byte, exact bool) (map[string]attr.Value, error) {
 	if len(text) == 0 {
 		return nil, nil
@@ -58,7 +58,8 @@ func (d *Definition) ParseAttributes(text []byte, exact bool) (map[string]attr.V
 	return values, nil
 }
 
-// Attribute returns the type of an attribute, false if the workflow has none of the name.
+// Attribute returns the type of a search attribute. It returns false if the workflow declares no attribute with this
+// name.
 func (d *Definition) Attribute(name string) (attr.Type, bool) {
 	for _, a := range d.Attributes {
 		if string(a.Name) == name {
@@ -71,8 +72,8 @@ func (d *Definition) Attribute(name string) (attr.Type, bool) {
 // Keep returns the retention period of ended runs, in nanoseconds.
 func (d *Definition) Keep() int64 { return cmp.Or(d.retentionAge, int64(DefaultRetention)) }
 
-// KeepQueue copies the queue of the previous definition into d's message. It also copies the declaration of the key
-// attribute, because a start with an undeclared attribute is refused.
+// KeepQueue copies the queue of the previous definition into d's message. It also copies the declaration of the
+// attribute that serves as the queue key, because a start with an undeclared attribute is refused.
 func (d *Definition) KeepQueue(before *Definition) {
 	key := before.KeyAttribute
 	d.Wire = wire.AppendBytes(wire.AppendMessage(rows.Clone(d.Wire), 7, before.QueueField), 8, key)

@@ -5,7 +5,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/check"
 )
 
-// DismissForgotten is an edri.v1.DismissForgottenFailures.
+// DismissForgotten is the decoded protobuf message edri.v1.DismissForgottenFailures.
 type DismissForgotten struct {
 	Type []byte
 	Runs uint64

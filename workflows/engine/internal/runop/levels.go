@@ -57,8 +57,8 @@ func LevelOfAdvance(o Advance) uint32 {
 	return level
 }
 
-// levelOfRecord returns the feature level that a record needs. It ignores decoding errors, which AdvanceChecker
-// reports.
+// levelOfRecord returns the feature level that a worker's history event with its command needs. It ignores decoding
+// errors, which AdvanceChecker reports.
 func levelOfRecord(r *Record) uint32 {
 	var end EndRun
 	if r.Do == DoEnd {
@@ -118,13 +118,14 @@ func LevelOfReset(o Reset) uint32 {
 	return feature.First
 }
 
-// Repairs reports whether the new run needs a worker that knows replayrules.Repaired.
+// Repairs reports whether the reset discards failures or passes results to the new run. The new run then needs a worker
+// that knows replayrules.Repaired.
 func (o *Reset) Repairs() bool {
 	return len(o.Failures) > 0 || len(o.Children) > 0 || o.Retry != nil && len(o.Retry.Entries) > 0
 }
 
-// hasDecisions reports whether the plan or a child's plan has Decisions. Any caller can write a plan, so the two may
-// differ.
+// hasDecisions reports whether the field Decisions is set in o, or in the nested retry of a child. Any caller can write
+// this operation by hand, so a child may have the field although o lacks it.
 func (o *Reset) hasDecisions() bool {
 	return o.Decisions != nil || o.Retry != nil && slices.ContainsFunc(o.Retry.Work, func(k KeptWork) bool { return k.Retry != nil && k.Retry.hasDecisions() })
 }

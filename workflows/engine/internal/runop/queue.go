@@ -24,7 +24,7 @@ type Settings struct {
 	given  [queuerows.LimitCount]bool
 }
 
-// decode reads the field that f is at, a message with count fields.
+// decode decodes the current protobuf field of f, which is a nested message with the given number of fields.
 func (s *Settings) decode(f *wire.Fields, count uint32) {
 	var b []byte
 	f.SetBytes(&b)
@@ -59,7 +59,7 @@ func (s *Settings) check() error {
 	return check.Duration("alarm_after", int64(s.Values[queuerows.LimitAlarmAfter]))
 }
 
-// Queue is an edri.v1.SetQueue, or a DeclaredQueue, which has its first two fields.
+// Queue is a decoded edri.v1.SetQueue or edri.v1.DeclaredQueue. A DeclaredQueue has only Name and Limits.
 type Queue struct {
 	Name      []byte
 	Limits    Settings
@@ -67,7 +67,7 @@ type Queue struct {
 	KeyLimits Settings
 }
 
-// declare reads the field that f is at, an edri.v1.DeclaredQueue.
+// declare decodes the current protobuf field of f as an edri.v1.DeclaredQueue.
 func (o *Queue) declare(f *wire.Fields) {
 	var b []byte
 	f.SetBytes(&b)
@@ -119,7 +119,7 @@ func checkPriority(priority uint32) error {
 	return nil
 }
 
-// PauseQueue is an edri.v1.PauseQueue, or a DeleteQueue, which has its first field.
+// PauseQueue is a decoded edri.v1.PauseQueue or edri.v1.DeleteQueue. A DeleteQueue has only Name.
 type PauseQueue struct {
 	Name   []byte
 	Paused bool

@@ -9,7 +9,7 @@ import (
 	"github.com/edri-io/edri/workflows"
 )
 
-// RetryPaused is an edri.v1.RetryRun.
+// RetryPaused is the decoded protobuf message edri.v1.RetryRun.
 type RetryPaused struct {
 	WithNote
 	accept []string
@@ -48,7 +48,8 @@ func LevelOfRetryPaused(o RetryPaused) uint32 {
 	return feature.First
 }
 
-// Details returns the details for the event that ends the pause. A replay reads the accepted risks from them.
+// Details returns the JSON for the history event that ends the pause. A replay reads from this JSON which risks the
+// user has accepted.
 func (o RetryPaused) Details() []byte {
 	risks, _ := workflows.ParseRisks(o.accept...) // CheckRetryPaused has validated the risks.
 	if risks == 0 {

@@ -11,43 +11,45 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// RetryPlan makes a reset a retry: it says how the open work goes on. It is ResetRun.retry, in protobuf:
+// RetryPlan turns a reset into a retry. It says how the run's unfinished work continues in the new run. It is encoded
+// in ResetRun.retry. The protobuf fields are:
 //
 //	1 flags | 2 repeated work: 1 seq, 2 mode, 3 value, 4 child, 5 close policy, 6 ResetRun of the child, 7 selector |
 //	3 repeated entry: 1 kind, 2 data
 type RetryPlan struct {
 	Flags   uint64
 	Work    []KeptWork
-	Entries []rows.Entry // inbox entries for the events after the cut, oldest first
+	Entries []rows.Entry // inputs from the discarded end of the history, for the new run's inbox, oldest first
 }
 
 const (
 	planIsRetry   = 1 << iota // always set, so that no plan is empty
-	PlanNewRules              // the plan forgets a failure other than a failed step attempt
+	PlanNewRules              // the plan discards a failure other than a failed step attempt
 	PlanCanceling             // the kept history has a cancel
 )
 
-// KeptWork is an operation that was open at the cut.
+// KeptWork is a timer, child or other operation that was unfinished at the point from which a retried run continues.
 type KeptWork struct {
 	Seq, Mode, Value uint64
-	// Selector is set for a wait whose event has arrived; see waits.SelectorOf. Value is then the position after which
-	// the wait began.
+	// Selector is a hash of the conditions of a wait for an event (see waits.SelectorOf). It is set only if the event
+	// has arrived. Value is then the position after which the wait began.
 	Selector uint64
-	// These fields describe a child that continues: its number, its close policy, and its own retry if it has ended.
+	// These fields describe a child that continues: its number, what happens to it when its parent ends, and its own
+	// retry if it has ended.
 	Child, OnClose uint64
 	Retry          *Reset
 }
 
-// Modes say what happens when the code asks for the operation again.
+// The values of KeptWork.Mode say what happens when the code of the retried run asks for the operation again.
 const (
 	KeptAsIs    = iota + 1 // nothing happens: the outcome is in the inbox, or the child continues
 	KeptTimer              // the timer is due at the time Value
 	KeptWait               // the wait matches events after the position Value
 	KeptUnbegun            // the child begins at the time Value plus its delay
-	KeptAfresh             // the child starts with a fresh key, unless the earlier one completes
+	KeptAfresh             // the child starts with new effect ids, unless the earlier child completes
 )
 
-// carriedKinds are the entries that a plan may have.
+// carriedKinds holds the kinds of inbox entries that a retry may give to the new run.
 var carriedKinds = map[string]bool{
 	workflows.KindStepResolved: true, workflows.KindTimerFired: true, workflows.KindResponse: true, workflows.KindEvent: true,
 	workflows.KindChildCompleted: true, workflows.KindChildFailed: true, workflows.KindSendCompleted: true,
@@ -93,7 +95,8 @@ func (p *RetryPlan) encode() []byte {
 	return b
 }
 
-// decodePlan reads the plan in a field. depth counts the plans around it.
+// decodePlan decodes the RetryPlan in the current protobuf field. The plans of children are nested, and the argument
+// depth is the nesting level.
 func decodePlan(field *wire.Fields, depth int) *RetryPlan {
 	var b []byte
 	field.SetBytes(&b)
@@ -181,7 +184,8 @@ func checkPlan(p *RetryPlan) error {
 // SpawnBytes is the length of the hash that SpawnOf returns.
 const SpawnBytes = 8
 
-// SpawnOf returns a short hash that identifies a spawn by its workflow and id.
+// SpawnOf returns a short hash that identifies a spawn by its workflow and run id. A spawn is an independent run that
+// another run starts.
 func SpawnOf(typ, id string) string {
 	sum := ids.Sum("spawn", event.Epoch{}, []byte(typ), []byte(id))
 	return string(sum[:SpawnBytes])

@@ -5,7 +5,8 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// Policies of a start, with their numbers in the schema.
+// These policies say what a start does if its id belongs to an ended run (reuse) or to a running run (conflict). The
+// numbers are those of the protobuf schema.
 const (
 	reuseAlways   = 0
 	ReuseIfFailed = 1
@@ -16,7 +17,7 @@ const (
 	ConflictTerminate = 2
 )
 
-// Start is an edri.v1.StartRun. Its byte slices share memory with the encoded message.
+// Start is the decoded protobuf message edri.v1.StartRun. Its byte slices share memory with the encoded message.
 type Start struct {
 	ID, Type                []byte
 	Version                 uint32
@@ -26,11 +27,11 @@ type Start struct {
 	Correlation, Cause      []byte
 	Signal                  *Signal
 	Priority                uint32
-	Kept                    []byte // the whole message, if it has pass_signal
+	Kept                    []byte // the whole encoded message if pass_signal is set, so that the start can be repeated
 	Trace                   Trace
 }
 
-// Signal is an edri.v1.RunSignal.
+// Signal is the decoded protobuf message edri.v1.RunSignal.
 type Signal struct {
 	Name, Input []byte
 	Actor       string // the sender; set only if a reset takes the signal from an inbox
@@ -42,26 +43,26 @@ type WithNote struct {
 	Note []byte
 }
 
-// SignalRun is an edri.v1.SignalRun.
+// SignalRun is the decoded protobuf message edri.v1.SignalRun.
 type SignalRun struct {
 	rows.Target
 	Signal *Signal
 }
 
-// Update is an edri.v1.UpdateRun.
+// Update is the decoded protobuf message edri.v1.UpdateRun.
 type Update struct {
 	rows.Target
 	UpdateID, Name, Input []byte
 }
 
-// Pause is an edri.v1.PauseRun.
+// Pause is the decoded protobuf message edri.v1.PauseRun.
 type Pause struct {
 	rows.Target
 	Paused bool
 	Note   []byte
 }
 
-// Reset is an edri.v1.ResetRun.
+// Reset is the decoded protobuf message edri.v1.ResetRun.
 type Reset struct {
 	rows.Target
 	Revision   uint64
@@ -72,7 +73,7 @@ type Reset struct {
 	Failures   []uint64   // the revisions of the failures that a replay must ignore
 	Children   [][]byte   // the completion data of children that are not started again
 	Attributes []byte     // the values at Revision of the attributes that changed later
-	Spawns     []byte     // the spawns that the reset cuts off; see ../apply/spawn.go
+	Spawns     []byte     // independent runs whose starts the reset discards; see ../apply/spawn.go
 	Retry      *RetryPlan // nil for a plain reset
 	Decisions  *Decisions // nil below feature.RepairRisks
 }
@@ -270,7 +271,8 @@ func decodeResetAt(b []byte, depth int) (Reset, error) {
 	return o, f.Err()
 }
 
-// Lost names a run whose worker is gone, with the run's last advance at the time of the loss.
+// Lost names a run whose worker is gone. Advance is the number of the run's last commit of progress when the leader
+// noticed that.
 type Lost struct{ Number, Advance uint64 }
 
 // EncodeLose encodes the leader's operation lose_runs. Field 1 is repeated, with one message for each run.
@@ -309,8 +311,8 @@ func DecodeLose(b []byte) ([]Lost, error) {
 	return list, f.Err()
 }
 
-// Trace is the trace of a start or an advance. Apply only copies it into the first event of a history, where
-// workers read it. It makes no span.
+// Trace is the trace context of an operation that starts a run or commits its progress. The state machine creates no
+// span. It only copies the context into the first event of a history, where workers read it.
 type Trace struct{ Parent, State []byte }
 
 // Given reports whether the operation carries a trace context.

@@ -26,7 +26,7 @@ func SignalList(list []Signal) []byte {
 	return append(b, ']')
 }
 
-// ParseSignal reads the data of an entry or event of a signal.
+// ParseSignal decodes a signal from the JSON data of an inbox entry or history event.
 func ParseSignal(data []byte) (Signal, error) {
 	name := jsonread.Member(data, "name")
 	if name.Kind != '"' {
@@ -35,8 +35,9 @@ func ParseSignal(data []byte) (Signal, error) {
 	return Signal{Name: []byte(name.Text()), Input: rows.Clone(jsonread.Member(data, "input").Raw)}, nil
 }
 
-// KeptFor returns the encoded start to keep with r, or nil. It returns nil if r belongs to another workflow, because
-// the start would have no rights to r when it is executed later.
+// KeptFor returns the encoded start, which is stored so that it can be repeated if r never reads the start's signal.
+// The result may be nil. It is always nil if r belongs to another workflow, because the repeated start would have no
+// permissions on r.
 func (o *Start) KeptFor(r *rows.Run) []byte {
 	if string(o.Type) != string(r.Type) {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// Complete is an edri.v1.CompleteStep.
+// Complete is the decoded protobuf message edri.v1.CompleteStep.
 type Complete struct {
 	rows.Target
 	Step         []byte
@@ -58,7 +58,8 @@ func CheckComplete(o Complete) error {
 	return cmp.Or(checkTarget(o.Target), event.CheckName("step", o.Step), check.Note("note", o.Note), check.JSON("result", o.Result), checkFailure(o.Failure))
 }
 
-// checkFailure refuses an error that a worker could not read: it would pause the run.
+// checkFailure validates the JSON error that a person sets for a step. An error that the worker cannot decode would
+// pause the run.
 func checkFailure(b []byte) error {
 	if len(b) == 0 {
 		return nil
@@ -84,7 +85,7 @@ func checkFailure(b []byte) error {
 	return err
 }
 
-// RetryStep is an edri.v1.RetryStep.
+// RetryStep is the decoded protobuf message edri.v1.RetryStep.
 type RetryStep struct {
 	rows.Target
 	Seq uint64 // the step to retry, or 0 for all failing steps

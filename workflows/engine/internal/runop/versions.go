@@ -2,9 +2,10 @@ package runop
 
 import "github.com/edri-io/edri/internal/format/wire"
 
-// Version is an edri.v1.SetWorkflowVersion. It is also the leader's operation serve_version, which reports the newest
-// version that workers serve. There, Highest is the highest version that the leader knew. If a higher version was
-// defined since then, its workers are about to connect, so apply ignores the report and the leader checks again.
+// Version is the decoded protobuf message edri.v1.SetWorkflowVersion. It is also the leader's operation serve_version,
+// which reports the newest version that workers serve. In that operation, Highest is the highest version that the
+// leader knew. If a higher version was defined since then, its workers are about to connect, so the state machine
+// ignores the report and the leader checks again.
 type Version struct {
 	Type             []byte
 	Version, Highest uint32

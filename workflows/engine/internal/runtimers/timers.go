@@ -6,19 +6,20 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// The payload of a timer begins with its kind.
+// The payload of a timer begins with one of these kind bytes. Each comment gives the stored layout of the remaining
+// bytes, and then the timer's purpose. BE8 means 8 big-endian bytes.
 const (
 	Step     = 't' // BE8 number, BE8 seq: a timer of the run's code
 	Delay    = 'd' // BE8 number, BE8 0: the run begins
 	Timeout  = 'o' // BE8 number, BE8 0: the run's time is over
-	Close    = 'c' // BE8 number, BE8 0: close the children of an ended run
-	Forget   = 'f' // BE8 number, BE8 0: a run that has ended is forgotten
+	Close    = 'c' // BE8 number, BE8 0: stop or abandon the children of an ended run
+	Forget   = 'f' // BE8 number, BE8 0: delete an ended run
 	Match    = 'w' // deliver an event to further waits; see ../waits/match.go
-	Stamped  = 'W' // Match with the event's revision and stamp
+	Stamped  = 'W' // like Match, but the payload also has the event's revision and stamp
 	Void     = 'v' // BE8 number, BE8 0: delete the inbox of a run that never started
-	Queue    = 'Q' // texts: queue, empty key: the queue may grant permits again
-	Key      = 'K' // texts: queue, key: the key's rate allows a permit
-	Claim    = 'P' // BE8 number, BE8 seq: the total time of a step with a claim is over
+	Queue    = 'Q' // texts: queue, empty key: the queue may start work again
+	Key      = 'K' // texts: queue, key: the key's rate limit allows another start
+	Claim    = 'P' // BE8 number, BE8 seq: the total timeout of a queued step has expired
 	DropKeys = 'D' // BE8 id, BE8 0: delete the keys of a deleted queue
 )
 
@@ -29,7 +30,7 @@ type Timers struct {
 	owner timers.Owner
 }
 
-// New returns the timers that owner has in table.
+// New returns a Timers that sets timers in the given table, on behalf of the given owner.
 func New(tx *core.Tx, table *timers.Table, owner timers.Owner) Timers {
 	return Timers{tx: tx, table: table, owner: owner}
 }

@@ -11,19 +11,19 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A signal enters the history before the code reads it, and apply cannot read the history. So each advance counts the
-// unread signals by name. Code reads the signals of one name in order, so the unread signals are always the newest.
-// When the run ends, apply records the counts in the history.
+// A signal enters the history before the code reads it, and the state machine cannot read the history. So in each
+// commit the worker counts the unread signals by name. Code reads the signals of one name in order, so the unread
+// signals are always the newest. When the run ends, the state machine records the counts in the history.
 
-// Counts is the row of a run that has unread signals:
+// Counts is the row that counts a run's unread signals by name. The stored layout is:
 //
 //	version | uvarints: list, number of names | for each: text name, uvarints inHistory, kept
 type Counts struct {
-	List  uint64 // the id in the keys of the kept starts (see starts.go), or 0 if there are none
+	List  uint64 // the id in the keys of the run's KeptStart rows, or 0 if there are none
 	Names []runop.UnreadName
 }
 
-// of returns the counts of a name, which it adds if necessary.
+// of returns the counts for a signal name. It adds the name to u if the name is missing.
 func (u *Counts) of(name []byte) *runop.UnreadName {
 	i := slices.IndexFunc(u.Names, func(n runop.UnreadName) bool { return string(n.Name) == string(name) })
 	if i < 0 {
@@ -50,7 +50,7 @@ func ByName(v *core.View, number uint64) (map[string]uint64, error) {
 	return counts, err
 }
 
-// Parse decodes a row of Counts. Its arguments are the results of a Get.
+// Parse decodes a row of Counts. The arguments are the results of reading the row with Get.
 func Parse(row []byte, err error) (u Counts, _ error) {
 	if row == nil || err != nil {
 		return u, err
@@ -77,13 +77,14 @@ func putUnread(tx *core.Tx, r *rows.Run, u Counts) {
 	tx.Put(rows.NumberKey(rows.KindUnread, r.Number), row)
 }
 
-// Count stores the counts of unread signals that an advance reports. Call it before the advance's records are executed.
+// Count stores the counts of unread signals that a worker reports with a run's progress. Call it before o.Records are
+// executed.
 func Count(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	if r.Unreceived+o.Unreceived == 0 && !r.Unread() && r.Advance > 0 || tx.Feature() < feature.UnreadSignals {
 		return nil
 	}
 	if o.Block != nil && len(o.Records) == 0 {
-		return nil // The counts are unreliable: they follow a refused advance or an incomplete replay.
+		return nil // The counts are unreliable: they follow a refused commit or an incomplete replay.
 	}
 	u, err := Of(tx, r)
 	if err != nil || len(u.Names)+len(o.Unread) == 0 {
@@ -102,7 +103,8 @@ func Count(tx *core.Tx, r *rows.Run, o *runop.Advance) error {
 	return nil
 }
 
-// Move transfers r's counts and kept starts to the run that replaces r.
+// Move transfers r's counts of unread signals to the run that replaces r, together with the stored start operations
+// that brought these signals.
 func Move(tx *core.Tx, r, next *rows.Run) error {
 	u, err := Of(tx, r)
 	if len(u.Names) > 0 {
@@ -112,7 +114,7 @@ func Move(tx *core.Tx, r, next *rows.Run) error {
 	return err
 }
 
-// Forget deletes a run's counts and kept starts.
+// Forget deletes a run's counts of unread signals, and the stored start operations that brought these signals.
 func Forget(tx *core.Tx, r *rows.Run) error {
 	u, err := Of(tx, r)
 	if err != nil || len(u.Names) == 0 {

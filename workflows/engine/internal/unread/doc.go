@@ -1,4 +1,5 @@
 // Package unread counts the signals that a run's code has not read, and keeps the starts that brought them.
 //
-// When the run ends, package apply records these signals and executes the kept starts (../apply/unread.go).
+// A start operation may signal a run that already exists. When that run ends, package apply records its unread signals
+// and repeats their start operations, so that a new run gets the signals (../apply/unread.go).
 package unread

@@ -13,9 +13,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// WatchFirstSignal tracks the signal that starts a run, so that it is reported if the code never reads it. The signal's
-// KeptStart row has no start, so the signal is never passed on. The row's order equals the number of its list, which
-// distinguishes it from the row of a plain signal.
+// WatchFirstSignal tracks the signal that starts a run, so that ReportDroppedSignals can report it if the code never
+// reads it. The signal's KeptStart row holds no start operation, so the signal never passes to another run. In the
+// row's key, the order number equals Counts.List. That tells this row from the row of a plain signal.
 //
 // A signal that only repeats the run's input, as the signal of a subscription does, is not tracked.
 func WatchFirstSignal(tx *core.Tx, r *rows.Run, o *runop.Start) {
@@ -24,10 +24,11 @@ func WatchFirstSignal(tx *core.Tx, r *rows.Run, o *runop.Start) {
 	}
 }
 
-// ReportDroppedSignals counts the signals that were sent with pass_signal, but that no run will read. It adds this
-// count to the unfinished work of the ending run.
+// ReportDroppedSignals counts the signals that were sent with the option pass_signal, but that no run will read. It
+// adds this count to the ending run's list of unfinished work, so that a person sees it.
 func ReportDroppedSignals(tx *core.Tx, r *rows.Run, end rows.Status) error {
-	if end == rows.StatusFailed || tx.Feature() < feature.DroppedSignals { // a retry reads the signals
+	// If the run has failed, its retry will read the signals.
+	if end == rows.StatusFailed || tx.Feature() < feature.DroppedSignals {
 		return nil
 	}
 	count, err := countDroppedSignals(tx, r, end)
@@ -38,7 +39,7 @@ func ReportDroppedSignals(tx *core.Tx, r *rows.Run, end rows.Status) error {
 	if err != nil {
 		return err
 	}
-	// A reset may have brought an earlier report of the same signals.
+	// The list may already count the same signals, from before a reset. Replace that item.
 	list = slices.DeleteFunc(list, func(u workflows.Unfinished) bool { return u.Kind == unfinished.SignalDropped })
 	failures.PutUnfinished(tx, r, append(list, workflows.Unfinished{Kind: unfinished.SignalDropped, Count: count}))
 	return nil

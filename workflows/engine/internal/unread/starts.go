@@ -14,28 +14,29 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A subscription that starts and signals runs acknowledges an event when its signal is in the inbox.
-// If the run ends without reading the signal, the event belongs to the next run. So the state keeps
-// the event's start until the code has read the signal, and the end of the run executes it again.
+// A subscription that starts and signals runs acknowledges an event when its signal is in the inbox. If the run ends
+// without reading the signal, the event belongs to the next run. So the event's start operation is stored until the
+// code has read the signal. If the run ends before that, the operation is executed again.
 //
 // The start that makes a run is not kept, because its data is the run's input too. So each run uses
 // at least one event, even if its code reads no signal. dropped.go reports the signals that no run gets.
 
-// KeptStart is a start whose signal is still unread. Its layout is: version | edri.v1.StartRun. A plain signal that
-// follows a kept start with the same signal name gets a row without a start. So the rows always correspond to the
-// newest signals of that name.
+// KeptStart is a start operation that has signaled an existing run. It is stored while the signal is unread, so that it
+// can be repeated if the run ends. The stored layout is: version | edri.v1.StartRun. A plain signal that follows a kept
+// start with the same signal name gets a row without a start. So the rows always correspond to the newest signals of
+// that name.
 type KeptStart struct {
 	order uint64
 	Start runop.Start
 }
 
-// KeptPrefix returns the part of the row key that all kept starts with one list and signal name share.
+// KeptPrefix returns the common key prefix of the KeptStart rows for one list id (Counts.List) and signal name.
 func KeptPrefix(list uint64, name []byte) []byte {
 	return append(binary.BigEndian.AppendUint64(nil, list), name...)
 }
 
-// KeepInherited writes the correlation and the priority of a spawn into its kept message. The sender may
-// no longer exist when the start is executed again.
+// KeepInherited is called when a run (the sender) starts an independent run. It writes the inherited correlation id and
+// priority into o.Kept, the stored copy of the start. The sender may no longer exist when that copy is executed.
 func KeepInherited(tx *core.Tx, sender *rows.Run, o *runop.Start) error {
 	const correlationField, priorityField = 11, 13
 	d, err := rows.ReadDetails(tx, sender.Number)
@@ -58,7 +59,8 @@ func KeepInherited(tx *core.Tx, sender *rows.Run, o *runop.Start) error {
 	return f.Err()
 }
 
-// KeepStart notes a signal that has entered the inbox. start is nil for a plain signal.
+// KeepStart stores the start operation that has put a signal into r's inbox, so that the start can be repeated if r
+// never reads the signal. The argument start is nil for a plain signal.
 func KeepStart(tx *core.Tx, r *rows.Run, name, start []byte) error {
 	u, err := Of(tx, r)
 	if err != nil || start == nil && u.of(name).Kept == 0 {
@@ -76,7 +78,8 @@ func putKeptStart(tx *core.Tx, r *rows.Run, u Counts, name, start []byte) {
 	putUnread(tx, r, u)
 }
 
-// dropReadStarts deletes the starts whose signals the code has read. The inbox begins at entry from.
+// dropReadStarts deletes the stored start operations whose signals the run's code has read. The argument from is the
+// number of the first entry that is still in the inbox.
 func dropReadStarts(tx *core.Tx, r *rows.Run, u *Counts, from uint64) error {
 	if u.List == 0 {
 		return nil
@@ -100,7 +103,7 @@ func dropReadStarts(tx *core.Tx, r *rows.Run, u *Counts, from uint64) error {
 	return nil
 }
 
-// trimStarts deletes the oldest kept starts of a signal name, until at most last rows remain.
+// trimStarts deletes the oldest KeptStart rows of a signal name. The argument last is how many rows may remain.
 func trimStarts(tx *core.Tx, list uint64, n *runop.UnreadName, last uint64) error {
 	if n.Kept <= last {
 		return nil
@@ -114,7 +117,7 @@ func trimStarts(tx *core.Tx, list uint64, n *runop.UnreadName, last uint64) erro
 	return err
 }
 
-// KeptStarts returns the starts whose signals a run has not read, in the order of their arrival.
+// KeptStarts returns the stored start operations whose signals a run has not read, in the order of their arrival.
 func KeptStarts(tx *core.Tx, r *rows.Run) (starts []KeptStart, err error) {
 	u, err := Of(tx, r)
 	if err != nil || u.List == 0 {

@@ -12,8 +12,9 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/runop"
 )
 
-// A wait is indexed by the event type and by one of the values that the event must have. So the cost of an event
-// depends only on the waits under its values, not on the total number of waits.
+// A run's wait for an event is indexed by the event type and by one of the values that the event must have. So the cost
+// of an event depends only on the waits under its values, not on the total number of waits. The stored layout is (row
+// key, then content):
 //
 //	'W'                                         how many runs wait for any event
 //	'k' text(type) name                         how many waits for the type are indexed by this name
@@ -26,7 +27,8 @@ import (
 //
 // Strings are encoded by attr.AppendOrdered, so that no string is a prefix of another.
 
-// backVersion is the row layout of a wait for which the leader searches earlier events. It needs feature level 2.
+// backVersion is the layout version of an Awaited row while the leader searches the journal for earlier matching
+// events. It needs feature level 2.
 const backVersion = 2
 
 // prefixVersion and prefixBackVersion are the row layouts of waits with a stream prefix, without and with a search of
@@ -36,8 +38,8 @@ const (
 	prefixBackVersion = 4
 )
 
-// Awaited is the row of a wait for events after a position. Its layout is: version | uvarint position | texts: filter
-// and match (both JSON), and from version 3 on the stream prefix.
+// Awaited is the row that says that a run waits for an event after a position. The stored layout is: version | uvarint
+// position | texts: filter and match (both JSON), and from version 3 on the stream prefix.
 type Awaited struct {
 	Back          bool // true while the leader searches earlier events; see lookback.go
 	behind        event.Position
@@ -80,12 +82,13 @@ func ParseAwaited(row []byte) (Awaited, error) {
 	return a, b.Done(rows.ErrCorrupt, "wait for an event")
 }
 
-// WantedKey returns the key of the row that counts the waits for an event type that are indexed by name.
+// WantedKey returns the key of a counter row. The row counts the waits for an event type that are indexed by the named
+// field, such as "subject".
 func WantedKey(typ []byte, name string) []byte {
 	return append(attr.AppendOrdered([]byte{rows.KindWanted}, string(typ)), name...)
 }
 
-// WaiterPrefix returns the key prefix of the waits for events of a type in which name has the value want.
+// WaiterPrefix returns the key prefix of the waits for events of a type in which the named field has the given value.
 func WaiterPrefix(typ []byte, name, want string) []byte {
 	return attr.AppendOrdered(attr.AppendOrdered(attr.AppendOrdered([]byte{rows.KindWaiter}, string(typ)), name), want)
 }
@@ -123,7 +126,7 @@ func Open(tx *core.Tx, r *rows.Run, c runop.AwaitEvent) error {
 	return r.Opens()
 }
 
-// Drop cancels a wait if it is still open.
+// Drop cancels a run's wait for an event, if the wait is still open.
 func Drop(tx *core.Tx, r *rows.Run, seq uint64) error {
 	key, err := tx.Get(rows.PairKey(rows.KindAwait, r.Number, seq))
 	if key == nil || err != nil {
@@ -157,7 +160,8 @@ func removeAwait(tx *core.Tx, number, seq uint64, key []byte) error {
 	return addToCount(tx, []byte{rows.KindWants}, -1)
 }
 
-// SplitWaiter takes the texts of a 'w' key apart.
+// SplitWaiter decodes the row key of a wait for an event (row 'w') into the event type, the field name and the required
+// value.
 func SplitWaiter(key []byte) (typ, name, want string, ok bool) {
 	if len(key) < 17 {
 		return "", "", "", false
@@ -173,7 +177,7 @@ func SplitWaiter(key []byte) (typ, name, want string, ok bool) {
 	return typ, name, want, len(rest) == 0
 }
 
-// addToCount adds by to a counter row, and deletes the row when the count reaches 0.
+// addToCount adds the given amount to a counter row, and deletes the row when the count reaches 0.
 func addToCount(tx *core.Tx, key []byte, by int64) error {
 	row, err := tx.Get(key)
 	if err != nil {

@@ -14,25 +14,27 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A run pins the events since its start, so that retention keeps them. If it reads events one by one and continues as
-// new, the next run needs events from before its own start. Only the code knows which, and it may keep several
-// positions. So a chain remembers where its waits last ended for each event type, and the next run pins all events from
-// the lowest of these positions.
+// A run protects the events since its start from retention. If it reads events one by one and continues as new, the
+// next run needs events from before its own start. Only the workflow's code knows which events, and it may keep several
+// positions. So for each event type, a Backlog stores the position at which the last waits ended. The next run protects
+// all events from the lowest of these positions on.
 
 const (
-	// BacklogKept is how long a chain remembers an event type for which it no longer waits. The code may have stopped
-	// reading that type for good.
+	// BacklogKept is how long a run's successors protect unread events of a type from retention, although they no
+	// longer wait for that type. The code may have stopped reading the type for good.
 	BacklogKept = 7 * 24 * time.Hour
-	// maxReadTypes is how many types a chain tells apart. All further ones count as otherTypes.
+	// maxReadTypes is for how many event types a Backlog stores separate read positions. All further types share the
+	// entry otherTypes.
 	maxReadTypes = 16
 	otherTypes   = 0
 )
 
-// Backlog says which earlier events a chain of runs may still read (row 'H'). Its layout is: BE8 held | BE8 began | for
-// each type: BE8 hash | BE8 at | BE8 since.
+// Backlog says which earlier events a run and its successors may still read, so that retention keeps these events (row
+// 'H'). The stored layout is: BE8 held | BE8 began | for each type: BE8 hash | BE8 at | BE8 since.
 type Backlog struct {
-	Held event.Position // the position that the run pins while it runs, or 0
-	// began is where the chain started, because its first run may be forgotten. It is 0 in the first run.
+	Held event.Position // the position from which the running run protects events from retention, or 0
+	// began is the position at which the run's first predecessor started. It is stored here because that run may have
+	// been deleted. It is 0 in the first run itself.
 	began event.Position
 	types []readType
 }
@@ -44,7 +46,7 @@ type readType struct {
 	since int64          // when that run ended, or 0 if it is the current run
 }
 
-// ParseBacklog decodes a Backlog. Its arguments are the results of a Get.
+// ParseBacklog decodes a Backlog. The arguments are the results of reading the row with Get.
 func ParseBacklog(row []byte, err error) (Backlog, error) {
 	if row == nil || err != nil {
 		return Backlog{}, err
@@ -60,7 +62,8 @@ func ParseBacklog(row []byte, err error) (Backlog, error) {
 // IsEmpty reports whether the backlog has nothing to store.
 func (b *Backlog) IsEmpty() bool { return b.began == 0 && len(b.types) == 0 }
 
-// read records the end of a wait, and reports whether that changes the row.
+// read records the position at which a wait has ended, for the event type with the given hash. It reports whether b has
+// changed.
 func (b *Backlog) read(hash uint64, at event.Position) bool {
 	i := slices.IndexFunc(b.types, func(t readType) bool { return t.hash == hash })
 	switch {
@@ -76,7 +79,8 @@ func (b *Backlog) read(hash uint64, at event.Position) bool {
 	return true
 }
 
-// BacklogKey returns the key of a run's Backlog row, which is also the name of its pin.
+// BacklogKey returns the key of a run's Backlog row. The key also names the pin, which protects the backlog's events
+// from retention.
 func BacklogKey(r *rows.Run) []byte { return rows.NumberKey(rows.KindBacklog, r.Number) }
 
 func readBacklog(tx *core.Tx, r *rows.Run) (Backlog, error) {
@@ -92,8 +96,9 @@ func putBacklog(tx *core.Tx, r *rows.Run, b Backlog) {
 	tx.Put(BacklogKey(r), row)
 }
 
-// noteRead records in the backlog how far a wait has read, before the wait is removed. at is the position of the wait's
-// event, or 0 if it got none.
+// noteRead records how far a wait has read the journal, so that retention keeps the later events for the run's
+// successor. Call it before the wait is removed. The argument at is the position of the event that the wait has
+// received, or 0.
 func noteRead(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte, at event.Position) error {
 	if tx.Feature() < feature.ChainBacklogs {
 		return nil
@@ -114,7 +119,7 @@ func noteRead(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte, at event.Posi
 	return err
 }
 
-// searchedTo returns the position up to which an open wait is known to have no event.
+// searchedTo returns the position up to which the journal is known to have no matching event for a run's open wait.
 func searchedTo(tx *core.Tx, r *rows.Run, seq uint64) (event.Position, error) {
 	row, err := tx.Get(rows.PairKey(rows.KindLook, r.Number, seq))
 	if row == nil || err != nil {
@@ -124,7 +129,8 @@ func searchedTo(tx *core.Tx, r *rows.Run, seq uint64) (event.Position, error) {
 	return event.Position(after), err
 }
 
-// PassBacklog unpins the backlog of an ended run. If next is not nil, next inherits the backlog.
+// PassBacklog is called when r has ended. r then stops protecting unread events from before its start against
+// retention. If r has a successor (the argument next), the successor protects the events that it may still read.
 func PassBacklog(tx *core.Tx, r, next *rows.Run) error {
 	b, err := readBacklog(tx, r)
 	if err != nil {
@@ -147,7 +153,8 @@ func PassBacklog(tx *core.Tx, r, next *rows.Run) error {
 	return holdBacklog(tx, next, passed)
 }
 
-// CopyBacklog gives r's backlog to the run that resets or retries r, which may read all these events again.
+// CopyBacklog lets the run that resets or retries r protect the same earlier events from retention as r did. The new
+// run may read all these events again.
 func CopyBacklog(tx *core.Tx, r, next *rows.Run) error {
 	b, err := readBacklog(tx, r)
 	if err != nil {
@@ -178,15 +185,15 @@ func ForgetBacklog(tx *core.Tx, r *rows.Run) error {
 	return err
 }
 
-// chainStart returns the position at which a run's chain started. If a matching event after this position was purged,
-// the wait must fail instead of skipping the event.
+// chainStart returns the position at which r's first predecessor started, or r itself if it has none. If a matching
+// event after this position was purged, the wait must fail instead of skipping the event.
 func chainStart(v *core.View, r *rows.Run) (event.Position, error) {
 	b, err := ParseBacklog(v.Get(rows.Table, BacklogKey(r)))
 	if err != nil {
 		return 0, err
 	}
 	began := cmp.Or(b.began, r.Pin)
-	first, err := rows.ViewRun(v, r.First) // the chain may be older than feature.ChainBacklogs
+	first, err := rows.ViewRun(v, r.First) // The first run may be older than feature.ChainBacklogs.
 	if event.CodeOf(err) == event.CodeNotFound {
 		return began, nil
 	}

@@ -9,9 +9,10 @@ import (
 	"github.com/edri-io/edri/workflows/engine/internal/rows"
 )
 
-// A run may wait for an event after an earlier position (AwaitRunEvent.after). Apply cannot read the journal, so the
-// leader searches for the first matching event and proposes a Finding. Until then the wait has a row 'j' with the range
-// of positions to search.
+// A run may wait for an event after an earlier position (AwaitRunEvent.after). The state machine cannot read the
+// journal, so the leader searches for the first matching event and proposes a Finding. Until then the wait has a row
+// 'j' with the range of positions to search. The table shows how each change (left) affects that row (right). "looked"
+// is the operation that carries a Finding.
 //
 //	await_event, after A, journal ends at N      'j' A … N
 //	a matching event is appended at M            'j' A … M: it has to wait for its turn
@@ -21,8 +22,8 @@ import (
 // A finding depends only on the journal, so any node may propose it, any number of times. A change of leader loses only
 // the search since the last proposal.
 
-// Finding is the result of the leader's search for one wait. Data holds the matching event, or Failed holds the wait's
-// error. If both are empty, no event matches up to the position Through.
+// Finding is the result of the leader's search of the journal for an event that a run waits for. Data holds the
+// matching event, or Failed holds the wait's error. If both are empty, no event matches up to the position Through.
 type Finding struct {
 	Number, Seq  uint64 // the waiting run, and the wait's sequence number
 	Through      uint64
@@ -33,7 +34,7 @@ type Finding struct {
 	Data, Failed []byte // JSON
 }
 
-// Encode returns the body of the operation "looked".
+// Encode returns the body of the operation "looked", by which the leader commits the result of its search.
 func (o *Finding) Encode() []byte {
 	b := wire.AppendUint(wire.AppendUint(wire.AppendUint(nil, 1, o.Number), 2, o.Seq), 3, o.Through)
 	b = wire.AppendBytes(wire.AppendUint(b, 4, o.position), 5, o.stream)
@@ -44,7 +45,7 @@ func (o *Finding) Encode() []byte {
 	return b
 }
 
-// LevelOfFinding returns the feature level that a finding needs.
+// LevelOfFinding returns the feature level that is needed to commit the search result o.
 func LevelOfFinding(o Finding) uint32 {
 	if o.revision != 0 {
 		return feature.AwaitedStamps
@@ -57,7 +58,8 @@ func (o *Finding) Appended() *core.Appended {
 	return &core.Appended{Stream: string(o.stream), Position: event.Position(o.position), Revision: event.Revision(o.revision), Stamp: o.Stamp}
 }
 
-// DecodeFinding decodes the body of the operation "looked".
+// DecodeFinding decodes the body of the operation "looked", by which the leader commits the result of its search for an
+// awaited event.
 func DecodeFinding(b []byte) (Finding, error) {
 	var o Finding
 	f := wire.Walk(b)
@@ -113,7 +115,7 @@ func ParseLook(row []byte) (after, through uint64, err error) {
 	return rows.ParsePair(row, "wait for an event from before")
 }
 
-// TakeFinding applies the result of the leader's search, unless the wait has already ended.
+// TakeFinding applies the result of the leader's search for an awaited event, unless the wait has already ended.
 func (m *Matcher) TakeFinding(o Finding) ([]byte, error) {
 	key := rows.PairKey(rows.KindLook, o.Number, o.Seq)
 	row, err := m.tx.Get(key)

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// MaxLookEvents and maxLookBytes limit one search for one wait. The leader then proposes its progress, so that
-	// other waits get their turn.
+	// MaxLookEvents and maxLookBytes limit how much of the journal the leader reads at a time for one waiting run. The
+	// leader then commits how far it has searched, so that other waits get their turn.
 	MaxLookEvents = 10_000
 	maxLookBytes  = 16 << 20
 )
@@ -90,7 +90,7 @@ func (o *Finding) Find(v *core.View, query log.Query, selects func(*log.Record) 
 }
 
 // findFirst stores the first matching event in o. It returns event.CodeCompacted if that event was appended after the
-// run's chain started, and has been purged.
+// run or its first predecessor started, and has been purged.
 func (o *Finding) findFirst(v *core.View, query log.Query, selects func(*log.Record) (bool, error)) error {
 	r, err := rows.ViewRun(v, o.Number)
 	if err != nil {
@@ -137,7 +137,7 @@ func (o *Finding) take(rec *log.Record, level uint32) error {
 	return err
 }
 
-// compactedEvents is the error of a wait for events that are gone, in the JSON of an entry.
+// compactedEvents returns the JSON error that a run gets if events that it waits for may have been deleted.
 func compactedEvents(err error, first event.Position) []byte {
 	var details, failure jsonwrite.Object
 	details.Number("first", uint64(first))
@@ -149,8 +149,8 @@ func compactedEvents(err error, first event.Position) []byte {
 // maxLooks is how many waits one call of LookFrom handles.
 const maxLooks = 100
 
-// LookFrom searches the journal for up to maxLooks waits, starting at the row key from. last is the key at which to
-// continue, or nil if no waits remain.
+// LookFrom searches the journal for earlier events that runs wait for. It handles up to maxLooks waits, starting at the
+// given row key. It also returns the key at which to continue, or nil if no waits remain.
 func LookFrom(v *core.View, from []byte) (found []Finding, last []byte, err error) {
 	it := v.Scan(rows.Table, from, []byte{rows.KindLook + 1}, false)
 	defer it.Close()

@@ -24,7 +24,7 @@ const MaxMatched = 1000
 // MaxMatchedBytes limits the bytes that an event adds to inboxes in one transaction.
 const MaxMatchedBytes = 16 << 20
 
-// Runs gives the waits access to the runs of the current operation.
+// Runs gives the Matcher access to the runs of the current operation.
 type Runs interface {
 	// Run returns a run, or nil if there is none with the number.
 	Run(number uint64) (*rows.Run, error)
@@ -35,7 +35,8 @@ type Matcher struct {
 	tx     *core.Tx
 	timers *runtimers.Timers
 	runs   Runs
-	// lateEvent is the position of the last late event that the advance has consumed; see retry.go.
+	// lateEvent is the position of the last late event that the run has consumed in this operation. A late event has
+	// arrived between a run's failure and its retry; see retry.go.
 	lateEvent uint64
 }
 
@@ -96,7 +97,7 @@ func (m *Matcher) match(e *core.Appended, h *event.Header, prefix []byte) error 
 	return err
 }
 
-// readLate returns the positions of the events that have not reached all waits of a prefix.
+// readLate returns the positions of the events that timers must still deliver to the waiting runs under a key prefix.
 func readLate(tx *core.Tx, prefix []byte) ([]uint64, error) {
 	row, err := tx.Get(LateKey(prefix))
 	if row == nil || err != nil {
@@ -127,9 +128,10 @@ func putLate(tx *core.Tx, prefix []byte, list []uint64) {
 // LateKey returns the key of the row that lists the events still to be delivered to the waits under a WaiterPrefix.
 func LateKey(prefix []byte) []byte { return rows.NameKey(rows.KindLate, prefix[1:]) }
 
-// matchLater sets a timer, due at once, that delivers an event to the waits whose keys follow after.
+// matchLater sets a timer, due at once, that delivers an event to the waiting runs under a key prefix. The argument
+// after is the key of the last wait that was handled, or nil.
 func (m *Matcher) matchLater(e *core.Appended, prefix, after []byte) {
-	// The payload includes the whole event, because apply cannot read the journal.
+	// The payload includes the whole event, because the state machine cannot read the journal.
 	payload := wire.AppendText([]byte{runtimers.Match}, prefix)
 	payload = wire.AppendText(payload, after)
 	payload = wire.AppendText(payload, e.Stream)
@@ -141,8 +143,8 @@ func (m *Matcher) matchLater(e *core.Appended, prefix, after []byte) {
 	m.timers.SetPayload(rows.Now(m.tx), append(payload, e.Event...))
 }
 
-// matchFrom delivers an event to one batch of the waits under a key prefix. If after is set, it starts after that key.
-// If more waits may remain, it sets a timer for them and returns true.
+// matchFrom delivers an event to one batch of the waits under a key prefix. The argument after is the key of the last
+// wait that was handled, or nil. If more waits may remain, it sets a timer for them and returns true.
 func (m *Matcher) matchFrom(e *core.Appended, h *event.Header, prefix, after []byte) (more bool, err error) {
 	lo := prefix
 	if len(after) > 0 {
@@ -203,8 +205,8 @@ func (m *Matcher) matchFrom(e *core.Appended, h *event.Header, prefix, after []b
 	return true, nil
 }
 
-// receivedEvent returns an event as JSON for an inbox entry. If the event is too large, failed holds a JSON error
-// instead.
+// receivedEvent returns an event as JSON for an inbox entry. If the event is too large, the second result holds a JSON
+// error instead.
 func receivedEvent(e *core.Appended, h *event.Header) (data, failed []byte, err error) {
 	if data, err = history.EventJSON(e.Event); err != nil {
 		return nil, nil, err
@@ -215,7 +217,7 @@ func receivedEvent(e *core.Appended, h *event.Header) (data, failed []byte, err 
 	return data, nil, nil
 }
 
-// receive ends a wait of a run by an event.
+// receive puts an awaited event into a run's inbox, and removes the run's wait.
 func receive(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte, e *core.Appended, data, failed []byte) error {
 	r.Open--
 	if err := noteRead(tx, r, seq, waiter, e.Position); err != nil {
@@ -228,7 +230,8 @@ func receive(tx *core.Tx, r *rows.Run, seq uint64, waiter []byte, e *core.Append
 	return nil
 }
 
-// ReceivedEntry returns the JSON of a workflows.EventReceived. An event without a revision has no stamp there either.
+// ReceivedEntry returns the JSON of a workflows.EventReceived. If e has no revision, the JSON has neither a revision
+// nor a stamp.
 func ReceivedEntry(seq uint64, e *core.Appended, data, failed []byte) []byte {
 	var received jsonwrite.Object
 	received.Number("seq", seq).Number("position", uint64(e.Position)).Text("stream", []byte(e.Stream)).JSON("event", data).JSON("error", failed)

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// PlainNumber writes a number of JSON without an exponent and without needless zeros: 4711.0 and 4.711e3 are
-// both 4711. It rounds nothing. A number whose exponent is beyond 127 stays as it is.
+// PlainNumber formats a JSON number without an exponent and without needless zeros: 4711.0 and 4.711e3 are both 4711.
+// It rounds nothing. A number whose exponent is beyond 127 stays as it is.
 func PlainNumber(number string) string {
 	unsigned, negative := strings.CutPrefix(number, "-")
 	mantissa, exponent, scaled := strings.Cut(strings.ReplaceAll(unsigned, "E", "e"), "e")

@@ -17,14 +17,15 @@ import (
 // run would miss all late events but the first. So a wait without a position begins after the last late event, and is
 // called a late wait, if:
 //
-//   - the advance that consumes the event opens it, or
+//   - the run opens the wait in the commit that consumes the event, or
 //   - it selects the same events as the wait before. If the code took some time between the two, the wait
 //     begins that long after the event, as it would have without the failure.
 //
 // This ends when a late wait finds no event in the journal. A history does not say to which branch any other
 // wait belongs. Such a wait begins now, and the plan warns of it.
 
-// LateWait is the row 'L' of a wait that catches up on events from before a retry.
+// LateWait is the row of a wait that also accepts events that arrived between the run's failure and its retry (row
+// 'L').
 type LateWait struct {
 	Selector uint64
 	After    uint64 // the position after which the wait begins, or 0 if the wait is not late
@@ -40,7 +41,8 @@ func parseLateWait(row []byte, err error) (LateWait, error) {
 	return l, b.Done(rows.ErrCorrupt, "late wait for an event")
 }
 
-// SelectorOf hashes the record of a wait. Waits with the same type, filter, match and stream prefix get the same hash.
+// SelectorOf hashes the conditions in the history event with which a run begins to wait. Waits with the same type,
+// filter, match and stream prefix get the same hash.
 func SelectorOf(data []byte) uint64 {
 	var b []byte
 	for _, part := range [...]string{"type", "filter", "match", "stream_prefix"} {
@@ -50,7 +52,8 @@ func SelectorOf(data []byte) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// AwaitNext executes await_event. data is the JSON of the command's record.
+// AwaitNext executes the command await_event, which lets a run wait for an event. In a retried run, the wait may also
+// accept events from before the retry. The argument data is the JSON of the command's history event.
 func (m *Matcher) AwaitNext(r *rows.Run, c runop.AwaitEvent, data []byte) error {
 	if !r.Marked(rows.MarkRetried) || c.After != 0 {
 		return Open(m.tx, r, c)
@@ -73,7 +76,8 @@ func (m *Matcher) AwaitNext(r *rows.Run, c runop.AwaitEvent, data []byte) error 
 	return Open(m.tx, r, c)
 }
 
-// PutLateWait stores l, unless the wait is not late.
+// PutLateWait stores l, unless l.After is 0. A late wait also accepts events that arrived between the run's failure and
+// its retry.
 func PutLateWait(tx *core.Tx, r *rows.Run, seq uint64, l LateWait) {
 	if l.After != 0 {
 		tx.Put(rows.PairKey(rows.KindLateWait, r.Number, seq), binary.BigEndian.AppendUint64(rows.Pair(l.Selector, l.After), uint64(l.pause)))
@@ -85,7 +89,8 @@ func putNextWait(tx *core.Tx, r *rows.Run, selector, after uint64, since int64) 
 }
 
 // PassLateEvent is called before an inbox entry is consumed. If the entry is the event of a late wait, it records that
-// the next wait must begin after this event.
+// the next wait must begin after this event. A late wait also accepts events that arrived between the run's failure and
+// its retry.
 func (m *Matcher) PassLateEvent(r *rows.Run, number uint64) error {
 	if !r.Marked(rows.MarkRetried) {
 		return nil
@@ -108,6 +113,7 @@ func (m *Matcher) PassLateEvent(r *rows.Run, number uint64) error {
 }
 
 // DropLateWait is called when the code cancels a wait. If it is a late wait, the next wait begins at the same position.
+// A late wait also accepts events that arrived between the run's failure and its retry.
 func DropLateWait(tx *core.Tx, r *rows.Run, seq uint64) error {
 	if !r.Marked(rows.MarkRetried) {
 		return nil
@@ -120,7 +126,8 @@ func DropLateWait(tx *core.Tx, r *rows.Run, seq uint64) error {
 	return err
 }
 
-// catchUp turns a late wait into an ordinary wait when the journal has no event for it.
+// catchUp turns a late wait into an ordinary wait when the journal has no event for it. A late wait also accepts events
+// that arrived between the run's failure and its retry.
 func catchUp(tx *core.Tx, number, seq uint64) error {
 	l, err := parseLateWait(tx.Get(rows.PairKey(rows.KindLateWait, number, seq)))
 	if l.After != 0 {
@@ -130,7 +137,8 @@ func catchUp(tx *core.Tx, number, seq uint64) error {
 	return err
 }
 
-// beginning returns the earliest stamp that a late wait accepts, or 0 if there is no such limit.
+// beginning returns the earliest stamp that a late wait accepts, or 0 if there is no such limit. A late wait also
+// accepts events that arrived between the run's failure and its retry.
 func (o *Finding) beginning(v *core.View) (int64, error) {
 	l, err := parseLateWait(v.Get(rows.Table, rows.PairKey(rows.KindLateWait, o.Number, o.Seq)))
 	if l.pause == 0 || err != nil {
@@ -143,5 +151,6 @@ func (o *Finding) beginning(v *core.View) (int64, error) {
 	return rows.Later(rec.Stamp, l.pause), err
 }
 
-// ForgetLateEvent keeps the next wait from beginning at the late event that was consumed last.
+// ForgetLateEvent clears m.lateEvent. The next wait then does not begin at the last consumed event from before the
+// run's retry.
 func (m *Matcher) ForgetLateEvent() { m.lateEvent = 0 }

@@ -43,9 +43,9 @@ func (a *Awaited) selects(e *core.Appended, h *event.Header, level uint32) (bool
 	return f.Matches(h), nil
 }
 
-// valueOf returns the value of a name in an event: "subject", "source", "id", "stream", an
-// extension, or a JSON pointer into the data.
-// plain differs from it only for a number in the data, see PlainNumber.
+// valueOf returns the value of the named field of an event. The name is "subject", "source", "id", "stream", an
+// extension, or a JSON pointer into the data. The second result is the same value, except that a number in the data is
+// normalized by PlainNumber.
 func valueOf(e *core.Appended, h *event.Header, name string, level uint32) (value, plain string, ok bool) {
 	isNumber := false
 	switch {
